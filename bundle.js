@@ -1,11 +1,15 @@
 /**
- * The last step of `npm run build`: what `sutra` runs, as few files instead of hundreds. Node takes about a millisecond of
- * the processor to find, read and link a module, which a command, and each start of the engine, would spend every time.
+ * The last step of `npm run build`: what would otherwise be done again at every start.
  *
- * Only our own code: packages stay where they are installed. Whoever imports the library gets the single files.
+ * - What `sutra` runs, as few files instead of hundreds. Node takes about a millisecond of the processor to find, read and
+ *   link a module. Only our own code: packages stay where they are installed. Whoever imports the library gets the single
+ *   files.
+ * - The embedded database, initialised. See engine/store/initial-database.ts.
  */
-import { rmSync } from 'node:fs';
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { PGlite } from '@electric-sql/pglite';
 import { build } from 'esbuild';
+import { pgliteVersion } from './dist/engine/store/initial-database.js';
 
 const outdir = 'dist/bin';
 
@@ -26,3 +30,12 @@ await build({
   chunkNames: 'chunk-[hash]',
   logLevel: 'warning',
 });
+
+const database = `dist/embedded-database-${pgliteVersion()}.tar.gz`;
+if (!existsSync(database)) {
+  const initialised = await PGlite.create();
+  const tar = await initialised.dumpDataDir('gzip');
+  writeFileSync(`${database}.new`, new Uint8Array(await tar.arrayBuffer()));
+  renameSync(`${database}.new`, database);
+  await initialised.close();
+}

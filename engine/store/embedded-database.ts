@@ -28,6 +28,7 @@ import type { DirectoryLock } from './directory-lock.ts';
 import { EmbeddedDoorbell } from './embedded-doorbell.ts';
 import { EmbeddedHost } from './embedded-host.ts';
 import { EmbeddedSocket } from './embedded-socket.ts';
+import { initialDatabaseFile } from './initial-database.ts';
 import { KnexDatabase } from './knex-database.ts';
 
 /** The server logs this at every start on the embedded database. */
@@ -40,7 +41,7 @@ export interface EmbeddedDatabaseOptions {
   /** Where the data is kept, or null: in memory, gone with the process. */
   readonly directory: string | null;
   readonly log?: Log;
-  /** A tar file of a data directory, as `dump` gives it, to begin with instead of initialising an empty one. */
+  /** A tar file of a data directory, as `dump` gives it, to begin with. Default: that of an empty one, if the build made it. */
   readonly snapshotFile?: string;
   /** How long to wait for another process that holds the directory. Default: as `lockDirectory`. */
   readonly lockPatienceMs?: number;
@@ -155,7 +156,7 @@ class EmbeddedRuntime {
   static async open(options: EmbeddedDatabaseOptions): Promise<EmbeddedRuntime> {
     const log = options.log ?? silentLog;
     if (options.directory === null) {
-      const host = await startHost(null, options.snapshotFile ?? null, 'memory:');
+      const host = await startHost(null, options.snapshotFile ?? initialDatabaseFile(), 'memory:');
       return new EmbeddedRuntime(null, null, host, log);
     }
     const directory = resolve(options.directory);
@@ -169,7 +170,9 @@ class EmbeddedRuntime {
     const lock = await usable(directory, lockDirectory(directory, { lost, ...patience }));
     try {
       const dataDirectory = join(directory, 'postgres');
-      if (!existsSync(dataDirectory)) await initialise(dataDirectory, options.snapshotFile ?? null, log);
+      if (!existsSync(dataDirectory)) {
+        await initialise(dataDirectory, options.snapshotFile ?? initialDatabaseFile(), log);
+      }
       runtime = new EmbeddedRuntime(
         dataDirectory,
         lock,
