@@ -80,11 +80,13 @@ const SAFE_LITERAL_LENGTH = 15;
 /** One pass over the characters. On text that is no JSON the answer means nothing, and the parse refuses it. */
 function scan(text: string, { maxDepth, numbers }: JsonLimits): Traits {
   const traits: Traits = { isSuspect: false, spans: [], colonCount: 0 };
+  const hasEscapes = text.includes('\\');
   let depth = 0;
   for (let at = 0; at < text.length; at += 1) {
     const char = text.charCodeAt(at);
     if (char === QUOTE) {
-      at = skipString(text, at, traits);
+      at = hasEscapes ? skipString(text, at, traits) : text.indexOf('"', at + 1);
+      if (at === -1) break;
     } else if (char === COLON) {
       traits.colonCount += 1;
     } else if (char === 0x7b || char === 0x5b) {

@@ -56,7 +56,8 @@ export function ownProperty(context: Context, key: string): Value | undefined {
 
 /** A copy of `base` with the properties of `patch` on top. Spread defines, so V3 holds. */
 export function mergeContext(base: Context, patch: Context): Context {
-  return { ...base, ...patch };
+  // Begun with a spread, each copy would have a hidden class of its own: see CONTRIBUTING.md, "The hot path".
+  return { __proto__: Object.prototype as Context, ...base, ...patch };
 }
 
 /** Values nest at most this deep; readers and results stay far below, so only a bug or a loop gets here. */

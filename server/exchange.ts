@@ -4,13 +4,14 @@
  * States: open → answering → finished, or → gone when the socket closes first.
  *
  * E1 Exactly one answer is written, or none when the client is gone.
- * E2 `disconnected` aborts when the socket closes before the answer was handed to the operating system,
- *    also for a pipelined request whose answer waits behind another.
+ * E2 `disconnected` aborts when the socket closes, also for a pipelined request whose answer waits behind another. It is
+ *    the connection's: whoever listens to it stops doing so when it has answered.
  * E3 An answer's `undelivered` is called once if that answer was not handed over whole, else never.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
 import { toPlainJson } from '../definitions/plain-json.ts';
 import type { Log } from '../engine/observe.ts';
+import type { ClientLink } from './client-link.ts';
 import { encodeProblem, problemOf, PROBLEM_CONTENT_TYPE, type ProblemAnswer } from './problem.ts';
 import { ClientGoneError, discardBody, readBody } from './read-body.ts';
 
@@ -58,10 +59,11 @@ function headersOf(
   return headers;
 }
 
-function bytesOf(body: AnswerBody): Uint8Array {
+/** Node writes a text in one piece with the head. */
+function contentOf(body: AnswerBody): string | Uint8Array {
   switch (body.kind) {
     case 'json':
-      return Buffer.from(toPlainJson(body.value));
+      return toPlainJson(body.value);
     case 'bytes':
       return body.bytes;
     case 'none':
@@ -87,31 +89,36 @@ export class Exchange {
   readonly query: string;
   /** The route's template, for metrics. */
   route = 'unknown';
+  /** By the monotonic clock. */
+  readonly startedAt = performance.now();
+  readonly #link: ClientLink;
   readonly #log: Log;
   readonly #isClosing: () => boolean;
   #state: 'open' | 'answering' | 'finished' | 'gone' = 'open';
-  #controller: AbortController | null = null;
   #undelivered: Answer['undelivered'];
 
   constructor(
     request: IncomingMessage,
     response: ServerResponse,
     target: { readonly path: string; readonly query: string },
+    link: ClientLink,
     options: { readonly log: Log; readonly isClosing: () => boolean },
   ) {
     this.request = request;
     this.response = response;
     this.path = target.path;
     this.query = target.query;
+    this.#link = link;
     this.#log = options.log;
     this.#isClosing = options.isClosing;
   }
 
-  /** Made on first use: most requests never wait. */
   get disconnected(): AbortSignal {
-    this.#controller ??= new AbortController();
-    if (this.#state === 'gone') this.#controller.abort();
-    return this.#controller.signal;
+    return this.#link.closed;
+  }
+
+  get headers(): IncomingHttpHeaders {
+    return this.request.headers;
   }
 
   get isOpen(): boolean {
@@ -129,10 +136,11 @@ export class Exchange {
     }
     const { body } = answer;
     // Before the state changes: a value that JSON cannot hold must still be answered, as our own fault.
-    const bytes = bytesOf(body);
+    const content = contentOf(body);
     this.#state = 'answering';
     this.#undelivered = answer.undelivered;
-    return this.#write(answer, contentTypeOf(body), bytes);
+    const canGoOn = this.request.complete || (await discardBody(this.request));
+    this.#write(answer, content, !canGoOn || this.#isClosing());
   }
 
   /** Answers what was thrown, unless the client is gone. */
@@ -164,7 +172,6 @@ export class Exchange {
   gone(): void {
     if (this.#state === 'finished' || this.#state === 'gone') return;
     this.#state = 'gone';
-    this.#controller?.abort();
     const undelivered = this.#undelivered;
     this.#undelivered = undefined;
     this.#giveBack(undelivered);
@@ -176,23 +183,16 @@ export class Exchange {
     });
   }
 
-  async #write(answer: Answer, contentType: string | null, bytes: Uint8Array): Promise<void> {
-    const canGoOn = this.request.complete || (await discardBody(this.request));
-    if (this.#hasGone()) return;
-    const length = String(bytes.byteLength);
-    const isLast = !canGoOn || this.#isClosing();
+  #write({ status, headers, body }: Answer, content: string | Uint8Array, isLast: boolean): void {
+    if (this.#state === 'gone') return;
+    const length = String(Buffer.byteLength(content));
     try {
-      this.response.writeHead(answer.status, headersOf(answer.headers, contentType, length, isLast));
-      this.response.end(bytes);
+      this.response.writeHead(status, headersOf(headers, contentTypeOf(body), length, isLast));
+      this.response.end(content);
     } catch (error) {
       // A header that Node refuses to write. Nothing is on the wire, and nothing of it can be trusted.
-      this.#log.error('http.answer-unwritable', { route: this.route, status: answer.status, error });
+      this.#log.error('http.answer-unwritable', { route: this.route, status, error });
       this.request.socket.destroy();
     }
-  }
-
-  // A method, because the state changes while `#write` waits and the compiler cannot know.
-  #hasGone(): boolean {
-    return this.#state === 'gone';
   }
 }

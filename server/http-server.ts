@@ -16,6 +16,7 @@ import { EngineError } from '../config/engine-error.ts';
 import type { HttpIntake, HttpIntakeAnswer, HttpIntakeMatch } from '../channels/http/intake.ts';
 import type { Meter } from '../engine/observe.ts';
 import { answerClientError, answerRaw } from './client-error.ts';
+import { ClientLink } from './client-link.ts';
 import type { ServerCode } from './codes.ts';
 import { createExpressApp, routeRefusal } from './express-app.ts';
 import { Exchange, jsonAnswer } from './exchange.ts';
@@ -54,6 +55,8 @@ const MAX_PIPELINED = 64;
 const LIVE_PATH = '/sutra/health/live';
 
 interface RequestLabels {
+  readonly method: string;
+  readonly status: number;
   readonly counted: Readonly<Record<string, string>>;
   readonly timed: Readonly<Record<string, string>>;
 }
@@ -63,10 +66,11 @@ export class HttpServer {
   readonly #table: RouteTable;
   readonly #express: Express;
   readonly #server: Server;
+  /** Of the requests that Express has. */
   readonly #exchanges = new WeakMap<object, Exchange>();
-  readonly #openBySocket = new Map<Socket, Set<Exchange>>();
-  /** Constants for the meter: as many as there are routes, methods and statuses. */
-  readonly #labels = new Map<string, RequestLabels>();
+  readonly #links = new Map<Socket, ClientLink<Exchange>>();
+  /** Constants for the meter, by route: as many as there are routes, methods and statuses. */
+  readonly #labels = new Map<string, readonly RequestLabels[]>();
   #isClosing = false;
   #openCount = 0;
   #onDrained: (() => void)[] = [];
@@ -87,7 +91,7 @@ export class HttpServer {
     });
     this.#listenForEvents();
     options.meter.gauge('sutra_http_requests_open', () => this.#openCount);
-    options.meter.gauge('sutra_http_connections_open', () => this.#openBySocket.size);
+    options.meter.gauge('sutra_http_connections_open', () => this.#links.size);
   }
 
   /** Resolves with the port once connections are taken. */
@@ -125,7 +129,7 @@ export class HttpServer {
   async close(): Promise<void> {
     this.stopAccepting();
     this.#server.closeAllConnections();
-    for (const socket of this.#openBySocket.keys()) socket.destroy();
+    for (const socket of this.#links.keys()) socket.destroy();
     await this.drained();
   }
 
@@ -153,7 +157,7 @@ export class HttpServer {
     });
     server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
       // Bytes behind a request that is whole: its own answer comes first on the wire, or none does.
-      const isAnswerOwed = [...(this.#openBySocket.get(socket) ?? [])].some(
+      const isAnswerOwed = (this.#links.get(socket)?.open ?? []).some(
         ({ request, response }) => request.complete || response.headersSent,
       );
       answerClientError(error, socket, isAnswerOwed);
@@ -161,38 +165,35 @@ export class HttpServer {
   }
 
   #trackSocket(socket: Socket): void {
-    const open = new Set<Exchange>();
-    this.#openBySocket.set(socket, open);
+    const link = new ClientLink<Exchange>();
+    this.#links.set(socket, link);
     socket.once('close', () => {
-      this.#openBySocket.delete(socket);
-      for (const exchange of open) {
+      this.#links.delete(socket);
+      for (const exchange of link.close()) {
         exchange.gone();
-        this.#settle(exchange);
+        this.#settle();
       }
     });
   }
 
   #open(request: IncomingMessage, response: ServerResponse): Exchange {
-    const exchange = new Exchange(request, response, splitTarget(request.url ?? ''), {
+    const link = this.#links.get(request.socket) ?? new ClientLink<Exchange>();
+    const exchange = new Exchange(request, response, splitTarget(request.url ?? ''), link, {
       log: this.#options.log,
       isClosing: () => this.#isClosing,
     });
-    this.#exchanges.set(response, exchange);
-    this.#openBySocket.get(request.socket)?.add(exchange);
+    link.open.push(exchange);
     this.#openCount += 1;
-    const startedAt = performance.now();
-    response.once('finish', () => {
+    response.on('finish', () => {
       exchange.finished();
-      this.#openBySocket.get(request.socket)?.delete(exchange);
-      this.#measure(exchange, performance.now() - startedAt);
-      this.#settle(exchange);
+      this.#measure(exchange, performance.now() - exchange.startedAt);
+      if (link.remove(exchange)) this.#settle();
     });
     return exchange;
   }
 
   /** Once for each exchange: when its answer is handed over, or its socket is closed. */
-  #settle(exchange: Exchange): void {
-    if (!this.#exchanges.delete(exchange.response)) return;
+  #settle(): void {
     this.#openCount -= 1;
     if (this.#openCount > 0) return;
     const waiting = this.#onDrained;
@@ -216,15 +217,17 @@ export class HttpServer {
   #labelsOf({ route, request, response }: Exchange): RequestLabels {
     const given = request.method ?? 'unknown';
     const method = KNOWN_METHODS.has(given) ? given : 'other';
-    const status = String(response.statusCode);
-    const key = `${method} ${status} ${route}`;
-    const known = this.#labels.get(key);
+    const status = response.statusCode;
+    const ofRoute = this.#labels.get(route) ?? [];
+    const known = ofRoute.find((labels) => labels.status === status && labels.method === method);
     if (known !== undefined) return known;
     const labels = {
-      counted: Object.freeze({ route, method, status }),
+      method,
+      status,
+      counted: Object.freeze({ route, method, status: String(status) }),
       timed: Object.freeze({ route, method }),
     };
-    this.#labels.set(key, labels);
+    this.#labels.set(route, [...ofRoute, labels]);
     return labels;
   }
 
@@ -247,8 +250,12 @@ export class HttpServer {
       return;
     }
     const channel = isReservedPath(exchange.path) ? null : this.#options.intake.match(exchange.path);
-    if (channel !== null) void this.#runChannel(channel, exchange);
-    else this.#express(request, response);
+    if (channel !== null) {
+      void this.#runChannel(channel, exchange);
+      return;
+    }
+    this.#exchanges.set(response, exchange);
+    this.#express(request, response);
   }
 
   #refusalOf(exchange: Exchange): EngineError | null {
@@ -262,7 +269,7 @@ export class HttpServer {
     if (!path.startsWith('/') && request.method !== 'OPTIONS') {
       return new EngineError('SUTRA.HTTP.URL_INVALID', 'the request target is not a path');
     }
-    if ((this.#openBySocket.get(request.socket)?.size ?? 0) > MAX_PIPELINED) {
+    if ((this.#links.get(request.socket)?.open.length ?? 0) > MAX_PIPELINED) {
       return new EngineError(
         'SUTRA.HTTP.PIPELINE_TOO_DEEP',
         `more than ${String(MAX_PIPELINED)} requests of this connection wait for their answers`,
@@ -271,11 +278,7 @@ export class HttpServer {
     return null;
   }
 
-  async #runHot(
-    route: Route,
-    rawParams: Readonly<Record<string, string>>,
-    exchange: Exchange,
-  ): Promise<void> {
+  #runHot(route: Route, rawParams: Readonly<Record<string, string>>, exchange: Exchange): Promise<void> {
     let params: Readonly<Record<string, string>>;
     try {
       params = decodeParams(rawParams);
@@ -291,14 +294,7 @@ export class HttpServer {
     try {
       const refusal = routeRefusal(match.methods, exchange.request.method ?? '', exchange.path);
       if (refusal !== null) throw refusal;
-      const answer = await this.#options.intake.handle(match, {
-        headers: exchange.request.headers,
-        // Read only by who waits: most messages are answered when they are committed.
-        get disconnected() {
-          return exchange.disconnected;
-        },
-        readBody: (maxBytes) => exchange.readBody(maxBytes),
-      });
+      const answer = await this.#options.intake.handle(match, exchange);
       await answerChannel(answer, exchange);
     } catch (error) {
       await exchange.fail(error);

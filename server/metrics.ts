@@ -39,16 +39,16 @@ export function createMetrics(options: MetricsOptions): Metrics {
  * A metric and its children, one for each combination of label values: the library hashes and checks the labels of
  * every write, which costs a request more than all else that is counted for it.
  */
-class Family<Metric extends { labels(labels: Labels): Child }, Child> {
-  readonly #metric: Metric;
+class Family<Child> {
+  readonly #make: (labels: Labels) => Child;
   readonly #labelNames: readonly string[];
   /** As many as there are combinations, which the table keeps few. */
   readonly #children = new Map<string, Child>();
   /** Frozen labels are somebody's constants, and found by themselves. */
   readonly #ofConstants = new WeakMap<Labels, Child>();
 
-  constructor(metric: Metric, labelNames: readonly string[]) {
-    this.#metric = metric;
+  constructor(make: (labels: Labels) => Child, labelNames: readonly string[]) {
+    this.#make = make;
     this.#labelNames = labelNames;
   }
 
@@ -61,6 +61,10 @@ class Family<Metric extends { labels(labels: Labels): Child }, Child> {
     return child;
   }
 
+  children(): Iterable<Child> {
+    return this.#children.values();
+  }
+
   #found(labels: Labels): Child {
     let key = '';
     for (const name in labels) key += `${name}\0${labels[name] ?? ''}\0`;
@@ -68,15 +72,37 @@ class Family<Metric extends { labels(labels: Labels): Child }, Child> {
     if (known !== undefined) return known;
     const unknown = Object.keys(labels).find((name) => !this.#labelNames.includes(name));
     if (unknown !== undefined) throw new InvariantError(`label ${unknown} is not in the table`);
-    const child = this.#metric.labels(labels);
+    const child = this.#make(labels);
     this.#children.set(key, child);
     return child;
   }
 }
 
+/** What was counted since the library was last told, which is when somebody reads the metrics. */
+class Tally {
+  readonly #labels: Labels;
+  #amount = 0;
+
+  constructor(labels: Labels) {
+    this.#labels = { ...labels };
+  }
+
+  inc(amount: number): void {
+    if (!Number.isFinite(amount) || amount < 0) throw new InvariantError('a counter only rises');
+    this.#amount += amount;
+  }
+
+  moveTo(counter: Counter): void {
+    counter.inc(this.#labels, this.#amount);
+    this.#amount = 0;
+  }
+}
+
+const NO_LABELS: Labels = Object.freeze({});
+
 class TableMeter implements Meter {
-  readonly #counters = new Map<string, Family<Counter, Counter.Internal>>();
-  readonly #histograms = new Map<string, Family<Histogram, Histogram.Internal<string>>>();
+  readonly #counters = new Map<string, Family<Tally>>();
+  readonly #histograms = new Map<string, Family<Histogram.Internal<string>>>();
   readonly #readings = new Map<string, () => number>();
   readonly #reported = new Set<string>();
   readonly #options: MetricsOptions;
@@ -86,13 +112,13 @@ class TableMeter implements Meter {
     for (const [name, row] of Object.entries<MetricRow>(metricTable)) this.#register(registry, name, row);
   }
 
-  add(name: string, amount: number, labels: Labels = {}): void {
+  add(name: string, amount: number, labels = NO_LABELS): void {
     const counter = this.#counters.get(name);
     if (counter === undefined) this.#reject(name, 'is not a counter of the table');
     else this.#guard(name, () => counter.child(labels).inc(amount));
   }
 
-  record(name: string, value: number, labels: Labels = {}): void {
+  record(name: string, value: number, labels = NO_LABELS): void {
     const histogram = this.#histograms.get(name);
     if (histogram === undefined) this.#reject(name, 'is not a histogram of the table');
     else this.#guard(name, () => histogram.child(labels).observe(value));
@@ -110,8 +136,17 @@ class TableMeter implements Meter {
     const registers = [registry];
     switch (row.kind) {
       case 'counter': {
-        const counter = new Counter({ name, help: row.help, labelNames: [...row.labels], registers });
-        this.#counters.set(name, new Family(counter, row.labels));
+        const tallies = new Family((labels) => new Tally(labels), row.labels);
+        new Counter({
+          name,
+          help: row.help,
+          labelNames: [...row.labels],
+          registers,
+          collect() {
+            for (const tally of tallies.children()) tally.moveTo(this);
+          },
+        });
+        this.#counters.set(name, tallies);
         return;
       }
       case 'histogram': {
@@ -123,7 +158,7 @@ class TableMeter implements Meter {
           buckets: [...buckets],
           registers,
         });
-        this.#histograms.set(name, new Family(histogram, labels));
+        this.#histograms.set(name, new Family((given) => histogram.labels(given), labels));
         return;
       }
       case 'gauge': {

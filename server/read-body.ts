@@ -59,7 +59,12 @@ export async function readBody(
   if (announced !== null && announced > maxBytes) throw tooLarge(maxBytes);
   if (!hasBody(request)) return Buffer.alloc(0);
   if (isContinueExpected(request)) response.writeContinue();
-  return collect(request, maxBytes);
+  // Node tells of a request before it has parsed the body, which mostly came with the head, and is there after this.
+  await Promise.resolve();
+  if (request.readableLength !== announced || request.destroyed) return collect(request, maxBytes);
+  const body = request.read() as Buffer;
+  request.resume();
+  return body;
 }
 
 function isContinueExpected(request: IncomingMessage): boolean {

@@ -45,7 +45,8 @@ export function inboundHeaders(
 ): Readonly<Record<string, string>> {
   const named = namedByConnection(headers.connection);
   const kept: [string, string][] = [];
-  for (const [name, value] of Object.entries(headers)) {
+  for (const name of Object.keys(headers)) {
+    const value = headers[name];
     if (typeof value !== 'string' || isDropped(name) || named.has(name) || name === credentialHeader)
       continue;
     kept.push([name, value]);

@@ -4,8 +4,9 @@
  * Fetches of the same channels, under the same terms, are one group. Its slots are dealt turn by turn, oldest fetch
  * first, up to each one's `maxTasks`: the first task in rank goes to the longest waiting fetch, the second to the next.
  */
-import { hash, randomBytes } from 'node:crypto';
-import { newId } from '../../engine/new-id.ts';
+import { newId } from '../../engine/primitives/new-id.ts';
+import { drawRandom } from '../../engine/primitives/random-bytes.ts';
+import { sha256 } from '../../engine/primitives/sha256.ts';
 import type {
   FetchedTask,
   FetchRequest,
@@ -28,19 +29,53 @@ const MAX_SLOTS = 1_000;
  */
 export const MAX_BODY_BYTES = 32 * 1024 * 1024;
 
-export const TOKEN_BYTES = 32;
+const TOKEN_BYTES = 32;
 
 /** A task on its way to its worker. */
-export interface LockedTask extends FetchedTask {
+export interface LockedTask extends Omit<FetchedTask, 'group' | 'position'> {
   /** The secret proof of this lock. Never logged; the database has its hash only. */
   readonly lockToken: string;
   readonly tokenHash: Uint8Array;
 }
 
-interface SlotOwner<Fetch> {
+export interface SlotOwner<Fetch> {
   readonly fetch: Fetch;
   readonly token: string;
   readonly tokenHash: Uint8Array;
+}
+
+type OfLock = 'generation' | 'lockExpiresAt' | 'lockMs' | 'createdAt' | 'deadline';
+
+/** Field by field: a spread would take along what no worker is told, and cost more. */
+export function lockedTask(
+  row: Omit<FetchedTask, OfLock | 'group' | 'position'>,
+  lock: Pick<FetchedTask, OfLock>,
+  { token, tokenHash }: SlotOwner<unknown>,
+): LockedTask {
+  return {
+    id: row.id,
+    channel: row.channel,
+    tenant: row.tenant,
+    module: row.module,
+    version: row.version,
+    deploymentId: row.deploymentId,
+    processId: row.processId,
+    elementId: row.elementId,
+    instanceId: row.instanceId,
+    idempotencyKey: row.idempotencyKey,
+    headers: row.headers,
+    contentType: row.contentType,
+    body: row.body,
+    retries: row.retries,
+    priority: row.priority,
+    generation: lock.generation,
+    lockExpiresAt: lock.lockExpiresAt,
+    lockMs: lock.lockMs,
+    createdAt: lock.createdAt,
+    deadline: lock.deadline,
+    lockToken: token,
+    tokenHash,
+  };
 }
 
 export interface ClaimPlan<Fetch> {
@@ -49,9 +84,14 @@ export interface ClaimPlan<Fetch> {
   readonly owners: readonly (readonly SlotOwner<Fetch>[])[];
 }
 
+/** The secret proof of a lock. */
+export function newToken(): string {
+  return drawRandom(TOKEN_BYTES).toString('base64url');
+}
+
 /** SHA-256 of the token's text, as the engine compares it. */
 export function hashToken(token: string): Buffer {
-  return hash('sha256', token, 'buffer');
+  return sha256(token);
 }
 
 /** Null: none of the fetches names a channel that a live deployment has. `fetches`: oldest first. */
@@ -85,7 +125,7 @@ export function planClaim<Fetch extends WaitingFetch>(
   }
   const pairs = live
     .pairsOf(wanted.keys())
-    .map((pair) => ({ ...pair, wanted: wanted.get(pair.channel) ?? 0 }));
+    .map((pair) => ({ wanted: wanted.get(pair.channel) ?? 0, ...pair }));
   const incidentIds = options.maxAttempts === null ? [] : slots.map(() => newId());
   return { request: { pairs, shares, slots, incidentIds, ...options }, owners };
 }
@@ -104,7 +144,7 @@ export function shareOut<Fetch extends WaitingFetch>(
         `a claim answered slot ${task.position} of group ${task.group}, which was not asked for`,
       );
     }
-    const locked: LockedTask = { ...task, lockToken: owner.token, tokenHash: owner.tokenHash };
+    const locked = lockedTask(task, task, owner);
     const mine = shared.get(owner.fetch);
     if (mine === undefined) {
       shared.set(owner.fetch, [locked]);
@@ -142,13 +182,10 @@ function dealSlots<Fetch extends WaitingFetch>(
   const groupOf = new Map(groups.map((group, index) => [group.key, index]));
   const owners: SlotOwner<Fetch>[][] = groups.map(() => []);
   let wanting = fetches.filter((fetch) => groupOf.has(fetch.groupKey));
-  const wantedCount = wanting.reduce((sum, { maxTasks }) => sum + maxTasks, 0);
-  // One draw for all: a draw costs more than its bytes.
-  const random = randomBytes(TOKEN_BYTES * Math.min(wantedCount, MAX_SLOTS));
   let slotCount = 0;
   for (let round = 1; wanting.length > 0 && slotCount < MAX_SLOTS; round += 1) {
     for (const fetch of wanting.slice(0, MAX_SLOTS - slotCount)) {
-      const token = random.toString('base64url', TOKEN_BYTES * slotCount, TOKEN_BYTES * (slotCount + 1));
+      const token = newToken();
       owners[groupOf.get(fetch.groupKey) ?? 0]?.push({ fetch, token, tokenHash: hashToken(token) });
       slotCount += 1;
     }

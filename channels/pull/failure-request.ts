@@ -1,6 +1,6 @@
 /** What a worker says of a task that it could not do. */
 import type { Settings } from '../../config/settings.ts';
-import { newId } from '../../engine/new-id.ts';
+import { newId } from '../../engine/primitives/new-id.ts';
 import type { TaskFailure } from '../../engine/store/external-tasks-failure.ts';
 import { hashToken } from './claim-plan.ts';
 import { keepDiagnostic } from './diagnostics.ts';

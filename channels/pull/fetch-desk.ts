@@ -1,8 +1,8 @@
 /**
  * The waiting fetches of one replica, and the claims made for them.
  *
- * A fetch that arrives looks at once, unless older fetches already wait idle on all its channels: then
- * there was nothing a moment ago, and what comes wakes the oldest. An idle fetch costs its memory and one
+ * A fetch that arrives looks at once, unless older fetches already wait idle on all its channels, or these were just found
+ * empty (`empty-channels.ts`): then there was nothing a moment ago, and what comes wakes the oldest. An idle fetch costs its memory and one
  * timer; it is woken by a park here or on another replica, by a lock or retry time coming due, by a
  * released lock, by a deployment that becomes live, and by the tick of the wake clock.
  *
@@ -31,11 +31,12 @@ import { claimRounds } from './claim-rounds.ts';
 import type { ClaimOptions, ClaimOutcome } from './claim-rounds.ts';
 import type { PullCode } from './codes.ts';
 import { Doorbell } from './doorbell.ts';
+import { EmptyChannels } from './empty-channels.ts';
 import { LiveChannels } from './live-channels.ts';
 import { startLongTimer } from './long-timer.ts';
 import { WaitingFetches } from './waiting-fetches.ts';
 import type { FetchState, WaitingFetch } from './waiting-fetches.ts';
-import { WakeClock } from './wake-clock.ts';
+import { TICK_MS, WakeClock } from './wake-clock.ts';
 import { Wakes } from './wakes.ts';
 
 export interface FetchDeskOptions {
@@ -94,6 +95,7 @@ export class FetchDesk implements Service {
   readonly #live = new LiveChannels();
   readonly #waiting = new WaitingFetches<OpenFetch>();
   readonly #due = new Set<OpenFetch>();
+  readonly #empty = new EmptyChannels();
   readonly #wakes = new Wakes();
   readonly #clock: WakeClock;
   readonly #doorbell: Doorbell;
@@ -167,6 +169,7 @@ export class FetchDesk implements Service {
   /** Replaces the channels of live deployments. */
   bind(endpoints: readonly Pick<ChannelEndpoint, 'name' | 'deploymentId'>[]): void {
     const gained = this.#live.bind(endpoints);
+    this.#empty.bind(this.#live.names(), performance.now());
     this.#wake(new Map([...gained].map((channel) => [channel, 1])), 'elsewhere');
   }
 
@@ -278,7 +281,11 @@ export class FetchDesk implements Service {
     };
     disconnected.addEventListener('abort', onGone, { once: true });
     this.#waiting.add(fetch);
-    if (fetch.state === 'due') {
+    if (isBehindOthers) return;
+    // A short wait could end before the wake clock has looked for it.
+    if (waitMs >= TICK_MS && channels.every((channel) => this.#empty.has(channel, performance.now()))) {
+      this.#goIdle(fetch);
+    } else {
       this.#due.add(fetch);
       this.#work();
     }
@@ -316,6 +323,7 @@ export class FetchDesk implements Service {
     }
     for (const [channel, count] of counts) {
       this.#wakes.add(channel, count, origin);
+      this.#empty.heard(channel, performance.now());
     }
     this.#work();
   }
@@ -374,6 +382,7 @@ export class FetchDesk implements Service {
 
   async #claim(batch: readonly OpenFetch[]): Promise<void> {
     const arrivedBefore = this.#sequence;
+    const askedAt = performance.now();
     const isUnserved = (fetch: OpenFetch): boolean => fetch.state === 'claiming';
     let claimed: ClaimOutcome;
     try {
@@ -385,6 +394,10 @@ export class FetchDesk implements Service {
       return;
     }
     const { taskCount, leftover, isContended, firstExpiryMs } = claimed;
+    for (const channel of new Set(batch.flatMap(({ channels }) => channels))) {
+      if (isContended || leftover.has(channel)) this.#empty.heard(channel, performance.now());
+      else this.#empty.foundEmpty(channel, askedAt);
+    }
     const unserved = batch.filter(isUnserved);
     this.#fruitlessCount = taskCount > 0 ? 0 : this.#fruitlessCount + 1;
     this.#wakeForLeftover(leftover, batch.length - unserved.length);
@@ -479,7 +492,11 @@ export class FetchDesk implements Service {
     if (pairs.length === 0) {
       return null;
     }
+    const askedAt = performance.now();
     const delays = await nextVisibleAt(this.#options.database, pairs);
+    for (const { channel } of pairs) {
+      if (delays.get(channel) !== 0) this.#empty.foundEmpty(channel, askedAt);
+    }
     this.#options.meter.add('sutra_fetch_looks_total', 1);
     const visible = [...delays].filter(([, delayMs]) => delayMs === 0).map(([channel]) => channel);
     this.#wake(new Map(visible.map((channel) => [channel, 1])), 'elsewhere');

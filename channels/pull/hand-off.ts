@@ -9,11 +9,10 @@
  * H4 When the commit is not made, the fetch looks for itself, and hears of everything that it missed meanwhile. So does
  *    one whose task is not born locked, because its deadline had passed.
  */
-import { randomBytes } from 'node:crypto';
 import type { Meter } from '../../engine/observe.ts';
-import { insertTasks, type BornLocked, type NewTask } from '../../engine/store/external-tasks.ts';
+import { insertTasks, type BornLocked, type NewLock } from '../../engine/store/external-tasks.ts';
 import type { OutgoingRow, Parking, StatementRunner } from '../../engine/transport.ts';
-import { hashToken, TOKEN_BYTES, type LockedTask } from './claim-plan.ts';
+import { hashToken, lockedTask, newToken, type LockedTask, type SlotOwner } from './claim-plan.ts';
 import { lockDurationOn, roomOn } from './channel-terms.ts';
 import type { FetchDesk, OpenFetch } from './fetch-desk.ts';
 
@@ -23,11 +22,7 @@ export interface HandOffOptions {
   readonly meter: Meter;
 }
 
-interface Deal {
-  readonly fetch: OpenFetch;
-  readonly token: string;
-  readonly tokenHash: Uint8Array;
-}
+type Deal = SlotOwner<OpenFetch>;
 
 /** By the id of the task. */
 type Deals = ReadonlyMap<string, Deal>;
@@ -44,9 +39,9 @@ export class HandOff {
     const { desk, defaultLockDurationMs, meter } = this.#options;
     const fetchable = rows.filter((row) => !failedInstances.has(row.instanceId));
     const deals = this.#deal(fetchable);
-    const tasks = rows.map((row) => newTask(row, deals.get(row.id)));
+    const locks = rows.map((row) => newLock(row, deals.get(row.id)));
     let born: readonly BornLocked[] = [];
-    const written = insertTasks(runner, tasks, defaultLockDurationMs).then((answer) => {
+    const written = insertTasks(runner, rows, locks, defaultLockDurationMs).then((answer) => {
       born = answer;
     });
     return {
@@ -62,16 +57,13 @@ export class HandOff {
 
   #deal(rows: readonly OutgoingRow[]): Deals {
     const deals = new Map<string, Deal>();
-    // One draw for all: a draw costs more than its bytes.
-    const random = randomBytes(TOKEN_BYTES * rows.length);
     for (const [channel, parked] of byChannel(rows)) {
       const inTurn = [...this.#options.desk.reserve(channel, parked.length)];
       const counts = new Map<OpenFetch, number>();
       for (const { id } of [...parked].sort((left, right) => right.priority - left.priority)) {
         const fetch = inTurn.shift();
         if (fetch === undefined) break;
-        const start = TOKEN_BYTES * deals.size;
-        const token = random.toString('base64url', start, start + TOKEN_BYTES);
+        const token = newToken();
         deals.set(id, { fetch, token, tokenHash: hashToken(token) });
         const count = (counts.get(fetch) ?? 0) + 1;
         counts.set(fetch, count);
@@ -95,7 +87,7 @@ export class HandOff {
       }
       const tasks = handed.get(deal.fetch) ?? [];
       handed.set(deal.fetch, tasks);
-      tasks.push(lockedTask(row, deal, lock));
+      tasks.push(bornTask(row, deal, lock));
     }
     if (born.length > 0) meter.add('sutra_fetch_tasks_total', born.length);
     for (const [fetch, tasks] of handed) desk.handOver(fetch, tasks);
@@ -118,39 +110,17 @@ function byChannel(rows: readonly OutgoingRow[]): ReadonlyMap<string, readonly O
   return groups;
 }
 
-function newTask(row: OutgoingRow, deal: Deal | undefined): NewTask {
-  if (deal === undefined) return { ...row, lock: null };
+function newLock({ channel }: OutgoingRow, deal: Deal | undefined): NewLock | null {
+  if (deal === undefined) return null;
   const { fetch, tokenHash } = deal;
-  const lockDurationMs = lockDurationOn(row.channel, fetch);
-  return { ...row, lock: { workerId: fetch.workerId, tokenHash, lockDurationMs } };
+  return { workerId: fetch.workerId, tokenHash, lockDurationMs: lockDurationOn(channel, fetch) };
 }
 
-/** Field by field: a spread would take along what no worker is told, and cost more. */
-function lockedTask(row: OutgoingRow, { token, tokenHash }: Deal, lock: BornLocked): LockedTask {
-  return {
-    group: 0,
-    position: 1,
-    id: row.id,
-    channel: row.channel,
-    tenant: row.tenant,
-    module: row.module,
-    version: row.version,
-    deploymentId: row.deploymentId,
-    processId: row.processId,
-    elementId: row.elementId,
-    instanceId: row.instanceId,
-    idempotencyKey: row.idempotencyKey,
-    headers: row.headers,
-    contentType: row.contentType,
-    body: row.body,
-    generation: 1,
-    retries: row.retries,
-    priority: row.priority,
-    lockExpiresAt: lock.lockExpiresAt,
-    lockMs: lock.lockExpiresAt.getTime() - lock.createdAt.getTime(),
-    createdAt: lock.createdAt,
-    deadline: lock.deadline,
-    lockToken: token,
-    tokenHash,
-  };
+function bornTask(
+  row: OutgoingRow,
+  deal: Deal,
+  { lockExpiresAt, createdAt, deadline }: BornLocked,
+): LockedTask {
+  const lockMs = lockExpiresAt.getTime() - createdAt.getTime();
+  return lockedTask(row, { generation: 1, lockExpiresAt, lockMs, createdAt, deadline }, deal);
 }

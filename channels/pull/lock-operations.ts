@@ -6,10 +6,9 @@
  * L2 Nothing is lowered: a duration over its ceiling is refused. The deadline alone makes a lock shorter than was asked
  *    for, and the answer says until when it lasts.
  */
-import { randomBytes } from 'node:crypto';
 import { EngineError } from '../../config/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
-import { newId } from '../../engine/new-id.ts';
+import { newId } from '../../engine/primitives/new-id.ts';
 import type { Log, Meter } from '../../engine/observe.ts';
 import type { Database } from '../../engine/store/database.ts';
 import { explainRefusal } from '../../engine/store/external-tasks.ts';
@@ -22,7 +21,7 @@ import {
   type HeldLock,
 } from '../../engine/store/external-tasks-lock.ts';
 import { taskRefusal } from '../../engine/store/external-tasks-verdict.ts';
-import { hashToken, TOKEN_BYTES } from './claim-plan.ts';
+import { hashToken, newToken } from './claim-plan.ts';
 import type { PullCode } from './codes.ts';
 import type { WriteJson } from './completion-request.ts';
 import type { FetchDesk } from './fetch-desk.ts';
@@ -105,7 +104,7 @@ export class LockOperations {
     const fields = new RequestFields(body, ['workerId', 'lockDuration']);
     const workerId = fields.trimmedText('workerId', MAX_ID_LENGTH);
     const lockDurationMs = requiredLockDuration(fields, settings);
-    const lockToken = randomBytes(TOKEN_BYTES).toString('base64url');
+    const lockToken = newToken();
     const tokenHash = hashToken(lockToken);
     // Twice: what was in the way may have gone before the question what it was.
     for (let attempt = 1; attempt <= 2; attempt += 1) {

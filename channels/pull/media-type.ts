@@ -9,6 +9,7 @@ const TEXT_SUBTYPES: readonly string[] = ['xml', 'yaml', 'x-yaml', 'csv', 'x-www
 
 /** Null: the text is not a media type. Text in another charset than UTF-8 counts as bytes. */
 export function bodyFormOf(contentType: string): BodyForm | null {
+  if (contentType === 'application/json') return 'json';
   const match = MEDIA_TYPE.exec(contentType);
   if (match === null) {
     return null;

@@ -5,27 +5,16 @@
  * J1 The answer is always valid JSON: a body that says JSON or text and is not goes out as `bodyBase64`.
  */
 import { isUtf8 } from 'node:buffer';
+import { instantText } from '../../engine/primitives/instant-text.ts';
 import type { LockedTask } from './claim-plan.ts';
 import { bodyFormOf } from './media-type.ts';
 
-const HEAD = Buffer.from('{"tasks":[');
-const TAIL = Buffer.from(']}');
-const COMMA = Buffer.from(',');
-
 /** `{"tasks":[…]}` in UTF-8. */
 export function encodeFetchAnswer(tasks: readonly LockedTask[]): Buffer {
-  const parts: Uint8Array[] = [HEAD];
-  for (const [index, task] of tasks.entries()) {
-    if (index > 0) {
-      parts.push(COMMA);
-    }
-    parts.push(...encodeTask(task));
-  }
-  parts.push(TAIL);
-  return Buffer.concat(parts);
+  return Buffer.from(`{"tasks":[${tasks.map(encodeTask).join(',')}]}`);
 }
 
-function encodeTask(task: LockedTask): Uint8Array[] {
+function encodeTask(task: LockedTask): string {
   const before = JSON.stringify({
     id: task.id,
     channel: task.channel,
@@ -43,38 +32,30 @@ function encodeTask(task: LockedTask): Uint8Array[] {
     retries: task.retries,
     priority: task.priority,
     lockToken: task.lockToken,
-    lockExpiresAt: task.lockExpiresAt.toISOString(),
-    createdAt: task.createdAt.toISOString(),
+    lockExpiresAt: instantText(task.lockExpiresAt),
+    createdAt: instantText(task.createdAt),
     // Left out of the JSON where it is undefined.
     deadline: task.deadline?.toISOString(),
   });
-  const open = before.slice(0, -1);
-  const form = bodyFormOf(task.contentType);
-  if (form === 'json' && isJson(task.body)) {
-    return [Buffer.from(`${open},"body":`), task.body, Buffer.from('}')];
-  }
-  if (form === 'text' && isUtf8(task.body)) {
-    return [Buffer.from(`${open},"body":${JSON.stringify(textOf(task.body))}}`)];
-  }
-  return [Buffer.from(`${open},"bodyBase64":"${bufferOf(task.body).toString('base64')}"}`)];
+  return `${before.slice(0, -1)},${bodyField(task)}}`;
 }
 
-function isJson(body: Uint8Array): boolean {
-  if (!isUtf8(body)) {
-    return false;
+function bodyField({ contentType, body }: LockedTask): string {
+  const bytes = Buffer.isBuffer(body) ? body : Buffer.from(body);
+  const form = bodyFormOf(contentType);
+  if ((form === 'json' || form === 'text') && isUtf8(bytes)) {
+    const text = bytes.toString();
+    if (form === 'text') return `"body":${JSON.stringify(text)}`;
+    if (isJson(text)) return `"body":${text}`;
   }
+  return `"bodyBase64":"${bytes.toString('base64')}"`;
+}
+
+function isJson(text: string): boolean {
   try {
-    JSON.parse(textOf(body));
+    JSON.parse(text);
     return true;
   } catch {
     return false;
   }
-}
-
-function bufferOf(body: Uint8Array): Buffer {
-  return Buffer.from(body.buffer, body.byteOffset, body.byteLength);
-}
-
-function textOf(body: Uint8Array): string {
-  return bufferOf(body).toString('utf8');
 }

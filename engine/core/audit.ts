@@ -104,10 +104,8 @@ export function messageFacts(
   trigger: number | undefined,
 ): HistoryEffect['detail'] {
   const { id } = event;
-  return {
-    ...(dedupKey === undefined ? {} : keyFacts(scope, dedupKey, payload, sourceOf(node, trigger))),
-    ...(typeof id === 'string' ? { eventId: id } : {}),
-  };
+  const facts = dedupKey === undefined ? {} : keyFacts(scope, dedupKey, payload, sourceOf(node, trigger));
+  return typeof id === 'string' ? { eventId: id, ...facts } : facts;
 }
 
 function keyFacts(

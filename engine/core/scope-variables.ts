@@ -60,7 +60,7 @@ export function define(scope: LiveScope, name: string, value: Value): void {
   scope.writes.count += 1;
   if (!scope.areVariablesOwned) {
     countCopy(scope, scope.variables);
-    scope.variables = { ...scope.variables, [name]: value };
+    scope.variables = mergeContext(scope.variables, { [name]: value });
     scope.areVariablesOwned = true;
     return;
   }

@@ -36,18 +36,36 @@ interface StoredScope extends Scope {
 
 /** The parts are left out: they have texts of their own. Without a keeper everything is in the text. */
 export function encodeSnapshot(snapshot: Snapshot, keeper: ValueKeeper | null = null): string {
-  const { parts: _, ...main } = snapshot;
-  const { formatVersion, instanceId, deploymentId, processId, status, nextSequence, scopes, ...rest } = main;
+  const { scopes } = snapshot;
+  if (keeper === null) return textOf(snapshot, scopes.map(inOrder));
+  const isKept = (value: Value): boolean => keeper.idOf(value) !== null;
+  if (!scopes.some(({ variables }) => Object.values(variables).some(isKept))) {
+    // Nearly all are smaller as a whole than one large value.
+    const whole = textOf(snapshot, scopes.map(inOrder));
+    if (whole.length < LARGE_VALUE_LENGTH) return whole;
+  }
+  return textOf(
+    snapshot,
+    scopes.map((scope) => withoutLarge(scope, keeper)),
+  );
+}
+
+function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
   return stringifyWithValues({
-    formatVersion,
-    instanceId,
-    deploymentId,
-    processId,
-    status,
-    nextSequence,
-    scopes: keeper === null ? scopes.map(inOrder) : scopes.map((scope) => withoutLarge(scope, keeper)),
-    ...rest,
-  });
+    formatVersion: snapshot.formatVersion,
+    instanceId: snapshot.instanceId,
+    deploymentId: snapshot.deploymentId,
+    processId: snapshot.processId,
+    status: snapshot.status,
+    nextSequence: snapshot.nextSequence,
+    scopes,
+    tokens: snapshot.tokens,
+    waits: snapshot.waits,
+    compensations: snapshot.compensations,
+    aliases: snapshot.aliases,
+    replyTo: snapshot.replyTo,
+    failure: snapshot.failure,
+  } satisfies Record<keyof StoredSnapshot, unknown>);
 }
 
 function inOrder({ id, parentId, elementId, ownerTokenId, variables, ...rest }: Scope): Scope {
@@ -98,7 +116,11 @@ export function parseSnapshot(text: string): StoredSnapshot {
 
 /** The ids of the large variables that the snapshot names, each once. */
 export function valueIds({ scopes }: StoredSnapshot): ReadonlySet<string> {
-  return new Set(scopes.flatMap(({ largeValues }) => Object.values(largeValues ?? {})));
+  const ids = new Set<string>();
+  for (const { largeValues } of scopes) {
+    if (largeValues !== undefined) for (const id of Object.values(largeValues)) ids.add(id);
+  }
+  return ids;
 }
 
 /** Puts the large variables back. @param find gives the value of an id, or throws */

@@ -6,7 +6,7 @@ import type {
   SourceDefinition,
   StartEvent,
 } from '../../definitions/model.ts';
-import { isContext, type Context, type Value } from '../../definitions/value.ts';
+import { mergeContext, isContext, type Context, type Value } from '../../definitions/value.ts';
 import { evaluateAliases, registerAliases } from './aliases.ts';
 import { auditMessage, messageFacts } from './audit.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
@@ -156,7 +156,7 @@ function unstarted(
   const declared: Context = Object.fromEntries([...process.variables.keys()].map((name) => [name, null]));
   const source = node === null ? null : sourceOf(node, stimulus.trigger);
   const received: Context = message === null ? {} : receivedVariables(source, message.payload);
-  const variables: Context = { ...declared, ...stimulus.variables, ...received };
+  const variables: Context = mergeContext(mergeContext(declared, stimulus.variables), received);
   return {
     formatVersion: 1,
     instanceId: context.instanceId,

@@ -360,7 +360,7 @@ export class Step {
     payload?: Value,
   ): void {
     const entry = { kind: 'history', event, elementId, detail } as const;
-    this.effects.push(payload === undefined ? entry : { ...entry, payload });
+    this.effects.push(payload === undefined ? entry : { payload, ...entry });
   }
 
   // --- records of data stores --------------------------------------------------------------------
@@ -382,7 +382,7 @@ export class Step {
   /** A token begins a phase: if it fails, what it has written to data stores since is not written. */
   beginPhase(): void {
     this.#phaseStart = this.effects.length;
-    this.#phaseRecords.length = 0;
+    if (this.#phaseRecords.length > 0) this.#phaseRecords.length = 0;
   }
 
   /** The phase has failed, and a retry will do it again from its beginning. */

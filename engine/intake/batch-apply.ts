@@ -84,8 +84,9 @@ export function aliasText(key: AliasKey): string {
   return JSON.stringify([key.tenant, key.module, key.name, key.value]);
 }
 
+/** No text that the database holds has a NUL. */
 export function inboxText(key: InboxKey): string {
-  return JSON.stringify([key.tenant, key.module, key.channel, key.dedupKey]);
+  return `${key.tenant}\0${key.module}\0${key.channel}\0${key.dedupKey}`;
 }
 
 export function applyTurns(turns: readonly ReadyTurn[], state: LockedState): Applied {
@@ -336,8 +337,8 @@ class ApplyPass {
     return { kind: 'applied', instanceIds: attempts.map((attempt) => attempt.work.origin.id) };
   }
 
-  #startWork(target: StartTarget): InstanceWork {
-    return new InstanceWork({ ...target, id: target.instanceId }, null, 0, null);
+  #startWork({ instanceId: id, tenant, module, deploymentId, processId }: StartTarget): InstanceWork {
+    return new InstanceWork({ id, tenant, module, deploymentId, processId }, null, 0, null);
   }
 
   /** Aliases belong to the module of the process that registers them, which may be a called one. */

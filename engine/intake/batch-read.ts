@@ -35,7 +35,7 @@ import type { PartsRead, StoredPart } from './instance-parts.ts';
 import type { LargeValues } from './large-values.ts';
 import { lockLetters } from './dead-letter-settlements.ts';
 import { lockTriggers, type LockedTriggers } from './trigger-settlements.ts';
-import type { Settlement } from './turn.ts';
+import { isResult, type Settlement } from './turn.ts';
 
 /** Over the batch's own connection: there may be no other one, and to wait for it would never end. */
 export type LoadModel = (deploymentId: string, runner: StatementRunner) => Promise<PackageModel | null>;
@@ -64,12 +64,13 @@ export async function lockSettlements(
   settlements: readonly Settlement[],
 ): Promise<LockedSettlements> {
   const lockedElsewhere = new Set<string>();
+  const others = settlements.filter((settles) => settles.kind !== 'task');
   const [{ tasks, receipts }, timers, outboxIds, triggers, deadLetterIds] = await Promise.all([
     lockTasks(runner, settlements, lockedElsewhere),
-    lockDueTimers(runner, settlements, lockedElsewhere),
-    lockOutbox(runner, settlements, lockedElsewhere),
-    lockTriggers(runner, settlements, lockedElsewhere),
-    lockLetters(runner, settlements, lockedElsewhere),
+    lockDueTimers(runner, others, lockedElsewhere),
+    lockOutbox(runner, others, lockedElsewhere),
+    lockTriggers(runner, others, lockedElsewhere),
+    lockLetters(runner, others, lockedElsewhere),
   ]);
   return { tasks, receipts, timers, outboxIds, deadLetterIds, lockedElsewhere, ...triggers };
 }
@@ -81,9 +82,11 @@ async function lockTasks(
 ): Promise<Pick<LockedSettlements, 'tasks' | 'receipts'>> {
   const tasks = new Map<string, TaskForCompletion>();
   const receipts = new Map<string, Receipt[]>();
-  const ids = unique(settlements.flatMap((settles) => (settles.kind === 'task' ? [settles.taskId] : [])));
+  const ends = settlements.filter((settles) => settles.kind === 'task');
+  const ids = unique(ends.map(({ taskId }) => taskId));
   if (ids.length === 0) return { tasks, receipts };
-  for (const task of await lockTasksForCompletion(runner, ids)) tasks.set(task.id, task);
+  const withBody = ends.filter((end) => isResult(end) && end.result === null).map(({ taskId }) => taskId);
+  for (const task of await lockTasksForCompletion(runner, ids, withBody)) tasks.set(task.id, task);
   const missing = ids.filter((id) => !tasks.has(id));
   if (missing.length === 0) return { tasks, receipts };
   for (const id of await taskExists(runner, missing)) lockedElsewhere.add(id);
@@ -169,7 +172,6 @@ export class BatchState implements LockedState {
 
   /** Answers the ids of the instances that hold one of the values. */
   async readAliases(keys: readonly AliasKey[]): Promise<readonly string[]> {
-    if (keys.length === 0) return [];
     const rows = await findInstancesByAlias(this.#runner, keys);
     for (const row of rows) {
       const text = aliasText(row);
@@ -201,13 +203,13 @@ export class BatchState implements LockedState {
 
   async #takeInstances(locked: readonly LockedInstance[]): Promise<void> {
     for (const instance of locked) this.instances.set(instance.id, instance);
+    const deploymentIds = locked.map((instance) => instance.deploymentId);
     for (const [id, read] of await this.#largeValues.read(this.#runner, locked)) {
       this.snapshots.set(id, read.snapshot);
       this.valueIds.set(id, read.valueIds);
+      for (const called of calledIn(read.snapshot)) deploymentIds.push(called);
     }
-    await this.loadModels(locked.map((instance) => instance.deploymentId));
-    const snapshots = locked.flatMap(({ id }) => this.snapshots.get(id) ?? []);
-    await this.loadModels(snapshots.flatMap(calledIn));
+    await this.loadModels(deploymentIds);
   }
 
   /** Parts of instances that are locked. Those that were asked for before are not read again. */
@@ -271,7 +273,6 @@ export class BatchState implements LockedState {
 
   /** Deployments that instances are to be migrated to. */
   async readMigrationTargets(deploymentIds: readonly string[]): Promise<void> {
-    if (deploymentIds.length === 0) return;
     for (const id of await findMigrationTargets(this.#runner, unique(deploymentIds))) {
       this.migrationTargets.add(id);
     }

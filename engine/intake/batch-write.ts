@@ -4,7 +4,7 @@
  */
 import type { PackageModel } from '../../definitions/package-model.ts';
 import type { Snapshot } from '../core/snapshot.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../primitives/new-id.ts';
 import { holdInstances, type Receipt } from '../store/external-tasks-settle.ts';
 import { deleteValues, insertValues } from '../store/instance-values.ts';
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../store/outbox.ts';
@@ -153,7 +153,7 @@ function writeMain(
   const rows: TurnWrites = {
     inserts: kept.filter(({ isNew }) => isNew).map(({ write }) => write),
     updates: kept.filter(({ isNew }) => !isNew).map(({ write }) => write),
-    inbox: settled.inbox.map((row) => ({ ...row, reply: takeReply(replies, row) })),
+    inbox: settled.inbox.map((row) => ({ reply: takeReply(replies, row), ...row })),
     taskIds: settled.taskIds,
     receipts: settled.receipts,
     history: historyOf(works, options),
@@ -183,15 +183,14 @@ function historyOf(
   works: readonly InstanceWork[],
   { dropsEnded, keepsHistory, maxAuditBytes }: WriteOptions,
 ): HistoryRow[] {
-  return works
-    .filter((work) => !(dropsEnded && work.hasEnded) || keepsHistory)
-    .flatMap((work) =>
-      work.journal.map(({ turn, entries }) => ({
-        instanceId: work.origin.id,
-        turn,
-        entries: journalText(entries, maxAuditBytes),
-      })),
-    );
+  const rows: HistoryRow[] = [];
+  for (const work of works) {
+    if (dropsEnded && work.hasEnded && !keepsHistory) continue;
+    for (const { turn, entries } of work.journal) {
+      rows.push({ instanceId: work.origin.id, turn, entries: journalText(entries, maxAuditBytes) });
+    }
+  }
+  return rows;
 }
 
 function snapshotOf({ snapshot, origin }: InstanceWork): Snapshot {
@@ -202,8 +201,13 @@ function snapshotOf({ snapshot, origin }: InstanceWork): Snapshot {
 function instanceWriteOf(work: InstanceWork, { text }: WrittenSnapshot): InstanceWrite {
   const { status, failure: recorded } = snapshotOf(work);
   const failure = status === 'failed' ? recorded : null;
+  const { id, deploymentId, tenant, module, processId } = work.origin;
   return {
-    ...work.origin,
+    id,
+    deploymentId,
+    tenant,
+    module,
+    processId,
     status,
     snapshot: text,
     turn: work.turn,
@@ -226,7 +230,7 @@ function repliesByKey(
       continue;
     const { tenant, module } = work.origin;
     const key = { tenant, module, channel: address.channel, dedupKey: address.dedupKey };
-    replies.set(inboxText(key), { ...key, reply: work.reply });
+    replies.set(inboxText(key), { reply: work.reply, ...key });
   }
   return replies;
 }
@@ -235,6 +239,7 @@ function takeReply(
   replies: Map<string, InboxKey & { readonly reply: StoredReply }>,
   key: InboxKey,
 ): StoredReply | null {
+  if (replies.size === 0) return null;
   const text = inboxText(key);
   const found = replies.get(text);
   replies.delete(text);
@@ -247,7 +252,7 @@ function writeAliases(
   models: ReadonlyMap<string, PackageModel>,
 ): Promise<unknown>[] {
   const rows = works
-    .filter((work) => !work.hasEnded)
+    .filter((work) => !work.hasEnded && work.aliases.length > 0)
     .flatMap((work) =>
       work.aliases.map(({ deploymentId, name, value, isUnique }) => {
         const identity = models.get(deploymentId)?.identity;
@@ -283,11 +288,11 @@ function writeDeliveries(
 /** Asks again for what was withdrawn, so COMMIT waits for it. */
 function writeWithdrawals(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
   const cancelledIds = works.filter((work) => work.isCancelled).map((work) => work.origin.id);
-  const withdrawn = works.flatMap((work) =>
-    work.isCancelled
-      ? []
-      : work.withdrawnKeys.map((idempotencyKey) => ({ instanceId: work.origin.id, idempotencyKey })),
-  );
+  const withdrawn = works
+    .filter((work) => !work.isCancelled && work.withdrawnKeys.length > 0)
+    .flatMap((work) =>
+      work.withdrawnKeys.map((idempotencyKey) => ({ instanceId: work.origin.id, idempotencyKey })),
+    );
   const writes: Promise<unknown>[] = [];
   if (withdrawn.length > 0) writes.push(withdrawDeliveries(runner, withdrawn));
   if (cancelledIds.length > 0) writes.push(withdrawInstances(runner, cancelledIds));

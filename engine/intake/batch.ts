@@ -13,21 +13,19 @@ import type { CostLimits } from '../../definitions/feel.ts';
 import { EngineError } from '../../config/engine-error.ts';
 import type { Database, Transaction } from '../store/database.ts';
 import { graceRejectedTasks } from '../store/external-tasks-settle.ts';
-import type { InboxKey } from '../store/turn-inbox.ts';
 import { isWriteConflict } from '../store/turn-writes.ts';
 import type { Parking } from '../transport.ts';
 import type { Log, Meter } from '../observe.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
 import { applyTurns, type Applied, type ReadyTurn } from './batch-apply.ts';
+import { knownOf, reachOf } from './batch-reach.ts';
 import { BatchState, lockSettlements, type LoadModel } from './batch-read.ts';
 import { writeBatch, type Written } from './batch-write.ts';
 import type { LargeValues } from './large-values.ts';
-import { migrationTargetOf } from './migration-target.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import type { DirectSinks } from './outgoing.ts';
-import { partsOf } from './turn-parts.ts';
 import { afterTurn, TurnSorting, type PlanCompletion } from './turn-sorting.ts';
-import { isResult, type InstanceAfterTurn, type TurnAnswer, type TurnRequest } from './turn.ts';
+import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from './turn.ts';
 import { WriteConflict } from './write-conflict.ts';
 
 /** How often a batch runs again because another commit took a key; each time it sees one more. */
@@ -157,15 +155,13 @@ async function attempt(
   parkings: Parking[],
 ): Promise<Outcome> {
   const state = new BatchState(transaction, options);
+  const known = knownOf(turns);
   // One round trip: the instances that the turns are known to reach are locked behind what the turns settle.
   const [locked] = await Promise.all([
-    lockSettlements(
-      transaction,
-      turns.flatMap((turn) => (turn.settles === null ? [] : [turn.settles])),
-    ),
-    state.readInbox(keysOf(turns), resultsOf(turns)),
-    state.lockOfTasks(tasksOf(turns)),
-    state.lock(instancesOf(turns)),
+    lockSettlements(transaction, known.settlements),
+    state.readInbox(known.keys, known.resultIds),
+    state.lockOfTasks(known.taskIds),
+    state.lock(known.instanceIds),
   ]);
   const tasks = [...locked.tasks.values()];
   await state.lock(tasks.map((task) => task.instanceId));
@@ -191,49 +187,17 @@ async function attempt(
   return { answers, written, instances };
 }
 
-/** The keys under which messages are, or will be, recorded; the results of tasks have their tasks' own. */
-function keysOf(turns: readonly TurnRequest[]): InboxKey[] {
-  return turns.flatMap((turn) => (turn.settles?.kind === 'task' ? [] : (turn.dedup ?? [])));
-}
-
-function tasksOf(turns: readonly TurnRequest[]): string[] {
-  return turns.flatMap(({ settles }) => (settles?.kind === 'task' ? [settles.taskId] : []));
-}
-
-/** What is no result is not recorded as one. */
-function resultsOf(turns: readonly TurnRequest[]): string[] {
-  return turns.flatMap(({ settles }) =>
-    settles?.kind === 'task' && isResult(settles) ? [settles.taskId] : [],
-  );
-}
-
-function instancesOf(turns: readonly TurnRequest[]): string[] {
-  return turns.flatMap((turn) =>
-    turn.targets.flatMap((target) => (target.kind === 'instance' ? [target.instanceId] : [])),
-  );
-}
-
 /** Applies, looks up what turned out to be missing, and applies again until nothing is. */
 async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): Promise<Applied> {
-  const ids: string[] = [];
-  const aliasKeys = ready.flatMap((turn) =>
-    turn.targets.flatMap((target) => (target.kind === 'alias' ? target.keys : [])),
-  );
-  ids.push(...(await state.readAliases(aliasKeys)));
-  const deploymentIds: string[] = [];
-  for (const target of ready.flatMap((turn) => turn.targets)) {
-    if (target.kind === 'instance') ids.push(target.instanceId);
-    if (target.kind === 'start') deploymentIds.push(target.deploymentId);
-  }
-  await state.lock(ids);
+  const { instanceIds, aliasKeys, deploymentIds, migrationTargetIds, parts } = reachOf(ready);
+  if (aliasKeys.length > 0) instanceIds.push(...(await state.readAliases(aliasKeys)));
+  await state.lock(instanceIds);
   await state.loadModels(deploymentIds);
-  await state.readMigrationTargets(
-    ready.flatMap((turn) => turn.targets.flatMap((target) => migrationTargetOf(target) ?? [])),
-  );
-  await state.readParts(ready.flatMap(partsOf));
+  if (migrationTargetIds.length > 0) await state.readMigrationTargets(migrationTargetIds);
+  if (parts.length > 0) await state.readParts(parts);
   for (let pass = 1; ; pass += 1) {
     const applied = applyTurns(ready, state);
-    if (!(await state.supply(applied.needs))) return applied;
+    if (applied.needs.count === 0 || !(await state.supply(applied.needs))) return applied;
     if (pass === maxPasses && ready.length > 1) throw new CarriedAlone(applied.lacking);
   }
 }

@@ -65,11 +65,12 @@ function isSendable(channel: ChannelDefinition | undefined): boolean {
 
 /** The deployments whose processes run in the scopes, called ones inside called ones included. */
 export function calledDeployments(scopes: readonly Scope[]): readonly string[] {
-  return scopes.flatMap(({ called }) => (called === undefined ? [] : [called.deploymentId]));
+  return scopes.map(({ called }) => called?.deploymentId).filter((id) => id !== undefined);
 }
 
 /** Those of a snapshot and of the parts that were loaded with it. */
-export function calledIn({ scopes, parts = [] }: Snapshot): readonly string[] {
+export function calledIn({ scopes, parts }: Snapshot): readonly string[] {
+  if (parts === undefined) return calledDeployments(scopes);
   return [...calledDeployments(scopes), ...parts.flatMap((part) => calledDeployments(part.scopes))];
 }
 

@@ -18,7 +18,7 @@ export type DecodedChannel = Pick<ChannelDefinition, 'name' | 'codec' | 'schemaN
 
 /** The media type without parameters, in lower case. */
 export function mediaType(contentType: string | null): string | null {
-  if (contentType === null) return null;
+  if (contentType === null || contentType === 'application/json') return contentType;
   const end = contentType.indexOf(';');
   const type = (end < 0 ? contentType : contentType.slice(0, end)).trim().toLowerCase();
   return type === '' ? null : type;

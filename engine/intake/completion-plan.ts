@@ -4,6 +4,7 @@
  */
 import { EngineError } from '../../config/engine-error.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
+import { InvariantError } from '../core/invariant-error.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import { decodeVariables, type DecodedChannel } from './codec.ts';
 import type { TaskForCompletion } from '../store/external-tasks-settle.ts';
@@ -35,7 +36,8 @@ export function planCompletion(
       return toCall(task, { kind: 'callFailed', key: task.idempotencyKey, ...settlement.failure });
     }
     if (settlement.bpmnError !== undefined) return toCall(task, callErrorOf(task, settlement.bpmnError));
-    const content = settlement.result ?? { contentType: task.contentType, body: task.body };
+    const content = settlement.result ?? task;
+    if (content.body === null) throw new InvariantError(`the body of task ${task.id} was not read`);
     const decoded = decodeMessage(channel, {
       tenant: task.tenant,
       module: task.module,

@@ -5,8 +5,8 @@
  * C2 `ACCEPTED` is said only for the result, or BPMN error, that the instance received; its repetition under the same
  *    completion id is answered the same. A task ends once: whatever else is said of it later is a conflict.
  */
-import { createHash, hash } from 'node:crypto';
 import { EngineError } from '../../config/engine-error.ts';
+import { sha256 } from '../primitives/sha256.ts';
 import type { Receipt, TaskForCompletion } from '../store/external-tasks-settle.ts';
 import { judgeAbsence, judgeLock, taskRefusal } from '../store/external-tasks-verdict.ts';
 import type { TaskFacts, TaskSettlement } from './turn.ts';
@@ -28,7 +28,7 @@ export function judgeCompletion(
     return isLockedElsewhere ? { kind: 'busy' } : judgeByReceipts(settlement, receipts);
   }
   const { lockToken, workerId } = settlement;
-  const tokenHash = lockToken === null ? null : hash('sha256', lockToken, 'buffer');
+  const tokenHash = lockToken === null ? null : sha256(lockToken);
   const verdict = judgeLock(task, workerId, tokenHash);
   if (verdict === 'HOLDS_LOCK') return { kind: 'holds', task };
   return { kind: 'refused', error: taskRefusal(verdict, task.id) };
@@ -63,19 +63,17 @@ function judgeByReceipts(settlement: TaskSettlement, receipts: readonly Receipt[
 
 /** SHA-256 over content type and body; a completion without a result, and what is none, have hashes of their own. */
 export function completionHash(settlement: TaskSettlement): Buffer {
-  const sum = createHash('sha256');
-  if (settlement.failure !== undefined) return sum.update(`failure\n${settlement.failure.code}`).digest();
-  if (settlement.bpmnError !== undefined) {
-    const { code, message, variables } = settlement.bpmnError;
-    sum
-      .update('bpmn-error\n')
-      .update(JSON.stringify([code, message]))
-      .update('\n');
-    return sum.update(variables ?? 'none').digest();
+  const { failure, bpmnError, result } = settlement;
+  if (failure !== undefined) return hashOf(`failure\n${failure.code}`, null);
+  if (bpmnError !== undefined) {
+    const { code, message, variables } = bpmnError;
+    return hashOf(`bpmn-error\n${JSON.stringify([code, message])}\n`, variables ?? Buffer.from('none'));
   }
-  if (settlement.result === null) return sum.update('original').digest();
-  const { contentType, body } = settlement.result;
-  return sum.update('result\n').update(contentType).update('\n').update(body).digest();
+  return result === null ? hashOf('original', null) : hashOf(`result\n${result.contentType}\n`, result.body);
+}
+
+function hashOf(head: string, body: Uint8Array | null): Buffer {
+  return sha256(body === null ? head : Buffer.concat([Buffer.from(head), body]));
 }
 
 /** A refusal of the inbound path, as the worker sees it. The task stays. */

@@ -2,7 +2,7 @@
 import type { EngineError } from '../../config/engine-error.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../primitives/new-id.ts';
 import type { DeadLetterWrite } from '../store/dead-letters.ts';
 import type { InboundDelivery } from '../transport.ts';
 import { decodeMessage } from './decode.ts';

@@ -19,8 +19,8 @@ export function decodeMessage(channel: DecodedChannel, delivery: InboundDelivery
   if (mediaType(delivery.contentType) === cloudEventType) return decodeStructured(channel, delivery, headers);
   const payload = decodeBody(channel, delivery.contentType, delivery.body);
   const event: Record<string, Value> = {};
-  for (const [name, value] of Object.entries(headers)) {
-    if (name.startsWith('ce-')) event[name.slice(3)] = value;
+  for (const name of Object.keys(headers)) {
+    if (name.startsWith('ce-')) event[name.slice(3)] = headers[name] ?? null;
   }
   return { payload, headers, event, messageType: headers['message-type'] ?? text(event['type']) };
 }
@@ -52,8 +52,8 @@ function decodeStructured(
 
 function cleanHeaders(headers: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
   const kept: Record<string, string> = {};
-  for (const [name, value] of Object.entries(headers)) {
-    if (!reservedHeaders.has(name)) kept[name] = value;
+  for (const name of Object.keys(headers)) {
+    if (!reservedHeaders.has(name)) kept[name] = headers[name] ?? '';
   }
   return kept;
 }

@@ -70,11 +70,11 @@ export function dedupKeyOf(
 
 /** The message with what its turn's history says of its key. */
 export function withKey(
-  message: InboundMessage,
+  { payload, headers, event, messageType }: InboundMessage,
   text: string | null,
   expression: CompiledExpression | null = null,
 ): InboundMessage {
-  return { ...message, dedupKey: text === null ? null : { text, expression } };
+  return { payload, headers, event, messageType, dedupKey: text === null ? null : { text, expression } };
 }
 
 /** The key of an `Idempotency-Key` header. @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */

@@ -68,6 +68,11 @@ export class InstanceParts {
     return this.#mayBeStored || this.#read.size > 0;
   }
 
+  /** Some were read or made. */
+  get areAny(): boolean {
+    return this.#present.size + this.#read.size > 0;
+  }
+
   writes(instanceId: string): PartWrites {
     const inserts: PartWrite[] = [];
     const updates: PartWrite[] = [];

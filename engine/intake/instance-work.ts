@@ -88,18 +88,18 @@ export class InstanceWork {
   /** The snapshot for a turn, with the parts that it is given. */
   snapshotWith(choice: PartChoice): Snapshot | null {
     const parts = this.parts.chosen(choice);
-    return this.snapshot === null || parts.length === 0 ? this.snapshot : { ...this.snapshot, parts };
+    return this.snapshot === null || parts.length === 0 ? this.snapshot : { parts, ...this.snapshot };
   }
 
   /** Takes one applied turn in. `cause` says what brought it, for the journal; `choice` what it was given. */
   apply(
-    { parts, ...snapshot }: Snapshot,
+    snapshot: Snapshot,
     effects: readonly Effect[],
     cause: JournalEntry | null,
     choice: PartChoice,
   ): void {
-    this.snapshot = snapshot;
-    const { deploymentId } = snapshot;
+    const { deploymentId, parts } = snapshot;
+    this.snapshot = parts === undefined ? snapshot : withoutParts(snapshot);
     if (deploymentId !== this.origin.deploymentId) this.origin = { ...this.origin, deploymentId };
     this.parts.replace(choice, parts ?? []);
     this.turn += 1;
@@ -195,6 +195,10 @@ export class InstanceWork {
       bodyBase64: Buffer.from(encoded.body).toString('base64'),
     };
   }
+}
+
+function withoutParts({ parts: _, ...snapshot }: Snapshot): Snapshot {
+  return snapshot;
 }
 
 function entryOf({ event, elementId, detail, payload }: HistoryEffect): JournalEntry {

@@ -234,7 +234,7 @@ export class Intake
       case 'duplicate':
       case 'replayed':
         if (answer.task === null) break;
-        return { ...answer.task, outcome: answer.kind === 'duplicate' ? 'DUPLICATE' : 'ACCEPTED' };
+        return { outcome: answer.kind === 'duplicate' ? 'DUPLICATE' : 'ACCEPTED', ...answer.task };
       case 'gone':
       case 'previewed':
         break;

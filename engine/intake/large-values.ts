@@ -103,6 +103,7 @@ export class LargeValues {
         return id;
       },
     });
+    if (kept.size === 0 && known.size === 0) return { text, inserts: [], deletes: [] };
     const inserts = [...kept]
       .filter(([id]) => !known.has(id))
       .map(([id, value]) => ({ instanceId, id, data: texts.get(id) ?? encodeValue(value) }));

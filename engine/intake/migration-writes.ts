@@ -24,7 +24,9 @@ export function writeMigrations(
   models: ReadonlyMap<string, PackageModel>,
 ): MigrationWrites {
   // Of an ended instance there are none: its calls were withdrawn.
-  const calls = works.flatMap((work) => migratedCalls(work, models));
+  const calls = works
+    .filter((work) => work.migratedCalls.size > 0)
+    .flatMap((work) => migratedCalls(work, models));
   const failures = works.flatMap(movedFailure);
   const writes: Promise<unknown>[] = [];
   let fetchable: Promise<ReadonlyMap<string, number>> = Promise.resolve(new Map());

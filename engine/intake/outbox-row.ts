@@ -5,7 +5,7 @@
 import type { Settings } from '../../config/settings.ts';
 import type { PackageModel } from '../../definitions/package-model.ts';
 import type { SendEffect } from '../core/effect.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../primitives/new-id.ts';
 import type { OutboxRow } from '../store/outbox.ts';
 import { encodeBody } from './codec.ts';
 import type { InstanceOrigin } from './instance-work.ts';

@@ -7,7 +7,7 @@ import { parseWithValues } from '../../definitions/value-codec.ts';
 import { ownProperty, type Context, type Value } from '../../definitions/value.ts';
 import type { Stimulus } from '../core/stimulus.ts';
 import type { ConditionalStart, ProcessAddress } from '../deployments/start-points.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../primitives/new-id.ts';
 import type { DueSignal } from '../store/signals.ts';
 import type { DueStartTimer } from '../store/start-timers.ts';
 import type { InboxKey } from '../store/turn-inbox.ts';

@@ -12,7 +12,7 @@ import { aliasText } from '../core/aliases.ts';
 import type { AliasValue, ReplyAddress } from '../core/snapshot.ts';
 import type { InboundMessage } from '../core/stimulus.ts';
 import { matchStarts, type ChannelRoute, type StartRoute } from '../deployments/routing.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../primitives/new-id.ts';
 import type { AliasKey } from '../store/turn-aliases.ts';
 import { evaluateOverMessage } from './dedup.ts';
 import { instanceOfKey } from './implicit-key.ts';

@@ -10,7 +10,9 @@ import { expectCount, WriteConflict } from './write-conflict.ts';
 
 /** Of an ended instance nothing is kept: its parts are of use to a running one only. */
 export function writeParts(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
-  const changes = works.filter((work) => !work.hasEnded).map((work) => work.parts.writes(work.origin.id));
+  const changes = works
+    .filter((work) => !work.hasEnded && work.parts.areAny)
+    .map((work) => work.parts.writes(work.origin.id));
   const inserts = changes.flatMap((change) => change.inserts);
   const updates = changes.flatMap((change) => change.updates);
   const deletes = changes.flatMap((change) => change.deletes);

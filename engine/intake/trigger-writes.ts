@@ -36,7 +36,7 @@ export function writeTriggers(
   settled: SettledTriggers,
 ): TriggerWrites {
   const { begun, ended } = waitChanges(works);
-  const thrown = works.flatMap(thrownBy);
+  const thrown = works.filter((work) => work.signals.length > 0).flatMap(thrownBy);
   const repaired = works.filter(wasFailed);
   const repairedIds = repaired.filter((work) => !work.hasEnded).map(({ origin }) => origin.id);
   const endedIds = repaired.filter((work) => work.hasEnded).map(({ origin }) => origin.id);
@@ -76,6 +76,7 @@ function waitChanges(works: readonly InstanceWork[]): {
   const begun: SignalWait[] = [];
   const ended: SignalWait[] = [];
   for (const { origin, readSnapshot, snapshot } of works) {
+    if (!waitsForSignal(readSnapshot) && !waitsForSignal(snapshot)) continue;
     const before = signalNames(readSnapshot);
     const after = signalNames(snapshot);
     const wait = (name: string): SignalWait => ({ tenant: origin.tenant, name, instanceId: origin.id });
@@ -83,6 +84,10 @@ function waitChanges(works: readonly InstanceWork[]): {
     for (const name of before) if (!after.has(name)) ended.push(wait(name));
   }
   return { begun, ended };
+}
+
+function waitsForSignal(snapshot: Snapshot | null): boolean {
+  return snapshot?.waits.some((wait) => wait.kind === 'signal') === true;
 }
 
 /** The waits for signals of a snapshot are never in its parts. */

@@ -133,7 +133,9 @@ export class TurnQueue implements Service {
     this.#inFlight += 1;
     return new Promise<TurnAnswer>((resolve, reject) => {
       this.#push({
-        ...{ request, shardKey: request.shardKey, isContinuing },
+        request,
+        shardKey: request.shardKey,
+        isContinuing,
         answer: (answer) => {
           this.#settled();
           resolve(answer);

@@ -7,6 +7,7 @@
  *    completion leaves its task where it is.
  */
 import { EngineError } from '../../config/engine-error.ts';
+import { instantText } from '../primitives/instant-text.ts';
 import type { Receipt, TaskForCompletion } from '../store/external-tasks-settle.ts';
 import { taskRefusal } from '../store/external-tasks-verdict.ts';
 import type { Applied, ReadyTurn } from './batch-apply.ts';
@@ -169,11 +170,13 @@ export class TurnSorting {
   ): ReadyTurn | null {
     this.#takenTasks.add(task.id);
     try {
-      const plan = this.#planCompletionOf(task, settles, nowMs);
+      const { targets, isBroadcast, settlesOnly } = this.#planCompletionOf(task, settles, nowMs);
       return {
-        ...plan,
         index,
+        targets,
+        isBroadcast,
         dedup: this.#dedupOf(turn),
+        settlesOnly,
         settlesDelivery: true,
         partId: null,
         cause: taskEntry(task, settles),
@@ -223,7 +226,7 @@ export class TurnSorting {
       if (result.kind === 'duplicate')
         return { kind: 'duplicate', instanceId: result.instanceId, key: dedup, task: facts };
       const recordedFor = result.instanceIds[0] ?? task?.instanceId;
-      if (dedup !== null && recordedFor !== undefined) inbox.push({ ...dedup, instanceId: recordedFor });
+      if (dedup !== null && recordedFor !== undefined) inbox.push({ instanceId: recordedFor, ...dedup });
       return { kind: 'applied', instances: instancesOf(result.instanceIds, applied), task: facts };
     });
     return {
@@ -259,10 +262,10 @@ export class TurnSorting {
 }
 
 function instancesOf(ids: readonly string[], applied: Applied): InstanceAfterTurn[] {
-  return ids.flatMap((id) => {
-    const work = applied.works.get(id);
-    return work === undefined ? [] : [afterTurn(work)];
-  });
+  return ids
+    .map((id) => applied.works.get(id))
+    .filter((work) => work !== undefined)
+    .map(afterTurn);
 }
 
 function factsOf(task: TaskForCompletion): TaskFacts {
@@ -308,8 +311,8 @@ function taskEntry(
       channel: task.channel,
       workerId: task.lockOwner,
       attempts: task.generation,
-      parkedAt: task.createdAt.toISOString(),
-      lockedAt: task.lockedAt?.toISOString() ?? null,
+      parkedAt: instantText(task.createdAt),
+      lockedAt: task.lockedAt === null ? null : instantText(task.lockedAt),
       ...(completionId === null ? {} : { completionId }),
       // Of the attempts before: of several failures the last one.
       ...(lastError === null ? {} : { lastError: cutText(lastError) }),

@@ -10,7 +10,7 @@
  */
 import type { Settings } from '../../config/settings.ts';
 import type { LoopbackPort } from '../intake/ports.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../primitives/new-id.ts';
 import type { Log, Meter } from '../observe.ts';
 import { deleteOutboxRows } from '../store/outbox.ts';
 import type { Poisoning, Reschedule } from '../store/outbox-delivery.ts';

@@ -10,65 +10,57 @@ import type { Statement } from './database.ts';
 
 interface ElementType {
   readonly oid: number;
-  /** The bytes that the element takes, or -1: it is not one that is encoded here. */
-  readonly sizeOf: (value: unknown) => number;
-  /** Writes an element of known size. */
-  readonly write: (into: Buffer, offset: number, value: never) => void;
+  /** The most bytes that the element can take, or -1: it is not one that is encoded here. */
+  readonly roomFor: (value: unknown) => number;
+  /** Writes an element that has its room. Gives the offset behind it, or -1: it is none of the type after all. */
+  readonly write: (into: Buffer, offset: number, value: never) => number;
 }
 
-const UUID_DASHES: ReadonlySet<number> = new Set([8, 13, 18, 23]);
 const JSONB_VERSION = 1;
-
-const textType = (oid: number): ElementType => ({
-  oid,
-  sizeOf: (value) => (typeof value === 'string' ? Buffer.byteLength(value) : -1),
-  write: (into, offset, value: string) => {
-    into.write(value, offset);
-  },
-});
+const HEADER_BYTES = 20;
+/** Without a dimension, an array has neither a length nor a lower bound. */
+const EMPTY_HEADER_BYTES = 12;
+/** Characters up to which a loop here is cheaper than a call into the runtime. A guess. */
+const SHORT_TEXT = 32;
 
 /** By the name in a statement's cast. */
 const elementTypes: Readonly<Record<string, ElementType>> = {
-  text: textType(25),
+  text: {
+    oid: 25,
+    roomFor: (value) => (typeof value === 'string' ? roomForText(value) : -1),
+    write: writeText,
+  },
   uuid: {
     oid: 2950,
-    sizeOf: (value) => (typeof value === 'string' && isUuid(value) ? 16 : -1),
+    roomFor: (value) => (typeof value === 'string' && value.length === 36 ? 16 : -1),
     write: writeUuid,
   },
   integer: {
     oid: 23,
-    sizeOf: (value) => (typeof value === 'number' && (value | 0) === value ? 4 : -1),
-    write: (into, offset, value: number) => {
-      into.writeInt32BE(value, offset);
-    },
+    roomFor: (value) => (typeof value === 'number' && (value | 0) === value ? 4 : -1),
+    write: writeInteger,
   },
   'double precision': {
     oid: 701,
-    sizeOf: (value) => (typeof value === 'number' ? 8 : -1),
-    write: (into, offset, value: number) => {
-      into.writeDoubleBE(value, offset);
-    },
+    roomFor: (value) => (typeof value === 'number' ? 8 : -1),
+    write: (into, offset, value: number) => into.writeDoubleBE(value, offset),
   },
   boolean: {
     oid: 16,
-    sizeOf: (value) => (typeof value === 'boolean' ? 1 : -1),
-    write: (into, offset, value: boolean) => {
-      into.writeUInt8(value ? 1 : 0, offset);
-    },
+    roomFor: (value) => (typeof value === 'boolean' ? 1 : -1),
+    write: (into, offset, value: boolean) => into.writeUInt8(value ? 1 : 0, offset),
   },
   jsonb: {
     oid: 3802,
-    sizeOf: (value) => (typeof value === 'string' ? 1 + Buffer.byteLength(value) : -1),
-    write: (into, offset, value: string) => {
-      into.writeUInt8(JSONB_VERSION, offset);
-      into.write(value, offset + 1);
-    },
+    roomFor: (value) => (typeof value === 'string' ? 1 + roomForText(value) : -1),
+    write: (into, offset, value: string) => writeText(into, into.writeUInt8(JSONB_VERSION, offset), value),
   },
   bytea: {
     oid: 17,
-    sizeOf: (value) => (value instanceof Uint8Array ? value.byteLength : -1),
+    roomFor: (value) => (value instanceof Uint8Array ? value.byteLength : -1),
     write: (into, offset, value: Uint8Array) => {
       into.set(value, offset);
+      return offset + value.byteLength;
     },
   },
 };
@@ -91,61 +83,76 @@ export function arrayTypesOf(statement: Statement): ReadonlyMap<number, ElementT
 }
 
 /** Null: an element is none of the type. */
-export function encodeArray({ oid, sizeOf, write }: ElementType, values: readonly unknown[]): Buffer | null {
-  const header = values.length === 0 ? 12 : 20;
-  let size = header;
-  let hasNulls = false;
-  const sizes: number[] = [];
+export function encodeArray({ oid, roomFor, write }: ElementType, values: readonly unknown[]): Buffer | null {
+  let room = HEADER_BYTES;
   for (const value of values) {
-    const elementSize = value === null ? 0 : sizeOf(value);
-    if (elementSize < 0) return null;
-    if (value === null) hasNulls = true;
-    sizes.push(elementSize);
-    size += 4 + elementSize;
+    const elementRoom = value === null ? 0 : roomFor(value);
+    if (elementRoom < 0) return null;
+    room += 4 + elementRoom;
   }
-  const bytes = Buffer.allocUnsafe(size);
-  bytes.writeInt32BE(values.length === 0 ? 0 : 1, 0);
-  bytes.writeInt32BE(hasNulls ? 1 : 0, 4);
-  bytes.writeInt32BE(oid, 8);
-  if (values.length === 0) return bytes;
-  bytes.writeInt32BE(values.length, 12);
+  const bytes = Buffer.allocUnsafe(room);
+  writeInteger(bytes, 0, values.length === 0 ? 0 : 1);
+  writeInteger(bytes, 4, values.includes(null) ? 1 : 0);
+  writeInteger(bytes, 8, oid);
+  writeInteger(bytes, 12, values.length);
   // SQL arrays begin at 1.
-  bytes.writeInt32BE(1, 16);
-  let offset = header;
-  for (const [index, value] of values.entries()) {
-    const elementSize = sizes[index] ?? 0;
-    bytes.writeInt32BE(value === null ? -1 : elementSize, offset);
-    offset += 4;
-    if (value === null) continue;
-    write(bytes, offset, value as never);
-    offset += elementSize;
+  writeInteger(bytes, 16, 1);
+  let offset = values.length === 0 ? EMPTY_HEADER_BYTES : HEADER_BYTES;
+  for (const value of values) {
+    const start = offset + 4;
+    const end = value === null ? start : write(bytes, start, value as never);
+    if (end < 0) return null;
+    writeInteger(bytes, offset, value === null ? -1 : end - start);
+    offset = end;
   }
-  return bytes;
+  return offset === room ? bytes : bytes.subarray(0, offset);
 }
 
-function isUuid(text: string): boolean {
-  if (text.length !== 36) return false;
-  for (let index = 0; index < 36; index += 1) {
-    const isWanted = UUID_DASHES.has(index) ? text[index] === '-' : digitOf(text, index) >= 0;
-    if (!isWanted) return false;
-  }
-  return true;
+function writeInteger(into: Buffer, offset: number, value: number): number {
+  into[offset] = value >> 24;
+  into[offset + 1] = value >> 16;
+  into[offset + 2] = value >> 8;
+  into[offset + 3] = value;
+  return offset + 4;
 }
 
-function writeUuid(into: Buffer, offset: number, text: string): void {
+/** A unit of UTF-16 is at most three bytes of UTF-8. */
+function roomForText(text: string): number {
+  return text.length <= SHORT_TEXT ? 3 * text.length : Buffer.byteLength(text);
+}
+
+function writeText(into: Buffer, offset: number, text: string): number {
+  const { length } = text;
+  if (length > SHORT_TEXT) return offset + into.write(text, offset);
+  for (let index = 0; index < length; index += 1) {
+    const code = text.charCodeAt(index);
+    if (code > 0x7f) return offset + into.write(text, offset);
+    into[offset + index] = code;
+  }
+  return offset + length;
+}
+
+function writeUuid(into: Buffer, offset: number, text: string): number {
   let at = offset;
   for (let index = 0; index < 36; index += 2) {
-    if (UUID_DASHES.has(index)) index += 1;
-    into[at] = (digitOf(text, index) << 4) | digitOf(text, index + 1);
+    if (index === 8 || index === 13 || index === 18 || index === 23) {
+      if (text[index] !== '-') return -1;
+      index += 1;
+    }
+    const byte = (digitOf(text, index) << 4) | digitOf(text, index + 1);
+    if (byte < 0) return -1;
+    into[at] = byte;
     at += 1;
   }
+  return at;
 }
+
+/** By character code. A table, because whether a random digit is a letter is a branch that no processor foresees. */
+const DIGITS = Int8Array.from({ length: 128 }, (_, code) =>
+  '0123456789abcdef'.indexOf(String.fromCharCode(code).toLowerCase()),
+);
 
 /** -1: no hexadecimal digit. */
 function digitOf(text: string, index: number): number {
-  const code = text.charCodeAt(index);
-  if (code >= 48 && code <= 57) return code - 48;
-  // Letters in either case.
-  const letter = (code | 32) - 97;
-  return letter >= 0 && letter < 6 ? letter + 10 : -1;
+  return DIGITS[text.charCodeAt(index)] ?? -1;
 }

@@ -64,6 +64,15 @@ function asInstant(text: string): Date {
   throw new RangeError(`timestamptz ${text} is not an instant that a Date can hold`);
 }
 
+/** For one column: rows of one commit have the same times and stand together, and to read one costs as much as a row. */
+function asRepeatedInstant(): Parse {
+  let last = { text: '', ms: 0 };
+  return (text) => {
+    if (text !== last.text) last = { text, ms: asInstant(text).getTime() };
+    return new Date(last.ms);
+  };
+}
+
 function asBytes(text: string): Buffer {
   // `bytea_output` is set to hex for every session.
   return Buffer.from(text.slice(2), 'hex');
@@ -80,7 +89,6 @@ function asArrayOf(parse: Parse): Parse {
 
 const parsers = new Map<number, Parse>([
   [oid.int8, asInteger],
-  [oid.timestamptz, asInstant],
   [oid.bytea, asBytes],
   [oid.json, asJson],
   [oid.jsonb, asJson],
@@ -106,8 +114,9 @@ const parsers = new Map<number, Parse>([
 /** The driver's `types` option. */
 export const resultTypes = {
   getTypeParser(dataType: number, format?: string): Parse {
-    const parse = format === 'binary' ? undefined : parsers.get(dataType);
-    return parse ?? driverParser(dataType);
+    if (format === 'binary') return driverParser(dataType);
+    if (dataType === oid.timestamptz) return asRepeatedInstant();
+    return parsers.get(dataType) ?? driverParser(dataType);
   },
 };
 
@@ -142,10 +151,14 @@ function instantText(value: Date, name: string, position: number): string {
   return value.toISOString();
 }
 
-function prepareElement(value: unknown, name: string, position: number): unknown {
-  if (value === null || typeof value === 'string' || typeof value === 'boolean') return value;
-  if (typeof value === 'number' || typeof value === 'bigint') return value;
-  if (value instanceof Uint8Array) return value;
+/** A parameter as it is sent: in its text form, or in its binary one. */
+export type BoundValue = string | Buffer | null;
+
+function prepareElement(value: unknown, name: string, position: number): BoundValue {
+  if (value === null || typeof value === 'string') return value;
+  if (typeof value === 'number' || typeof value === 'bigint' || typeof value === 'boolean')
+    return String(value);
+  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   if (value instanceof Date) return instantText(value, name, position);
   if (value === undefined) refuse(name, position, 'undefined');
   return refuse(
@@ -155,17 +168,27 @@ function prepareElement(value: unknown, name: string, position: number): unknown
   );
 }
 
+/** Source: PostgreSQL manual, "Array Input and Output Syntax". */
+function arrayText(elements: readonly BoundValue[]): string {
+  const texts = elements.map((element) => {
+    if (element === null) return 'NULL';
+    const text = typeof element === 'string' ? element : `\\x${element.toString('hex')}`;
+    return `"${text.replaceAll(/["\\]/g, '\\$&')}"`;
+  });
+  return `{${texts.join(',')}}`;
+}
+
 /**
  * Checks the values of a statement and turns them into what the driver binds the same way everywhere.
  * @throws TypeError for a value that V2 refuses.
  */
-export function prepareValues(statement: Statement, values: readonly unknown[]): unknown[] {
+export function prepareValues(statement: Statement, values: readonly unknown[]): BoundValue[] {
   const types = arrayTypesOf(statement);
   const { name } = statement;
   return values.map((value, position) => {
     if (!Array.isArray(value)) return prepareElement(value, name, position);
     const type = types.get(position);
     const encoded = type === undefined ? null : encodeArray(type, value);
-    return encoded ?? value.map((element: unknown) => prepareElement(element, name, position));
+    return encoded ?? arrayText(value.map((element: unknown) => prepareElement(element, name, position)));
   });
 }

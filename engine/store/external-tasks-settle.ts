@@ -27,7 +27,8 @@ export interface TaskForCompletion {
   readonly isLockCurrent: boolean;
   readonly state: 'open' | 'failed';
   readonly contentType: string;
-  readonly body: Uint8Array;
+  /** Null: it was not asked for. */
+  readonly body: Uint8Array | null;
   /** What the last attempt that failed reported. */
   readonly lastError: string | null;
   readonly lockedAt: Date | null;
@@ -54,7 +55,7 @@ SELECT
   (lock_owner IS NOT NULL AND visible_at > now()) AS "isLockCurrent",
   state,
   content_type AS "contentType",
-  body,
+  CASE WHEN id = ANY ($2::uuid[]) THEN body END AS body,
   last_error AS "lastError",
   locked_at AS "lockedAt",
   created_at AS "createdAt"
@@ -67,8 +68,9 @@ FOR UPDATE SKIP LOCKED`,
 export function lockTasksForCompletion(
   connection: Connection,
   ids: readonly string[],
+  idsWithBody = ids,
 ): Promise<TaskForCompletion[]> {
-  return connection.run<TaskForCompletion>(LOCK_TASKS_FOR_COMPLETION, [ids]);
+  return connection.run<TaskForCompletion>(LOCK_TASKS_FOR_COMPLETION, [ids, idsWithBody]);
 }
 
 /** Index: external_task_pkey. */

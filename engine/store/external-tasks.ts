@@ -120,14 +120,12 @@ FROM parked AS p
 WHERE p.lock_owner IS NOT NULL`,
 };
 
-/** A task to be parked. `lock`: it is born locked, unless its deadline has passed; or null. */
-export interface NewTask extends OutgoingRow {
-  readonly lock: {
-    readonly workerId: string;
-    readonly tokenHash: Uint8Array;
-    /** Null: the task's own policy, else the default. */
-    readonly lockDurationMs: number | null;
-  } | null;
+/** The lock with which a task is born, unless its deadline has passed. */
+export interface NewLock {
+  readonly workerId: string;
+  readonly tokenHash: Uint8Array;
+  /** Null: the task's own policy, else the default. */
+  readonly lockDurationMs: number | null;
 }
 
 export interface BornLocked {
@@ -137,10 +135,14 @@ export interface BornLocked {
   readonly deadline: Date | null;
 }
 
-/** Parks what a turn sends, in the turn's own commit: it never was in the outbox. Answers what is born locked. */
+/**
+ * Parks what a turn sends, in the turn's own commit: it never was in the outbox. Answers what is born locked.
+ * @param locks one for each row; null: it is born free
+ */
 export async function insertTasks(
   runner: StatementRunner,
-  rows: readonly NewTask[],
+  rows: readonly OutgoingRow[],
+  locks: readonly (NewLock | null)[],
   defaultLockDurationMs: number,
 ): Promise<readonly BornLocked[]> {
   return runner.run<BornLocked>(INSERT_TASKS, [
@@ -162,9 +164,9 @@ export async function insertTasks(
     rows.map((row) => JSON.stringify(row.headers)),
     rows.map((row) => row.contentType),
     rows.map((row) => row.body),
-    rows.map(({ lock }) => lock?.workerId ?? null),
-    rows.map(({ lock }) => lock?.tokenHash ?? null),
-    rows.map(({ lock }) => lock?.lockDurationMs ?? null),
+    locks.map((lock) => lock?.workerId ?? null),
+    locks.map((lock) => lock?.tokenHash ?? null),
+    locks.map((lock) => lock?.lockDurationMs ?? null),
     defaultLockDurationMs,
   ]);
 }

@@ -51,6 +51,13 @@ LEFT JOIN (
 ) AS i ON true`,
 };
 
+/** Where no key is to be found, for a fraction of what it takes to set up the search. */
+export const READ_TURN_TIME = {
+  name: 'read_turn_time',
+  text: `
+SELECT (extract(epoch FROM date_trunc('milliseconds', now())) * 1000)::float8 AS now_ms`,
+};
+
 interface FoundRow {
   readonly now_ms: number;
   readonly tenant: string | null;
@@ -69,6 +76,10 @@ export async function findInboxRows(
   keys: readonly InboxKey[],
   taskIds: readonly string[],
 ): Promise<{ readonly nowMs: number; readonly rows: readonly InboxRow[] }> {
+  if (keys.length + taskIds.length === 0) {
+    const [clock] = await runner.run<Pick<FoundRow, 'now_ms'>>(READ_TURN_TIME, []);
+    return { nowMs: clock?.now_ms ?? 0, rows: [] };
+  }
   const found = await runner.run<FoundRow>(FIND_INBOX_ROWS, [...keyColumns(keys), taskIds]);
   const rows: InboxRow[] = [];
   for (const row of found) {

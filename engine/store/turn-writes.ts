@@ -10,6 +10,7 @@
  * W3 A receipt of a used (task, generation) is never overwritten: the first answer stands.
  */
 import type { StatementRunner } from '../transport.ts';
+import type { Statement } from './database.ts';
 import type { Receipt } from './external-tasks-settle.ts';
 import type { InboxRow, StoredReply } from './turn-inbox.ts';
 
@@ -48,21 +49,33 @@ export interface TurnWrites {
   readonly history: readonly HistoryRow[];
 }
 
-/** Uses `instance_pkey` and `external_task_pkey`. */
-export const WRITE_TURNS = {
-  name: 'write_turns',
-  text: `
-WITH begun AS (
+/** What is written to one table. */
+interface Clause {
+  /** `at` names the clause's own parameters, counted from 1. */
+  readonly text: (at: (position: number) => string) => string;
+  readonly columns: (writes: TurnWrites) => readonly unknown[];
+  /** Its name, where it must return as many rows as it was given. */
+  readonly guarded?: string;
+}
+
+const BEGUN: Clause = {
+  text: (at) => `
+begun AS (
   INSERT INTO instance (id, deployment_id, tenant, module, process_id, status, snapshot, turn,
     failure_code, failure_message, failure_element, reply, ended_at)
   SELECT w.id, w.deployment_id, w.tenant, w.module, w.process_id, w.status, w.snapshot, w.turn,
     w.failure_code, w.failure_message, w.failure_element, w.reply,
     CASE WHEN w.status IN ('completed', 'terminated') THEN now() END
-  FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[],
-    $8::integer[], $9::text[], $10::text[], $11::text[], $12::jsonb[])
+  FROM unnest(${at(1)}::uuid[], ${at(2)}::text[], ${at(3)}::text[], ${at(4)}::text[], ${at(5)}::text[], ${at(6)}::text[], ${at(7)}::text[],
+    ${at(8)}::integer[], ${at(9)}::text[], ${at(10)}::text[], ${at(11)}::text[], ${at(12)}::jsonb[])
     AS w (id, deployment_id, tenant, module, process_id, status, snapshot, turn,
       failure_code, failure_message, failure_element, reply)
-),
+)`,
+  columns: ({ inserts }) => insertColumns(inserts),
+};
+
+const CHANGED: Clause = {
+  text: (at) => `
 changed AS (
   UPDATE instance SET
     deployment_id = w.deployment_id,
@@ -75,55 +88,104 @@ changed AS (
     reply = COALESCE(instance.reply, w.reply),
     updated_at = now(),
     ended_at = CASE WHEN w.status IN ('completed', 'terminated') THEN COALESCE(instance.ended_at, now()) END
-  FROM unnest($13::uuid[], $14::text[], $15::text[], $16::text[], $17::integer[], $18::integer[], $19::text[],
-    $20::text[], $21::text[], $22::jsonb[])
+  FROM unnest(${at(1)}::uuid[], ${at(2)}::text[], ${at(3)}::text[], ${at(4)}::text[], ${at(5)}::integer[], ${at(6)}::integer[], ${at(7)}::text[],
+    ${at(8)}::text[], ${at(9)}::text[], ${at(10)}::jsonb[])
     AS w (id, deployment_id, status, snapshot, turn, read_turn, failure_code, failure_message, failure_element, reply)
-  WHERE instance.id = ANY($13::uuid[])
+  WHERE instance.id = ANY(${at(1)}::uuid[])
     AND instance.id = w.id
     AND instance.turn = w.read_turn
   RETURNING instance.id
-),
+)`,
+  columns: ({ updates }) => updateColumns(updates),
+  guarded: 'changed',
+};
+
+const RECORDED: Clause = {
+  text: (at) => `
 recorded AS (
   INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id, reply)
   SELECT k.tenant, k.module, k.channel, k.dedup_key, k.instance_id, k.reply
-  FROM unnest($23::text[], $24::text[], $25::text[], $26::text[], $27::uuid[], $28::jsonb[])
+  FROM unnest(${at(1)}::text[], ${at(2)}::text[], ${at(3)}::text[], ${at(4)}::text[], ${at(5)}::uuid[], ${at(6)}::jsonb[])
     AS k (tenant, module, channel, dedup_key, instance_id, reply)
   ORDER BY k.tenant, k.module, k.channel, k.dedup_key
-),
+)`,
+  columns: ({ inbox }) => inboxColumns(inbox),
+};
+
+const SETTLED: Clause = {
+  text: (at) => `
 settled AS (
   DELETE FROM external_task
-  WHERE id = ANY($29::uuid[])
+  WHERE id = ANY(${at(1)}::uuid[])
   RETURNING id
-),
+)`,
+  columns: ({ taskIds }) => [taskIds],
+  guarded: 'settled',
+};
+
+const ANSWERED: Clause = {
+  text: (at) => `
 answered AS (
   INSERT INTO receipt (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id)
   SELECT r.task_id, r.generation, r.completion_id, r.outcome, r.lock_owner, r.body_hash, r.channel, r.instance_id
-  FROM unnest($30::uuid[], $31::integer[], $32::text[], $33::text[], $34::text[], $35::bytea[], $36::text[], $37::uuid[])
+  FROM unnest(${at(1)}::uuid[], ${at(2)}::integer[], ${at(3)}::text[], ${at(4)}::text[], ${at(5)}::text[], ${at(6)}::bytea[], ${at(7)}::text[], ${at(8)}::uuid[])
     AS r (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id)
   ON CONFLICT (task_id, generation) DO NOTHING
-),
+)`,
+  columns: ({ receipts }) => receiptColumns(receipts),
+};
+
+const TOLD: Clause = {
+  text: (at) => `
 told AS (
   INSERT INTO history (instance_id, turn, entries)
   SELECT h.instance_id, h.turn, h.entries
-  FROM unnest($38::uuid[], $39::integer[], $40::jsonb[]) AS h (instance_id, turn, entries)
-)
-SELECT 1 / (
-  (SELECT count(*) FROM changed) = cardinality($13::uuid[])
-  AND (SELECT count(*) FROM settled) = cardinality($29::uuid[])
-)::integer AS guard`,
+  FROM unnest(${at(1)}::uuid[], ${at(2)}::integer[], ${at(3)}::jsonb[]) AS h (instance_id, turn, entries)
+)`,
+  columns: ({ history }) => historyColumns(history),
 };
+
+const NOTHING: TurnWrites = { inserts: [], updates: [], inbox: [], taskIds: [], receipts: [], history: [] };
+
+function writing(
+  name: string,
+  clauses: readonly Clause[],
+): Statement & { readonly clauses: readonly Clause[] } {
+  const texts: string[] = [];
+  const guards = ['true'];
+  let before = 0;
+  const at = (position: number): string => `$${before + position}`;
+  for (const { text, columns, guarded } of clauses) {
+    texts.push(text(at));
+    if (guarded !== undefined)
+      guards.push(`(SELECT count(*) FROM ${guarded}) = cardinality(${at(1)}::uuid[])`);
+    before += columns(NOTHING).length;
+  }
+  return {
+    name,
+    text: `\nWITH${texts.join(',')}\nSELECT 1 / (${guards.join(' AND ')})::integer AS guard`,
+    clauses,
+  };
+}
+
+/** Uses `instance_pkey` and `external_task_pkey`. */
+export const WRITE_TURNS = writing('write_turns', [BEGUN, CHANGED, RECORDED, SETTLED, ANSWERED, TOLD]);
+
+/** PostgreSQL sets a clause up also when it has no rows, which is most of what a lone turn costs it. */
+export const WRITE_FIRST_TURNS = writing('write_first_turns', [BEGUN, RECORDED, TOLD]);
+export const WRITE_LATER_TURNS = writing('write_later_turns', [CHANGED, RECORDED, SETTLED, ANSWERED, TOLD]);
 
 /** Rejects with an error of which `isWriteConflict` is true when a row was not as this transaction had found it. */
 export async function writeTurns(runner: StatementRunner, writes: TurnWrites): Promise<void> {
-  const { inserts, updates, inbox, taskIds, receipts, history } = writes;
-  await runner.run(WRITE_TURNS, [
-    ...insertColumns(inserts),
-    ...updateColumns(updates),
-    ...inboxColumns(inbox),
-    taskIds,
-    ...receiptColumns(receipts),
-    ...historyColumns(history),
-  ]);
+  const statement = statementFor(writes);
+  const values: unknown[] = [];
+  for (const { columns } of statement.clauses) values.push(...columns(writes));
+  await runner.run(statement, values);
+}
+
+function statementFor({ inserts, updates, taskIds, receipts }: TurnWrites): typeof WRITE_TURNS {
+  if (inserts.length === 0) return WRITE_LATER_TURNS;
+  return updates.length + taskIds.length + receipts.length === 0 ? WRITE_FIRST_TURNS : WRITE_TURNS;
 }
 
 /** Another commit took one of the inbox keys, or a row changed under its own lock: nothing was written. */

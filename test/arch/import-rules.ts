@@ -25,7 +25,7 @@ const enginePart = [
   'config',
   'engine/transport.ts',
   'engine/observe.ts',
-  'engine/new-id.ts',
+  'engine/primitives',
 ];
 /** What decoding and validating messages takes. */
 const codecPackages = ['ajv', 'ajv-formats', 'fast-xml-parser', 'saxes', 'yaml'];
@@ -55,7 +55,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'engine/core': { ours: ['definitions'], packages: [] },
   'engine/transport.ts': { ours: [], packages: [] },
   'engine/observe.ts': { ours: [], packages: [] },
-  'engine/new-id.ts': { ours: [], packages: ['uuid', 'node:crypto'] },
+  'engine/primitives': { ours: [], packages: ['uuid', 'node:crypto'] },
   'engine/store': {
     ours: ['engine/core', 'engine/transport.ts', 'engine/observe.ts', errors],
     packages: ['knex', 'pg', '@electric-sql/pglite', 'node:'],
@@ -79,7 +79,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'channels/local': { ours: ['engine/transport.ts', 'engine/observe.ts', 'config'], packages: ['node:'] },
   'channels/pull': {
-    ours: ['engine/transport.ts', 'engine/observe.ts', 'engine/new-id.ts', 'engine/store', 'config'],
+    ours: ['engine/transport.ts', 'engine/observe.ts', 'engine/primitives', 'engine/store', 'config'],
     packages: ['express', 'node:'],
   },
   // Other systems' names for the same work: they read and write values, and name what the engine can do as ports.
@@ -89,7 +89,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'definitions',
       'engine/transport.ts',
       'engine/observe.ts',
-      'engine/new-id.ts',
+      'engine/primitives',
       'engine/store',
       'config',
     ],

@@ -71,8 +71,8 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'timestamp with time zone[]': `'{now,now}'`,
 };
 
-/** With rows that are not there it would fail, as it must. */
-const WRITES_NOTHING = 'write_turns';
+/** With rows that are not there they would fail, as they must. */
+const WRITE_NOTHING = ['write_turns', 'write_first_turns', 'write_later_turns'];
 
 /** One access to a hot table. `column`: the first one of the index, null when there is none. */
 interface Access {
@@ -147,7 +147,7 @@ JOIN pg_attribute AS a ON a.attrelid = x.indexrelid AND a.attnum = 1`);
         `SELECT parameter_types::text[] AS types FROM pg_prepared_statements WHERE name = 'kept_${name}'`,
       );
       const values = (row?.types ?? []).map((type) =>
-        name === WRITES_NOTHING
+        WRITE_NOTHING.includes(name)
           ? `'{}'`
           : (ARGUMENTS[type] ?? assert.fail(`${name} has a parameter of type ${type}`)),
       );

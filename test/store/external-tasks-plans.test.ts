@@ -93,7 +93,7 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [EXPLAIN_REFUSALS, `(${IDS})`, ['external_task_pkey', 'receipt_pkey']],
   [REARM_TASK, `(${ID}, 3)`, ['external_task_failed', 'incident_instance']],
   [DISCARD_TASK, `(${ID})`, ['external_task_pkey', 'incident_instance']],
-  [LOCK_TASKS_FOR_COMPLETION, `(${IDS})`, ['external_task_pkey']],
+  [LOCK_TASKS_FOR_COMPLETION, `(${IDS}, ${IDS})`, ['external_task_pkey']],
   [TASK_EXISTS, `(${IDS})`, ['external_task_pkey']],
   [FIND_RECEIPTS, `(${IDS})`, ['receipt_pkey']],
   [GRACE_REJECTED_TASKS, `(${IDS}, 1000)`, ['external_task_pkey']],

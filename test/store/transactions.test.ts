@@ -194,6 +194,61 @@ for (const target of testDatabases()) {
       assert.equal(await count('nobody'), 0);
     });
 
+    it('leave their connection outside a transaction when a statement fails that nobody has waited for (K1)', async () => {
+      for (const isRejecting of [false, true]) {
+        const work = database.transaction(async (transaction) => {
+          void Promise.allSettled([transaction.run(INSERT, ['unawaited', 'a']), transaction.run(FAIL, [0])]);
+          if (isRejecting) throw new RangeError('its own');
+        });
+        await assert.rejects(work, isRejecting ? RangeError : { code: '22012' });
+        const counts = await Promise.all(Array.from({ length: database.poolSize }, () => count('unawaited')));
+        assert.deepEqual(new Set(counts), new Set([0]));
+      }
+    });
+
+    it('answer what ran before a failure, and give its error to all behind it (R2)', async () => {
+      let codes: readonly unknown[] = [];
+      const work = database.transaction(async (transaction) => {
+        const all = [count('nobody', transaction), transaction.run(FAIL, [0]), count('nobody', transaction)];
+        codes = await Promise.all(
+          all.map((one) => one.catch((error: unknown) => (error as { code: string }).code)),
+        );
+      });
+      await assert.rejects(work, { code: 'SUTRA.STORE.TRANSACTION_ABORTED' });
+      assert.deepEqual(codes, [0, '22012', '22012']);
+    });
+
+    it('run a statement whose first run failed, or was passed over, also twice together (R4)', async () => {
+      const divide: Statement = { name: 'test_divide', text: 'SELECT 6 / $1::integer AS n' };
+      const behind: Statement = { name: 'test_behind', text: "SELECT 'b' AS b" };
+      const run = (divisor: number): Promise<unknown> =>
+        database.transaction((open) =>
+          Promise.all([open.run(divide, [divisor]), open.run(behind, []), open.run(divide, [3])]),
+        );
+      await assert.rejects(run(0), { code: '22012' });
+      for (const divisor of [1, 2])
+        assert.deepEqual(await run(divisor), [[{ n: 6 / divisor }], [{ b: 'b' }], [{ n: 2 }]]);
+    });
+
+    it('reject when it is the commit that fails, also that of a statement by itself (R3)', async () => {
+      await database.knex.raw('CREATE TABLE late (n integer UNIQUE DEFERRABLE INITIALLY DEFERRED)');
+      const twice: Statement = { name: 'test_twice', text: 'INSERT INTO late VALUES (1), (1)' };
+      await assert.rejects(database.run(twice, []), { code: '23505' });
+      await assert.rejects(
+        database.transaction((open) => open.run(twice, [])),
+        { code: '23505' },
+      );
+      await database.knex.raw('DROP TABLE late');
+    });
+
+    it('refuse two statements of one name', async () => {
+      const work = database.transaction(async (open) => {
+        await open.run({ name: 'test_twin', text: 'SELECT 1' }, []);
+        await open.run({ name: 'test_twin', text: 'SELECT 2' }, []);
+      });
+      await assert.rejects(work, /two statements are named test_twin/);
+    });
+
     it('reject as unavailable after the close', async () => {
       const other = await target.open();
       await other.close();

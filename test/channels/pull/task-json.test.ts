@@ -7,8 +7,6 @@ import { encodeFetchAnswer } from '../../../channels/pull/task-json.ts';
 
 function taskOf(contentType: string, body: Uint8Array): LockedTask {
   return {
-    group: 0,
-    position: 1,
     id: '00000000-0000-4000-8000-000000000000',
     channel: 'score',
     tenant: 't',

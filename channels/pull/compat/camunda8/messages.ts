@@ -9,7 +9,7 @@
  */
 import { EngineError } from '../../../../config/engine-error.ts';
 import { quoteText } from '../../../../config/quote-text.ts';
-import { newId } from '../../../../engine/new-id.ts';
+import { newId } from '../../../../engine/primitives/new-id.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import type { InboundDelivery, InboundOutcome } from '../../../../engine/transport.ts';
 import type { CompatCode } from '../codes.ts';

@@ -1,0 +1,18 @@
+/** Instants as RFC 3339 text, for what is written for every task: `toISOString` takes ten times as long. */
+
+/** The texts of whole seconds, up to their point. Tasks under way were parked and locked within a few of them. */
+const seconds = new Map<number, string>();
+const MAX_SECONDS = 64;
+
+/** As `instant.toISOString()`. @throws RangeError for an invalid `Date` */
+export function instantText(instant: Date): string {
+  const ms = instant.getTime();
+  const second = Math.floor(ms / 1000);
+  let text = seconds.get(second);
+  if (text === undefined) {
+    text = instant.toISOString().slice(0, -4);
+    if (seconds.size >= MAX_SECONDS) seconds.clear();
+    seconds.set(second, text);
+  }
+  return `${text}${String(ms - second * 1000).padStart(3, '0')}Z`;
+}

@@ -1,0 +1,15 @@
+/** Random bytes that are fit for secrets, drawn many at once: a draw costs more than its bytes. */
+import { randomFillSync } from 'node:crypto';
+
+const pool = Buffer.alloc(4_096);
+let used = pool.length;
+
+/** At most 4,096. They are given to nobody else, and are to be used before the next draw, which may overwrite them. */
+export function drawRandom(count: number): Buffer {
+  if (used + count > pool.length) {
+    randomFillSync(pool);
+    used = 0;
+  }
+  used += count;
+  return pool.subarray(used - count, used);
+}

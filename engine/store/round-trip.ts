@@ -1,0 +1,157 @@
+/**
+ * Statements that go to the database together and are answered together: PostgreSQL's own pipelining, with one `Sync`
+ * behind all of them. Source: PostgreSQL manual, "Frontend/Backend Protocol", Extended Query and Pipelining.
+ *
+ * The driver's queries end in a `Sync` each, at which the server writes what it has and wakes this process, and ask for the
+ * description of their columns each time. For a turn that comes alone, these cost more than its rows do.
+ *
+ * R1 Statements are executed in the order in which they were added. Each is answered exactly once.
+ * R2 Behind a statement that fails nothing is executed, not even `COMMIT` or `ROLLBACK`: all of them get its error.
+ * R3 The last statement is answered as done only when the server is ready again: outside a transaction that is its commit.
+ * R4 A statement counts as prepared on a connection once it has run there to its end; until then it is prepared anew.
+ */
+import pg from 'pg';
+import { resultTypes, type BoundValue } from './database-values.ts';
+import type { Statement } from './database.ts';
+
+export interface StatementAnswer<Row> {
+  readonly rows: Row[];
+  /** As the server says what it did: `COMMIT`, `INSERT 0 3`. */
+  readonly tag: string;
+}
+
+type AnyRow = Record<string, unknown>;
+type ReadRow = (texts: readonly (string | null)[]) => AnyRow;
+
+/** What a connection knows of a statement. */
+interface Prepared extends Statement {
+  isPrepared: boolean;
+  readRow: ReadRow;
+}
+
+interface Call extends StatementAnswer<AnyRow> {
+  readonly prepared: Prepared;
+  readonly values: BoundValue[];
+  readonly resolve: (answer: StatementAnswer<AnyRow>) => void;
+  readonly reject: (error: unknown) => void;
+  tag: string;
+  /** A value of its answer that has no form here. */
+  unreadable: unknown;
+}
+
+/** By connection, then by name. As many as there are statements, which are constants. */
+const preparedOn = new WeakMap<pg.Client, Map<string, Prepared>>();
+
+/** The methods named `handle…` are called by the driver, with the server's messages. */
+export class RoundTrip extends pg.Query {
+  readonly #client: pg.Client;
+  readonly #hasNames: boolean;
+  readonly #calls: Call[] = [];
+  #doneCount = 0;
+
+  /** @param hasNames false behind a pooler that shares server connections: nothing stays prepared */
+  constructor(client: pg.Client, hasNames: boolean) {
+    super('', (error) => this.#answer(error ?? null));
+    this.#client = client;
+    this.#hasNames = hasNames;
+  }
+
+  /** Before `send`. @throws TypeError when another statement has the name */
+  add<Row>(statement: Statement, values: BoundValue[]): Promise<StatementAnswer<Row>> {
+    const prepared = this.#preparedOf(statement);
+    return new Promise<StatementAnswer<unknown>>((resolve, reject) => {
+      this.#calls.push({ prepared, values, resolve, reject, rows: [], tag: '', unreadable: null });
+    }) as Promise<StatementAnswer<Row>>;
+  }
+
+  send(): void {
+    this.#client.query(this);
+  }
+
+  override readonly submit = (connection: pg.Connection): void => {
+    connection.stream.cork();
+    for (const { prepared, values } of this.#calls) {
+      const { name, text, isPrepared } = prepared;
+      if (!isPrepared) {
+        // A run that failed may have left it there; to close what is not there is no error.
+        if (name !== '') connection.close({ type: 'S', name }, true);
+        connection.parse({ name, text, types: [] }, true);
+      }
+      connection.bind({ statement: name, values }, true);
+      if (!isPrepared) connection.describe({ type: 'P' }, true);
+      connection.execute(null, true);
+    }
+    connection.sync();
+    connection.stream.uncork();
+  };
+
+  handleRowDescription({ fields }: { readonly fields: readonly pg.FieldDef[] }): void {
+    this.#current().prepared.readRow = rowReader(fields);
+  }
+
+  handleDataRow({ fields }: { readonly fields: readonly (string | null)[] }): void {
+    const call = this.#current();
+    try {
+      call.rows.push(call.prepared.readRow(fields));
+    } catch (error) {
+      call.unreadable ??= error;
+    }
+  }
+
+  handleCommandComplete({ text }: { readonly text: string }): void {
+    const call = this.#current();
+    call.tag = text;
+    call.prepared.isPrepared = true;
+    this.#doneCount += 1;
+  }
+
+  handleEmptyQuery(): void {
+    this.handleCommandComplete({ text: '' });
+  }
+
+  #current(): Call {
+    const call = this.#calls[this.#doneCount];
+    if (call === undefined) throw new RangeError('the server answers more statements than were sent');
+    return call;
+  }
+
+  #answer(error: Error | null): void {
+    const failedAt = error === null ? Infinity : Math.min(this.#doneCount, this.#calls.length - 1);
+    this.#calls.forEach((call, index) => {
+      if (index >= failedAt) call.reject(error);
+      else if (call.unreadable === null) call.resolve(call);
+      else call.reject(call.unreadable);
+    });
+  }
+
+  #preparedOf({ name, text }: Statement): Prepared {
+    if (!this.#hasNames || name === '') return unprepared('', text);
+    let byName = preparedOn.get(this.#client);
+    if (byName === undefined) preparedOn.set(this.#client, (byName = new Map<string, Prepared>()));
+    let prepared = byName.get(name);
+    if (prepared === undefined) byName.set(name, (prepared = unprepared(name, text)));
+    if (prepared.text !== text) throw new TypeError(`two statements are named ${name}`);
+    return prepared;
+  }
+}
+
+function unprepared(name: string, text: string): Prepared {
+  return { name, text, isPrepared: false, readRow: () => ({}) };
+}
+
+function rowReader(fields: readonly pg.FieldDef[]): ReadRow {
+  const columns = fields.map(({ name, dataTypeID }) => ({
+    name,
+    parse: resultTypes.getTypeParser(dataTypeID),
+  }));
+  // All rows have one shape from their beginning, however many columns there are.
+  const nulls: AnyRow = Object.fromEntries(columns.map(({ name }) => [name, null]));
+  return (texts) => {
+    const row = { ...nulls };
+    columns.forEach(({ name, parse }, index) => {
+      const text = texts[index];
+      if (typeof text === 'string') row[name] = parse(text);
+    });
+    return row;
+  };
+}

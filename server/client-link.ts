@@ -1,0 +1,34 @@
+/** One connection of a client, and what is under way on it. */
+import { setMaxListeners } from 'node:events';
+
+export class ClientLink<Open = unknown> {
+  /** In the order in which they came; more than one only when the client pipelines. */
+  readonly open: Open[] = [];
+  #controller: AbortController | null = null;
+  #isClosed = false;
+
+  /** Made on first use, and once for all requests of the connection: it costs as much as to read one. */
+  get closed(): AbortSignal {
+    if (this.#controller === null) {
+      this.#controller = new AbortController();
+      // As many as there are requests under way, which the server bounds.
+      setMaxListeners(0, this.#controller.signal);
+      if (this.#isClosed) this.#controller.abort();
+    }
+    return this.#controller.signal;
+  }
+
+  /** False: it was not under way any more. */
+  remove(open: Open): boolean {
+    const index = this.open.indexOf(open);
+    if (index !== -1) this.open.splice(index, 1);
+    return index !== -1;
+  }
+
+  /** Gives what was under way. */
+  close(): readonly Open[] {
+    this.#isClosed = true;
+    this.#controller?.abort();
+    return this.open.splice(0);
+  }
+}
