@@ -33,6 +33,28 @@ const examples: readonly Example[] = [
   { file: 'score.sh', programs: ['curl', 'jq'], start: [join(folder, 'score.sh')] },
   { file: 'score_worker.py', programs: ['python3'], start: [join(folder, 'score_worker.py')] },
 ];
+const goBuild = join(projectDir, '.cache/go');
+/** Tested where their program is installed; nothing asks for that. */
+const further: readonly Example[] = [
+  {
+    file: 'score-worker.ts',
+    programs: ['deno'],
+    start: ['deno', 'run', '--no-lock', '--allow-net', join(folder, 'score-worker.ts')],
+  },
+  { file: 'score-worker.ts', programs: ['bun'], start: ['bun', join(folder, 'score-worker.ts')] },
+  {
+    file: 'score_worker.go',
+    programs: ['go'],
+    // `go run` would keep SIGTERM for itself.
+    start: [
+      'sh',
+      '-c',
+      'HOME="$0" go build -o "$0/worker" "$1" && exec "$0/worker" "$2"',
+      goBuild,
+      join(folder, 'score_worker.go'),
+    ],
+  },
+];
 const LIMIT_MS = 60_000;
 
 function isInstalled(program: string): boolean {
@@ -49,7 +71,7 @@ function isInstalled(program: string): boolean {
 const needed = [...new Set(examples.flatMap(({ programs }) => programs))];
 const hasAll = needed.every(isInstalled);
 /** `npm test` needs nothing but Node; `--require programs` asks for the others. */
-const tested = hasAll ? examples : examples.filter(({ programs }) => programs.length === 0);
+const tested = [...examples, ...further].filter(({ programs }) => programs.every(isInstalled));
 
 class WorkerProcess {
   readonly #child: ChildProcess;
@@ -135,19 +157,20 @@ for (const target of anyDatabase()) {
     };
 
     for (const { file, programs, start } of tested) {
-      it(`${file} scores orders, reports what it cannot score, outlives the engine, and ends on SIGTERM`, async () => {
+      const name = `${file} with ${programs[0] ?? 'node'}`;
+      it(`${name} scores orders, reports what it cannot score, outlives the engine, and ends on SIGTERM`, async () => {
         const worker = new WorkerProcess([...start, engine.url]);
         try {
           const first = await Promise.all(
             Array.from({ length: 8 }, async (_, n) => {
               const country = n % 2 === 0 ? 'DE' : 'FR';
-              const body = { orderId: `${file}-${String(n)}`, amount: n * 1000, country };
+              const body = { orderId: `${name}-${String(n)}`, amount: n * 1000, country };
               return [await order(body), Math.max(0, 100 - n * 10 - (country === 'DE' ? 0 : 10))] as const;
             }),
           );
           await areScored(worker, first);
 
-          const bad = await order({ orderId: `${file}-bad`, amount: 'plenty', country: 'DE' });
+          const bad = await order({ orderId: `${name}-bad`, amount: 'plenty', country: 'DE' });
           await until(worker, async () => {
             const { tasks } = await call(`/sutra/external-tasks?instanceId=${bad}`);
             const [task] = tasks as readonly { retries: number; lastError: string | null }[];
@@ -157,10 +180,10 @@ for (const target of anyDatabase()) {
 
           await engine.kill();
           await engine.start();
-          const last = await order({ orderId: `${file}-last`, amount: 2000, country: 'DE' });
+          const last = await order({ orderId: `${name}-last`, amount: 2000, country: 'DE' });
           await areScored(worker, [[last, 80]]);
           assert.equal(await worker.end('SIGTERM'), 0, worker.output);
-          if (programs.length > 0) recordEvidence('programs');
+          if (hasAll && programs.length > 0) recordEvidence('programs');
         } finally {
           await worker.end('SIGKILL');
         }
@@ -197,6 +220,6 @@ score_worker.main()`;
 
 describe('the folder of the examples', () => {
   it('has each program that is tested', () => {
-    for (const { file } of examples) assert.ok(existsSync(join(folder, file)), file);
+    for (const { file } of [...examples, ...further]) assert.ok(existsSync(join(folder, file)), file);
   });
 });
