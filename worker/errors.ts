@@ -112,9 +112,10 @@ export class WorkerOptionsError extends Error {
   override readonly name = 'WorkerOptionsError';
 }
 
+/** Never throws: whatever was thrown may throw again when it is looked at. */
 export function messageOf(error: unknown): string {
-  if (error instanceof Error) return error.message === '' ? error.name : error.message;
   try {
+    if (error instanceof Error) return error.message === '' ? error.name : error.message;
     return String(error);
   } catch {
     return 'something that is no error and has no text was thrown';

@@ -104,8 +104,12 @@ export class HttpCaller {
 
 /** A failed `fetch` says why in its cause only. */
 function reasonOf(error: unknown): string {
-  const { cause } = error instanceof Error ? error : {};
-  return cause instanceof Error ? `${messageOf(error)}: ${messageOf(cause)}` : messageOf(error);
+  try {
+    const { cause } = error instanceof Error ? error : {};
+    return cause instanceof Error ? `${messageOf(error)}: ${messageOf(cause)}` : messageOf(error);
+  } catch {
+    return messageOf(error);
+  }
 }
 
 async function readText(response: Response, maxBytes: number, signal: AbortSignal): Promise<string> {

@@ -329,10 +329,15 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   }
 
   #log(line: string): void {
+    void this.#write(line);
+  }
+
+  async #write(line: string): Promise<void> {
     try {
-      this.#settings.log(line);
+      // It may be asynchronous: nothing says that what gives nothing back is not.
+      await (this.#settings.log(line) as unknown);
     } catch {
-      // A log that cannot be written must not end the work.
+      // A log that cannot be written must not end the work, nor the process.
     }
   }
 }

@@ -9,6 +9,9 @@ import { pause } from '../support/fault-load.ts';
 import type { Run, WorkerLedger } from './worker-ledger.ts';
 import type { OrderKind } from './worker-package.ts';
 
+/** Many scenarios look side by side, and what they look at is what the engine works with. */
+const LOOK_EVERY_MS = 1_000;
+
 interface Ended {
   readonly id: string;
   readonly status: string;
@@ -37,7 +40,7 @@ export async function allOrdersEnded(
       const tasks = await countOf(database, 'external_task', processId);
       assert.fail(`${String(open)} instances of ${processId} do not end; they have ${String(tasks)} tasks`);
     }
-    await pause(300);
+    await pause(LOOK_EVERY_MS);
   }
 }
 

@@ -3,57 +3,47 @@
  * once all the same, and the worker is polling again within two seconds of the fault's end.
  *
  * SUTRA_TEST_FAULT_ORDERS: how many orders come while a fault is on one call. By default so many that each fault meets
- * 300 in all. With several times as many the one worker is still busy with those of the call before when the next fault
- * is to strike, and the test fails for that.
+ * 300 in all. The full matrix has 300 for each fault on each call, some 50,000, and takes two cores a quarter of an hour:
+ *
+ *   SUTRA_TEST_FAULT_ORDERS=300 npm test -- test/fault/worker-faults
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Database } from '../../engine/store/database.ts';
-import { postgresqlOnly, type TestDatabase } from '../support/database.ts';
-import { EngineProcess, freePort } from '../support/engine-process.ts';
-import { faultNames } from '../support/fault-proxy-faults.ts';
-import { RetryLoadClient } from '../support/retry-load-client.ts';
+import { postgresqlOnly } from '../support/database.ts';
+import { faultNames, isEndless } from '../support/fault-proxy-faults.ts';
 import { allOrdersEnded, auditOrders } from './worker-audit.ts';
-import { processOf, workerPackage } from './worker-package.ts';
+import { processOf } from './worker-package.ts';
 import { WorkerScenario, windowNames } from './worker-scenario.ts';
+import { WorkerStage } from './worker-stage.ts';
 
 const leastOrders = 300;
 const ordersAWindow = Number(
   process.env['SUTRA_TEST_FAULT_ORDERS'] ?? Math.ceil(leastOrders / windowNames.length),
 );
-/** Against a hang only: all faults are met side by side, which takes a busy machine minutes. */
-const limitMs = 400_000;
+/** Their ends are the scenario's: after an endless one a worker is there again only when its own patience is over. */
+const faults = faultNames.filter((fault) => !isEndless(fault));
+/** Side by side all their waits cost the time of one; beyond some hundred orders each, it is the processor that counts. */
+const isLarge = ordersAWindow * windowNames.length > 2 * leastOrders;
+const sideBySide = isLarge ? 6 : faults.length;
+/** Against a hang only: a scenario ends by itself when nothing moves any more. On a busy machine it takes minutes. */
+const limitMs = isLarge ? 3_000_000 : 400_000;
 /** Longer than a lock, which is what an order may have to wait for. */
 const patienceMs = 30_000;
 
 for (const target of postgresqlOnly()) {
-  describe(`a worker under faults, on ${target.name}`, { concurrency: true }, () => {
-    let store: TestDatabase;
-    let database: Database;
-    let engine: EngineProcess;
-    let client: RetryLoadClient;
+  describe(`a worker under faults, on ${target.name}`, { concurrency: sideBySide }, () => {
+    let stage: WorkerStage;
     before(async () => {
-      store = await target.create();
-      engine = new EngineProcess(await freePort(), store.env);
-      client = new RetryLoadClient(engine.url);
-      database = await store.open();
-      await engine.start();
-      const files = Object.entries(workerPackage(faultNames)).map(([path, text]) => ({ path, text }));
-      const deployed = await client.post('/admin/deployments', { files });
-      assert.equal(deployed.status, 201, JSON.stringify(deployed.body));
+      stage = await WorkerStage.start(target, faults);
     });
-    after(async () => {
-      client.close();
-      await engine.kill();
-      await database.close();
-      await store.drop();
-    });
+    after(() => stage.stop());
 
-    for (const fault of faultNames) {
+    for (const fault of faults) {
       it(
         `ends every order once, and polls again in time, when calls meet ${fault}`,
         { timeout: limitMs },
         async () => {
+          const { engine, client, database } = stage;
           const scenario = new WorkerScenario({
             fault,
             engineUrl: engine.url,

@@ -28,6 +28,18 @@ export class WorkerLedger {
   /** What the worker said that cannot be: an end of no run, or a second one. */
   readonly oddities: string[] = [];
   readonly #byAttempt = new Map<string, Run>();
+  readonly #byOrder = new Map<number, Run[]>();
+  #endedCount = 0;
+
+  /** Grows with everything that is said: an order that comes, a run that begins, a run that ends. */
+  get movedCount(): number {
+    return this.orders.size + this.runs.length + this.#endedCount;
+  }
+
+  /** Orders of which a run has begun. */
+  get begunCount(): number {
+    return this.#byOrder.size;
+  }
 
   noteOrder(n: number, kind: OrderKind, instanceId: string): void {
     const order = this.orders.get(n) ?? { kind, instanceIds: new Set() };
@@ -52,6 +64,9 @@ export class WorkerLedger {
     if (this.#byAttempt.has(key)) this.oddities.push(`attempt ${key} is worked at twice`);
     this.#byAttempt.set(key, run);
     this.runs.push(run);
+    const ofOrder = this.#byOrder.get(order.n);
+    if (ofOrder === undefined) this.#byOrder.set(order.n, [run]);
+    else ofOrder.push(run);
     return run;
   }
 
@@ -60,12 +75,15 @@ export class WorkerLedger {
     if (run === undefined) this.oddities.push(`${outcome}: attempt ${keyOf(task)} was never worked at`);
     else if (run.outcome !== null)
       this.oddities.push(`${outcome}: attempt ${keyOf(task)} was ${run.outcome} already`);
-    else run.outcome = outcome;
+    else {
+      run.outcome = outcome;
+      this.#endedCount += 1;
+    }
   }
 
   /** Runs of the number so far. */
   runsOf(n: number): readonly Run[] {
-    return this.runs.filter((run) => run.n === n);
+    return this.#byOrder.get(n) ?? [];
   }
 }
 

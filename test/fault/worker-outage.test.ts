@@ -4,13 +4,12 @@ import { describe, it } from 'node:test';
 import { Worker, type Task } from '../../worker/index.ts';
 import type { Database } from '../../engine/store/database.ts';
 import { postgresqlOnly } from '../support/database.ts';
-import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { pause } from '../support/fault-load.ts';
 import { FaultProxy } from '../support/fault-proxy.ts';
-import { RetryLoadClient } from '../support/retry-load-client.ts';
 import { allOrdersEnded, auditOrders } from './worker-audit.ts';
 import { followWorker, WorkerLedger } from './worker-ledger.ts';
-import { channelOf, ordersPathOf, processOf, workerPackage, type Order } from './worker-package.ts';
+import { channelOf, ordersPathOf, processOf, type Order } from './worker-package.ts';
+import { WorkerStage } from './worker-stage.ts';
 import { isReachedInTime } from './worker-tempo.ts';
 
 const SCENARIO = 'outage';
@@ -30,11 +29,9 @@ SELECT count(pg_terminate_backend(pid))::integer AS count
 for (const target of postgresqlOnly()) {
   describe(`a worker while its engine is down, on ${target.name}`, () => {
     it('ends every order once, and polls again in time', { timeout: 150_000 }, async () => {
-      const store = await target.create();
-      const engine = new EngineProcess(await freePort(), store.env);
-      const client = new RetryLoadClient(engine.url);
       // One connection, so that it is not itself among those that are dropped.
-      const database = await store.open({ poolMax: 1 });
+      const stage = await WorkerStage.start(target, [SCENARIO], { poolMax: 1 });
+      const { engine, client, database } = stage;
       const proxy = await FaultProxy.start(engine.url);
       const ledger = new WorkerLedger();
       const worker = new Worker({
@@ -52,10 +49,6 @@ for (const target of postgresqlOnly()) {
       });
       followWorker(worker, ledger);
       try {
-        await engine.start();
-        const files = Object.entries(workerPackage([SCENARIO])).map(([path, text]) => ({ path, text }));
-        const deployed = await client.post('/admin/deployments', { files });
-        assert.equal(deployed.status, 201, JSON.stringify(deployed.body));
         await worker.start();
         await worker.ready();
         let next = 0;
@@ -100,9 +93,7 @@ for (const target of postgresqlOnly()) {
         client.close();
         await worker.stop();
         await proxy.stop();
-        await engine.kill();
-        await database.close();
-        await store.drop();
+        await stage.stop();
       }
     });
   });

@@ -30,6 +30,9 @@ export interface Order {
 
 export const REFUSED_CODE = 'ORDER_REFUSED';
 
+/** Starts an instance that ends at once. */
+export const STEP_PATH = '/channels/steps';
+
 export const ordersPathOf = (scenario: string): string => `/channels/orders-${scenario}`;
 export const processOf = (scenario: string): string => `order-${scenario}`;
 export const channelOf = (scenario: string): string => `work-${scenario}`;
@@ -47,8 +50,12 @@ export function workerPackage(scenarios: readonly string[]): Record<string, stri
         ) => `  - { name: orders-${scenario}, transport: http, bind: "POST ${ordersPathOf(scenario)}", ack-mode: on-persist }
   - { name: ${channelOf(scenario)}, transport: pull, task: ${TASK} }`,
       )
+      .concat(`  - { name: steps, transport: http, bind: "POST ${STEP_PATH}", ack-mode: on-persist }`)
       .join('\n'),
-    processes: Object.fromEntries(scenarios.map((scenario) => [processOf(scenario), insideOf(scenario)])),
+    processes: {
+      step: `${start('steps')}<endEvent id="end"/>${flows('start -> end')}`,
+      ...Object.fromEntries(scenarios.map((scenario) => [processOf(scenario), insideOf(scenario)])),
+    },
   });
 }
 

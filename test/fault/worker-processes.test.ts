@@ -1,13 +1,11 @@
 /** Workers as processes: one that stands still, two of one name, one that is killed, one that is asked to end. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Database } from '../../engine/store/database.ts';
-import { postgresqlOnly, type TestDatabase } from '../support/database.ts';
-import { EngineProcess, freePort } from '../support/engine-process.ts';
-import { RetryLoadClient } from '../support/retry-load-client.ts';
+import { postgresqlOnly } from '../support/database.ts';
 import { allOrdersEnded, auditOrders } from './worker-audit.ts';
 import { WorkerCrew } from './worker-crew.ts';
-import { processOf, workerPackage } from './worker-package.ts';
+import { processOf } from './worker-package.ts';
+import { WorkerStage } from './worker-stage.ts';
 
 const scenarios = ['blocked', 'blocked-long', 'twins', 'killed', 'drained'] as const;
 type Scenario = (typeof scenarios)[number];
@@ -16,38 +14,23 @@ const limit = { timeout: 150_000 };
 
 for (const target of postgresqlOnly()) {
   describe(`workers as processes, on ${target.name}`, { concurrency: true }, () => {
-    let store: TestDatabase;
-    let database: Database;
-    let engine: EngineProcess;
-    let client: RetryLoadClient;
+    let stage: WorkerStage;
     before(async () => {
-      store = await target.create();
-      engine = new EngineProcess(await freePort(), store.env);
-      client = new RetryLoadClient(engine.url);
-      database = await store.open();
-      await engine.start();
-      const files = Object.entries(workerPackage(scenarios)).map(([path, text]) => ({ path, text }));
-      const deployed = await client.post('/admin/deployments', { files });
-      assert.equal(deployed.status, 201, JSON.stringify(deployed.body));
+      stage = await WorkerStage.start(target, scenarios);
     });
-    after(async () => {
-      client.close();
-      await engine.kill();
-      await database.close();
-      await store.drop();
-    });
+    after(() => stage.stop());
 
     /** All orders end, the workers end, and both agree. */
     const audited = async (scenario: Scenario, work: (crew: WorkerCrew) => Promise<void>): Promise<void> => {
-      const crew = new WorkerCrew(scenario, engine.url, client);
+      const crew = new WorkerCrew(scenario, stage.engine.url, stage.client);
       try {
         await work(crew);
-        await allOrdersEnded(database, processOf(scenario), patienceMs);
+        await allOrdersEnded(stage.database, processOf(scenario), patienceMs);
         await crew.dismiss();
       } finally {
         await crew.kill();
       }
-      await auditOrders(database, processOf(scenario), crew.ledger);
+      await auditOrders(stage.database, processOf(scenario), crew.ledger);
     };
 
     for (const [scenario, blockMs] of [
@@ -92,7 +75,7 @@ for (const target of postgresqlOnly()) {
         const twins = [crew.hire('twin', options), crew.hire('twin', options)];
         await crew.until(() => twins.every((twin) => twin.count('polling') > 0), 'both poll');
         await crew.order(300);
-        await allOrdersEnded(database, processOf('twins'), patienceMs);
+        await allOrdersEnded(stage.database, processOf('twins'), patienceMs);
         await crew.until(
           () => crew.ledger.runs.every(({ outcome }) => outcome !== null),
           'all runs have ended',
@@ -117,7 +100,7 @@ for (const target of postgresqlOnly()) {
         await killed.kill();
         for (const run of ledger.runs) ledger.end({ id: run.taskId, attempts: run.attempts }, 'lost');
         crew.hire('other');
-        await allOrdersEnded(database, processOf('killed'), patienceMs);
+        await allOrdersEnded(stage.database, processOf('killed'), patienceMs);
         const again = ledger.runs.filter(({ attempts }) => attempts > 1);
         assert.ok(again.length >= 8, 'its tasks were done again');
       }),

@@ -25,19 +25,28 @@ import {
   type Order,
   type OrderKind,
 } from './worker-package.ts';
-import { isReachedInTime } from './worker-tempo.ts';
+import { isReachedInTime, isReachedWhileMoving } from './worker-tempo.ts';
 
+/** Of the orders that may be long, one in so many is. */
+const LONG_EVERY = 8;
 /** Long enough for a worker that backs off to be struck several times, and for locks to run out that are not extended. */
 const WINDOW_MS = 1_200;
-const CONCURRENCY = 8;
+/** Of the worker: more of them with more orders, so that each fault meets the more of them while it is there. */
+const LEAST_SLOTS = 8;
+const ORDERS_A_SLOT = 5;
 const LOCK_DURATION = 'PT3S';
 /** Of who leaves: a machine that is late with extending must not take from it what it is to give back. */
 const LEAVING_LOCK_DURATION = 'PT8S';
 /** More than a third of the lock, less than the time in which a worker must poll: it does so only with a slot free. */
 const LONG_MS = 1_200;
 const SENDERS = 4;
+/** Of the worker's time, without an order, a run or a call: longer than a lock, which is what one may have to wait for. */
+const STANDSTILL_SECONDS = 30;
 
-/** By window: the calls that are struck, and the kinds of orders that need them. */
+/**
+ * By window: the calls that are struck, and the kinds of orders that need them. One fetch is under way at a time, and none
+ * brings an order while it is struck; of each other call the worker makes as many as it has slots.
+ */
 const windows = {
   unlock: [['unlock'], ['left']],
   fetch: [['fetch'], ['plain']],
@@ -63,6 +72,7 @@ export interface ScenarioOptions {
 export class WorkerScenario {
   readonly ledger = new WorkerLedger();
   readonly #options: ScenarioOptions;
+  readonly #slotCount: number;
   readonly #workers: Worker[] = [];
   /** What the workers logged; a test that fails shows the end of it. */
   readonly #log: string[] = [];
@@ -71,6 +81,7 @@ export class WorkerScenario {
 
   constructor(options: ScenarioOptions) {
     this.#options = options;
+    this.#slotCount = Math.max(LEAST_SLOTS, Math.floor(options.orderCount / ORDERS_A_SLOT));
   }
 
   get told(): string {
@@ -84,6 +95,7 @@ export class WorkerScenario {
     await worker.start();
     for (const window of windowNames) {
       if (window === 'unlock') continue;
+      await this.#catchUp();
       this.#note(`window ${window}`);
       await this.#strike(proxy, window, () => this.#send(window));
       await proxy.calm();
@@ -108,8 +120,12 @@ export class WorkerScenario {
     const leaving = this.#newWorker(proxy, 'PT0.1S', LEAVING_LOCK_DURATION);
     await leaving.start();
     await this.#send('unlock');
-    const hasTaken = (): boolean => this.ledger.runs.length >= CONCURRENCY;
-    assert.ok(await isReachedInTime(hasTaken, this.#options.engineUrl, 20), `takes tasks\n${this.told}`);
+    const hasTaken = (): boolean => this.ledger.runs.length >= this.#slotCount;
+    const { engineUrl } = this.#options;
+    assert.ok(
+      await isReachedWhileMoving(hasTaken, () => this.ledger.movedCount, engineUrl, STANDSTILL_SECONDS),
+      `takes tasks\n${this.told}`,
+    );
     let hasStopped = false;
     let stopping = Promise.resolve();
     await this.#strike(proxy, 'unlock', async () => {
@@ -131,9 +147,28 @@ export class WorkerScenario {
     proxy.strike(fault, calls);
     await work();
     await pause(WINDOW_MS);
+    const wanted = calls.some((call) => call === 'fetch') ? 1 : this.#slotCount;
     // Nobody can count whom a closed door has turned away.
-    const hasStruck = (): boolean => fault === 'refused' || struck() > before;
-    assert.ok(await isReachedInTime(hasStruck, engineUrl, 20), `${fault} has struck ${window}\n${this.told}`);
+    const hasStruck = (): boolean => fault === 'refused' || struck() - before >= wanted;
+    const movedCount = (): number => this.ledger.movedCount + struck();
+    assert.ok(
+      await isReachedWhileMoving(hasStruck, movedCount, engineUrl, STANDSTILL_SECONDS),
+      `${fault} has struck ${window} ${String(struck() - before)} times\n${this.told}`,
+    );
+  }
+
+  /** So that it is the orders of the next window that meet its fault: none of those before it waits to be begun. */
+  async #catchUp(): Promise<void> {
+    const { ledger } = this;
+    const isCaughtUp = (): boolean => ledger.begunCount === ledger.orders.size;
+    const { engineUrl } = this.#options;
+    const isReached = await isReachedWhileMoving(
+      isCaughtUp,
+      () => ledger.movedCount,
+      engineUrl,
+      STANDSTILL_SECONDS,
+    );
+    assert.ok(isReached, `begins every order that has come: ${String(ledger.begunCount)}\n${this.told}`);
   }
 
   async #send(window: Window): Promise<void> {
@@ -146,7 +181,7 @@ export class WorkerScenario {
         const n = first + index;
         // Long ones take up slots: never all of them.
         const wanted = kinds[index % kinds.length] ?? 'plain';
-        const kind = wanted === 'long' && index % CONCURRENCY !== 1 ? 'extended' : wanted;
+        const kind = wanted === 'long' && index % LONG_EVERY !== 1 ? 'extended' : wanted;
         const { answer } = await client.insist('POST', ordersPathOf(fault), { n, kind } satisfies Order);
         assert.equal(answer.status, 202, JSON.stringify(answer));
         this.ledger.noteOrder(n, kind, String(answer.body['instanceId']));
@@ -162,7 +197,7 @@ export class WorkerScenario {
   #newWorker(proxy: FaultProxy, drainTimeout: string, lockDuration: string): Worker {
     const worker = new Worker({
       baseUrl: proxy.url,
-      concurrency: CONCURRENCY,
+      concurrency: this.#slotCount,
       lockDuration,
       drainTimeout,
       channels: {

@@ -4,7 +4,6 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
-import { buffer } from 'node:stream/consumers';
 
 export interface ServerAnswer {
   readonly status: number;
@@ -20,7 +19,7 @@ export interface Call {
   readonly socket: Socket;
   /** Of the calls of its kind that were struck, from 1; 0 when it is not struck. */
   readonly number: number;
-  /** Aborted at the end of the fault. */
+  /** Aborted at the end of the fault; never, of one that has none. */
   readonly end: AbortSignal;
   /** Lets the server have it. Rejects when the server, or the caller, has gone. */
   readonly forward: () => Promise<ServerAnswer>;
@@ -77,6 +76,13 @@ export const faults = {
   deaf: async (call) => {
     call.socket.pause();
     resetAtEnd(call);
+  },
+  /** Half-open for ever: nobody resets it, so nothing but the caller's own patience ends it. The server never hears. */
+  'silent-before': async ({ request }) => {
+    request.resume();
+  },
+  'silent-after': async (call) => {
+    await call.forward();
   },
   'reset-after-headers': async (call) => {
     const answer = await call.forward();
@@ -144,6 +150,12 @@ export const faults = {
 
 export type FaultName = keyof typeof faults;
 export const faultNames = Object.keys(faults) as readonly FaultName[];
+/** What they hold stays held when they are over. */
+export const endlessFaultNames = ['silent-before', 'silent-after'] as const satisfies readonly FaultName[];
+
+export function isEndless(fault: FaultName): boolean {
+  return endlessFaultNames.some((name) => name === fault);
+}
 
 const isForServer = ({ number }: Call): boolean => number % 2 === 0;
 
@@ -164,7 +176,22 @@ function answerWith({ response }: Call, { status, headers, body }: ServerAnswer)
 
 /** The request to its end, so that the connection can be used again. */
 async function readAway({ request }: Call): Promise<void> {
-  await buffer(request);
+  await readBody(request);
+}
+
+/** Not with `node:stream/consumers`, which makes a `Blob` of it: that costs more than all the rest of a call here. */
+export function readBody(message: IncomingMessage): Promise<Buffer> {
+  return new Promise((resolve, reject) => {
+    const cut = (): void => reject(new Error('the body was cut'));
+    if (message.destroyed) {
+      cut();
+      return;
+    }
+    const chunks: Buffer[] = [];
+    message.on('data', (chunk: Buffer) => chunks.push(chunk));
+    message.once('end', () => resolve(Buffer.concat(chunks)));
+    message.once('error', reject).once('close', cut);
+  });
 }
 
 function headOf({ status, headers }: ServerAnswer, more: Readonly<Record<string, string>>): Buffer {

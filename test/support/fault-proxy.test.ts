@@ -5,7 +5,13 @@ import { connect, createServer as createListener, type AddressInfo, type Socket 
 import { after, before, describe, it } from 'node:test';
 import { text } from 'node:stream/consumers';
 import { callKindOf, FaultProxy } from './fault-proxy.ts';
-import { DELAY_MS, faultNames, resetSocket, type FaultName } from './fault-proxy-faults.ts';
+import {
+  DELAY_MS,
+  endlessFaultNames,
+  faultNames,
+  resetSocket,
+  type FaultName,
+} from './fault-proxy-faults.ts';
 
 const FETCH = '/sutra/external-tasks/fetch-and-lock';
 const ANSWER = JSON.stringify({ status: 'COMPLETED', outcome: 'ACCEPTED' });
@@ -40,17 +46,27 @@ function newPath(call: 'complete' | 'progress' = 'complete', holdMs = 0): string
   return `/sutra/external-tasks/${String(nextId)}/${call}${holdMs === 0 ? '' : `?hold=${String(holdMs)}`}`;
 }
 
-/** Everything that comes over one connection until it ends or stays silent. */
-function raw(url: string, path: string, body = '{}'): Promise<string> {
+/**
+ * Everything that comes over one connection until it ends or stays silent. A silence before `isDue` may be that of a busy
+ * machine, and is given more time.
+ */
+function raw(url: string, path: string, isDue = (_answer: string) => true): Promise<string> {
   return new Promise((resolve) => {
+    const body = '{}';
+    const giveUpAt = performance.now() + 20 * SILENCE_MS;
     let got = '';
     let end = 'nothing more';
     const socket = connect(Number(new URL(url).port), '127.0.0.1');
+    const answer = (): string =>
+      `${got.replaceAll(/^(?:date|connection|keep-alive): .*\r\n/gim, '')}<${end}>`;
     const settle = (): void => {
       socket.destroy();
-      resolve(`${got.replaceAll(/^(?:date|connection|keep-alive): .*\r\n/gim, '')}<${end}>`);
+      resolve(answer());
     };
-    socket.setTimeout(SILENCE_MS, settle);
+    socket.setTimeout(SILENCE_MS).on('timeout', () => {
+      if (isDue(answer()) || performance.now() > giveUpAt) settle();
+      else socket.setTimeout(SILENCE_MS / 10);
+    });
     socket.on('data', (chunk: Buffer) => (got += chunk.toString('latin1')));
     socket.once('error', (error: NodeJS.ErrnoException) => {
       end = error.code ?? 'error';
@@ -64,8 +80,8 @@ function raw(url: string, path: string, body = '{}'): Promise<string> {
   });
 }
 
-async function seen(proxy: FaultProxy, path = newPath()): Promise<Seen> {
-  const answer = await raw(proxy.url, path);
+async function seen(proxy: FaultProxy, path = newPath(), look = /ACCEPTED/, isServed = true): Promise<Seen> {
+  const answer = await raw(proxy.url, path, (got) => look.test(got) && served.has(path) === isServed);
   return { answer, isServed: served.has(path) };
 }
 
@@ -89,6 +105,8 @@ const looks: Readonly<Record<FaultName, readonly [look: RegExp, served: readonly
   'half-open-before': [/^<nothing more>$/, [false, false]],
   'half-open-after': [/^<nothing more>$/, [true, true]],
   deaf: [/^<nothing more>$/, [false, false]],
+  'silent-before': [/^<nothing more>$/, [false, false]],
+  'silent-after': [/^<nothing more>$/, [true, true]],
   'reset-after-headers': [/^HTTP\/1\.1 200 OK\r\n(?:[^{]*)\r\n\r\n<ECONNRESET>$/, [true, true]],
   'truncated-length': [/content-length: 43\r\n\r\n\{"status":"COMPLETED"<end>$/, [true, true]],
   'truncated-chunks': [/chunked\r\n\r\n15\r\n\{"status":"COMPLETED"\r\n<end>$/, [true, true]],
@@ -156,7 +174,7 @@ describe('the fault proxy', { concurrency: true }, () => {
       const proxy = await newProxy();
       proxy.strike(name, ['complete']);
       for (const isServed of wanted) {
-        const struck = await seen(proxy);
+        const struck = await seen(proxy, newPath(), look, isServed);
         assert.match(struck.answer, look);
         assert.equal(struck.isServed, isServed);
       }
@@ -180,6 +198,27 @@ describe('the fault proxy', { concurrency: true }, () => {
       await until(() => proxy.struckCount('complete') === 1);
       await proxy.calm();
       await failure;
+    });
+  }
+
+  for (const name of endlessFaultNames) {
+    it(`keeps silent after the end of ${name}, too, until the caller hangs up`, async () => {
+      const proxy = await newProxy();
+      proxy.strike(name, ['complete']);
+      const path = newPath('complete', name === 'silent-after' ? 200 : 0);
+      const caller = new AbortController();
+      let isHeld = true;
+      const held = fetch(`${proxy.url}${path}`, { method: 'POST', body: '{}', signal: caller.signal })
+        .catch(() => {})
+        .finally(() => (isHeld = false));
+      await until(() => proxy.struckCount('complete') === 1);
+      await proxy.calm();
+      // Longer than the server takes: what it answers after the end does not get through either.
+      assert.equal(await post(proxy, newPath('complete', 400)), ANSWER, 'the others are passed on');
+      assert.equal(served.has(path), name === 'silent-after');
+      assert.ok(isHeld);
+      caller.abort();
+      await held;
     });
   }
 

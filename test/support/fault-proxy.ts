@@ -8,7 +8,7 @@
  *
  * P1 A call is struck by the fault of its kind at the moment at which its headers are there, or by none.
  * P2 What a fault holds (a connection that stays silent, an answer that drips, a call that the server has not answered)
- *    ends with the fault: it is reset.
+ *    ends with the fault: it is reset. What an endless one holds stays, until its caller hangs up.
  * P3 The port stays the same, also over `refused`.
  */
 import { Agent, createServer, request as send, type IncomingMessage, type Server } from 'node:http';
@@ -18,12 +18,13 @@ import {
   type Server as Listener,
   type Socket,
 } from 'node:net';
-import { buffer } from 'node:stream/consumers';
 import { setMaxListeners } from 'node:events';
 import { pause } from './fault-load.ts';
 import {
   faults,
+  isEndless,
   passOn,
+  readBody,
   resetSocket,
   type Call,
   type FaultName,
@@ -54,6 +55,8 @@ export function callKindOf(path: string): CallKind {
 }
 
 export class FaultProxy {
+  /** Of the calls that a fault has struck so far. */
+  readonly struckPaths = new Set<string>();
   readonly #target: URL;
   readonly #http: Server;
   readonly #agent = new Agent({ keepAlive: true });
@@ -172,9 +175,10 @@ export class FaultProxy {
         await passOn(call);
       } else {
         const number = this.#count(this.#struck, kind);
-        const { request, end } = call;
-        const forward = (): Promise<ServerAnswer> => this.#forward(request, end.aborted ? null : end);
-        await faults[fault]({ ...call, number, forward });
+        this.struckPaths.add(pathname);
+        const end = isEndless(fault) ? NO_END : call.end;
+        const forward = (): Promise<ServerAnswer> => this.#forward(call.request, end.aborted ? null : end);
+        await faults[fault]({ ...call, number, end, forward });
       }
     } catch {
       // The server or the caller has gone: to the other one it is the connection that ends.
@@ -200,30 +204,29 @@ export class FaultProxy {
 
   /** @param end what is still waiting for the server then is given up */
   async #forward(request: IncomingMessage, end: AbortSignal | null): Promise<ServerAnswer> {
-    const gone = new AbortController();
-    const onClose = (): void => gone.abort();
-    request.socket.once('close', onClose);
-    end?.addEventListener('abort', onClose);
+    const body = await readBody(request);
+    if (request.socket.destroyed || end?.aborted === true) throw new Error('nobody waits for it');
+    const sent = send(new URL(request.url ?? '/', this.#target), {
+      agent: this.#agent,
+      method: request.method ?? 'GET',
+      headers: { ...passedHeaders(request), 'content-length': body.length },
+    });
+    const giveUp = (): void => void sent.destroy(new Error('nobody waits for it any more'));
+    request.socket.once('close', giveUp);
+    end?.addEventListener('abort', giveUp);
     try {
-      const body = await buffer(request);
-      const sent = send(new URL(request.url ?? '/', this.#target), {
-        agent: this.#agent,
-        method: request.method ?? 'GET',
-        headers: { ...passedHeaders(request), 'content-length': body.length },
-        signal: gone.signal,
-      });
       const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-        sent.once('response', resolve).once('error', reject);
+        sent.once('response', resolve).on('error', reject);
         sent.end(body);
       });
       return {
         status: answer.statusCode ?? 0,
         headers: passedHeaders(answer),
-        body: await buffer(answer),
+        body: await readBody(answer),
       };
     } finally {
-      request.socket.off('close', onClose);
-      end?.removeEventListener('abort', onClose);
+      request.socket.off('close', giveUp);
+      end?.removeEventListener('abort', giveUp);
     }
   }
 }
@@ -235,6 +238,8 @@ function passedHeaders({ headers }: IncomingMessage): Record<string, string> {
   }
   return passed;
 }
+
+const NO_END = newEnd().signal;
 
 /** Every call that a fault holds listens to it. */
 function newEnd(): AbortController {
