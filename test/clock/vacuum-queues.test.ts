@@ -44,11 +44,16 @@ for (const target of postgresqlOnly()) {
     };
 
     /** Rows that came and went. A session tells its counts at once only when asked to, so all is done in one. */
-    const churn = (...texts: readonly string[]): Promise<void> =>
-      database.transaction(async (transaction) => {
+    const churn = async (...texts: readonly string[]): Promise<void> => {
+      await database.transaction(async (transaction) => {
         for (const text of [...texts, 'SELECT pg_stat_force_next_flush()'])
           await transaction.run({ name: '', text }, []);
       });
+      // While an older transaction is open in any database of the server, each snapshot here keeps the rows from a vacuum.
+      const [later] = await sql<{ id: string }>('SELECT pg_current_xact_id()::text AS id');
+      const allEnded = `SELECT WHERE pg_snapshot_xmin(pg_current_snapshot()) > '${later?.id ?? ''}'::xid8`;
+      await becomes(async () => (await sql(allEnded)).length === 1);
+    };
 
     const countsOf = async (table: string): Promise<Counts> => {
       const [row] = await sql<Counts>(

@@ -15,12 +15,15 @@ import { auditAnswers, auditCommands, auditNotices, MixAudit } from './mix/mix-a
 import { MixLoad } from './mix/mix-load.ts';
 import { MixOperators } from './mix/mix-operators.ts';
 import { MixPeer } from './mix/mix-peer.ts';
-import { assertEverythingHappened } from './mix/mix-sights.ts';
+import { missedSights } from './mix/mix-sights.ts';
 
 /** As in kill-retries.test.ts; timers and operators need some time. */
 const kills = { embedded: { usual: 3, lifeMs: 2_500 }, postgresql: { usual: 10, lifeMs: 1_000 } } as const;
 /** With fewer, something rare may not have happened. */
 const leastOrders = 100;
+/** What happens is left to chance: the load goes on, at most so often for so long, until everything has. */
+const furtherRounds = 20;
+const roundMs = 4_000;
 /** Orders that are looked at after each kill. */
 const sampled = 25;
 
@@ -30,7 +33,7 @@ for (const target of testDatabases()) {
   describe(`kill -9 while operators are at work on ${target.name}`, () => {
     it(
       'leaves each order where its journal says, and each effect once',
-      { timeout: 180_000 + count * 15_000 },
+      { timeout: 300_000 + count * 15_000 },
       async () => {
         const store = await target.create();
         const env = { ...store.env, SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.1S' };
@@ -54,6 +57,10 @@ for (const target of testDatabases()) {
             await audit.sample(sampled);
           }
           await load.orders.reached(leastOrders);
+          for (let round = 0; round < furtherRounds; round += 1) {
+            if (missedSights(await audit.sample(Infinity), operators, load, audit).length === 0) break;
+            await pause(roundMs);
+          }
           await load.orders.stop();
           await operators.stop();
           await settled(client, 60_000);
@@ -62,7 +69,7 @@ for (const target of testDatabases()) {
           auditCommands(operators, replays);
           auditAnswers(load, replays);
           await audit.books(replays, load);
-          assertEverythingHappened(replays, operators, load, audit);
+          assert.deepEqual(missedSights(replays, operators, load, audit), [], 'everything has happened');
           assert.equal(await engine.kill('SIGTERM'), 0, engine.errors);
           await auditNotices(store, peer, replays);
           const failed = [...replays].filter(([, { status }]) => status === 'failed');

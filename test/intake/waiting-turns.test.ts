@@ -258,9 +258,10 @@ describe('whatever comes, is taken and is released', () => {
   });
 
   it('W4: 200,000 turns in batches beside each other take no more time for each than 2,000', () => {
-    const secondsFor = (count: number): number => {
+    const costOf = (count: number): number => {
       const waiting = new WaitingTurns<Turn>();
-      const startedAt = performance.now();
+      // Of the processor: by the clock, a long run is interrupted by others, and a short one is not.
+      const before = process.cpuUsage();
       for (let order = 0; order < count; order += 1) {
         waiting.push({ shardKey: `key-${String(order % (count >> 1))}`, isContinuing: false, order }, 0);
       }
@@ -270,11 +271,12 @@ describe('whatever comes, is taken and is released', () => {
         if (under !== null) waiting.release(under);
         under = batch;
       }
-      return performance.now() - startedAt;
+      const { user, system } = process.cpuUsage(before);
+      return user + system;
     };
-    secondsFor(2_000);
-    const small = Math.min(...[1, 2, 3].map(() => secondsFor(2_000)));
+    costOf(2_000);
+    const small = Array.from({ length: 100 }, () => costOf(2_000)).reduce((sum, cost) => sum + cost);
     // A queue that is gone through for each batch takes 100 times as long for each turn.
-    assert.ok(secondsFor(200_000) < 100 * 20 * Math.max(small, 0.5));
+    assert.ok(costOf(200_000) < 20 * small);
   });
 });

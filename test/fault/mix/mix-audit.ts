@@ -51,12 +51,16 @@ export class MixAudit {
   }
 
   /** Some orders as they are now, in the midst of it; those that go on while they are read are left out. */
-  async sample(count: number): Promise<void> {
+  async sample(count: number): Promise<ReadonlyMap<string, MixReplay>> {
+    const replays = new Map<string, MixReplay>();
     const ids = [...this.#operators.begunIn.keys()].slice(-count);
     await this.#readAll(ids, async (id) => {
       const read = await this.#explained(id);
-      if (read !== null && (read.status === 'running' || read.status === 'failed')) this.openOrders += 1;
+      if (read === null) return;
+      replays.set(id, read);
+      if (read.status === 'running' || read.status === 'failed') this.openOrders += 1;
     });
+    return replays;
   }
 
   /** Every order when all have come to rest. */

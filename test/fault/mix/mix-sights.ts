@@ -1,5 +1,4 @@
 /** A run in which something never happened has shown nothing about it. */
-import assert from 'node:assert/strict';
 import type { MixAudit } from './mix-audit.ts';
 import type { MixLoad } from './mix-load.ts';
 import type { MixOperators } from './mix-operators.ts';
@@ -16,12 +15,13 @@ const SIGHTS = [
   'SUTRA.CALL.TIMEOUT',
 ];
 
-export function assertEverythingHappened(
+/** The names of what has not happened. */
+export function missedSights(
   replays: ReadonlyMap<string, MixReplay>,
   { commands, begunIn }: MixOperators,
   { workers }: MixLoad,
   { openOrders }: MixAudit,
-): void {
+): readonly string[] {
   const all = [...replays.values()];
   const deeds = new Set(
     all.flatMap((replay) => [...replay.deeds.keys()].map((deed) => deed.replace(/[:>].*/, ''))),
@@ -44,6 +44,7 @@ export function assertEverythingHappened(
     lateWork: workers.refusals.has('SUTRA.EXTERNAL_TASK.WITHDRAWN'),
     looked: openOrders > 0,
   };
-  const missing = Object.entries(happened).filter(([, has]) => !has);
-  assert.deepEqual(missing, [], `not everything happened in ${String(all.length)} orders`);
+  return Object.entries(happened)
+    .filter(([, has]) => !has)
+    .map(([name]) => name);
 }
