@@ -12,6 +12,11 @@ import { isCompiled } from './program.ts';
 const PROJECT = fileURLToPath(new URL('../../', import.meta.url));
 const COPY = join(PROJECT, '.cache/compiled');
 const COMPILER = join(PROJECT, 'node_modules/typescript/bin/tsc');
+const BUILD = [
+  [COMPILER, '-p', 'tsconfig.build.json'],
+  ['bundle.js'],
+  [COMPILER, '-p', 'tsconfig.test.json'],
+];
 const CORPUS = resolve(PROJECT, process.env['SUTRA_TEST_CORPUS'] ?? '../shared/corpus');
 const LEFT_OUT: readonly string[] = ['.git', '.cache', 'dist', 'node_modules'];
 /** Kept for the next run, or made by the build. */
@@ -21,12 +26,14 @@ const LINKED: readonly string[] = ['dist', 'node_modules', '.cache/test-database
 export async function runCompiled(args: readonly string[]): Promise<number> {
   if (isCompiled) throw new Error('these tests are compiled; leave out --compiled');
   await rm(COPY, { recursive: true, force: true });
-  for (const config of ['tsconfig.build.json', 'tsconfig.test.json']) {
-    const exitCode = await runNode([COMPILER, '-p', config], PROJECT);
+  for (const step of BUILD) {
+    const exitCode = await runNode(['--max-semi-space-size=64', ...step], PROJECT);
     if (exitCode !== 0) return exitCode;
   }
   for (const name of await readdir(PROJECT)) {
-    if (!LEFT_OUT.includes(name)) await cp(join(PROJECT, name), join(COPY, name), { recursive: true });
+    if (LEFT_OUT.includes(name)) continue;
+    const filter = (path: string): boolean => path !== join(PROJECT, 'bench/peers/node_modules');
+    await cp(join(PROJECT, name), join(COPY, name), { recursive: true, filter });
   }
   await mkdir(join(PROJECT, '.cache/test-database'), { recursive: true });
   await mkdir(join(COPY, '.cache'));

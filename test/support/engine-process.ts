@@ -3,11 +3,11 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { isCompiled, programArguments } from './program.ts';
+import { isCompiled, programArguments, shortLifeArguments } from './program.ts';
 
 /** Node's arguments for the `sutra` command: compiled tests start the one of the build, which is what is installed. */
 export const sutraCommand: readonly string[] = isCompiled
-  ? [fileURLToPath(new URL('../../dist/bin/sutra.js', import.meta.url))]
+  ? [...shortLifeArguments, fileURLToPath(new URL('../../dist/bin/sutra.js', import.meta.url))]
   : programArguments(new URL('../../cli/sutra.ts', import.meta.url));
 
 export class EngineProcess {

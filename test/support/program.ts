@@ -7,11 +7,19 @@ import { fileURLToPath } from 'node:url';
 export const isCompiled = import.meta.url.endsWith('.js');
 
 /**
- * Node's arguments before the program. The embedded database is WebAssembly, and a test has done with it before its
- * functions, compiled a second time, have repaid that: a second of the processor each time it is opened.
+ * Node's arguments for processes that live for seconds, while others want the processors. Code that is compiled a second
+ * time with much care does not repay that: the embedded database, which is WebAssembly, costs a second and a half less each
+ * time it is opened, and all else a tenth.
  */
-export const runtimeArguments: readonly string[] = [
+export const shortLifeArguments: readonly string[] = [
   '--liftoff-only',
+  '--no-turbo-inlining',
+  '--single-threaded-gc',
+];
+
+/** Node's arguments before the program. */
+export const runtimeArguments: readonly string[] = [
+  ...shortLifeArguments,
   ...(isCompiled ? ['--enable-source-maps'] : ['--import', 'tsx']),
 ];
 
