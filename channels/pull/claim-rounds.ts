@@ -7,6 +7,7 @@ import type { Database } from '../../engine/store/database.ts';
 import { fetchAndLock } from '../../engine/store/external-tasks-fetch.ts';
 import { planClaim, shareOut } from './claim-plan.ts';
 import type { LockedTask } from './claim-plan.ts';
+import type { EmptyChannels } from './empty-channels.ts';
 import type { LiveChannels } from './live-channels.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
 
@@ -16,6 +17,8 @@ const MAX_ROUNDS = 3;
 export interface ClaimOptions {
   readonly database: Database;
   readonly meter: Meter;
+  /** Is told what each round has seen, before anybody is answered who might come back at once. */
+  readonly empty: EmptyChannels;
   readonly defaultLockDurationMs: number;
   readonly maxAttempts: number | null;
   readonly maxBodyBytes: number;
@@ -38,7 +41,7 @@ export async function claimRounds<Fetch extends WaitingFetch>(
   options: ClaimOptions,
   hand: (fetch: Fetch, tasks: readonly LockedTask[]) => void,
 ): Promise<ClaimOutcome> {
-  const { database, meter, ...limits } = options;
+  const { database, meter, empty, ...limits } = options;
   const exceptIds: string[] = [];
   let unserved = fetches;
   let taskCount = 0;
@@ -50,7 +53,13 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     if (plan === null) {
       break;
     }
+    const askedAt = performance.now();
     const result = await fetchAndLock(database, plan.request);
+    const hasSeenAll = exceptIds.length + result.contendedIds.length === 0;
+    for (const { channel } of plan.request.pairs) {
+      if (hasSeenAll && !result.leftover.has(channel)) empty.foundEmpty(channel, askedAt);
+      else empty.heard(channel, performance.now());
+    }
     meter.add('sutra_fetch_claims_total', 1);
     meter.add('sutra_fetch_tasks_total', result.tasks.length);
     const shared = shareOut(plan, result.tasks);

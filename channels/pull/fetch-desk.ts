@@ -117,7 +117,14 @@ export class FetchDesk implements Service {
       maxAttempts,
       maxBodyBytes = MAX_BODY_BYTES,
     } = options;
-    this.#claimOptions = { database, meter, defaultLockDurationMs, maxAttempts, maxBodyBytes };
+    this.#claimOptions = {
+      database,
+      meter,
+      empty: this.#empty,
+      defaultLockDurationMs,
+      maxAttempts,
+      maxBodyBytes,
+    };
     this.#clock = new WakeClock({
       look: () => this.#look(),
       hasIdleFetches: () => this.#waiting.size > 0,
@@ -382,7 +389,6 @@ export class FetchDesk implements Service {
 
   async #claim(batch: readonly OpenFetch[]): Promise<void> {
     const arrivedBefore = this.#sequence;
-    const askedAt = performance.now();
     const isUnserved = (fetch: OpenFetch): boolean => fetch.state === 'claiming';
     let claimed: ClaimOutcome;
     try {
@@ -394,10 +400,6 @@ export class FetchDesk implements Service {
       return;
     }
     const { taskCount, leftover, isContended, firstExpiryMs } = claimed;
-    for (const channel of new Set(batch.flatMap(({ channels }) => channels))) {
-      if (isContended || leftover.has(channel)) this.#empty.heard(channel, performance.now());
-      else this.#empty.foundEmpty(channel, askedAt);
-    }
     const unserved = batch.filter(isUnserved);
     this.#fruitlessCount = taskCount > 0 ? 0 : this.#fruitlessCount + 1;
     this.#wakeForLeftover(leftover, batch.length - unserved.length);

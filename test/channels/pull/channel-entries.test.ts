@@ -177,7 +177,7 @@ for (const target of testDatabases()) {
     });
 
     it('the bound and the duration hold for tasks that are born locked', async () => {
-      const hasLooked = view.next('fetch_and_lock_by_channel');
+      const hasLooked = view.next('next_visible_at');
       const waiting = fetch({
         channels: [{ name: 'a', maxTasks: 1, lockDuration: 'PT10M' }, 'b'],
         asyncResponseTimeout: 'PT20S',

@@ -77,6 +77,45 @@ for (const target of testDatabases()) {
 
     const claims = (): number => view.counts.get('fetch_and_lock') ?? 0;
 
+    test('who comes back to a channel that it has just emptied waits without a claim', async () => {
+      open();
+      // A busy machine may take longer over one claim than what it found holds.
+      for (let attempt = 0; attempt < 20; attempt += 1) {
+        await seedTasks(real, { count: 1 });
+        assert.equal((await fetch({ waitMs: 0 })).length, 1);
+        const leave = new AbortController();
+        const waiting = fetch({}, leave.signal);
+        const idle = desk.reserve('score', 1);
+        desk.giveUp(idle);
+        leave.abort();
+        await waiting;
+        if (idle.length === 1) return;
+      }
+      assert.fail('it was never idle at once');
+    });
+
+    for (const waitMs of [0, 10, LONG_MS]) {
+      test(`a fetch of ${waitMs} ms gets a task of which nobody told, on a channel that was just empty`, async () => {
+        open();
+        assert.deepEqual(await fetch({ waitMs: 0 }), []);
+        const ids = await seedTasks(real, { count: 1 });
+        assert.deepEqual(
+          (await fetch({ waitMs })).map(({ id }) => id),
+          ids,
+        );
+      });
+    }
+
+    test('a fetch is not handed newer tasks while a claim has left older ones', async () => {
+      open();
+      await fetch({ waitMs: 0 });
+      const ids = await seedTasks(real, { count: 2 });
+      await fetch({ waitMs: 0 });
+      const second = fetch();
+      assert.deepEqual(desk.reserve('score', 1), []);
+      assert.equal((await second)[0]?.id, ids[1]);
+    });
+
     test('a fetch takes what is there at once, and no more than maxTasks', async () => {
       open();
       const ids = await seedTasks(real, { count: 3 });
@@ -333,7 +372,7 @@ for (const target of testDatabases()) {
       const [id] = await seedTasks(real);
       const tasks = await fetch();
       const waiting = fetch({ workerId: 'other' });
-      await view.next('fetch_and_lock');
+      await view.next('next_visible_at');
       await desk.release(tasks);
       assert.deepEqual(
         (await waiting).map((task) => task.id),
