@@ -38,8 +38,9 @@ interface StoredScope extends Scope {
 export function encodeSnapshot(snapshot: Snapshot, keeper: ValueKeeper | null = null): string {
   const { scopes } = snapshot;
   if (keeper === null) return textOf(snapshot, scopes.map(inOrder));
-  const isKept = (value: Value): boolean => keeper.idOf(value) !== null;
-  if (!scopes.some(({ variables }) => Object.values(variables).some(isKept))) {
+  const isLarge = (value: Value): boolean =>
+    typeof value === 'string' ? value.length >= LARGE_VALUE_LENGTH : keeper.idOf(value) !== null;
+  if (!scopes.some(({ variables }) => Object.values(variables).some(isLarge))) {
     // Nearly all are smaller as a whole than one large value.
     const whole = textOf(snapshot, scopes.map(inOrder));
     if (whole.length < LARGE_VALUE_LENGTH) return whole;

@@ -81,6 +81,8 @@ class Line<Item> {
     if (link === null) return null;
     this.#first = link.next;
     if (link.next === null) this.#last = null;
+    // A link that has grown old would keep all turns behind it alive until the next full collection.
+    link.next = null;
     return link.item;
   }
 }
