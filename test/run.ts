@@ -53,7 +53,13 @@ const ALONE: readonly string[] = [
   'test/support/',
 ];
 /** Folders whose files mostly wait, or take long, so that they do not begin last. */
-const EARLY: readonly string[] = ['test/e2e/', 'test/store/', 'test/deployments/', 'test/intake/'];
+const EARLY: readonly string[] = [
+  'test/e2e/',
+  'test/worker/',
+  'test/store/',
+  'test/deployments/',
+  'test/intake/',
+];
 
 function readArguments(): Arguments {
   const { values, positionals } = parseArgs({

@@ -3,7 +3,7 @@
  * once all the same, and the worker is polling again within two seconds of the fault's end.
  *
  * SUTRA_TEST_FAULT_ORDERS: how many orders come while a fault is on one call. By default so many that each fault meets
- * 300 in all. The full matrix has 300 for each fault on each call, some 50,000, and takes two cores a quarter of an hour:
+ * 300 in all. The full matrix has 300 for each fault on each call, some 50,000, and takes two cores some minutes:
  *
  *   SUTRA_TEST_FAULT_ORDERS=300 npm test -- test/fault/worker-faults
  */
@@ -24,7 +24,7 @@ const ordersAWindow = Number(
 const faults = faultNames.filter((fault) => !isEndless(fault));
 /** Side by side all their waits cost the time of one; beyond some hundred orders each, it is the processor that counts. */
 const isLarge = ordersAWindow * windowNames.length > 2 * leastOrders;
-const sideBySide = isLarge ? 6 : faults.length;
+const sideBySide = isLarge ? 3 : faults.length;
 /** Against a hang only: a scenario ends by itself when nothing moves any more. On a busy machine it takes minutes. */
 const limitMs = isLarge ? 3_000_000 : 400_000;
 /** Longer than a lock, which is what an order may have to wait for. */

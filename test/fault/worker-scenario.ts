@@ -101,7 +101,8 @@ export class WorkerScenario {
       await proxy.calm();
       const calmAt = performance.now();
       this.#note('calm');
-      const isPolling = await isReachedInTime(() => proxy.hasPolledSince(calmAt), this.#options.engineUrl);
+      const hasPolled = (): Promise<boolean> => proxy.caughtUp().then(() => proxy.hasPolledSince(calmAt));
+      const isPolling = await isReachedInTime(hasPolled, this.#options.engineUrl);
       assert.ok(
         isPolling,
         `polls again within 2 s of the end of ${this.#options.fault} on ${window}\n${this.told}`,
@@ -132,7 +133,10 @@ export class WorkerScenario {
       stopping = leaving.stop().finally(() => (hasStopped = true));
     });
     await proxy.calm();
-    const isInTime = await isReachedInTime(() => hasStopped, this.#options.engineUrl);
+    const isInTime = await isReachedInTime(
+      () => proxy.caughtUp().then(() => hasStopped),
+      this.#options.engineUrl,
+    );
     assert.ok(isInTime, `stops within 2 s of the end of ${this.#options.fault} on unlock\n${this.told}`);
     await stopping;
     this.#isLeaving = false;

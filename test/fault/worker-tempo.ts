@@ -9,8 +9,10 @@ import { STEP_PATH } from './worker-package.ts';
 
 const STEPS_A_SECOND = 10;
 
+type Question = () => boolean | Promise<boolean>;
+
 /** Whether it is reached while `seconds` of the worker's time, 2 unless they are named, pass. */
-export function isReachedInTime(isReached: () => boolean, serverUrl: string, seconds = 2): Promise<boolean> {
+export function isReachedInTime(isReached: Question, serverUrl: string, seconds = 2): Promise<boolean> {
   return isReachedWhileMoving(isReached, () => 0, serverUrl, seconds);
 }
 
@@ -19,14 +21,14 @@ export function isReachedInTime(isReached: () => boolean, serverUrl: string, sec
  * `movedCount` has stayed the same for `seconds` of the worker's time.
  */
 export async function isReachedWhileMoving(
-  isReached: () => boolean,
+  isReached: Question,
   movedCount: () => number,
   serverUrl: string,
   seconds: number,
 ): Promise<boolean> {
   let moved = movedCount();
   for (let step = 0; step < STEPS_A_SECOND * seconds; step += 1) {
-    if (isReached()) return true;
+    if (await isReached()) return true;
     await nextStep(serverUrl);
     if (movedCount() !== moved) step = 0;
     moved = movedCount();

@@ -13,12 +13,13 @@
  */
 import { Agent, createServer, request as send, type IncomingMessage, type Server } from 'node:http';
 import {
+  connect,
   createServer as createListener,
   type AddressInfo,
   type Server as Listener,
   type Socket,
 } from 'node:net';
-import { setMaxListeners } from 'node:events';
+import { once, setMaxListeners } from 'node:events';
 import { pause } from './fault-load.ts';
 import {
   faults,
@@ -130,6 +131,14 @@ export class FaultProxy {
     this.#faultEnd.abort();
     this.#faultEnd = newEnd();
     if (!this.#listener.listening) await this.#listen();
+  }
+
+  /**
+   * While there is no fault: resolves when it has taken the connections that were opened before. Node takes one in each turn
+   * of its event loop, and on a busy one they wait for seconds, which are none of the caller's.
+   */
+  async caughtUp(): Promise<void> {
+    await once(connect(this.#port, '127.0.0.1').end().resume(), 'close');
   }
 
   async stop(): Promise<void> {

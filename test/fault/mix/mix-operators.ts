@@ -28,8 +28,8 @@ interface Seen {
 
 const OPERATOR_PAUSE_MS = 40;
 const DEPLOY_PAUSE_MS = 1_500;
-/** The latest orders, of which most are under way: half of the time operators look at one of them, else at any. */
-const WATCHED = 60;
+/** Operators look at one of the latest so many orders: those that have just begun, those of which most are under way, or any. */
+const WATCHED = [5, 60, Infinity];
 
 export class MixOperators {
   readonly commands: Command[] = [];
@@ -94,7 +94,7 @@ export class MixOperators {
     while (this.#isWorking) {
       await pause(OPERATOR_PAUSE_MS * Math.random() * 2);
       const ids = [...this.begunIn.keys()];
-      const id = oneOf(Math.random() < 0.5 ? ids.slice(-WATCHED) : ids);
+      const id = oneOf(ids.slice(-(oneOf(WATCHED) ?? Infinity)));
       if (id === undefined) continue;
       const seen = await this.#look(id);
       const at = seen.tokens[0]?.elementId;
