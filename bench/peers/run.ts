@@ -70,7 +70,7 @@ async function takeTurn(peer: Peer, options: BenchOptions): Promise<Turn> {
         turn.throughput[workers] = await peer.throughput({ workers, seconds, warmUpSeconds });
       }
     }
-    if (measure.includes('oneAtATime')) turn.oneAtATime = await peer.oneAtATime(seconds, 1);
+    if (measure.includes('oneAtATime')) turn.oneAtATime = await peer.oneAtATime(seconds, warmUpSeconds);
     if (measure.includes('pickUp')) turn.pickUp = await peer.pickUp(options.pickUps);
   } finally {
     await peer.stop();
