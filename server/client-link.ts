@@ -7,7 +7,7 @@ export class ClientLink<Open = unknown> {
   #controller: AbortController | null = null;
   #isClosed = false;
 
-  /** Made on first use, and once for all requests of the connection: it costs as much as to read one. */
+  /** Made on first use, and once for all requests of the connection: a signal is dear to make. */
   get closed(): AbortSignal {
     if (this.#controller === null) {
       this.#controller = new AbortController();

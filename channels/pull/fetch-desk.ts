@@ -2,8 +2,8 @@
  * The waiting fetches of one replica, and the claims made for them.
  *
  * A fetch that arrives looks at once, unless older fetches already wait idle on all its channels, or these were just found
- * empty (`empty-channels.ts`): then there was nothing a moment ago, and what comes wakes the oldest. An idle fetch costs its memory and one
- * timer; it is woken by a park here or on another replica, by a lock or retry time coming due, by a
+ * empty (`empty-channels.ts`): then there was nothing a moment ago, and what comes wakes the oldest. An idle fetch costs
+ * its memory and one timer; it is woken by a park here or on another replica, by a lock or retry time coming due, by a
  * released lock, by a deployment that becomes live, and by the tick of the wake clock.
  *
  * D1 First come, first served per channel: wakes take the oldest idle fetch, and a claim deals to the

@@ -1,4 +1,4 @@
-/** Instants as RFC 3339 text, for what is written for every task: `toISOString` takes ten times as long. */
+/** Instants as RFC 3339 text, for what is written for every task: `toISOString` formats every field anew. */
 
 /** The texts of whole seconds, up to their point. Tasks under way were parked and locked within a few of them. */
 const seconds = new Map<number, string>();
