@@ -9,9 +9,14 @@ import { instantText } from '../../engine/primitives/instant-text.ts';
 import type { LockedTask } from './claim-plan.ts';
 import { bodyFormOf } from './media-type.ts';
 
+const HEAD = Buffer.from('{"tasks":[');
+const TAIL = Buffer.from(']}');
+
 /** `{"tasks":[…]}` in UTF-8. */
 export function encodeFetchAnswer(tasks: readonly LockedTask[]): Buffer {
-  return Buffer.from(`{"tasks":[${tasks.map(encodeTask).join(',')}]}`);
+  // Task by task: together they may be longer than a string can be.
+  const parts = tasks.map((task, index) => Buffer.from(`${index === 0 ? '' : ','}${encodeTask(task)}`));
+  return Buffer.concat([HEAD, ...parts, TAIL]);
 }
 
 function encodeTask(task: LockedTask): string {
