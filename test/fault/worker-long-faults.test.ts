@@ -18,8 +18,10 @@ import { isReachedInTime, isReachedWhileMoving } from './worker-tempo.ts';
 
 /** As many as the worker has slots. */
 const ORDERS = 8;
-/** Of a fetch that waits, so that it is given 1.5 s in all; and of each other call. */
-const POLL = { pollTimeout: 'PT1S', pollMargin: 'PT0.5S', callTimeout: 'PT1S' };
+/** Where no fetch stays silent, none is given up: a slow answer would be a second fault beside the one that is tried. */
+const POLL = { pollTimeout: 'PT1S', pollMargin: 'PT30S', callTimeout: 'PT1S' };
+/** Where one does, a fetch that waits is given 1.5 s in all. */
+const IMPATIENT = { pollMargin: 'PT0.5S' };
 const POLL_SECONDS = 1.5;
 const CALL_SECONDS = 1;
 /** The first pause after a failure is a tenth of it. */
@@ -84,6 +86,8 @@ async function audited(
   await worker.start();
   try {
     await worker.ready();
+    // The scene begins here, for the log as for the events: a slow first fetch has rightly been complained of.
+    lines.length = 0;
     await act({ stage, scenario, proxy, worker, ledger, calls, lines });
     await allOrdersEnded(stage.database, processOf(scenario), patienceMs);
   } finally {
@@ -221,6 +225,7 @@ for (const target of postgresqlOnly()) {
     for (const fault of endlessFaultNames) {
       it(`leaves a fetch that stays ${fault} for ever, and fetches on another connection`, limit, () =>
         audited(stage, `fetch-${fault}`, (scene) => leavesSilentFetch(scene, fault), {
+          ...IMPATIENT,
           lockDuration: 'PT2S',
         }),
       );
@@ -235,6 +240,7 @@ for (const target of postgresqlOnly()) {
     for (const fault of longFaults) {
       it(`says once that it is not healthy, and once that it is again, when ${fault} lasts`, limit, () =>
         audited(stage, `long-${fault}`, (scene) => saysUnhealthyOnce(scene, fault), {
+          ...(fault === 'half-open-before' ? IMPATIENT : {}),
           unhealthyAfter: `PT${String(UNHEALTHY_SECONDS)}S`,
         }),
       );
