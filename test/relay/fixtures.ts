@@ -1,6 +1,7 @@
 /** What the tests of the relay and the clock share: rows, ports that do as they are told, and waiting. */
 import { randomUUID } from 'node:crypto';
 import { after, before } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../config/engine-error.ts';
 import type { LoopbackPort, SettledTurn } from '../../engine/intake/ports.ts';
 import { silentLog, silentMeter } from '../../engine/observe.ts';
@@ -78,12 +79,15 @@ export class Signal {
     for (const resolve of waiting) resolve();
   }
 
-  /** Looks after each notification until `isTrue`. The file's time limit bounds it. */
+  /**
+   * Looks after each notification until `isTrue`, and now and then without one: the last change may be made by another part
+   * than the one that notifies. The file's time limit bounds it.
+   */
   async until(isTrue: () => boolean | Promise<boolean>): Promise<void> {
     for (;;) {
       const next = new Promise<void>((resolve) => this.#waiting.push(resolve));
       if (await isTrue()) return;
-      await next;
+      await Promise.race([next, sleep(100, undefined, { ref: false })]);
     }
   }
 }
