@@ -47,6 +47,9 @@ const DURATION = new RegExp(
 /** The milliseconds of one unit, in the order of the groups of `DURATION`. */
 const UNIT_MS = [WEEK_MS, DAY_MS, HOUR_MS, MINUTE_MS, SECOND_MS];
 
+/** What nearly every fetch says, and needs no exact arithmetic. */
+const WHOLE_SECONDS = /^PT\d{1,9}S$/;
+
 /** Every shape that the standard or its known extensions give a duration, to tell the two kinds apart. */
 const SIGNED_NUMBER = String.raw`[+-]?\d+(?:[.,]\d+)?`;
 const ANY_DURATION = new RegExp(
@@ -56,6 +59,7 @@ const ANY_DURATION = new RegExp(
 
 /** Reads `P[nW]` or `P[nD][T[nH][nM][nS]]`, with a fraction on the last component only. */
 export function parseDuration(text: string): DurationResult {
+  if (WHOLE_SECONDS.test(text)) return { ok: true, ms: Number(text.slice(2, -1)) * SECOND_MS };
   const match = text.length <= MAX_TEXT_LENGTH ? DURATION.exec(text) : null;
   if (match === null) {
     return refuseDuration(text);

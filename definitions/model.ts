@@ -533,9 +533,11 @@ export function messageTriggersOf(node: FlowNode): readonly MessageTrigger[] {
     case 'startEvent':
     case 'intermediateCatchEvent':
     case 'boundaryEvent':
-      return node.triggers.flatMap((event, trigger) =>
-        event.kind === 'message' ? [{ source: event.source, aliases: event.aliases, trigger }] : [],
-      );
+      return node.triggers
+        .map((event, trigger) =>
+          event.kind === 'message' ? { source: event.source, aliases: event.aliases, trigger } : null,
+        )
+        .filter((found) => found !== null);
     case 'receiveTask':
     case 'userTask':
       return node.source === null ? [] : [{ source: node.source, aliases: node.aliases, trigger: 0 }];

@@ -140,7 +140,7 @@ function compileProcess(context: ReadContext, process: XmlElement): ProcessDefin
   for (const draft of graph.nodes.values()) {
     const node = readNode(context, draft, graph);
     if (node !== null) {
-      nodes.set(node.id, deepFreeze(node));
+      nodes.set(node.id, deepFreeze(inSharedShape(node)));
     }
   }
   checkGraph(context, process, graph, nodes);
@@ -175,4 +175,9 @@ function readFlows(context: ReadContext, graph: GraphDraft): ReadonlyMap<string,
     );
   }
   return flows;
+}
+
+/** Spreads have given each node a hidden class of its own (CONTRIBUTING.md), and V8's caches do not hold thousands. */
+function inSharedShape(node: FlowNode): FlowNode {
+  return Object.fromEntries(Object.entries(node)) as unknown as FlowNode;
 }
