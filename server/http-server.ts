@@ -18,6 +18,7 @@ import type { Meter } from '../engine/observe.ts';
 import { answerClientError, answerRaw } from './client-error.ts';
 import { ClientLink } from './client-link.ts';
 import type { ServerCode } from './codes.ts';
+import { Cohort } from './cohort.ts';
 import { createExpressApp, routeRefusal } from './express-app.ts';
 import { Exchange, jsonAnswer } from './exchange.ts';
 import { InvariantError } from '../engine/core/invariant-error.ts';
@@ -71,6 +72,7 @@ export class HttpServer {
   readonly #links = new Map<Socket, ClientLink<Exchange>>();
   /** Constants for the meter, by route: as many as there are routes, methods and statuses. */
   readonly #labels = new Map<string, readonly RequestLabels[]>();
+  readonly #cohort = new Cohort();
   #isClosing = false;
   #openCount = 0;
   #onDrained: (() => void)[] = [];
@@ -246,12 +248,12 @@ export class HttpServer {
     const method = request.method ?? '';
     const hot = this.#table.matchHot(method, exchange.path);
     if (hot !== null) {
-      void this.#runHot(hot.route, hot.rawParams, exchange);
+      this.#cohort.add(() => this.#runHot(hot.route, hot.rawParams, exchange));
       return;
     }
     const channel = isReservedPath(exchange.path) ? null : this.#options.intake.match(exchange.path);
     if (channel !== null) {
-      void this.#runChannel(channel, exchange);
+      this.#cohort.add(() => this.#runChannel(channel, exchange));
       return;
     }
     this.#exchanges.set(response, exchange);

@@ -60,7 +60,7 @@ export async function readBody(
   if (!hasBody(request)) return Buffer.alloc(0);
   if (isContinueExpected(request)) response.writeContinue();
   // Node tells of a request before it has parsed the body, which mostly came with the head, and is there after this.
-  await Promise.resolve();
+  if (!request.complete) await Promise.resolve();
   if (request.readableLength !== announced || request.destroyed) return collect(request, maxBytes);
   const body = request.read() as Buffer;
   request.resume();
