@@ -30,16 +30,15 @@ const CLAIM = {
   name: 'claim',
   text: `
     UPDATE unit AS u
-    SET lock_token = c.lock_token
-    FROM (
-      SELECT id, gen_random_uuid() AS lock_token
+    SET lock_token = gen_random_uuid()
+    WHERE u.id = ANY (ARRAY(
+      SELECT id
       FROM unit
       WHERE lock_token IS NULL
       ORDER BY seq
       LIMIT $1::int
       FOR UPDATE SKIP LOCKED
-    ) AS c
-    WHERE u.id = c.id
+    ))
     RETURNING u.id, u.lock_token AS "lockToken", u.body::text AS body`,
 };
 const SETTLE = {
@@ -47,7 +46,7 @@ const SETTLE = {
   text: `
     DELETE FROM unit AS u
     USING unnest($1::uuid[], $2::uuid[]) AS k (id, lock_token)
-    WHERE u.id = k.id AND u.lock_token = k.lock_token
+    WHERE u.id = ANY ($1::uuid[]) AND u.id = k.id AND u.lock_token = k.lock_token
     RETURNING u.id`,
 };
 
@@ -183,7 +182,9 @@ function receive(request: IncomingMessage, response: ServerResponse): void {
 }
 
 async function connect(): Promise<pg.Client> {
-  const client = new pg.Client({ connectionString: url });
+  // As the engine's sessions: a plan that is made while the table is empty would read it whole ever after.
+  const options = '-c enable_seqscan=off -c plan_cache_mode=force_generic_plan';
+  const client = new pg.Client({ connectionString: url, options });
   await client.connect();
   return client;
 }
