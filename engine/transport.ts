@@ -220,7 +220,30 @@ export interface TaskCompleted {
   readonly outcome: 'ACCEPTED' | 'DUPLICATE';
 }
 
+/** A task as it was locked for a worker. Times are the database's. */
+export interface HandedTask extends Pick<
+  OutgoingRow,
+  | 'id'
+  | 'deploymentId'
+  | 'tenant'
+  | 'module'
+  | 'channel'
+  | 'instanceId'
+  | 'elementId'
+  | 'idempotencyKey'
+  | 'contentType'
+> {
+  readonly generation: number;
+  readonly tokenHash: Uint8Array;
+  readonly lockExpiresAt: Date;
+  /** How long the lock lasts. */
+  readonly lockMs: number;
+  readonly createdAt: Date;
+}
+
 export interface TaskCompletionPort {
+  /** A hint: these are likely to be completed soon. Nothing but speed depends on it. */
+  handedOut?(workerId: string, tasks: readonly HandedTask[]): void;
   /**
    * Feeds a worker's result through the inbound path and removes the task, in one commit.
    * @throws EngineError with a verdict of protocol §3 (`SUTRA.EXTERNAL_TASK.*`).

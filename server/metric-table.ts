@@ -59,6 +59,11 @@ export const metricTable = {
   },
   sutra_requests_held: { kind: 'gauge', help: 'Requests held until their instance replies, ends or fails.' },
   sutra_database_statements: { kind: 'gauge', help: 'Statements sent to the database since the start.' },
+  sutra_batches_total: {
+    kind: 'counter',
+    help: 'Batches by how they came by their rows: read, remembered, or outdated (remembered wrongly, and run again).',
+    labels: ['rows'],
+  },
   sutra_batch_turns: {
     kind: 'histogram',
     help: 'Turns in one commit.',

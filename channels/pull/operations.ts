@@ -103,8 +103,10 @@ export class PullOperations {
 
   /** @throws EngineError REQUEST_INVALID, CAPACITY, or what the database throws. */
   async fetchAndLock(body: unknown, disconnected: AbortSignal): Promise<FetchAnswer> {
-    const { desk, settings } = this.#options;
-    const tasks = await desk.fetch(readFetch(body, settings), disconnected);
+    const { desk, settings, completions } = this.#options;
+    const demand = readFetch(body, settings);
+    const tasks = await desk.fetch(demand, disconnected);
+    completions.handedOut?.(demand.workerId, tasks);
     return { tasks, answer: encodeFetchAnswer(tasks), undelivered: () => desk.release(tasks) };
   }
 

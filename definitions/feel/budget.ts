@@ -57,15 +57,20 @@ export class TurnBudgetError extends Error {
 
 /** The time of a turn and what is left of its budget. All of its expressions are evaluated with the same one. */
 export class TurnBudget {
-  /** Read by `now()` and `today()`. */
-  readonly nowMs: number;
   readonly limits: CostLimits;
+  readonly #time: number | { readonly nowMs: number };
   #unitsLeft: number;
 
-  constructor(nowMs: number, limits: CostLimits = defaultCostLimits) {
-    this.nowMs = nowMs;
+  /** @param time milliseconds since the epoch, or who has them: that one is asked only when an expression needs them */
+  constructor(time: number | { readonly nowMs: number }, limits: CostLimits = defaultCostLimits) {
+    this.#time = time;
     this.limits = limits;
     this.#unitsLeft = limits.turnUnits;
+  }
+
+  /** Read by `now()` and `today()`. */
+  get nowMs(): number {
+    return typeof this.#time === 'number' ? this.#time : this.#time.nowMs;
   }
 
   get unitsLeft(): number {

@@ -105,12 +105,15 @@ export interface Move {
 export interface AdvanceContext {
   readonly instanceId: string;
   readonly deploymentId: string;
-  /** The turn's time by the database's clock, in milliseconds since the epoch. */
+  /**
+   * The turn's time by the database's clock, in milliseconds since the epoch. Read only where the result depends on it:
+   * a turn that does not read it saves the intake a question to the database.
+   */
   readonly nowMs: number;
   /** What the turn may cost; absent: what an operator has not changed. */
   readonly costLimits?: CostLimits;
   /** The channels that the package can send to; absent: not checked. */
-  readonly channels?: ChannelDirectory;
+  readonly channels?: ChannelDirectory | undefined;
   /** Finds processes that call activities run; absent: none can be called. */
   readonly calls?: CallDirectory;
   /** Records of data stores as read in the turn's transaction; what is not in here is asked for (`incomplete`). */

@@ -35,6 +35,7 @@ import type { PartsRead, StoredPart } from './instance-parts.ts';
 import type { LargeValues } from './large-values.ts';
 import { lockLetters } from './dead-letter-settlements.ts';
 import { lockTriggers, type LockedTriggers } from './trigger-settlements.ts';
+import { TurnTime } from './turn-time.ts';
 import { isResult, type Settlement } from './turn.ts';
 
 /** Over the batch's own connection: there may be no other one, and to wait for it would never end. */
@@ -74,6 +75,22 @@ export async function lockSettlements(
   ]);
   return { tasks, receipts, timers, outboxIds, deadLetterIds, lockedElsewhere, ...triggers };
 }
+
+/** Of a batch that settles these tasks and nothing else. */
+export function onlyTasks(tasks: readonly TaskForCompletion[]): LockedSettlements {
+  return { ...NOTHING_LOCKED, tasks: new Map(tasks.map((task) => [task.id, task])) };
+}
+
+const NOTHING_LOCKED: LockedSettlements = {
+  tasks: new Map(),
+  receipts: new Map(),
+  timers: new Map(),
+  outboxIds: new Set(),
+  deadLetterIds: new Set(),
+  lockedElsewhere: new Set(),
+  signals: new Set(),
+  startTimers: new Map(),
+};
 
 async function lockTasks(
   runner: StatementRunner,
@@ -134,7 +151,7 @@ export interface BatchStateOptions {
 }
 
 export class BatchState implements LockedState {
-  nowMs = 0;
+  readonly time = new TurnTime();
   readonly instances = new Map<string, LockedInstance>();
   readonly snapshots = new Map<string, Snapshot>();
   /** By instance: the large values that its snapshot names. */
@@ -166,8 +183,12 @@ export class BatchState implements LockedState {
   /** Also learns the transaction's time. `taskIds`: those of which a result may be recorded. */
   async readInbox(keys: readonly InboxKey[], taskIds: readonly string[]): Promise<void> {
     const { nowMs, rows } = await findInboxRows(this.#runner, keys, taskIds);
-    this.nowMs = nowMs;
+    this.time.readMs = nowMs;
     for (const row of rows) this.recordedKeys.set(inboxText(row), row.instanceId);
+  }
+
+  readTime(): Promise<void> {
+    return this.readInbox([], []);
   }
 
   /** Answers the ids of the instances that hold one of the values. */
@@ -185,7 +206,7 @@ export class BatchState implements LockedState {
     const ids = unique([...instanceIds].filter((id) => !this.#seenInstances.has(id)));
     if (ids.length === 0) return false;
     for (const id of ids) this.#seenInstances.add(id);
-    await this.#takeInstances(await lockInstances(this.#runner, ids));
+    await this.takeInstances(await lockInstances(this.#runner, ids));
     const missing = ids.filter((id) => !this.instances.has(id));
     if (missing.length > 0) {
       for (const id of await instancesExist(this.#runner, missing)) this.lockedElsewhere.add(id);
@@ -196,13 +217,15 @@ export class BatchState implements LockedState {
   /** As `lock`, of the instances to which tasks belong. One that is locked elsewhere is not noted: `lock` finds it so. */
   async lockOfTasks(taskIds: readonly string[]): Promise<void> {
     if (taskIds.length === 0) return;
-    const locked = await lockInstancesOfTasks(this.#runner, taskIds);
-    for (const { id } of locked) this.#seenInstances.add(id);
-    await this.#takeInstances(locked);
+    await this.takeInstances(await lockInstancesOfTasks(this.#runner, taskIds));
   }
 
-  async #takeInstances(locked: readonly LockedInstance[]): Promise<void> {
-    for (const instance of locked) this.instances.set(instance.id, instance);
+  /** Instances that this transaction has locked, or will have before anything else that it runs. */
+  async takeInstances(locked: readonly LockedInstance[]): Promise<void> {
+    for (const instance of locked) {
+      this.instances.set(instance.id, instance);
+      this.#seenInstances.add(instance.id);
+    }
     const deploymentIds = locked.map((instance) => instance.deploymentId);
     for (const [id, read] of await this.#largeValues.read(this.#runner, locked)) {
       this.snapshots.set(id, read.snapshot);

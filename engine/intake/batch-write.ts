@@ -30,6 +30,7 @@ import type { LargeValues, WrittenSnapshot } from './large-values.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';
+import type { RememberedInstance } from './remembered-rows.ts';
 import { writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
 import type { SettledTriggers } from './trigger-settlements.ts';
 import { writeTriggers } from './trigger-writes.ts';
@@ -74,6 +75,8 @@ export interface Written {
   readonly fetchable: ReadonlyMap<string, number>;
   /** Starts that were given up. */
   readonly letters: LetterCounts;
+  /** Instances that wait for a call, as they were written. */
+  readonly waiting: readonly RememberedInstance[];
 }
 
 /**
@@ -90,7 +93,8 @@ export async function writeBatch(
   const changed = [...applied.works.values()].filter((work) => work.hasChanged);
   const sent = sentRows(changed, options);
   const timers = timersOf(changed, settled);
-  const main = writeMain(transaction, changed, settled, options);
+  const waiting: RememberedInstance[] = [];
+  const main = writeMain(transaction, changed, settled, options, waiting);
   const parts = writeParts(transaction, changed);
   const calls = writeCalls(transaction, changed, options.models);
   const aliases = writeAliases(transaction, changed, options.models);
@@ -115,6 +119,7 @@ export async function writeBatch(
     hasSignals: await triggers.hasSignals,
     fetchable: await migrations.fetchable,
     letters: await letters.counts,
+    waiting,
   };
 }
 
@@ -122,7 +127,7 @@ export async function writeBatch(
  * Waits for every answer before it throws: the transaction must not be settled under statements that are
  * on their way. Of several failures the first that is a cause and not a consequence.
  */
-async function allAnswered(writes: readonly Promise<unknown>[]): Promise<void> {
+export async function allAnswered(writes: readonly Promise<unknown>[]): Promise<void> {
   const answers = await Promise.allSettled(writes);
   const failures = answers.flatMap((answer) =>
     answer.status === 'rejected' ? [answer.reason as unknown] : [],
@@ -135,24 +140,25 @@ function isAborted(failure: unknown): boolean {
   return failure instanceof Error && 'code' in failure && failure.code === '25P02';
 }
 
-/** Rows of instances, inbox, receipts and history, and the tasks that go: one statement. */
+/** Rows of instances, inbox, receipts and history, and the tasks that go: one statement. Its answer fills `waiting`. */
 function writeMain(
   runner: StatementRunner,
   works: readonly InstanceWork[],
   settled: SettledRows,
   options: WriteOptions,
+  waiting: RememberedInstance[],
 ): Promise<unknown>[] {
   const { dropsEnded, keepsHistory, largeValues, valueIds } = options;
   const kept = works
     .filter((work) => !(dropsEnded && work.hasEnded))
     .map((work) => {
       const written = largeValues.write(snapshotOf(work), valueIds.get(work.origin.id));
-      return { isNew: work.isNew, written, write: instanceWriteOf(work, written) };
+      return { work, written, write: instanceWriteOf(work, written) };
     });
   const replies = repliesByKey(works);
   const rows: TurnWrites = {
-    inserts: kept.filter(({ isNew }) => isNew).map(({ write }) => write),
-    updates: kept.filter(({ isNew }) => !isNew).map(({ write }) => write),
+    inserts: kept.filter(({ work }) => work.isNew).map(({ write }) => write),
+    updates: kept.filter(({ work }) => !work.isNew).map(({ write }) => write),
     inbox: settled.inbox.map((row) => ({ reply: takeReply(replies, row), ...row })),
     taskIds: settled.taskIds,
     receipts: settled.receipts,
@@ -166,7 +172,15 @@ function writeMain(
   const gone = dropsEnded && keepsHistory ? works.filter((work) => work.hasEnded) : [];
   const writes: Promise<unknown>[] = [];
   if (Object.values(rows).some(({ length }: readonly unknown[]) => length > 0)) {
-    writes.push(writeTurns(runner, rows));
+    const noteWaiting = (writtenBy: string): void => {
+      for (const { work, write } of kept) {
+        const callKeys = callKeysOf(snapshotOf(work));
+        const { id, deploymentId, tenant, module, snapshot, turn } = write;
+        if (callKeys.length > 0)
+          waiting.push({ id, deploymentId, tenant, module, snapshot, turn, writtenBy, callKeys });
+      }
+    };
+    writes.push(writeTurns(runner, rows).then(noteWaiting));
   }
   if (drops.length > 0) writes.push(deleteInstances(runner, drops, keepsHistory));
   if (newValues.length > 0) writes.push(insertValues(runner, newValues));
@@ -177,6 +191,10 @@ function writeMain(
     writes.push(insertHistoryEnds(runner, goneIds));
   }
   return writes;
+}
+
+function callKeysOf({ waits }: Snapshot): readonly string[] {
+  return waits.filter((wait) => wait.kind === 'call').map((wait) => wait.idempotencyKey);
 }
 
 function historyOf(

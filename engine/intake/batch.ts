@@ -8,22 +8,32 @@
  * B3 A constant number of statements, whatever the number of turns.
  * B4 An unexpected error of the database re-runs the turns one by one; an unreachable database answers
  *    all of them as retryable, for what a lost connection committed is unknown.
+ * B5 A batch that remembers its rows has them confirmed instead of read, and goes on without waiting: it is one round trip.
+ *    Nothing is written or answered, not even a refusal, unless they hold. Otherwise it runs again, and reads.
  */
 import type { CostLimits } from '../../definitions/feel.ts';
 import { EngineError } from '../../config/engine-error.ts';
 import type { Database, Transaction } from '../store/database.ts';
 import { graceRejectedTasks } from '../store/external-tasks-settle.ts';
+import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/turn-confirm.ts';
 import { isWriteConflict } from '../store/turn-writes.ts';
 import type { Parking } from '../transport.ts';
 import type { Log, Meter } from '../observe.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
 import { applyTurns, type Applied, type ReadyTurn } from './batch-apply.ts';
-import { knownOf, reachOf } from './batch-reach.ts';
-import { BatchState, lockSettlements, type LoadModel } from './batch-read.ts';
-import { writeBatch, type Written } from './batch-write.ts';
+import { knownOf, reachOf, type Known } from './batch-reach.ts';
+import {
+  BatchState,
+  lockSettlements,
+  onlyTasks,
+  type LoadModel,
+  type LockedSettlements,
+} from './batch-read.ts';
+import { allAnswered, writeBatch, type Written } from './batch-write.ts';
 import type { LargeValues } from './large-values.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import type { DirectSinks } from './outgoing.ts';
+import type { RememberedRows } from './remembered-rows.ts';
 import { afterTurn, TurnSorting, type PlanCompletion } from './turn-sorting.ts';
 import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from './turn.ts';
 import { WriteConflict } from './write-conflict.ts';
@@ -59,6 +69,7 @@ export interface BatchOptions {
   readonly keepsHistory: boolean;
   readonly maxAuditBytes: number;
   readonly largeValues: LargeValues;
+  readonly remembered: RememberedRows;
   readonly maxDeadLetters: number;
   readonly costLimits: CostLimits;
   readonly graceMs: number;
@@ -67,9 +78,25 @@ export interface BatchOptions {
   readonly log: Log;
 }
 
+/** One transaction's try at a batch. */
+interface Attempt {
+  readonly transaction: Transaction;
+  readonly turns: readonly TurnRequest[];
+  readonly known: Known;
+  readonly state: BatchState;
+  readonly options: BatchOptions;
+  /** Gets what is parked. */
+  readonly parkings: Parking[];
+}
+
+/** Labels of `sutra_batches_total`. */
+const READ = Object.freeze({ rows: 'read' });
+const REMEMBERED = Object.freeze({ rows: 'remembered' });
+const OUTDATED = Object.freeze({ rows: 'outdated' });
+
 interface Outcome {
   readonly answers: TurnAnswer[];
-  readonly written: Written | null;
+  readonly written: Written;
   readonly instances: readonly InstanceAfterTurn[];
 }
 
@@ -78,20 +105,40 @@ export async function runBatch(
   turns: readonly TurnRequest[],
   options: BatchOptions,
 ): Promise<readonly TurnAnswer[]> {
+  const { database, remembered, meter } = options;
+  const known = knownOf(turns);
   for (let conflicts = 0; ; conflicts += 1) {
     const startedAt = performance.now();
     const parkings: Parking[] = [];
+    const calls = conflicts === 0 ? remembered.take(known) : null;
     try {
-      const outcome = await options.database.transaction((transaction) =>
-        attempt(transaction, turns, options, parkings),
+      const { answers, written, instances } = await database.transaction((transaction) => {
+        const attempt = {
+          transaction,
+          turns,
+          known,
+          state: new BatchState(transaction, options),
+          options,
+          parkings,
+        };
+        return calls === null ? carryRead(attempt) : carryConfirmed(attempt, calls);
+      });
+      remembered.committed(
+        instances.map(({ instanceId }) => instanceId),
+        written.waiting,
       );
       for (const parking of parkings) parking.settled(true);
-      options.meter.record('sutra_batch_turns', turns.length);
-      options.meter.record('sutra_batch_seconds', (performance.now() - startedAt) / 1000);
-      if (outcome.written !== null) options.committed(outcome.written, outcome.instances);
-      return outcome.answers;
+      meter.add('sutra_batches_total', 1, calls === null ? READ : REMEMBERED);
+      meter.record('sutra_batch_turns', turns.length);
+      meter.record('sutra_batch_seconds', (performance.now() - startedAt) / 1000);
+      options.committed(written, instances);
+      return answers;
     } catch (error) {
       for (const parking of parkings) parking.settled(false);
+      if (calls !== null && isWriteConflict(error)) {
+        remembered.outdated();
+        meter.add('sutra_batches_total', 1, OUTDATED);
+      }
       if (isConflict(error) && conflicts < maxConflicts) continue;
       if (error instanceof CarriedAlone) return carryApart(turns, error.indexes, options);
       return failed(error, turns, options);
@@ -148,14 +195,8 @@ async function failed(
   }));
 }
 
-async function attempt(
-  transaction: Transaction,
-  turns: readonly TurnRequest[],
-  options: BatchOptions,
-  parkings: Parking[],
-): Promise<Outcome> {
-  const state = new BatchState(transaction, options);
-  const known = knownOf(turns);
+async function carryRead(attempt: Attempt): Promise<Outcome> {
+  const { transaction, known, state } = attempt;
   // One round trip: the instances that the turns are known to reach are locked behind what the turns settle.
   const [locked] = await Promise.all([
     lockSettlements(transaction, known.settlements),
@@ -163,12 +204,38 @@ async function attempt(
     state.lockOfTasks(known.taskIds),
     state.lock(known.instanceIds),
   ]);
+  return carry(attempt, locked);
+}
+
+async function carryConfirmed(attempt: Attempt, calls: readonly KnownCall[]): Promise<Outcome> {
+  const { transaction, known } = attempt;
+  const confirmations: Promise<unknown>[] = [];
+  if (calls.length > 0) confirmations.push(confirmCalls(transaction, calls));
+  if (known.keys.length > 0) confirmations.push(confirmNewKeys(transaction, known.keys));
+  const outcome = carryRemembered(attempt, calls);
+  await allAnswered([...confirmations, outcome]);
+  return outcome;
+}
+
+async function carryRemembered(attempt: Attempt, calls: readonly KnownCall[]): Promise<Outcome> {
+  const { state, options } = attempt;
+  if (options.remembered.isTimeExpected) await state.readTime();
+  if (calls.length > 0) await state.takeInstances([...new Set(calls.map(({ instance }) => instance))]);
+  return carry(attempt, onlyTasks(calls.map(({ task }) => task)));
+}
+
+async function carry(
+  { transaction, turns, state, options, parkings }: Attempt,
+  locked: LockedSettlements,
+): Promise<Outcome> {
   const tasks = [...locked.tasks.values()];
   await state.lock(tasks.map((task) => task.instanceId));
   await state.loadModels(tasks.map((task) => task.deploymentId));
   const sorting = new TurnSorting(turns, locked, options.planCompletion);
-  const ready = sorting.ready(state.nowMs);
+  // Only what is never remembered is sorted by the time: start timers, and results that no call waits for.
+  const ready = sorting.ready(state.time.readMs ?? NaN);
   const applied = await applyUnderLocks(ready, state);
+  if (state.time.wasAsked) options.remembered.timeAsked();
   const { answers, settled, rejectedTaskIds } = sorting.settle(applied);
   if (rejectedTaskIds.length > 0) await graceRejectedTasks(transaction, rejectedTaskIds, options.graceMs);
   const written = await writeBatch(transaction, applied, settled, {
@@ -196,7 +263,11 @@ async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): 
   if (migrationTargetIds.length > 0) await state.readMigrationTargets(migrationTargetIds);
   if (parts.length > 0) await state.readParts(parts);
   for (let pass = 1; ; pass += 1) {
-    const applied = applyTurns(ready, state);
+    let applied = applyTurns(ready, state);
+    if (state.time.isLacking) {
+      await state.readTime();
+      applied = applyTurns(ready, state);
+    }
     if (applied.needs.count === 0 || !(await state.supply(applied.needs))) return applied;
     if (pass === maxPasses && ready.length > 1) throw new CarriedAlone(applied.lacking);
   }

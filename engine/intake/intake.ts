@@ -18,6 +18,7 @@ import { readInstanceStates } from '../store/turn-instances.ts';
 import type {
   AddressedInboundPort,
   Delivery,
+  HandedTask,
   InboundDelivery,
   InboundOutcome,
   InstanceOutcome,
@@ -42,6 +43,7 @@ import type { DirectSinks } from './outgoing.ts';
 import { LargeValues } from './large-values.ts';
 import type { CallFailurePort, LoopbackPort, SettledTurn, TimerPort } from './ports.ts';
 import { ProcessStarts } from './process-starts.ts';
+import { RememberedRows } from './remembered-rows.ts';
 import { planMessage, startsOf } from './route.ts';
 import { busyError, instanceTarget, settledTurn } from './turn-answers.ts';
 import { TurnQueue } from './turn-queue.ts';
@@ -92,6 +94,7 @@ export class Intake
   readonly #queue: TurnQueue;
   readonly #watch: InstanceWatch;
   readonly #validator = new PayloadValidator();
+  readonly #remembered = new RememberedRows();
 
   constructor(options: IntakeOptions) {
     this.#options = options;
@@ -107,6 +110,7 @@ export class Intake
       keepsHistory: options.settings.history.retentionMs > 0,
       maxAuditBytes: options.settings.history.maxPayloadBytes,
       largeValues: new LargeValues(),
+      remembered: this.#remembered,
       maxDeadLetters: options.settings.deadLetter.maxCount,
       costLimits: options.settings.feel,
       graceMs: options.settings.externalTask.defaultLockDurationMs,
@@ -198,6 +202,10 @@ export class Intake
       }),
     );
     return this.#outcome(answer, channel.ackMode);
+  }
+
+  handedOut(workerId: string, tasks: readonly HandedTask[]): void {
+    this.#remembered.handedOut(workerId, tasks);
   }
 
   completeTask(completion: TaskCompletion): Promise<TaskCompleted> {

@@ -63,11 +63,9 @@ export class RecordView {
    * way, and takes none of them then.
    */
   accept(tenant: string, effects: readonly Effect[]): readonly RecordRequest[] {
-    const writes = effects.flatMap((effect) =>
-      effect.kind === 'recordWritten'
-        ? [{ tenant, store: effect.store, key: effect.key, value: effect.value }]
-        : [],
-    );
+    const writes = effects
+      .filter((effect) => effect.kind === 'recordWritten')
+      .map(({ store, key, value }) => ({ tenant, store, key, value }));
     const obstacles = writes
       .map(({ store, key }): RecordRequest => ({ tenant, store, key, isForUpdate: true }))
       .filter((request) => this.availability(request) !== 'here');
@@ -83,12 +81,13 @@ export class RecordView {
   /** The turn under way is applied. */
   keep(): void {
     for (const [text, write] of this.#pending) this.#kept.set(text, write);
-    this.#pending.clear();
+    this.drop();
   }
 
   /** The turn under way is not applied, or none has begun. */
   drop(): void {
-    this.#pending.clear();
+    // To clear a map makes a new table, also for an empty one.
+    if (this.#pending.size > 0) this.#pending.clear();
   }
 
   /** What the batch must write: the last value of each record. */

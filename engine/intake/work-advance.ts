@@ -17,9 +17,10 @@ import type { PartChoice } from './instance-parts.ts';
 import type { InstanceWork } from './instance-work.ts';
 import { refusedChannels, refusedTarget, type MigrationState } from './migration-target.ts';
 import type { RecordView } from './record-view.ts';
+import { withNow, type TurnTime } from './turn-time.ts';
 
 export interface AdvanceState extends MigrationState {
-  readonly nowMs: number;
+  readonly time: TurnTime;
   readonly costLimits: CostLimits;
   readonly calls: CallTargets;
 }
@@ -99,7 +100,7 @@ export class WorkAdvance {
     takenAliases: ReadonlySet<string>,
   ): AdvanceResult | EngineError {
     const { deploymentId, processId, id, tenant } = work.origin;
-    const { calls, models, nowMs, costLimits } = this.#state;
+    const { calls, models, time, costLimits } = this.#state;
     const refused = refusedTarget(work.origin, stimulus, this.#state);
     if (refused !== null) return refused;
     const process = calls.get(deploymentId, processId);
@@ -108,18 +109,18 @@ export class WorkAdvance {
     for (const called of snapshot === null ? [] : calledIn(snapshot)) {
       if (!models.has(called)) return deploymentMissing(called, null);
     }
-    const channels = calls.channelsOf(deploymentId);
+    const context = withNow({
+      instanceId: id,
+      deploymentId,
+      time,
+      costLimits,
+      channels: calls.channelsOf(deploymentId),
+      calls,
+      records: this.#records.reader(tenant),
+      takenAliases,
+    });
     try {
-      const result = advance(process, snapshot, stimulus, {
-        instanceId: id,
-        deploymentId,
-        nowMs,
-        costLimits,
-        ...(channels === undefined ? {} : { channels }),
-        calls,
-        records: this.#records.reader(tenant),
-        takenAliases,
-      });
+      const result = advance(process, snapshot, stimulus, context);
       if (stimulus.kind !== 'migrate' || snapshot === null || result.kind !== 'advanced') return result;
       return refusedChannels(snapshot, result, models) ?? result;
     } catch (cause) {

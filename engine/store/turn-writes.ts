@@ -163,7 +163,7 @@ function writing(
   }
   return {
     name,
-    text: `\nWITH${texts.join(',')}\nSELECT 1 / (${guards.join(' AND ')})::integer AS guard`,
+    text: `\nWITH${texts.join(',')}\nSELECT 1 / (${guards.join(' AND ')})::integer AS guard, pg_current_xact_id()::xid::text AS "writtenBy"`,
     clauses,
   };
 }
@@ -175,12 +175,17 @@ export const WRITE_TURNS = writing('write_turns', [BEGUN, CHANGED, RECORDED, SET
 export const WRITE_FIRST_TURNS = writing('write_first_turns', [BEGUN, RECORDED, TOLD]);
 export const WRITE_LATER_TURNS = writing('write_later_turns', [CHANGED, RECORDED, SETTLED, ANSWERED, TOLD]);
 
-/** Rejects with an error of which `isWriteConflict` is true when a row was not as this transaction had found it. */
-export async function writeTurns(runner: StatementRunner, writes: TurnWrites): Promise<void> {
+/**
+ * Answers the id of the transaction, which the rows now have as their `xmin`.
+ * Rejects with an error of which `isWriteConflict` is true when a row was not as this transaction had found it.
+ */
+export async function writeTurns(runner: StatementRunner, writes: TurnWrites): Promise<string> {
   const statement = statementFor(writes);
   const values: unknown[] = [];
   for (const { columns } of statement.clauses) values.push(...columns(writes));
-  await runner.run(statement, values);
+  const [answer] = await runner.run<{ readonly writtenBy: string }>(statement, values);
+  if (answer === undefined) throw new Error(`${statement.name} answered no row`);
+  return answer.writtenBy;
 }
 
 function statementFor({ inserts, updates, taskIds, receipts }: TurnWrites): typeof WRITE_TURNS {
@@ -188,7 +193,7 @@ function statementFor({ inserts, updates, taskIds, receipts }: TurnWrites): type
   return updates.length + taskIds.length + receipts.length === 0 ? WRITE_FIRST_TURNS : WRITE_TURNS;
 }
 
-/** Another commit took one of the inbox keys, or a row changed under its own lock: nothing was written. */
+/** Another commit took one of the inbox keys, or a row is not as it was known: nothing was written. */
 export function isWriteConflict(error: unknown): boolean {
   if (!(error instanceof Error) || !('code' in error)) return false;
   if (error.code === '22012') return true;

@@ -41,6 +41,8 @@ for (const target of testDatabases()) {
 
     /** Fails unless the turns went in shared batches of few statements. */
     async function cheap(work: () => Promise<unknown>): Promise<void> {
+      // Connections are accepted one after the other, so only over open ones do requests come at once.
+      await Promise.all(Array.from({ length: COUNT }, () => engine.get('/sutra/health/live')));
       const before = await counters();
       await work();
       const after = await counters();

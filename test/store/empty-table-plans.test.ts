@@ -72,7 +72,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
 };
 
 /** With rows that are not there they would fail, as they must. */
-const WRITE_NOTHING = ['write_turns', 'write_first_turns', 'write_later_turns'];
+const WRITE_NOTHING = ['write_turns', 'write_first_turns', 'write_later_turns', 'confirm_calls'];
 
 /** One access to a hot table. `column`: the first one of the index, null when there is none. */
 interface Access {

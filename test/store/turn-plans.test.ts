@@ -7,6 +7,7 @@ import {
   FIND_INSTANCES_BY_ALIAS,
   FIND_UNIQUE_CONFLICTS,
 } from '../../engine/store/turn-aliases.ts';
+import { CONFIRM_CALLS, CONFIRM_NEW_KEYS } from '../../engine/store/turn-confirm.ts';
 import { FIND_INBOX_ROWS, READ_INBOX_REPLY, RECORD_REPLIES } from '../../engine/store/turn-inbox.ts';
 import {
   DELETE_INSTANCES,
@@ -64,6 +65,12 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [LOCK_INSTANCES, `(${ids})`, ['instance_pkey']],
   [INSTANCES_EXIST, `(${ids})`, ['instance_pkey']],
   [LOCK_INSTANCES_OF_TASKS, `(${ids})`, ['instance_pkey', 'external_task_pkey']],
+  [
+    CONFIRM_CALLS,
+    `(${ids}, '{w,w}', '{a,b}', '{d,d}', '{e,e}', '{1,1}', '{7,7}')`,
+    ['external_task_pkey', 'instance_pkey', 'inbox_pkey'],
+  ],
+  [CONFIRM_NEW_KEYS, `(${keys}, '{c1,c2}', '{k1,k9}')`, ['inbox_pkey']],
   [WRITE_TURNS, writeTurnsCall, ['instance_pkey', 'external_task_pkey']],
   [DELETE_INSTANCES, `(${ids}, false)`, ['instance_pkey', 'history_pkey']],
   [READ_INSTANCE_STATES, `(${ids})`, ['instance_pkey']],

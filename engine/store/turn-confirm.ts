@@ -1,0 +1,92 @@
+/**
+ * In the place of a batch's reads, when it knows what they would answer: take the same locks, and fail unless it is so.
+ *
+ * C1 It fails in the database, by a division by zero (`isWriteConflict`). So whatever is sent behind it, COMMIT included,
+ *    is executed only if it holds, and nobody has to wait for its answer.
+ * C2 It never waits: a row that is locked elsewhere is not as it was known.
+ * C3 A task is known by its lock, which has one generation and one beginning, and by what else of a completion's
+ *    concern can change under a lock. An instance is known by the transaction that wrote its row, so that a change by
+ *    anybody in any way counts; and by its turn, for after a failover the numbers of lost transactions are given again.
+ */
+import type { StatementRunner } from '../transport.ts';
+import type { Statement } from './database.ts';
+import type { TaskForCompletion } from './external-tasks-settle.ts';
+import { keyColumns, type InboxKey } from './turn-inbox.ts';
+import type { LockedInstance } from './turn-instances.ts';
+
+/** An instance's row as a commit has left it. */
+export interface WrittenInstance extends LockedInstance {
+  /** The id of that transaction, as `writeTurns` answers it. */
+  readonly writtenBy: string;
+}
+
+/** The task of a call, in its first attempt, with the instance that waits for it. */
+export interface KnownCall {
+  readonly task: TaskForCompletion;
+  readonly instance: WrittenInstance;
+}
+
+/** Uses `external_task_pkey`, `instance_pkey` and `inbox_pkey`. The conditions stand outside, so that no other index is a way. */
+export const CONFIRM_CALLS: Statement = {
+  name: 'confirm_calls',
+  text: `
+SELECT 1 / (count(*) = cardinality($1::uuid[]))::integer AS remembered_rows_hold
+FROM unnest($1::uuid[], $2::text[], $3::bytea[], $4::text[], $5::text[], $6::integer[], $7::text[])
+  AS known (task_id, lock_owner, lock_token_hash, deployment_id, element_id, turn, written_by)
+CROSS JOIN LATERAL (
+  SELECT t.instance_id, t.tenant, t.module, t.channel, t.idempotency_key,
+    t.lock_owner = known.lock_owner AND t.lock_token_hash = known.lock_token_hash AND t.visible_at > now()
+      AND t.deployment_id = known.deployment_id AND t.element_id = known.element_id
+      AND t.expects_answer AND t.last_error IS NULL AS holds
+  FROM external_task AS t
+  WHERE t.id = known.task_id
+  OFFSET 0
+  FOR UPDATE SKIP LOCKED
+) AS task
+CROSS JOIN LATERAL (
+  SELECT i.turn = known.turn AND i.xmin::text = known.written_by AS holds
+  FROM instance AS i
+  WHERE i.id = task.instance_id
+  OFFSET 0
+  FOR UPDATE SKIP LOCKED
+) AS waiting
+WHERE task.holds AND waiting.holds
+  AND NOT EXISTS (
+    SELECT FROM inbox
+    WHERE inbox.tenant = task.tenant AND inbox.module = task.module
+      AND inbox.channel = task.channel AND inbox.dedup_key = task.idempotency_key
+    OFFSET 0
+  )`,
+};
+
+/** Locks the tasks and their instances. Rejects unless all are as given, and no result of them is recorded. */
+export function confirmCalls(runner: StatementRunner, calls: readonly KnownCall[]): Promise<unknown> {
+  return runner.run(CONFIRM_CALLS, [
+    calls.map(({ task }) => task.id),
+    calls.map(({ task }) => task.lockOwner),
+    calls.map(({ task }) => task.lockTokenHash),
+    calls.map(({ task }) => task.deploymentId),
+    calls.map(({ task }) => task.elementId),
+    calls.map(({ instance }) => instance.turn),
+    calls.map(({ instance }) => instance.writtenBy),
+  ]);
+}
+
+/** Uses `inbox_pkey`. The insert would fail by itself, but with the key in the server's log, and not for a refused turn. */
+export const CONFIRM_NEW_KEYS: Statement = {
+  name: 'confirm_new_keys',
+  text: `
+SELECT 1 / (count(*) = 0)::integer AS remembered_rows_hold
+FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS k (tenant, module, channel, dedup_key)
+CROSS JOIN LATERAL (
+  SELECT FROM inbox
+  WHERE inbox.tenant = k.tenant AND inbox.module = k.module
+    AND inbox.channel = k.channel AND inbox.dedup_key = k.dedup_key
+  OFFSET 0
+) AS found`,
+};
+
+/** Rejects when one of the keys is recorded. */
+export function confirmNewKeys(runner: StatementRunner, keys: readonly InboxKey[]): Promise<unknown> {
+  return runner.run(CONFIRM_NEW_KEYS, keyColumns(keys));
+}
