@@ -61,7 +61,8 @@ export function groupKeyOf(
   sequence: number,
 ): string {
   const sorted = [...channels].sort();
-  if (terms === undefined) return JSON.stringify(sorted);
+  // No name has a NUL, and no JSON.
+  if (terms === undefined) return `${sorted.join('\0')}\0`;
   const isBounded = [...terms.values()].some(({ maxTasks }) => maxTasks !== null);
   const locks = sorted.map((channel) => [channel, terms.get(channel)?.lockDurationMs ?? null]);
   return JSON.stringify([locks, isBounded ? sequence : null]);

@@ -94,13 +94,20 @@ export function hashToken(token: string): Buffer {
   return sha256(token);
 }
 
-/** Null: none of the fetches names a channel that a live deployment has. `fetches`: oldest first. */
+/**
+ * Null: none of the fetches names a channel that a live deployment has and that is not passed over.
+ * @param fetches oldest first
+ */
 export function planClaim<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
   live: LiveChannels,
   options: Pick<FetchRequest, 'exceptIds' | 'defaultLockDurationMs' | 'maxBodyBytes' | 'maxAttempts'>,
+  isPassedOver: (channel: string) => boolean = () => false,
 ): ClaimPlan<Fetch> | null {
-  const groups = groupFetches(fetches, live);
+  const groups = groupFetches(
+    fetches,
+    (channel) => !isPassedOver(channel) && live.deploymentsOf(channel).length > 0,
+  );
   if (groups.length === 0) {
     return null;
   }
@@ -161,13 +168,13 @@ interface Group {
   readonly terms: TermsByChannel | undefined;
 }
 
-function groupFetches(fetches: readonly WaitingFetch[], live: LiveChannels): Group[] {
+function groupFetches(fetches: readonly WaitingFetch[], isAsked: (channel: string) => boolean): Group[] {
   const groups = new Map<string, Group>();
   for (const { groupKey, channels, terms } of fetches) {
     if (groups.has(groupKey)) {
       continue;
     }
-    const known = channels.filter((channel) => live.deploymentsOf(channel).length > 0);
+    const known = channels.filter(isAsked);
     if (known.length > 0) {
       groups.set(groupKey, { key: groupKey, channels: known, terms });
     }

@@ -34,12 +34,16 @@ export interface ClaimOutcome {
   readonly firstExpiryMs: number | null;
 }
 
-/** `hand` gets each fetch's tasks as soon as they are locked, also when a later round fails. */
+/**
+ * @param hand gets each fetch's tasks as soon as they are locked, also when a later round fails
+ * @param trustsEmpty channels that were just found empty are not asked for
+ */
 export async function claimRounds<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
   live: LiveChannels,
   options: ClaimOptions,
   hand: (fetch: Fetch, tasks: readonly LockedTask[]) => void,
+  trustsEmpty: boolean,
 ): Promise<ClaimOutcome> {
   const { database, meter, empty, ...limits } = options;
   const exceptIds: string[] = [];
@@ -49,11 +53,12 @@ export async function claimRounds<Fetch extends WaitingFetch>(
   let leftover: ReadonlyMap<string, number> = new Map();
   let isContended = false;
   for (let round = 1; round <= MAX_ROUNDS; round += 1) {
-    const plan = planClaim(unserved, live, { exceptIds, ...limits });
+    const askedAt = performance.now();
+    const isPassedOver = (channel: string): boolean => trustsEmpty && empty.has(channel, askedAt);
+    const plan = planClaim(unserved, live, { exceptIds, ...limits }, isPassedOver);
     if (plan === null) {
       break;
     }
-    const askedAt = performance.now();
     const result = await fetchAndLock(database, plan.request);
     const hasSeenAll = exceptIds.length + result.contendedIds.length === 0;
     for (const { channel } of plan.request.pairs) {

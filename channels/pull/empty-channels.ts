@@ -1,6 +1,7 @@
 /**
  * Channels on which the database had nothing to fetch a moment ago, and of which nothing was heard since. A worker that
  * comes back for more need not have it asked again: it waits at once, and so gets its next task from the commit that makes it.
+ * And the claim for a worker of many channels asks only for the others.
  *
  * E1 Only an answer of the database makes a channel empty, and not if something was heard while it was asked.
  * E2 It holds for `FRESH_MS` from the question. So what nobody tells of (a lock that runs out, a lost ring) is not

@@ -65,6 +65,8 @@ export interface FetchDemand extends FetchTerms {
 /** A fetch that waits, until it is answered. */
 export interface OpenFetch extends WaitingFetch {
   state: FetchState;
+  /** It waits long enough for the wake clock to look for it, so it can rely on what is known as empty. */
+  readonly isPatient: boolean;
   /** Its time is up: it is answered after the claim that it is due for. */
   isExpired: boolean;
   /** Its client hung up while it was being claimed for. */
@@ -274,6 +276,7 @@ export class FetchDesk implements Service {
       lockDurationMs,
       ...(terms === undefined ? {} : { terms }),
       state: isBehindOthers ? 'idle' : 'due',
+      isPatient: waitMs >= TICK_MS,
       isExpired: false,
       isGone: false,
       isWoken: false,
@@ -289,8 +292,8 @@ export class FetchDesk implements Service {
     disconnected.addEventListener('abort', onGone, { once: true });
     this.#waiting.add(fetch);
     if (isBehindOthers) return;
-    // A short wait could end before the wake clock has looked for it.
-    if (waitMs >= TICK_MS && channels.every((channel) => this.#empty.has(channel, performance.now()))) {
+    const nowMs = performance.now();
+    if (fetch.isPatient && channels.every((channel) => this.#empty.has(channel, nowMs))) {
       this.#goIdle(fetch);
     } else {
       this.#due.add(fetch);
@@ -390,10 +393,16 @@ export class FetchDesk implements Service {
   async #claim(batch: readonly OpenFetch[]): Promise<void> {
     const arrivedBefore = this.#sequence;
     const isUnserved = (fetch: OpenFetch): boolean => fetch.state === 'claiming';
+    // Also those that are still due: they may be spared a claim by this one.
+    const trustsEmpty = [...batch, ...this.#due].every(({ isPatient, isExpired }) => isPatient && !isExpired);
     let claimed: ClaimOutcome;
     try {
-      claimed = await claimRounds(batch, this.#live, this.#claimOptions, (fetch, tasks) =>
-        this.#hand(fetch, tasks),
+      claimed = await claimRounds(
+        batch,
+        this.#live,
+        this.#claimOptions,
+        (fetch, tasks) => this.#hand(fetch, tasks),
+        trustsEmpty,
       );
     } catch (error) {
       this.#failAll(batch.filter(isUnserved), error);

@@ -8,11 +8,19 @@
  * H3 A task of an instance that has failed in the same commit is held, and not handed to anybody.
  * H4 When the commit is not made, the fetch looks for itself, and hears of everything that it missed meanwhile. So does
  *    one whose task is not born locked, because its deadline had passed.
+ * H5 The bodies that one commit hands over are bounded as those of a claim; the other tasks are born free.
  */
 import type { Meter } from '../../engine/observe.ts';
 import { insertTasks, type BornLocked, type NewLock } from '../../engine/store/external-tasks.ts';
 import type { OutgoingRow, Parking, StatementRunner } from '../../engine/transport.ts';
-import { hashToken, lockedTask, newToken, type LockedTask, type SlotOwner } from './claim-plan.ts';
+import {
+  hashToken,
+  lockedTask,
+  MAX_BODY_BYTES,
+  newToken,
+  type LockedTask,
+  type SlotOwner,
+} from './claim-plan.ts';
 import { lockDurationOn, roomOn } from './channel-terms.ts';
 import type { FetchDesk, OpenFetch } from './fetch-desk.ts';
 
@@ -20,6 +28,8 @@ export interface HandOffOptions {
   readonly desk: Pick<FetchDesk, 'reserve' | 'handOver' | 'giveUp' | 'parked'>;
   readonly defaultLockDurationMs: number;
   readonly meter: Meter;
+  /** Default: `MAX_BODY_BYTES` of the claim plan. */
+  readonly maxBodyBytes?: number;
 }
 
 type Deal = SlotOwner<OpenFetch>;
@@ -57,10 +67,11 @@ export class HandOff {
 
   #deal(rows: readonly OutgoingRow[]): Deals {
     const deals = new Map<string, Deal>();
-    for (const [channel, parked] of byChannel(rows)) {
+    const { maxBodyBytes = MAX_BODY_BYTES } = this.#options;
+    for (const [channel, parked] of byChannel(mostUrgent(rows, maxBodyBytes))) {
       const inTurn = [...this.#options.desk.reserve(channel, parked.length)];
       const counts = new Map<OpenFetch, number>();
-      for (const { id } of [...parked].sort((left, right) => right.priority - left.priority)) {
+      for (const { id } of parked) {
         const fetch = inTurn.shift();
         if (fetch === undefined) break;
         const token = newToken();
@@ -98,6 +109,18 @@ export class HandOff {
 
 function fetchesOf(deals: Deals): readonly OpenFetch[] {
   return [...new Set([...deals.values()].map(({ fetch }) => fetch))];
+}
+
+/** By priority; none is taken once those before it have `maxBodyBytes`. */
+function mostUrgent(rows: readonly OutgoingRow[], maxBodyBytes: number): readonly OutgoingRow[] {
+  const taken: OutgoingRow[] = [];
+  let bytes = 0;
+  for (const row of rows.toSorted((left, right) => right.priority - left.priority)) {
+    if (bytes >= maxBodyBytes) break;
+    taken.push(row);
+    bytes += row.body.length;
+  }
+  return taken;
 }
 
 function byChannel(rows: readonly OutgoingRow[]): ReadonlyMap<string, readonly OutgoingRow[]> {

@@ -35,6 +35,11 @@ class ChannelQueue<Fetch extends WaitingFetch> {
   idleCount = 0;
   #entries: Fetch[] = [];
   #head = 0;
+  readonly channel: string;
+
+  constructor(channel: string) {
+    this.channel = channel;
+  }
 
   push(fetch: Fetch): void {
     this.#entries.push(fetch);
@@ -69,7 +74,8 @@ class ChannelQueue<Fetch extends WaitingFetch> {
 
 export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> {
   readonly #queues = new Map<string, ChannelQueue<Fetch>>();
-  readonly #live = new Set<Fetch>();
+  /** With the queues in which it stands. */
+  readonly #live = new Map<Fetch, readonly ChannelQueue<Fetch>[]>();
 
   get size(): number {
     return this.#live.size;
@@ -77,19 +83,24 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
 
   /** All that are not answered, oldest first. */
   live(): Iterable<Fetch> {
-    return this.#live;
+    return this.#live.keys();
   }
 
   add(fetch: Fetch): void {
-    this.#live.add(fetch);
-    for (const channel of fetch.channels) {
-      const queue = this.#queues.get(channel) ?? new ChannelQueue<Fetch>();
-      this.#queues.set(channel, queue);
+    const queues = fetch.channels.map((channel) => this.#queueOf(channel));
+    this.#live.set(fetch, queues);
+    for (const queue of queues) {
       queue.push(fetch);
       if (fetch.state === 'idle') {
         queue.idleCount += 1;
       }
     }
+  }
+
+  #queueOf(channel: string): ChannelQueue<Fetch> {
+    let queue = this.#queues.get(channel);
+    if (queue === undefined) this.#queues.set(channel, (queue = new ChannelQueue<Fetch>(channel)));
+    return queue;
   }
 
   /** Every change of state goes through here: the counts of the queues depend on it. */
@@ -99,16 +110,12 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
     }
     const idleChange = (state === 'idle' ? 1 : 0) - (fetch.state === 'idle' ? 1 : 0);
     fetch.state = state;
-    for (const channel of fetch.channels) {
-      const queue = this.#queues.get(channel);
-      if (queue === undefined) {
-        continue;
-      }
+    for (const queue of this.#live.get(fetch) ?? []) {
       queue.idleCount += idleChange;
       if (state === 'answered') {
         queue.dropped();
         if (queue.liveCount === 0) {
-          this.#queues.delete(channel);
+          this.#queues.delete(queue.channel);
         }
       }
     }

@@ -106,6 +106,23 @@ for (const target of testDatabases()) {
       });
     }
 
+    test('a claim passes over a channel that was just empty, but not for a fetch that does not wait', async () => {
+      const channels = ['score', 'other'];
+      open({ channels });
+      const fetchedAfterEmpty = async (waitMs: number): Promise<string> => {
+        await fetch({ channels, maxTasks: 5, waitMs: 0 });
+        await seedTasks(real, { count: 1 });
+        await park(1, 'other');
+        return (await fetch({ channels, maxTasks: 5, waitMs })).map(({ channel }) => channel).join();
+      };
+      assert.equal(await fetchedAfterEmpty(0), 'score,other');
+      // As above.
+      for (let attempt = 1; (await fetchedAfterEmpty(LONG_MS)) !== 'other'; attempt += 1) {
+        assert.ok(attempt < 20, 'it was never passed over');
+      }
+      assert.equal((await fetch({ channels }))[0]?.channel, 'score', 'what was passed over is found later');
+    });
+
     test('a fetch is not handed newer tasks while a claim has left older ones', async () => {
       open();
       await fetch({ waitMs: 0 });

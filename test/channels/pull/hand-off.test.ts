@@ -122,6 +122,22 @@ for (const target of testDatabases()) {
       );
     }
 
+    test('H5: what is beyond the bound on bodies is born free', async () => {
+      handOff = new HandOff({
+        desk,
+        defaultLockDurationMs: DEFAULT_LOCK_MS,
+        meter: silentMeter,
+        maxBodyBytes: 10,
+      });
+      const { tasks } = await idleFetch({ maxTasks: 5 });
+      await park([1, 3, 2].map((priority) => rowOf({ priority })));
+      assert.deepEqual(
+        (await tasks).map(({ priority }) => priority),
+        [3, 2],
+      );
+      assert.equal((await stored()).filter((task) => task.lock_owner === null).length, 1);
+    });
+
     test('a waiting fetch gets the task of the commit, locked, without a claim', async () => {
       const { tasks } = await idleFetch({ workerId: 'anna' });
       const before = claims();
