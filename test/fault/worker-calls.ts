@@ -6,10 +6,10 @@ export interface MadeCall {
   readonly path: string;
   /** As it is on the wire. */
   readonly body: string;
-  /** The worker has hung up on it. */
-  isAbandoned: boolean;
-  /** Until its answer began, or there was none; 0 so far. */
-  tookMs: number;
+  /** Why the worker has hung up on it; null: it has not. */
+  abandonedFor: string | null;
+  /** When its answer began, or there was none, by the monotonic clock; null so far. */
+  endedAt: number | null;
 }
 
 export class CallRecord {
@@ -19,14 +19,13 @@ export class CallRecord {
   readonly fetch: typeof fetch = async (input, init) => {
     const { pathname: path } = new URL(input instanceof Request ? input.url : input);
     const body = typeof init?.body === 'string' ? init.body : '';
-    const call: MadeCall = { kind: callKindOf(path), path, body, isAbandoned: false, tookMs: 0 };
+    const call: MadeCall = { kind: callKindOf(path), path, body, abandonedFor: null, endedAt: null };
     this.made.push(call);
-    const startedAt = performance.now();
     try {
       return await fetch(input, init);
     } finally {
-      call.tookMs = performance.now() - startedAt;
-      call.isAbandoned = init?.signal?.aborted === true;
+      call.endedAt = performance.now();
+      if (init?.signal?.aborted === true) call.abandonedFor = String(init.signal.reason);
     }
   };
 

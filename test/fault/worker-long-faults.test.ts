@@ -149,6 +149,8 @@ async function repeatsSilentCall(
 ): Promise<void> {
   const { stage, proxy, ledger, calls } = scene;
   proxy.strike(fault, [call]);
+  // Before any call's timer, which has been running for a moment when `fetch` is called.
+  const struckAt = performance.now();
   await send(scene, kind);
   // Not by the server's steps: while one of them takes long, locks would run out under the fault.
   for (let look = 0; look < patienceMs / 10 && proxy.struckPaths.size < ORDERS; look += 1) await pause(10);
@@ -159,14 +161,16 @@ async function repeatsSilentCall(
   const isRepeated = (): boolean =>
     [...calls.ofKind(call)].every(
       ([path, made]) =>
-        made.length > (before.get(path) ?? 0) || made.some((one) => one.tookMs > 0 && !one.isAbandoned),
+        made.length > (before.get(path) ?? 0) ||
+        made.some((one) => one.endedAt !== null && one.abandonedFor === null),
     );
   const seconds = CALL_SECONDS + BOUND_SECONDS;
   assert.ok(await isReachedInTime(isRepeated, stage.engine.url, seconds), `each ${call} is made again`);
   await allOrdersEnded(stage.database, processOf(scene.scenario), patienceMs);
   for (const [first, second] of calls.ofKind(call).values()) {
     assert.ok(first !== undefined && second !== undefined);
-    assert.ok(first.isAbandoned && first.tookMs >= CALL_SECONDS * 1_000 - 1, JSON.stringify(first));
+    assert.equal(first.abandonedFor, 'Error: no complete answer within 1000 ms');
+    assert.ok((first.endedAt ?? 0) - struckAt >= CALL_SECONDS * 1_000, 'not before its time');
     assert.equal(second.body, first.body, 'the very same call');
     if (call === 'complete') assert.match(first.body, /"completionId":"[^"]+"/);
   }
