@@ -11,16 +11,16 @@
 export const MAX_COHORT = 32;
 
 export class Cohort {
-  readonly #waiting: (() => Promise<void>)[] = [];
+  readonly #waiting: (() => void)[] = [];
 
-  /** @param handle neither throws nor rejects */
-  add(handle: () => Promise<void>): void {
+  /** @param handle does not throw */
+  add(handle: () => void): void {
     const count = this.#waiting.push(handle);
     if (count === 1) setImmediate(() => this.#begin());
     else if (count === MAX_COHORT) this.#begin();
   }
 
   #begin(): void {
-    for (const handle of this.#waiting.splice(0)) void handle();
+    for (const handle of this.#waiting.splice(0)) handle();
   }
 }

@@ -236,6 +236,11 @@ export class HttpServer {
   #take(request: IncomingMessage, response: ServerResponse): void {
     const exchange = this.#open(request, response);
     const refusal = this.#refusalOf(exchange);
+    this.#cohort.add(() => this.#handle(exchange, refusal));
+  }
+
+  #handle(exchange: Exchange, refusal: EngineError | null): void {
+    const { request, response } = exchange;
     const surface = surfaceOf(this.#options.surfaces, exchange.path);
     if (surface !== null) {
       void runSurface(this.#options, surface, exchange, refusal);
@@ -248,12 +253,12 @@ export class HttpServer {
     const method = request.method ?? '';
     const hot = this.#table.matchHot(method, exchange.path);
     if (hot !== null) {
-      this.#cohort.add(() => this.#runHot(hot.route, hot.rawParams, exchange));
+      void this.#runHot(hot.route, hot.rawParams, exchange);
       return;
     }
     const channel = isReservedPath(exchange.path) ? null : this.#options.intake.match(exchange.path);
     if (channel !== null) {
-      this.#cohort.add(() => this.#runChannel(channel, exchange));
+      void this.#runChannel(channel, exchange);
       return;
     }
     this.#exchanges.set(response, exchange);

@@ -166,7 +166,7 @@ class PaidText extends String {
 
 // A subclass of String makes V8 keep `String.prototype` as a dictionary, and then no method of any text in the whole
 // process is inlined. To enumerate an heir of it undoes that (test/arch/fast-prototypes.test.ts).
-for (const name in PaidText.prototype) void name;
+for (const _name in Object(''));
 
 /**
  * A replacement as its texts and the numbers of its groups: `$1` is a group, `$0` all that matched, `\$` a dollar,

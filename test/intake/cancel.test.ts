@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import type { Database } from '../../engine/store/database.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine, type Answer } from '../support/engine.ts';
@@ -160,7 +161,13 @@ for (const target of testDatabases()) {
         assert.equal(task.instanceId, instanceId);
         const commands = [() => cancel(instanceId), () => engine.complete(task, { done: true })];
         if (round % 2 === 1) commands.reverse();
-        const answers = await Promise.all(commands.map((command) => command()));
+        const answers = await Promise.all(
+          commands.map(async (command, place) => {
+            // Of two that are read in one round of the event loop the same one always wins: ever more rounds lie between.
+            for (let lead = place * Math.floor(round / 4); lead > 0; lead -= 1) await setImmediate();
+            return command();
+          }),
+        );
         const [cancelled, completed] = round % 2 === 1 ? answers.reverse() : answers;
         const { status } = await engine.instance(instanceId);
         outcomes.add(status);

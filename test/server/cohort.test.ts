@@ -8,7 +8,7 @@ for (const count of [1, MAX_COHORT - 1, MAX_COHORT, 3 * MAX_COHORT + 2]) {
     const cohort = new Cohort();
     const arrived = Array.from({ length: count }, (_, index) => index);
     const begun: number[] = [];
-    for (const index of arrived) cohort.add(async () => void begun.push(index));
+    for (const index of arrived) cohort.add(() => begun.push(index));
     assert.equal(begun.length, count - (count % MAX_COHORT));
     await roundEnded();
     assert.deepEqual(begun, arrived);
