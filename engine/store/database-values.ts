@@ -9,8 +9,6 @@
  *    either a PostgreSQL array or a JSON one. `undefined` is refused: it is a forgotten value, not a null.
  */
 import pg from 'pg';
-import { arrayTypesOf, encodeArray } from './array-parameters.ts';
-import type { Statement } from './database.ts';
 
 type Parse = (text: string) => unknown;
 
@@ -146,20 +144,17 @@ function refuse(name: string, position: number, what: string): never {
   throw new TypeError(`parameter $${position + 1} of ${name} is ${what}`);
 }
 
-function instantText(value: Date, name: string, position: number): string {
-  if (Number.isNaN(value.getTime())) refuse(name, position, 'an invalid Date');
-  return value.toISOString();
-}
-
 /** A parameter as it is sent: in its text form, or in its binary one. */
-export type BoundValue = string | Buffer | null;
+type BoundValue = string | Uint8Array;
 
-function prepareElement(value: unknown, name: string, position: number): BoundValue {
-  if (value === null || typeof value === 'string') return value;
+function boundElement(value: unknown, name: string, position: number): BoundValue {
+  if (typeof value === 'string') return value;
   if (typeof value === 'number' || typeof value === 'bigint' || typeof value === 'boolean')
     return String(value);
-  if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.byteLength);
-  if (value instanceof Date) return instantText(value, name, position);
+  if (value instanceof Uint8Array) return value;
+  if (value instanceof Date) {
+    return Number.isNaN(value.getTime()) ? refuse(name, position, 'an invalid Date') : value.toISOString();
+  }
   if (value === undefined) refuse(name, position, 'undefined');
   return refuse(
     name,
@@ -169,26 +164,22 @@ function prepareElement(value: unknown, name: string, position: number): BoundVa
 }
 
 /** Source: PostgreSQL manual, "Array Input and Output Syntax". */
-function arrayText(elements: readonly BoundValue[]): string {
+function arrayText(elements: readonly (BoundValue | null)[]): string {
   const texts = elements.map((element) => {
     if (element === null) return 'NULL';
-    const text = typeof element === 'string' ? element : `\\x${element.toString('hex')}`;
+    const text = typeof element === 'string' ? element : `\\x${Buffer.from(element).toString('hex')}`;
     return `"${text.replaceAll(/["\\]/g, '\\$&')}"`;
   });
   return `{${texts.join(',')}}`;
 }
 
 /**
- * Checks the values of a statement and turns them into what the driver binds the same way everywhere.
+ * A parameter that is not null, of the statement `name`, at `position` from 0.
  * @throws TypeError for a value that V2 refuses.
  */
-export function prepareValues(statement: Statement, values: readonly unknown[]): BoundValue[] {
-  const types = arrayTypesOf(statement);
-  const { name } = statement;
-  return values.map((value, position) => {
-    if (!Array.isArray(value)) return prepareElement(value, name, position);
-    const type = types.get(position);
-    const encoded = type === undefined ? null : encodeArray(type, value);
-    return encoded ?? arrayText(value.map((element: unknown) => prepareElement(element, name, position)));
-  });
+export function boundValue(value: unknown, name: string, position: number): BoundValue {
+  if (!Array.isArray(value)) return boundElement(value, name, position);
+  return arrayText(
+    value.map((element: unknown) => (element === null ? null : boundElement(element, name, position))),
+  );
 }

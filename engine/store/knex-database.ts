@@ -10,10 +10,9 @@
  * K4 A wait for a connection is bounded in time by the pool, and in number here.
  */
 import type { Knex } from 'knex';
-import type pg from 'pg';
 import type { Log } from '../observe.ts';
 import { asStoreError, isConnectionLost, persistenceUnavailable } from './connection-errors.ts';
-import { prepareValues } from './database-values.ts';
+import { ConnectionPool, dispose, type PooledClient } from './connection-pool.ts';
 import type { Database, Statement, Transaction } from './database.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { RoundTrip } from './round-trip.ts';
@@ -28,15 +27,6 @@ export const NOTIFY: Statement = {
   name: 'notify',
   text: 'SELECT pg_notify($1::text, $2::text)',
 };
-
-/** A pooled connection, with the mark by which knex throws it away at its next use. */
-type PooledClient = pg.Client & { __knex__disposed?: unknown };
-
-/** What we use of knex's client, which its typings leave open. */
-interface Pool {
-  acquireConnection(): Promise<PooledClient>;
-  releaseConnection(client: PooledClient): Promise<void>;
-}
 
 export type Listen = (channel: string, ring: (payload: string) => void) => Promise<() => Promise<void>>;
 
@@ -58,7 +48,7 @@ export class KnexDatabase implements Database {
   readonly knex: Knex;
   readonly listen: Listen;
   readonly #parts: KnexDatabaseParts;
-  readonly #pool: Pool;
+  readonly #pool: ConnectionPool;
   #statementCount = 0;
   #commitCount = 0;
   #waitingCount = 0;
@@ -71,15 +61,14 @@ export class KnexDatabase implements Database {
     this.knex = parts.knex;
     this.listen = parts.listen;
     this.#parts = parts;
-    this.#pool = parts.knex.client as Pool;
+    this.#pool = new ConnectionPool(parts.knex);
   }
 
   async run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> {
-    const prepared = prepareValues(statement, values);
     const client = await this.#acquire();
     try {
       const trip = new RoundTrip(client, this.#parts.hasNamedStatements);
-      const answer = trip.add<Row>(statement, prepared);
+      const answer = trip.add<Row>(statement, values);
       trip.send();
       this.#statementCount += 1;
       return (await answer).rows;
@@ -87,7 +76,7 @@ export class KnexDatabase implements Database {
       if (isConnectionLost(error)) dispose(client, error);
       throw asStoreError(error);
     } finally {
-      await this.#pool.releaseConnection(client);
+      this.#pool.release(client);
     }
   }
 
@@ -111,7 +100,7 @@ export class KnexDatabase implements Database {
       return result;
     } finally {
       this.#commitCount += open.isCommitted ? 1 : 0;
-      await this.#pool.releaseConnection(client);
+      this.#pool.release(client);
     }
   }
 
@@ -135,7 +124,7 @@ export class KnexDatabase implements Database {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.knex.destroy().then(() => this.#parts.closeRest());
+    this.#closing ??= this.#pool.close().then(() => this.#parts.closeRest());
     return this.#closing;
   }
 
@@ -146,7 +135,7 @@ export class KnexDatabase implements Database {
     }
     this.#waitingCount += 1;
     try {
-      const client = await this.#pool.acquireConnection();
+      const client = await this.#pool.acquire();
       this.#noteReachable(true, undefined);
       return client;
     } catch (error) {
@@ -168,9 +157,4 @@ export class KnexDatabase implements Database {
         cause: cause instanceof Error ? cause.message : String(cause),
       });
   }
-}
-
-/** Has the pool throw the connection away instead of lending it again. */
-function dispose(client: PooledClient, why: unknown): void {
-  client.__knex__disposed ??= why;
 }

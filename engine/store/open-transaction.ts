@@ -8,7 +8,6 @@ import type pg from 'pg';
 import { EngineError } from '../../config/engine-error.ts';
 import type { StoreCode } from './codes.ts';
 import { asStoreError, isConnectionLost, type UnavailableOutcome } from './connection-errors.ts';
-import { prepareValues, type BoundValue } from './database-values.ts';
 import type { Statement, Transaction } from './database.ts';
 import { RoundTrip, type StatementAnswer } from './round-trip.ts';
 
@@ -43,11 +42,10 @@ export class OpenTransaction implements Transaction {
   async run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> {
     if (this.#isSettled) throw new TypeError(`${statement.name} was run after its transaction had settled`);
     try {
-      const bound = prepareValues(statement, values);
       // When it fails, the statement behind it does.
       if (!this.#hasBegun) void this.#control(BEGIN);
       this.#hasBegun = true;
-      return (await this.#add<Row>(statement, bound)).rows;
+      return (await this.#add<Row>(statement, values)).rows;
     } catch (error) {
       // Also what could not be sent: a commit on its way behind would make the rest durable.
       this.#failure ??= { error };
@@ -108,7 +106,7 @@ export class OpenTransaction implements Transaction {
     }
   }
 
-  #add<Row>(statement: Statement, values: BoundValue[]): Promise<StatementAnswer<Row>> {
+  #add<Row>(statement: Statement, values: readonly unknown[]): Promise<StatementAnswer<Row>> {
     const { client, hasNamedStatements, count } = this.#host;
     if (this.#trip === null) {
       this.#trip = new RoundTrip(client, hasNamedStatements);

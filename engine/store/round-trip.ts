@@ -11,7 +11,8 @@
  * R4 A statement counts as prepared on a connection once it has run there to its end; until then it is prepared anew.
  */
 import pg from 'pg';
-import { resultTypes, type BoundValue } from './database-values.ts';
+import { bindMessage } from './bind-message.ts';
+import { resultTypes } from './database-values.ts';
 import type { Statement } from './database.ts';
 
 export interface StatementAnswer<Row> {
@@ -31,7 +32,7 @@ interface Prepared extends Statement {
 
 interface Call extends StatementAnswer<AnyRow> {
   readonly prepared: Prepared;
-  readonly values: BoundValue[];
+  readonly bind: Buffer;
   readonly resolve: (answer: StatementAnswer<AnyRow>) => void;
   readonly reject: (error: unknown) => void;
   tag: string;
@@ -56,11 +57,12 @@ export class RoundTrip extends pg.Query {
     this.#hasNames = hasNames;
   }
 
-  /** Before `send`. @throws TypeError when another statement has the name */
-  add<Row>(statement: Statement, values: BoundValue[]): Promise<StatementAnswer<Row>> {
+  /** Before `send`. @throws TypeError when another statement has the name, or for a value that cannot be bound */
+  add<Row>(statement: Statement, values: readonly unknown[]): Promise<StatementAnswer<Row>> {
     const prepared = this.#preparedOf(statement);
+    const bind = bindMessage(statement, prepared.name, values);
     return new Promise<StatementAnswer<unknown>>((resolve, reject) => {
-      this.#calls.push({ prepared, values, resolve, reject, rows: [], tag: '', unreadable: null });
+      this.#calls.push({ prepared, bind, resolve, reject, rows: [], tag: '', unreadable: null });
     }) as Promise<StatementAnswer<Row>>;
   }
 
@@ -70,14 +72,14 @@ export class RoundTrip extends pg.Query {
 
   override readonly submit = (connection: pg.Connection): void => {
     connection.stream.cork();
-    for (const { prepared, values } of this.#calls) {
+    for (const { prepared, bind } of this.#calls) {
       const { name, text, isPrepared } = prepared;
       if (!isPrepared) {
         // A run that failed may have left it there; to close what is not there is no error.
         if (name !== '') connection.close({ type: 'S', name }, true);
         connection.parse({ name, text, types: [] }, true);
       }
-      connection.bind({ statement: name, values }, true);
+      if (connection.stream.writable) connection.stream.write(bind);
       if (!isPrepared) connection.describe({ type: 'P' }, true);
       connection.execute(null, true);
     }

@@ -85,6 +85,9 @@ const parameters: readonly (readonly [type: string, bound: unknown, back: unknow
   ['uuid[]', ['0190c0de-0000-7000-8000-000000000001'], ['0190c0de-0000-7000-8000-000000000001']],
   ['uuid[]', ['0190C0DE-00FF-7000-8000-000000000001', null], ['0190c0de-00ff-7000-8000-000000000001', null]],
   ['uuid[]', [], []],
+  // Begun in the binary form, and sent as text after all.
+  ['integer[]', [1, '2', null], [1, 2, null]],
+  ['text[]', ['a', '€'.repeat(100_000), 'b'], ['a', '€'.repeat(100_000), 'b']],
   ['integer[]', [2_147_483_647, -2_147_483_648], [2_147_483_647, -2_147_483_648]],
   ['double precision[]', [0.1, -0, 1e300, null], [0.1, -0, 1e300, null]],
 ];

@@ -1,0 +1,137 @@
+/**
+ * The bytes of messages to PostgreSQL, written once into the memory from which they are sent. The driver's writer makes a
+ * buffer for each value and copies it twice, and to make a buffer costs more than to fill it.
+ *
+ * W1 What `take` has given is never written to again.
+ * W2 Positions count from the beginning of the message, and stay right when it has to move to more room.
+ * W3 No more than `SLAB_BYTES` are kept between two messages.
+ */
+
+/** A guess: the largest statement of a usual batch. */
+export const SLAB_BYTES = 128 * 1024;
+/** Characters up to which a loop here is cheaper than a call into the runtime. A guess. */
+const SHORT_TEXT = 32;
+
+export class MessageWriter {
+  #slab = Buffer.allocUnsafe(SLAB_BYTES);
+  #start = 0;
+  #end = 0;
+
+  get position(): number {
+    return this.#end - this.#start;
+  }
+
+  /** Forgets what was written from `position` on. */
+  rewind(position: number): void {
+    this.#end = this.#start + position;
+  }
+
+  /** The message; the next one begins. */
+  take(): Buffer {
+    const message = this.#slab.subarray(this.#start, this.#end);
+    this.#start = this.#end;
+    if (this.#slab.length > SLAB_BYTES) this.#move(SLAB_BYTES);
+    return message;
+  }
+
+  byte(value: number): void {
+    this.#makeRoom(1);
+    this.#slab[this.#end] = value;
+    this.#end += 1;
+  }
+
+  setByte(position: number, value: number): void {
+    this.#slab[this.#start + position] = value;
+  }
+
+  int16(value: number): void {
+    this.byte(value >> 8);
+    this.byte(value);
+  }
+
+  int32(value: number): void {
+    this.#makeRoom(4);
+    this.setInt32(this.position, value);
+    this.#end += 4;
+  }
+
+  setInt32(position: number, value: number): void {
+    const slab = this.#slab;
+    const at = this.#start + position;
+    slab[at] = value >> 24;
+    slab[at + 1] = value >> 16;
+    slab[at + 2] = value >> 8;
+    slab[at + 3] = value;
+  }
+
+  double(value: number): void {
+    this.#makeRoom(8);
+    this.#end = this.#slab.writeDoubleBE(value, this.#end);
+  }
+
+  bytes(value: Uint8Array): void {
+    this.#makeRoom(value.length);
+    this.#slab.set(value, this.#end);
+    this.#end += value.length;
+  }
+
+  /** In UTF-8, of which a unit of UTF-16 is at most three bytes. */
+  text(value: string): void {
+    if (this.#end + 3 * value.length > this.#slab.length) this.#makeRoom(Buffer.byteLength(value));
+    if (value.length > SHORT_TEXT || !this.#ascii(value)) this.#end += this.#slab.write(value, this.#end);
+  }
+
+  /** As 16 bytes. False: it is no UUID, and nothing is written. */
+  uuid(text: string): boolean {
+    if (text.length !== 36) return false;
+    this.#makeRoom(16);
+    const slab = this.#slab;
+    let at = this.#end;
+    for (let index = 0; index < 36; index += 2) {
+      if (index === 8 || index === 13 || index === 18 || index === 23) {
+        if (text[index] !== '-') return false;
+        index += 1;
+      }
+      const byte = (digitOf(text, index) << 4) | digitOf(text, index + 1);
+      if (byte < 0) return false;
+      slab[at] = byte;
+      at += 1;
+    }
+    this.#end = at;
+    return true;
+  }
+
+  #ascii(text: string): boolean {
+    const slab = this.#slab;
+    const at = this.#end;
+    for (let index = 0; index < text.length; index += 1) {
+      const code = text.charCodeAt(index);
+      if (code > 0x7f) return false;
+      slab[at + index] = code;
+    }
+    this.#end += text.length;
+    return true;
+  }
+
+  #makeRoom(count: number): void {
+    if (this.#end + count > this.#slab.length)
+      this.#move(Math.max(SLAB_BYTES, Math.ceil(1.5 * (this.position + count))));
+  }
+
+  #move(size: number): void {
+    const slab = Buffer.allocUnsafe(size);
+    this.#end = this.#slab.copy(slab, 0, this.#start, this.#end);
+    this.#start = 0;
+    this.#slab = slab;
+  }
+}
+
+/** By character code. A table, because whether a random digit is a letter is a branch that no processor foresees. */
+const DIGITS = Int8Array.from({ length: 128 }, (_, code) =>
+  '0123456789abcdef'.indexOf(String.fromCharCode(code).toLowerCase()),
+);
+
+/** -1: no hexadecimal digit. */
+function digitOf(text: string, index: number): number {
+  return DIGITS[text.charCodeAt(index)] ?? -1;
+}
