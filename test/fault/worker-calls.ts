@@ -8,6 +8,7 @@ export interface MadeCall {
   readonly body: string;
   /** Why the worker has hung up on it; null: it has not. */
   abandonedFor: string | null;
+  readonly startedAt: number;
   /** When its answer began, or there was none, by the monotonic clock; null so far. */
   endedAt: number | null;
 }
@@ -19,7 +20,14 @@ export class CallRecord {
   readonly fetch: typeof fetch = async (input, init) => {
     const { pathname: path } = new URL(input instanceof Request ? input.url : input);
     const body = typeof init?.body === 'string' ? init.body : '';
-    const call: MadeCall = { kind: callKindOf(path), path, body, abandonedFor: null, endedAt: null };
+    const call: MadeCall = {
+      kind: callKindOf(path),
+      path,
+      body,
+      abandonedFor: null,
+      startedAt: performance.now(),
+      endedAt: null,
+    };
     this.made.push(call);
     try {
       return await fetch(input, init);

@@ -171,6 +171,8 @@ async function repeatsSilentCall(
     assert.ok(first !== undefined && second !== undefined);
     assert.equal(first.abandonedFor, 'Error: no complete answer within 1000 ms');
     assert.ok((first.endedAt ?? 0) - struckAt >= CALL_SECONDS * 1_000, 'not before its time');
+    // The first extension comes seconds after the strike. Half: the call is seen only after its timer has begun.
+    assert.ok((first.endedAt ?? 0) - first.startedAt >= CALL_SECONDS * 500, 'nor soon after it began');
     assert.equal(second.body, first.body, 'the very same call');
     if (call === 'complete') assert.match(first.body, /"completionId":"[^"]+"/);
   }
