@@ -1,4 +1,8 @@
-/** The same load on one channel, and spread over many: each a process with a pull channel of its own. */
+/**
+ * The same load on one channel, and spread over many: each a process with a pull channel of its own. On one channel any
+ * worker takes any task; on many, a task waits for the one worker of its channel. A third side, with one channel for each
+ * worker, tells what that costs from what the number of channels does.
+ */
 import type { OwnDatabase } from '../engine-process.ts';
 import { ratio, say, spread } from './figures.ts';
 import { runLoop, type LoopInterval } from './load-process.ts';
@@ -15,22 +19,26 @@ interface Side {
 }
 
 export async function measureChannels(server: string, options: GrowthOptions): Promise<unknown> {
-  const [one, many] = [
+  const sides = [
     await prepare(server, options, 1, 1),
+    await prepare(server, options, WORKERS, 1),
     await prepare(server, options, options.channels, options.packages),
-  ];
+  ] as const;
   for (let round = 0; round < options.rounds; round += 1) {
-    for (const side of [one, many]) await measureSide(side, options);
+    for (const side of sides) await measureSide(side, options);
   }
-  const [alone, spreadOut] = [one, many].map(({ runs }) => runs.map(({ perSecond }) => perSecond));
-  const throughputRatio = ratio(spreadOut ?? [], alone ?? []);
+  const [one, oneEach, many] = sides;
+  const rates = ({ runs }: Side): number[] => runs.map(({ perSecond }) => perSecond);
+  const throughputRatio = ratio(rates(many), rates(one));
+  const toOneEach = ratio(rates(many), rates(oneEach));
   say(
     'channels',
-    `orders/s      1 channel ${spread(alone ?? [], 0)}   ${named(many)} ${spread(spreadOut ?? [], 0)}`,
+    `orders/s      ${sides.map((side) => `${named(side)} ${spread(rates(side), 0)}`).join('   ')}`,
   );
   say('channels', `orders/s      ${named(many)} / 1 channel ${throughputRatio.toFixed(2)}   target >= 0.9`);
-  for (const { database } of [one, many]) await database.drop();
-  return { throughputRatio, measured: [one, many].map(({ channelCount, runs }) => ({ channelCount, runs })) };
+  say('channels', `orders/s      ${named(many)} / ${named(oneEach)} ${toOneEach.toFixed(2)}`);
+  for (const { database } of sides) await database.drop();
+  return { throughputRatio, measured: sides.map(({ channelCount, runs }) => ({ channelCount, runs })) };
 }
 
 async function prepare(
@@ -39,7 +47,7 @@ async function prepare(
   channelCount: number,
   packageCount: number,
 ): Promise<Side> {
-  const database = await holdDatabase(server, `channels_${String(channelCount)}`);
+  const database = await holdDatabase(server, `channels_${String(channelCount)}_${String(packageCount)}`);
   await withEngine(database, options.engineEnv, async (engine) =>
     deploy(engine, await channelPackages(channelCount, packageCount)),
   );
