@@ -35,7 +35,7 @@ function holdsDecimal(node: unknown, depth: number): boolean {
     return isHeld;
   }
   const entries = node as Entries;
-  for (const key of Object.keys(entries)) if (holdsDecimal(entries[key], depth + 1)) isHeld = true;
+  for (const key in entries) if (holdsDecimal(entries[key], depth + 1)) isHeld = true;
   return isHeld;
 }
 

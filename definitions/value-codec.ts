@@ -75,14 +75,15 @@ type Entries = Readonly<Record<string, unknown>>;
 function needsTags(node: unknown, depth: number): boolean {
   if (typeof node !== 'object' || node === null) return false;
   if (depth > MAX_VALUE_DEPTH) throw tooDeep();
-  if (node instanceof Temporal || node instanceof Decimal) return true;
   let isNeeded = false;
   if (Array.isArray(node)) {
     for (const item of node as readonly unknown[]) if (needsTags(item, depth + 1)) isNeeded = true;
     return isNeeded;
   }
+  if (node instanceof Temporal || node instanceof Decimal) return true;
   const entries = node as Entries;
-  for (const key of Object.keys(entries)) {
+  // Unlike `Object.keys` this makes no list, and finds each value without a search.
+  for (const key in entries) {
     if (key === TAG || needsTags(entries[key], depth + 1)) isNeeded = true;
   }
   return isNeeded;

@@ -98,11 +98,33 @@ class Tally {
   }
 }
 
+/** A guess: enough that the library's code stays in the processor's caches, which for a single value it never is. */
+const MAX_OBSERVATIONS = 256;
+
+/** What was observed since the library was last told, which is when there are many, or when somebody reads the metrics. */
+class Observations {
+  readonly #histogram: Histogram.Internal<string>;
+  readonly #values: number[] = [];
+
+  constructor(histogram: Histogram.Internal<string>) {
+    this.#histogram = histogram;
+  }
+
+  observe(value: number): void {
+    if (!Number.isFinite(value)) throw new InvariantError('only a number can be observed');
+    if (this.#values.push(value) === MAX_OBSERVATIONS) this.tell();
+  }
+
+  tell(): void {
+    for (const value of this.#values.splice(0)) this.#histogram.observe(value);
+  }
+}
+
 const NO_LABELS: Labels = Object.freeze({});
 
 class TableMeter implements Meter {
   readonly #counters = new Map<string, Family<Tally>>();
-  readonly #histograms = new Map<string, Family<Histogram.Internal<string>>>();
+  readonly #histograms = new Map<string, Family<Observations>>();
   readonly #readings = new Map<string, () => number>();
   readonly #reported = new Set<string>();
   readonly #options: MetricsOptions;
@@ -151,14 +173,18 @@ class TableMeter implements Meter {
       }
       case 'histogram': {
         const { help, labels, buckets } = row;
-        const histogram = new Histogram({
+        const observed = new Family((given) => new Observations(histogram.labels(given)), labels);
+        const histogram: Histogram = new Histogram({
           name,
           help,
           labelNames: [...labels],
           buckets: [...buckets],
           registers,
+          collect() {
+            for (const observations of observed.children()) observations.tell();
+          },
         });
-        this.#histograms.set(name, new Family((given) => histogram.labels(given), labels));
+        this.#histograms.set(name, observed);
         return;
       }
       case 'gauge': {

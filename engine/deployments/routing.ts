@@ -62,7 +62,8 @@ export interface ChannelRoute {
 export type RoutingTable = ReadonlyMap<string, ChannelRoute>;
 
 export function routeKey(tenant: string, module: string, channel: string): string {
-  return JSON.stringify([tenant, module, channel]);
+  // No name of a deployment has a NUL.
+  return `${tenant}\0${module}\0${channel}`;
 }
 
 interface RouteDraft {

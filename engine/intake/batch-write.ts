@@ -109,9 +109,9 @@ export async function writeBatch(
   const triggers = writeTriggers(transaction, changed, settled.triggers);
   const { deadLetterIds, triggers: settledTriggers } = settled;
   const letters = writeLetters(transaction, deadLetterIds, settledTriggers.letters, options.maxDeadLetters);
-  const awaited = [parts, aliases, records, withdrawals, triggers.writes, letters.writes].flat();
+  const awaited = parts.concat(aliases, records, withdrawals, triggers.writes, letters.writes);
   if (awaited.length === 0) transaction.commitBehind();
-  await allAnswered([...main, ...calls, ...others, ...held, ...migrations.writes, ...awaited]);
+  await allAnswered(main.concat(calls, others, held, migrations.writes, awaited));
   return {
     transports: new Set(sent.outbox.map((row) => row.transport)),
     earliestTimerMs:
@@ -129,10 +129,11 @@ export async function writeBatch(
  */
 export async function allAnswered(writes: readonly Promise<unknown>[]): Promise<void> {
   const answers = await Promise.allSettled(writes);
+  if (answers.every(({ status }) => status === 'fulfilled')) return;
   const failures = answers.flatMap((answer) =>
     answer.status === 'rejected' ? [answer.reason as unknown] : [],
   );
-  if (failures.length > 0) throw failures.find((failure) => !isAborted(failure)) ?? failures[0];
+  throw failures.find((failure) => !isAborted(failure)) ?? failures[0];
 }
 
 /** SQLSTATE 25P02: refused because a statement before it had failed. */

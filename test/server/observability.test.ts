@@ -64,11 +64,23 @@ describe('metrics', () => {
     assert.match((await second.render()).text, /sutra_timers_fired_total 0\n/);
   });
 
+  it('show each observation once, however few or many there were since they were last read', async () => {
+    const metrics = strict();
+    let total = 0;
+    for (const count of [1, 0, 1_000]) {
+      for (let index = 0; index < count; index += 1) metrics.meter.record('sutra_batch_turns', 2);
+      total += count;
+      const { text } = await metrics.render();
+      assert.ok(text.includes(`sutra_batch_turns_sum ${2 * total}\nsutra_batch_turns_count ${total}\n`));
+    }
+  });
+
   const wrong: readonly [title: string, write: (meter: ReturnType<typeof strict>['meter']) => void][] = [
     ['an unknown name', (meter) => meter.add('sutra_nothing_total', 1)],
     ['a name of the prototype', (meter) => meter.gauge('constructor', () => 1)],
     ['a counter written as a histogram', (meter) => meter.record('sutra_timers_fired_total', 1)],
     ['a gauge written as a counter', (meter) => meter.add('sutra_turns_in_flight', 1)],
+    ['an observation that is no number', (meter) => meter.record('sutra_batch_turns', NaN)],
     ['an unknown label', (meter) => meter.add('sutra_timers_fired_total', 1, { id: 'x' })],
   ];
   for (const [title, write] of wrong) {
