@@ -81,7 +81,7 @@ async function measureTimers(databaseUrl: string): Promise<string> {
        round(percentile_cont(0.99) WITHIN GROUP (ORDER BY lag)::numeric) AS p99
      FROM (
        SELECT h.instance_id, extract(epoch FROM h.at - '${at}'::timestamptz) * 1000 AS lag
-       FROM history AS h, jsonb_array_elements(h.entries) AS entry
+       FROM history AS h, jsonb_array_elements(h.entries::jsonb) AS entry
        WHERE entry ->> 'event' = 'timerFired') AS fired`,
   );
   for (const engine of engines) await stopEngine(engine);

@@ -63,7 +63,7 @@ const COPIED: readonly { readonly table: string; readonly owner: string; readonl
     changes: {
       instance_id: 'seed.id',
       at: 'seed.at',
-      entries: `replace(replace(t.entries::text, t.instance_id::text, seed.id::text), '${TEMPLATE_KEY}', seed.key)::jsonb`,
+      entries: `replace(replace(t.entries, t.instance_id::text, seed.id::text), '${TEMPLATE_KEY}', seed.key)`,
     },
   },
   {

@@ -1,7 +1,7 @@
 /**
  * The entries of a turn as its history row has them.
  *
- * J1 Whatever an audited payload holds, the row can be written: the commit never fails for its sake.
+ * J1 Whatever an audited payload holds, the row can be written, and read as `jsonb` by whoever asks in SQL.
  */
 import { toPlainJson } from '../../definitions/plain-json.ts';
 import type { JournalEntry } from './instance-work.ts';

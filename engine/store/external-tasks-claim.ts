@@ -49,7 +49,7 @@ level (channel, deployment_id, wanted, priority, depth) AS (
 
 /** The fetchable tasks of one level, in the order of the index; one more than wanted, to know of more. */
 const readyTasks = (priorities: string): string => `
-    SELECT t.id, t.priority, t.visible_at, octet_length(t.body) AS size_bytes
+    SELECT t.id, t.ctid AS address, t.priority, t.visible_at, octet_length(t.body) AS size_bytes
     FROM external_task AS t
     WHERE t.channel = level.channel
       AND t.deployment_id = level.deployment_id
@@ -58,155 +58,131 @@ const readyTasks = (priorities: string): string => `
       AND NOT t.held
       AND t.visible_at <= now()
       AND (t.deadline IS NULL OR t.deadline > now())
-      AND t.id <> ALL ((SELECT $12::uuid[])::uuid[])
+      AND t.id <> ALL ($1::uuid[])
     ORDER BY t.priority DESC, t.visible_at, t.id
     LIMIT level.wanted + 1`;
 
-/** What of a claim depends on whether a share has terms of its own. */
-interface ClaimTerms {
-  readonly share: string;
-  /** From `dealt` and `share` to `ranked`: each group's candidates, in its order. */
-  readonly shared: string;
-  readonly lockMs: string;
-}
-
-const plainTerms: ClaimTerms = {
-  share: `share (channel, group_no, share_index, share_count) AS (
-  SELECT s.channel, s.group_no, s.share_index, s.share_count
-  FROM unnest((SELECT $4::text[]), (SELECT $5::integer[]), (SELECT $6::integer[]), (SELECT $7::integer[]))
-    AS s (channel, group_no, share_index, share_count)
-)`,
-  shared: `shared AS (
-  SELECT d.id, d.priority, d.visible_at, d.size_bytes, share.group_no,
-    row_number() OVER (
-      PARTITION BY share.group_no, d.deployment_id ORDER BY d.priority DESC, d.visible_at, d.id
-    ) AS turn
-  FROM dealt AS d
-  JOIN share ON share.channel = d.channel AND share.share_index = d.deal % share.share_count
+const CANDIDATES = `
+pair (channel, deployment_id, wanted) AS (
+  SELECT unnest($4::text[]), unnest($5::text[]), unnest($6::integer[])
 ),
-ranked AS (
-  SELECT s.id, s.group_no, s.size_bytes,
-    row_number() OVER (PARTITION BY s.group_no ORDER BY s.priority DESC, s.turn, s.visible_at, s.id) AS position
-  FROM shared AS s
-)`,
-  lockMs: 'slot.lock_ms',
-};
-
-/** A group takes no more of a channel than its share says, the first of the deal. */
-const channelTerms: ClaimTerms = {
-  share: `share (channel, group_no, share_index, share_count, lock_ms, max_tasks) AS (
-  SELECT s.channel, s.group_no, s.share_index, s.share_count, s.lock_ms, s.max_tasks
-  FROM unnest((SELECT $4::text[]), (SELECT $5::integer[]), (SELECT $6::integer[]), (SELECT $7::integer[]),
-    (SELECT $18::double precision[]), (SELECT $19::integer[]))
-    AS s (channel, group_no, share_index, share_count, lock_ms, max_tasks)
-)`,
-  shared: `offered AS (
-  SELECT d.id, d.deployment_id, d.priority, d.visible_at, d.size_bytes, share.group_no, share.lock_ms, share.max_tasks,
-    row_number() OVER (PARTITION BY share.group_no, d.channel ORDER BY d.deal) AS place
-  FROM dealt AS d
-  JOIN share ON share.channel = d.channel AND share.share_index = d.deal % share.share_count
-),
-shared AS (
-  SELECT o.id, o.priority, o.visible_at, o.size_bytes, o.group_no, o.lock_ms,
-    row_number() OVER (
-      PARTITION BY o.group_no, o.deployment_id ORDER BY o.priority DESC, o.visible_at, o.id
-    ) AS turn
-  FROM offered AS o
-  WHERE o.max_tasks IS NULL OR o.place <= o.max_tasks
-),
-ranked AS (
-  SELECT s.id, s.group_no, s.size_bytes, s.lock_ms,
-    row_number() OVER (PARTITION BY s.group_no ORDER BY s.priority DESC, s.turn, s.visible_at, s.id) AS position
-  FROM shared AS s
-)`,
-  lockMs: 'COALESCE(r.lock_ms, slot.lock_ms)',
-};
-
-const PAIRS = `pair (channel, deployment_id, wanted) AS (
-  SELECT p.channel, p.deployment_id, p.wanted
-  FROM unnest((SELECT $1::text[]), (SELECT $2::text[]), (SELECT $3::integer[])) AS p (channel, deployment_id, wanted)
-),`;
-
-const SLOTS = `slot (group_no, position, worker_id, token_hash, lock_ms) AS (
-  SELECT s.group_no, s.position, s.worker_id, s.token_hash, s.lock_ms
-  FROM unnest((SELECT $8::integer[]), (SELECT $9::integer[]), (SELECT $10::text[]), (SELECT $11::bytea[]),
-    (SELECT $15::double precision[])) AS s (group_no, position, worker_id, token_hash, lock_ms)
-),`;
-
-/** What the groups share, in the order in which it is dealt to them. */
-const CANDIDATES = `candidate AS (
-  SELECT ready.id, level.channel, level.deployment_id, ready.priority, ready.visible_at, ready.size_bytes
+slot (group_no, position, worker_id, token_hash, lock_ms) AS (
+  SELECT unnest($7::integer[]), unnest($8::integer[]), unnest($9::text[]), unnest($10::bytea[]),
+    unnest($11::double precision[])
+),${LEVELS},
+candidate AS (
+  SELECT ready.id, ready.address, level.channel, level.deployment_id, ready.priority, ready.visible_at, ready.size_bytes
   FROM level
   CROSS JOIN LATERAL (${readyTasks('=')}
   ) AS ready
   WHERE level.depth < ${maxLevels}
   UNION ALL
-  SELECT ready.id, level.channel, level.deployment_id, ready.priority, ready.visible_at, ready.size_bytes
+  SELECT ready.id, ready.address, level.channel, level.deployment_id, ready.priority, ready.visible_at, ready.size_bytes
   FROM level
   CROSS JOIN LATERAL (${readyTasks('<=')}
   ) AS ready
   WHERE level.depth = ${maxLevels}
+)`;
+
+/** Of a candidate `c`. */
+const TASK = 'c.id, c.address, c.channel, c.deployment_id, c.priority, c.visible_at, c.size_bytes';
+
+/** Each channel is one group's. */
+const OFFERED_WHOLE = `
+share (channel, group_no) AS (
+  SELECT unnest($12::text[]), unnest($13::integer[])
 ),
-turned AS (
-  SELECT c.id, c.channel, c.deployment_id, c.priority, c.visible_at, c.size_bytes,
+offered AS (
+  SELECT ${TASK}, share.group_no, NULL::double precision AS lock_ms
+  FROM candidate AS c
+  JOIN share ON share.channel = c.channel
+)`;
+
+/** A channel's tasks are dealt to its groups in turn. Those beyond what a share allows are of no group. */
+const OFFERED_IN_SHARES = `
+share (channel, group_no, share_index, share_count, lock_ms, max_tasks) AS (
+  SELECT unnest($12::text[]), unnest($13::integer[]), unnest($14::integer[]), unnest($15::integer[]),
+    unnest($16::double precision[]), unnest($17::integer[])
+),
+queued AS (
+  SELECT ${TASK},
     row_number() OVER (PARTITION BY c.channel, c.deployment_id ORDER BY c.priority DESC, c.visible_at, c.id) AS turn
   FROM candidate AS c
 ),
 dealt AS (
-  SELECT t.id, t.deployment_id, t.channel, t.priority, t.visible_at, t.size_bytes,
-    row_number() OVER (PARTITION BY t.channel ORDER BY t.priority DESC, t.turn, t.visible_at, t.id) - 1 AS deal
-  FROM turned AS t
-),`;
-
-/** Each group's first ones, as far as its slots and the bytes of the bodies go. */
-const picked = (lockMs: string): string => `weighed AS (
-  SELECT r.id, slot.group_no, slot.position, slot.worker_id, slot.token_hash, ${lockMs} AS lock_ms,
-    sum(r.size_bytes) OVER (ORDER BY slot.position, slot.group_no ROWS UNBOUNDED PRECEDING) - r.size_bytes
-      AS bytes_before
-  FROM ranked AS r
-  JOIN slot ON slot.group_no = r.group_no AND slot.position = r.position
+  SELECT ${TASK},
+    row_number() OVER (PARTITION BY c.channel ORDER BY c.priority DESC, c.turn, c.visible_at, c.id) - 1 AS deal
+  FROM queued AS c
 ),
-picked AS (
-  SELECT w.id, w.group_no, w.position, w.worker_id, w.token_hash, w.lock_ms
-  FROM weighed AS w
-  WHERE w.bytes_before < $13::double precision
-),`;
+offered AS (
+  SELECT ${TASK}, share.lock_ms,
+    CASE WHEN share.max_tasks IS NULL OR c.deal / share.share_count < share.max_tasks THEN share.group_no END AS group_no
+  FROM dealt AS c
+  JOIN share ON share.channel = c.channel AND share.share_index = c.deal % share.share_count
+)`;
 
-/** Locks the picked ones, and writes the locks; those whose lock ran out too often turn terminal. */
-const TAKEN = `locked AS (
-  SELECT t.id, t.lock_owner IS NOT NULL AND t.lost_locks + 1 >= $16::integer AS is_spent
-  FROM external_task AS t
-  WHERE t.id = ANY (ARRAY(SELECT p.id FROM picked AS p))
-    AND t.state <> 'failed'
-    AND NOT t.held
-    AND t.visible_at <= now()
-    AND (t.deadline IS NULL OR t.deadline > now())
-  FOR UPDATE SKIP LOCKED
+/** All candidates. Picked are each group's first ones, as far as its slots and the bytes of the bodies go. */
+const WEIGHED = `
+turned AS (
+  SELECT ${TASK}, c.group_no, c.lock_ms,
+    row_number() OVER (PARTITION BY c.deployment_id, c.group_no ORDER BY c.priority DESC, c.visible_at, c.id) AS turn
+  FROM offered AS c
+),
+ranked AS (
+  SELECT c.id, c.address, c.channel, c.size_bytes, c.group_no, c.lock_ms,
+    row_number() OVER (PARTITION BY c.group_no ORDER BY c.priority DESC, c.turn, c.visible_at, c.id) AS position
+  FROM turned AS c
+),
+weighed AS (
+  SELECT c.id, c.address, c.channel, slot.group_no, slot.position, slot.worker_id, slot.token_hash,
+    COALESCE(c.lock_ms, slot.lock_ms) AS lock_ms,
+    slot.position IS NOT NULL
+      AND sum(c.size_bytes) OVER (ORDER BY slot.position NULLS LAST, slot.group_no ROWS UNBOUNDED PRECEDING)
+        - c.size_bytes < $2::double precision AS is_picked
+  FROM ranked AS c
+  LEFT JOIN slot ON slot.group_no = c.group_no AND slot.position = c.position
+)`;
+
+/** Locks the picked ones, and writes the locks. @param isSpent of a task `t`: it is handed to nobody */
+const granted = (isSpent: string): string => `
+locked AS (
+  SELECT w.id, w.group_no, w.position, w.worker_id, w.token_hash, w.lock_ms, found.address, found.is_spent
+  FROM weighed AS w
+  CROSS JOIN LATERAL (
+    SELECT t.ctid AS address, ${isSpent} AS is_spent
+    FROM external_task AS t
+    WHERE t.ctid = w.address
+      AND t.state <> 'failed'
+      AND NOT t.held
+      AND t.visible_at <= now()
+      AND (t.deadline IS NULL OR t.deadline > now())
+    FOR UPDATE SKIP LOCKED
+  ) AS found
+  WHERE w.is_picked
 ),
 granted AS (
   UPDATE external_task AS t
-  SET lock_owner = p.worker_id,
-    lock_token_hash = p.token_hash,
+  SET lock_owner = l.worker_id,
+    lock_token_hash = l.token_hash,
     locked_at = now(),
     generation = t.generation + 1,
     lost_locks = CASE WHEN t.lock_owner IS NULL THEN t.lost_locks ELSE t.lost_locks + 1 END,
     progress = NULL,
     progress_at = NULL,
     visible_at = LEAST(t.deadline, now() + interval '1 millisecond'
-      * COALESCE(p.lock_ms, (t.policy ->> 'lockDurationMs')::double precision, $14::double precision))
-  FROM picked AS p
-  CROSS JOIN LATERAL (
-    SELECT kept.ctid
-    FROM external_task AS kept
-    WHERE kept.id = p.id
-    OFFSET 0
-  ) AS found
-  WHERE t.ctid = found.ctid
-    AND p.id = ANY (ARRAY(SELECT l.id FROM locked AS l WHERE l.is_spent IS NOT TRUE))
+      * COALESCE(l.lock_ms, (t.policy ->> 'lockDurationMs')::double precision, $3::double precision))
+  FROM locked AS l
+  WHERE t.ctid = l.address
+    AND l.is_spent IS NOT TRUE
   RETURNING t.id, t.channel, t.tenant, t.module, t.version, t.deployment_id, t.process_id, t.element_id,
     t.instance_id, t.idempotency_key, t.headers, t.content_type, t.body, t.generation, t.retries, t.priority,
-    t.visible_at, t.created_at, t.deadline, p.group_no, p.position
-),
+    t.visible_at, t.created_at, t.deadline, l.group_no, l.position
+)`;
+
+const IS_SPENT = 't.lock_owner IS NOT NULL AND t.lost_locks + 1 >= $18::integer';
+
+/** Those whose lock ran out too often turn terminal. */
+const SPENT = `
 spent AS (
   UPDATE external_task AS t
   SET state = 'failed', failed_at = now(), lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL,
@@ -218,55 +194,38 @@ spent AS (
   'spent',
   `
   SELECT s.id, s.tenant, s.module, s.process_id, s.instance_id, s.element_id, s.policy, s.last_error,
-    ($17::uuid[])[row_number() OVER (ORDER BY s.id)] AS incident_id
+    ($19::uuid[])[row_number() OVER (ORDER BY s.id)] AS incident_id
   FROM spent AS s`,
 )}`;
 
-const ANSWER = `SELECT g.id AS "pickedId", NULL::text AS "leftoverChannel", NULL::integer AS "leftoverCount",
-  g.group_no AS "group", g.position, g.id, g.channel, g.tenant, g.module, g.version,
+/** The tasks; then a row for each that was picked in vain, and one for what is left of each channel. */
+const ANSWER = `
+SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", g.channel,
+  g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
   g.deployment_id AS "deploymentId", g.process_id AS "processId", g.element_id AS "elementId",
   g.instance_id AS "instanceId", g.idempotency_key AS "idempotencyKey", g.headers,
   g.content_type AS "contentType", g.body, g.generation, g.retries, g.priority,
-  g.visible_at AS "lockExpiresAt", (EXTRACT(EPOCH FROM g.visible_at - now()) * 1000)::double precision AS "lockMs",
+  g.visible_at AS "lockExpiresAt", round(date_part('epoch', g.visible_at - now()) * 1e6) / 1000 AS "lockMs",
   g.created_at AS "createdAt", g.deadline
 FROM granted AS g
 UNION ALL
-SELECT missed.id, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
-  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
-FROM (SELECT p.id FROM picked AS p EXCEPT SELECT g.id FROM granted AS g) AS missed
-UNION ALL
-SELECT NULL, c.channel, count(*)::integer, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
-  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
-FROM candidate AS c
-WHERE NOT EXISTS (SELECT FROM picked AS p WHERE p.id = c.id)
-GROUP BY c.channel`;
+SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.channel, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
+  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+FROM weighed AS w
+WHERE w.id NOT IN (SELECT g.id FROM granted AS g)
+GROUP BY 1, w.channel`;
 
 /**
- * Uses `external_task_fetch` to find, `external_task_pkey` to lock, the row's address to update. The array subqueries pin
- * the primary key: joined as a relation, a generic plan expects so many candidates that it reads the table. The
- * picked ones are asked for as not failed, instead of as open, so that the partial index is no way to them. Each row that
- * is updated is found by itself: the whole array asked of the index for each of them would cost the square of their number.
+ * Uses `external_task_fetch` to find, the row's address to lock and to update. A row that has changed since the statement
+ * began has another address, which the update does not see: it is picked in vain. The picked ones are asked for as not
+ * failed, instead of as open, so that the partial index is no way to them.
  *
- * `(SELECT $n)` hides the arrays' lengths from the planner, so that a plan made for these values is never
- * estimated cheaper than the generic one: PostgreSQL then keeps the generic plan after five runs. With
- * 100,000 rows, none of them fetchable, planning took 2.2 ms and running 0.7 ms: a plan for each claim would
- * be three quarters of its cost.
+ * PostgreSQL sets every step of a plan up, whether it has rows or not, and for a few tasks that is most of a claim. So the
+ * usual one has no steps for shared channels, their terms, and a ceiling on attempts.
  */
-function claiming(terms: ClaimTerms): string {
-  return `
-WITH RECURSIVE
-${PAIRS}
-${terms.share},
-${SLOTS}${LEVELS},
-${CANDIDATES}
-${terms.shared},
-${picked(terms.lockMs)}
-${TAKEN}
-${ANSWER}`;
-}
+export const CLAIM = `
+WITH RECURSIVE${CANDIDATES},${OFFERED_WHOLE},${WEIGHED},${granted('false')}${ANSWER}`;
 
-/** For fetches that name their channels alone. */
-export const CLAIM = claiming(plainTerms);
-
-/** For fetches of which some have terms for a channel: two parameters more. */
-export const CLAIM_BY_CHANNEL = claiming(channelTerms);
+/** With all of these: six parameters more. Uses `external_task_pkey` for what turns terminal. */
+export const CLAIM_IN_FULL = `
+WITH RECURSIVE${CANDIDATES},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)},${SPENT}${ANSWER}`;

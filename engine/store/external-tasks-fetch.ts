@@ -5,7 +5,7 @@
  * F1 A task goes to at most one slot, and a slot gets at most one task: the task is dealt to one group
  *    (its channel's share), ranked once in it, and the rank is the slot's position.
  * F2 Only what is handed out is locked. Candidates are read without locks; the picked ones are locked by
- *    primary key with SKIP LOCKED, and the whole predicate is checked again on the locked row, so what
+ *    their address with SKIP LOCKED, and the whole predicate is checked again on the locked row, so what
  *    another replica took in between is left alone and answered as `contended`.
  * F3 Fetchable: open, not held, `visible_at <= now()`, deadline absent or ahead; by the database's clock.
  * F4 The bodies of one claim are bounded: no task is picked once those before it exceed `maxBodyBytes`.
@@ -13,13 +13,12 @@
  * F6 A task whose lock ran out for the `maxAttempts`th time in a row turns terminal here, with its incident, and is
  *    handed to nobody. It is answered as `contended`: another task may take its place.
  * F7 A lock never outlives the task's deadline, and a new one begins without a progress note.
- * F8 Fetches that name channels alone are claimed for by a statement that knows nothing of a channel's own terms; those
- *    with terms cost a ranking more.
+ * F8 The usual claim has a cheaper statement, which gives what the full one would.
  *
  * Within a group: priority first, then turn by turn across deployments, then the longest waiting.
  */
 import type { Connection, Statement } from './database.ts';
-import { CLAIM, CLAIM_BY_CHANNEL, LEVELS, maxLevels } from './external-tasks-claim.ts';
+import { CLAIM, CLAIM_IN_FULL, LEVELS, maxLevels } from './external-tasks-claim.ts';
 
 /** A channel of a live deployment, and how many tasks the claim could use of it. */
 export interface FetchPair {
@@ -112,45 +111,39 @@ export interface FetchResult {
 /** The text says what it uses, and why. */
 export const FETCH_AND_LOCK: Statement = { name: 'fetch_and_lock', text: CLAIM };
 
-/** As `FETCH_AND_LOCK`, for claims in which some fetch has terms for a channel. */
-export const FETCH_AND_LOCK_BY_CHANNEL: Statement = {
-  name: 'fetch_and_lock_by_channel',
-  text: CLAIM_BY_CHANNEL,
-};
+/** For claims in which groups share a channel or have terms for one, and under a ceiling on attempts. */
+export const FETCH_AND_LOCK_IN_FULL: Statement = { name: 'fetch_and_lock_in_full', text: CLAIM_IN_FULL };
 
 type FetchRow =
-  | (FetchedTask & { readonly pickedId: string; readonly leftoverChannel: null })
-  | { readonly id: null; readonly pickedId: string; readonly leftoverChannel: null }
+  | FetchedTask
   | {
       readonly id: null;
-      readonly pickedId: null;
-      readonly leftoverChannel: string;
+      readonly contendedId: string | null;
+      readonly channel: string;
       readonly leftoverCount: number;
     };
 
 /** Claims for all slots at once. Tasks come in no order: `group` and `position` say whose they are. */
 export async function fetchAndLock(connection: Connection, request: FetchRequest): Promise<FetchResult> {
   const { pairs, shares, slots } = request;
-  const hasTerms = shares.some(({ terms }) => terms !== undefined);
-  const rows = await connection.run<FetchRow>(hasTerms ? FETCH_AND_LOCK_BY_CHANNEL : FETCH_AND_LOCK, [
+  const isUsual =
+    request.maxAttempts === null &&
+    shares.every(({ terms, shareCount }) => terms === undefined && shareCount === 1);
+  const rows = await connection.run<FetchRow>(isUsual ? FETCH_AND_LOCK : FETCH_AND_LOCK_IN_FULL, [
+    request.exceptIds,
+    request.maxBodyBytes,
+    request.defaultLockDurationMs,
     pairs.map((pair) => pair.channel),
     pairs.map((pair) => pair.deploymentId),
     pairs.map((pair) => pair.wanted),
-    shares.map((share) => share.channel),
-    shares.map((share) => share.group),
-    shares.map((share) => share.shareIndex),
-    shares.map((share) => share.shareCount),
     slots.map((slot) => slot.group),
     slots.map((slot) => slot.position),
     slots.map((slot) => slot.workerId),
     slots.map((slot) => slot.tokenHash),
-    request.exceptIds,
-    request.maxBodyBytes,
-    request.defaultLockDurationMs,
     slots.map((slot) => slot.lockDurationMs),
-    request.maxAttempts,
-    request.incidentIds,
-    ...(hasTerms ? termsOf(shares) : []),
+    shares.map((share) => share.channel),
+    shares.map((share) => share.group),
+    ...(isUsual ? [] : furtherValues(request)),
   ]);
   const tasks: FetchedTask[] = [];
   const contendedIds: string[] = [];
@@ -158,19 +151,23 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
   for (const row of rows) {
     if (row.id !== null) {
       tasks.push(row);
-    } else if (row.pickedId !== null) {
-      contendedIds.push(row.pickedId);
+    } else if (row.contendedId !== null) {
+      contendedIds.push(row.contendedId);
     } else {
-      leftover.set(row.leftoverChannel, row.leftoverCount);
+      leftover.set(row.channel, row.leftoverCount);
     }
   }
   return { tasks, contendedIds, leftover };
 }
 
-function termsOf(shares: readonly FetchShare[]): readonly unknown[] {
+function furtherValues({ shares, maxAttempts, incidentIds }: FetchRequest): readonly unknown[] {
   return [
+    shares.map((share) => share.shareIndex),
+    shares.map((share) => share.shareCount),
     shares.map(({ terms }) => terms?.lockDurationMs ?? null),
     shares.map(({ terms }) => terms?.maxTasks ?? null),
+    maxAttempts,
+    incidentIds,
   ];
 }
 

@@ -23,6 +23,7 @@ import type { Connection, Statement } from './database.ts';
 import { judgeAbsence, judgeLock } from './external-tasks-verdict.ts';
 import type { LockFacts, TaskVerdict } from './external-tasks-verdict.ts';
 import type { ReceiptOutcome } from './external-tasks-settle.ts';
+import { formOf, GivenRows, type Form } from './given-rows.ts';
 
 /**
  * Uses `outbox_due` to find, `outbox_pkey` to delete. A row past its deadline is parked as well: it is not
@@ -80,13 +81,35 @@ export async function parkTasks(connection: Connection, limit: number): Promise<
   return new Map(rows.map((row) => [row.channel, row.count]));
 }
 
+const NEW_TASKS = new GivenRows<{ readonly row: OutgoingRow; readonly lock: NewLock | null }>({
+  id: ['uuid', ({ row }) => row.id],
+  deployment_id: ['text', ({ row }) => row.deploymentId],
+  tenant: ['text', ({ row }) => row.tenant],
+  module: ['text', ({ row }) => row.module],
+  version: ['text', ({ row }) => row.version],
+  process_id: ['text', ({ row }) => row.processId],
+  channel: ['text', ({ row }) => row.channel],
+  instance_id: ['uuid', ({ row }) => row.instanceId],
+  element_id: ['text', ({ row }) => row.elementId],
+  idempotency_key: ['text', ({ row }) => row.idempotencyKey],
+  expects_answer: ['boolean', ({ row }) => row.expectsAnswer],
+  retries: ['integer', ({ row }) => row.retries],
+  policy: ['jsonb', ({ row }) => JSON.stringify(row.policy)],
+  priority: ['integer', ({ row }) => row.priority],
+  deadline_ms: ['double precision', ({ row }) => row.deadlineMs],
+  headers: ['jsonb', ({ row }) => JSON.stringify(row.headers)],
+  content_type: ['text', ({ row }) => row.contentType],
+  body: ['bytea', ({ row }) => row.body],
+  lock_owner: ['text', ({ lock }) => lock?.workerId ?? null],
+  lock_token_hash: ['bytea', ({ lock }) => lock?.tokenHash ?? null],
+  lock_ms: ['double precision', ({ lock }) => lock?.lockDurationMs ?? null],
+});
+
 /**
  * As `PARK_TASKS` writes them; the reserved headers never get out of the core. A row with a lock owner is born locked:
  * its worker has been waiting for it. Not once its deadline has passed: then there is no attempt to begin.
  */
-export const INSERT_TASKS: Statement = {
-  name: 'insert_tasks',
-  text: `
+const inserting = (form: Form): string => `
 WITH parked AS (
   INSERT INTO external_task (id, deployment_id, tenant, module, version, process_id, channel, instance_id,
     element_id, idempotency_key, expects_answer, task_type, retries, policy, priority, deadline,
@@ -100,15 +123,10 @@ WITH parked AS (
     CASE WHEN born.is_locked THEN 1 ELSE 0 END,
     CASE
       WHEN born.is_locked THEN LEAST(to_timestamp(r.deadline_ms / 1000), now() + interval '1 millisecond'
-        * COALESCE(r.lock_ms, (r.policy ->> 'lockDurationMs')::double precision, $22::double precision))
+        * COALESCE(r.lock_ms, (r.policy ->> 'lockDurationMs')::double precision, $${NEW_TASKS.parameterCount + 1}::double precision))
       ELSE now()
     END
-  FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[], $8::uuid[],
-    $9::text[], $10::text[], $11::boolean[], $12::integer[], $13::jsonb[], $14::integer[], $15::double precision[],
-    $16::jsonb[], $17::text[], $18::bytea[], $19::text[], $20::bytea[], $21::double precision[])
-    AS r (id, deployment_id, tenant, module, version, process_id, channel, instance_id, element_id,
-    idempotency_key, expects_answer, retries, policy, priority, deadline_ms, headers, content_type, body,
-    lock_owner, lock_token_hash, lock_ms)
+  FROM ${NEW_TASKS.text(form).rows} AS r
   CROSS JOIN LATERAL (
     SELECT r.lock_owner IS NOT NULL
       AND (r.deadline_ms IS NULL OR to_timestamp(r.deadline_ms / 1000) > now()) AS is_locked
@@ -117,8 +135,10 @@ WITH parked AS (
 )
 SELECT p.id, p.visible_at AS "lockExpiresAt", p.created_at AS "createdAt", p.deadline
 FROM parked AS p
-WHERE p.lock_owner IS NOT NULL`,
-};
+WHERE p.lock_owner IS NOT NULL`;
+
+export const INSERT_TASK: Statement = { name: 'insert_task', text: inserting('one') };
+export const INSERT_TASKS: Statement = { name: 'insert_tasks', text: inserting('many') };
 
 /** The lock with which a task is born, unless its deadline has passed. */
 export interface NewLock {
@@ -139,36 +159,16 @@ export interface BornLocked {
  * Parks what a turn sends, in the turn's own commit: it never was in the outbox. Answers what is born locked.
  * @param locks one for each row; null: it is born free
  */
-export async function insertTasks(
+export function insertTasks(
   runner: StatementRunner,
   rows: readonly OutgoingRow[],
   locks: readonly (NewLock | null)[],
   defaultLockDurationMs: number,
 ): Promise<readonly BornLocked[]> {
-  return runner.run<BornLocked>(INSERT_TASKS, [
-    rows.map((row) => row.id),
-    rows.map((row) => row.deploymentId),
-    rows.map((row) => row.tenant),
-    rows.map((row) => row.module),
-    rows.map((row) => row.version),
-    rows.map((row) => row.processId),
-    rows.map((row) => row.channel),
-    rows.map((row) => row.instanceId),
-    rows.map((row) => row.elementId),
-    rows.map((row) => row.idempotencyKey),
-    rows.map((row) => row.expectsAnswer),
-    rows.map((row) => row.retries),
-    rows.map((row) => JSON.stringify(row.policy)),
-    rows.map((row) => row.priority),
-    rows.map((row) => row.deadlineMs),
-    rows.map((row) => JSON.stringify(row.headers)),
-    rows.map((row) => row.contentType),
-    rows.map((row) => row.body),
-    locks.map((lock) => lock?.workerId ?? null),
-    locks.map((lock) => lock?.tokenHash ?? null),
-    locks.map((lock) => lock?.lockDurationMs ?? null),
-    defaultLockDurationMs,
-  ]);
+  const form = formOf(rows);
+  const tasks = rows.map((row, index) => ({ row, lock: locks[index] ?? null }));
+  const values = [...NEW_TASKS.values(form, tasks), defaultLockDurationMs];
+  return runner.run<BornLocked>(form === 'one' ? INSERT_TASK : INSERT_TASKS, values);
 }
 
 /** Names one lock: a later lock of the same task has another token. */

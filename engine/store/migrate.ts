@@ -23,6 +23,7 @@ import * as lostLocks from './migrations/0005-lost-locks.ts';
 import * as deadLetters from './migrations/0006-dead-letters.ts';
 import * as summarizedRanges from './migrations/0007-summarized-ranges.ts';
 import * as progress from './migrations/0008-progress.ts';
+import * as historyAsText from './migrations/0009-history-as-text.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -41,6 +42,7 @@ export const migrations: readonly Migration[] = [
   deadLetters,
   summarizedRanges,
   progress,
+  historyAsText,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

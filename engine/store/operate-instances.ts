@@ -219,7 +219,7 @@ export interface HistoryTurnRow {
 export const READ_HISTORY = {
   name: 'read_history',
   text: `
-SELECT turn, at, entries::text AS entries
+SELECT turn, at, entries
 FROM history
 WHERE instance_id = $1::uuid AND turn > $2::integer
 ORDER BY turn
@@ -240,7 +240,7 @@ export function readHistory(
 export const READ_HISTORY_BACK = {
   name: 'read_history_back',
   text: `
-SELECT turn, at, entries::text AS entries
+SELECT turn, at, entries
 FROM history
 WHERE instance_id = $1::uuid AND turn < $2::integer
 ORDER BY turn DESC

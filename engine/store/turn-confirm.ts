@@ -11,7 +11,8 @@
 import type { StatementRunner } from '../transport.ts';
 import type { Statement } from './database.ts';
 import type { TaskForCompletion } from './external-tasks-settle.ts';
-import { keyColumns, type InboxKey } from './turn-inbox.ts';
+import { formOf, GivenRows, type Form } from './given-rows.ts';
+import type { InboxKey } from './turn-inbox.ts';
 import type { LockedInstance } from './turn-instances.ts';
 
 /** An instance's row as a commit has left it. */
@@ -26,13 +27,20 @@ export interface KnownCall {
   readonly instance: WrittenInstance;
 }
 
+const CALLS = new GivenRows<KnownCall>({
+  task_id: ['uuid', ({ task }) => task.id],
+  lock_owner: ['text', ({ task }) => task.lockOwner],
+  lock_token_hash: ['bytea', ({ task }) => task.lockTokenHash],
+  deployment_id: ['text', ({ task }) => task.deploymentId],
+  element_id: ['text', ({ task }) => task.elementId],
+  turn: ['integer', ({ instance }) => instance.turn],
+  written_by: ['text', ({ instance }) => instance.writtenBy],
+});
+
 /** Uses `external_task_pkey`, `instance_pkey` and `inbox_pkey`. The conditions stand outside, so that no other index is a way. */
-export const CONFIRM_CALLS: Statement = {
-  name: 'confirm_calls',
-  text: `
-SELECT 1 / (count(*) = cardinality($1::uuid[]))::integer AS remembered_rows_hold
-FROM unnest($1::uuid[], $2::text[], $3::bytea[], $4::text[], $5::text[], $6::integer[], $7::text[])
-  AS known (task_id, lock_owner, lock_token_hash, deployment_id, element_id, turn, written_by)
+function confirmingCalls(form: Form): string {
+  const { rows, areAllIn } = CALLS.text(form);
+  const holding = `${rows} AS known
 CROSS JOIN LATERAL (
   SELECT t.instance_id, t.tenant, t.module, t.channel, t.idempotency_key,
     t.lock_owner = known.lock_owner AND t.lock_token_hash = known.lock_token_hash AND t.visible_at > now()
@@ -56,37 +64,42 @@ WHERE task.holds AND waiting.holds
     WHERE inbox.tenant = task.tenant AND inbox.module = task.module
       AND inbox.channel = task.channel AND inbox.dedup_key = task.idempotency_key
     OFFSET 0
-  )`,
-};
+  )`;
+  return `\nSELECT 1 / (${areAllIn(holding)})::integer AS remembered_rows_hold`;
+}
+
+export const CONFIRM_CALL: Statement = { name: 'confirm_call', text: confirmingCalls('one') };
+export const CONFIRM_CALLS: Statement = { name: 'confirm_calls', text: confirmingCalls('many') };
 
 /** Locks the tasks and their instances. Rejects unless all are as given, and no result of them is recorded. */
 export function confirmCalls(runner: StatementRunner, calls: readonly KnownCall[]): Promise<unknown> {
-  return runner.run(CONFIRM_CALLS, [
-    calls.map(({ task }) => task.id),
-    calls.map(({ task }) => task.lockOwner),
-    calls.map(({ task }) => task.lockTokenHash),
-    calls.map(({ task }) => task.deploymentId),
-    calls.map(({ task }) => task.elementId),
-    calls.map(({ instance }) => instance.turn),
-    calls.map(({ instance }) => instance.writtenBy),
-  ]);
+  const form = formOf(calls);
+  return runner.run(form === 'one' ? CONFIRM_CALL : CONFIRM_CALLS, CALLS.values(form, calls));
 }
 
+const KEYS = new GivenRows<InboxKey>({
+  tenant: ['text', (row) => row.tenant],
+  module: ['text', (row) => row.module],
+  channel: ['text', (row) => row.channel],
+  dedup_key: ['text', (row) => row.dedupKey],
+});
+
 /** Uses `inbox_pkey`. The insert would fail by itself, but with the key in the server's log, and not for a refused turn. */
-export const CONFIRM_NEW_KEYS: Statement = {
-  name: 'confirm_new_keys',
-  text: `
+const confirmingNewKeys = (form: Form): string => `
 SELECT 1 / (count(*) = 0)::integer AS remembered_rows_hold
-FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS k (tenant, module, channel, dedup_key)
+FROM ${KEYS.text(form).rows} AS k
 CROSS JOIN LATERAL (
   SELECT FROM inbox
   WHERE inbox.tenant = k.tenant AND inbox.module = k.module
     AND inbox.channel = k.channel AND inbox.dedup_key = k.dedup_key
   OFFSET 0
-) AS found`,
-};
+) AS found`;
+
+export const CONFIRM_NEW_KEY: Statement = { name: 'confirm_new_key', text: confirmingNewKeys('one') };
+export const CONFIRM_NEW_KEYS: Statement = { name: 'confirm_new_keys', text: confirmingNewKeys('many') };
 
 /** Rejects when one of the keys is recorded. */
 export function confirmNewKeys(runner: StatementRunner, keys: readonly InboxKey[]): Promise<unknown> {
-  return runner.run(CONFIRM_NEW_KEYS, keyColumns(keys));
+  const form = formOf(keys);
+  return runner.run(form === 'one' ? CONFIRM_NEW_KEY : CONFIRM_NEW_KEYS, KEYS.values(form, keys));
 }

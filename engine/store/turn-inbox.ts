@@ -172,7 +172,7 @@ export async function readInboxReply(runner: StatementRunner, key: InboxKey): Pr
   return rows[0]?.reply ?? null;
 }
 
-export function keyColumns(keys: readonly InboxKey[]): [string[], string[], string[], string[]] {
+function keyColumns(keys: readonly InboxKey[]): [string[], string[], string[], string[]] {
   return [
     keys.map((key) => key.tenant),
     keys.map((key) => key.module),

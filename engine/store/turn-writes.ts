@@ -12,6 +12,7 @@
 import type { StatementRunner } from '../transport.ts';
 import type { Statement } from './database.ts';
 import type { Receipt } from './external-tasks-settle.ts';
+import { GivenRows, type Form, type GivenText } from './given-rows.ts';
 import type { InboxRow, StoredReply } from './turn-inbox.ts';
 
 export interface InstanceWrite {
@@ -51,31 +52,62 @@ export interface TurnWrites {
 
 /** What is written to one table. */
 interface Clause {
-  /** `at` names the clause's own parameters, counted from 1. */
-  readonly text: (at: (position: number) => string) => string;
-  readonly columns: (writes: TurnWrites) => readonly unknown[];
-  /** Its name, where it must return as many rows as it was given. */
-  readonly guarded?: string;
+  readonly given: Pick<GivenRows<never>, 'text' | 'parameterCount'>;
+  readonly text: (given: GivenText) => string;
+  readonly rowsOf: (writes: TurnWrites) => readonly unknown[];
+  readonly values: (form: Form, writes: TurnWrites) => readonly unknown[];
 }
 
-const BEGUN: Clause = {
-  text: (at) => `
+function clause<Row>(
+  rowsOf: (writes: TurnWrites) => readonly Row[],
+  given: GivenRows<Row>,
+  text: Clause['text'],
+): Clause {
+  return { given, text, rowsOf, values: (form, writes) => given.values(form, rowsOf(writes)) };
+}
+
+const BEGUN = clause(
+  ({ inserts }) => inserts,
+  new GivenRows<InstanceWrite>({
+    id: ['uuid', (row) => row.id],
+    deployment_id: ['text', (row) => row.deploymentId],
+    tenant: ['text', (row) => row.tenant],
+    module: ['text', (row) => row.module],
+    process_id: ['text', (row) => row.processId],
+    status: ['text', (row) => row.status],
+    snapshot: ['text', (row) => row.snapshot],
+    turn: ['integer', (row) => row.turn],
+    failure_code: ['text', (row) => row.failureCode],
+    failure_message: ['text', (row) => row.failureMessage],
+    failure_element: ['text', (row) => row.failureElement],
+    reply: ['jsonb', (row) => encodeReply(row.reply)],
+  }),
+  ({ rows }) => `
 begun AS (
   INSERT INTO instance (id, deployment_id, tenant, module, process_id, status, snapshot, turn,
     failure_code, failure_message, failure_element, reply, ended_at)
   SELECT w.id, w.deployment_id, w.tenant, w.module, w.process_id, w.status, w.snapshot, w.turn,
     w.failure_code, w.failure_message, w.failure_element, w.reply,
     CASE WHEN w.status IN ('completed', 'terminated') THEN now() END
-  FROM unnest(${at(1)}::uuid[], ${at(2)}::text[], ${at(3)}::text[], ${at(4)}::text[], ${at(5)}::text[], ${at(6)}::text[], ${at(7)}::text[],
-    ${at(8)}::integer[], ${at(9)}::text[], ${at(10)}::text[], ${at(11)}::text[], ${at(12)}::jsonb[])
-    AS w (id, deployment_id, tenant, module, process_id, status, snapshot, turn,
-      failure_code, failure_message, failure_element, reply)
+  FROM ${rows} AS w
 )`,
-  columns: ({ inserts }) => insertColumns(inserts),
-};
+);
 
-const CHANGED: Clause = {
-  text: (at) => `
+const CHANGED = clause(
+  ({ updates }) => updates,
+  new GivenRows<InstanceWrite>({
+    id: ['uuid', (row) => row.id],
+    deployment_id: ['text', (row) => row.deploymentId],
+    status: ['text', (row) => row.status],
+    snapshot: ['text', (row) => row.snapshot],
+    turn: ['integer', (row) => row.turn],
+    read_turn: ['integer', (row) => row.readTurn],
+    failure_code: ['text', (row) => row.failureCode],
+    failure_message: ['text', (row) => row.failureMessage],
+    failure_element: ['text', (row) => row.failureElement],
+    reply: ['jsonb', (row) => encodeReply(row.reply)],
+  }),
+  ({ rows, anyKey }) => `
 changed AS (
   UPDATE instance SET
     deployment_id = w.deployment_id,
@@ -88,109 +120,156 @@ changed AS (
     reply = COALESCE(instance.reply, w.reply),
     updated_at = now(),
     ended_at = CASE WHEN w.status IN ('completed', 'terminated') THEN COALESCE(instance.ended_at, now()) END
-  FROM unnest(${at(1)}::uuid[], ${at(2)}::text[], ${at(3)}::text[], ${at(4)}::text[], ${at(5)}::integer[], ${at(6)}::integer[], ${at(7)}::text[],
-    ${at(8)}::text[], ${at(9)}::text[], ${at(10)}::jsonb[])
-    AS w (id, deployment_id, status, snapshot, turn, read_turn, failure_code, failure_message, failure_element, reply)
-  WHERE instance.id = ANY(${at(1)}::uuid[])
+  FROM ${rows} AS w
+  WHERE instance.id = ${anyKey}
     AND instance.id = w.id
     AND instance.turn = w.read_turn
   RETURNING instance.id
 )`,
-  columns: ({ updates }) => updateColumns(updates),
-  guarded: 'changed',
-};
+);
 
-const RECORDED: Clause = {
-  text: (at) => `
+const RECORDED = clause(
+  ({ inbox }) => inbox,
+  new GivenRows<TurnWrites['inbox'][number]>({
+    tenant: ['text', (row) => row.tenant],
+    module: ['text', (row) => row.module],
+    channel: ['text', (row) => row.channel],
+    dedup_key: ['text', (row) => row.dedupKey],
+    instance_id: ['uuid', (row) => row.instanceId],
+    reply: ['jsonb', (row) => encodeReply(row.reply)],
+  }),
+  ({ rows }) => `
 recorded AS (
   INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id, reply)
   SELECT k.tenant, k.module, k.channel, k.dedup_key, k.instance_id, k.reply
-  FROM unnest(${at(1)}::text[], ${at(2)}::text[], ${at(3)}::text[], ${at(4)}::text[], ${at(5)}::uuid[], ${at(6)}::jsonb[])
-    AS k (tenant, module, channel, dedup_key, instance_id, reply)
+  FROM ${rows} AS k
   ORDER BY k.tenant, k.module, k.channel, k.dedup_key
 )`,
-  columns: ({ inbox }) => inboxColumns(inbox),
-};
+);
 
-const SETTLED: Clause = {
-  text: (at) => `
+const SETTLED = clause(
+  ({ taskIds }) => taskIds,
+  new GivenRows<string>({ id: ['uuid', (id) => id] }),
+  ({ anyKey }) => `
 settled AS (
   DELETE FROM external_task
-  WHERE id = ANY(${at(1)}::uuid[])
+  WHERE id = ${anyKey}
   RETURNING id
 )`,
-  columns: ({ taskIds }) => [taskIds],
-  guarded: 'settled',
-};
+);
 
-const ANSWERED: Clause = {
-  text: (at) => `
+const ANSWERED = clause(
+  ({ receipts }) => receipts,
+  new GivenRows<Receipt>({
+    task_id: ['uuid', (row) => row.taskId],
+    generation: ['integer', (row) => row.generation],
+    completion_id: ['text', (row) => row.completionId],
+    outcome: ['text', (row) => row.outcome],
+    lock_owner: ['text', (row) => row.lockOwner],
+    body_hash: ['bytea', (row) => row.bodyHash],
+    channel: ['text', (row) => row.channel],
+    instance_id: ['uuid', (row) => row.instanceId],
+  }),
+  ({ rows }) => `
 answered AS (
   INSERT INTO receipt (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id)
   SELECT r.task_id, r.generation, r.completion_id, r.outcome, r.lock_owner, r.body_hash, r.channel, r.instance_id
-  FROM unnest(${at(1)}::uuid[], ${at(2)}::integer[], ${at(3)}::text[], ${at(4)}::text[], ${at(5)}::text[], ${at(6)}::bytea[], ${at(7)}::text[], ${at(8)}::uuid[])
-    AS r (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id)
+  FROM ${rows} AS r
   ON CONFLICT (task_id, generation) DO NOTHING
 )`,
-  columns: ({ receipts }) => receiptColumns(receipts),
-};
+);
 
-const TOLD: Clause = {
-  text: (at) => `
+const TOLD = clause(
+  ({ history }) => history,
+  new GivenRows<HistoryRow>({
+    instance_id: ['uuid', (row) => row.instanceId],
+    turn: ['integer', (row) => row.turn],
+    entries: ['text', (row) => row.entries],
+  }),
+  ({ rows }) => `
 told AS (
   INSERT INTO history (instance_id, turn, entries)
   SELECT h.instance_id, h.turn, h.entries
-  FROM unnest(${at(1)}::uuid[], ${at(2)}::integer[], ${at(3)}::jsonb[]) AS h (instance_id, turn, entries)
+  FROM ${rows} AS h
 )`,
-  columns: ({ history }) => historyColumns(history),
-};
+);
 
-const NOTHING: TurnWrites = { inserts: [], updates: [], inbox: [], taskIds: [], receipts: [], history: [] };
+/** Clauses that must return as many rows as they were given, with their names. */
+const GUARDED: ReadonlyMap<Clause, string> = new Map([
+  [CHANGED, 'changed'],
+  [SETTLED, 'settled'],
+]);
 
-function writing(
-  name: string,
-  clauses: readonly Clause[],
-): Statement & { readonly clauses: readonly Clause[] } {
+interface Writing extends Statement {
+  readonly form: Form;
+  readonly clauses: readonly Clause[];
+}
+
+function writing(name: string, form: Form, clauses: readonly Clause[]): Writing {
   const texts: string[] = [];
   const guards = ['true'];
   let before = 0;
-  const at = (position: number): string => `$${before + position}`;
-  for (const { text, columns, guarded } of clauses) {
-    texts.push(text(at));
-    if (guarded !== undefined)
-      guards.push(`(SELECT count(*) FROM ${guarded}) = cardinality(${at(1)}::uuid[])`);
-    before += columns(NOTHING).length;
+  for (const each of clauses) {
+    const given = each.given.text(form, before);
+    texts.push(each.text(given));
+    const guarded = GUARDED.get(each);
+    if (guarded !== undefined) guards.push(given.areAllIn(guarded));
+    before += each.given.parameterCount;
   }
   return {
     name,
     text: `\nWITH${texts.join(',')}\nSELECT 1 / (${guards.join(' AND ')})::integer AS guard, pg_current_xact_id()::xid::text AS "writtenBy"`,
+    form,
     clauses,
   };
 }
 
-/** Uses `instance_pkey` and `external_task_pkey`. */
-export const WRITE_TURNS = writing('write_turns', [BEGUN, CHANGED, RECORDED, SETTLED, ANSWERED, TOLD]);
+const FIRST = [BEGUN, RECORDED, TOLD];
+const LATER = [CHANGED, RECORDED, SETTLED, ANSWERED, TOLD];
 
-/** PostgreSQL sets a clause up also when it has no rows, which is most of what a lone turn costs it. */
-export const WRITE_FIRST_TURNS = writing('write_first_turns', [BEGUN, RECORDED, TOLD]);
-export const WRITE_LATER_TURNS = writing('write_later_turns', [CHANGED, RECORDED, SETTLED, ANSWERED, TOLD]);
+/** Uses `instance_pkey` and `external_task_pkey`. */
+export const WRITE_TURNS = writing('write_turns', 'many', [BEGUN, ...LATER]);
+
+/** PostgreSQL sets a clause up also when it has no rows. */
+export const WRITE_FIRST_TURNS = writing('write_first_turns', 'many', FIRST);
+export const WRITE_LATER_TURNS = writing('write_later_turns', 'many', LATER);
+
+/** For the usual turns when they come alone: exactly one row in each clause. */
+export const WRITE_START = writing('write_start', 'one', [BEGUN, TOLD]);
+export const WRITE_KEYED_START = writing('write_keyed_start', 'one', FIRST);
+export const WRITE_COMPLETION = writing('write_completion', 'one', LATER);
+export const WRITE_TURN = writing('write_turn', 'one', [CHANGED, TOLD]);
+export const WRITE_KEYED_TURN = writing('write_keyed_turn', 'one', [CHANGED, RECORDED, TOLD]);
+
+/** The cheaper ones first. */
+const NARROWER = [
+  WRITE_START,
+  WRITE_COMPLETION,
+  WRITE_KEYED_START,
+  WRITE_TURN,
+  WRITE_KEYED_TURN,
+  WRITE_FIRST_TURNS,
+  WRITE_LATER_TURNS,
+];
 
 /**
  * Answers the id of the transaction, which the rows now have as their `xmin`.
  * Rejects with an error of which `isWriteConflict` is true when a row was not as this transaction had found it.
  */
 export async function writeTurns(runner: StatementRunner, writes: TurnWrites): Promise<string> {
-  const statement = statementFor(writes);
+  const statement = NARROWER.find((narrower) => fits(narrower, writes)) ?? WRITE_TURNS;
   const values: unknown[] = [];
-  for (const { columns } of statement.clauses) values.push(...columns(writes));
+  for (const each of statement.clauses) values.push(...each.values(statement.form, writes));
   const [answer] = await runner.run<{ readonly writtenBy: string }>(statement, values);
   if (answer === undefined) throw new Error(`${statement.name} answered no row`);
   return answer.writtenBy;
 }
 
-function statementFor({ inserts, updates, taskIds, receipts }: TurnWrites): typeof WRITE_TURNS {
-  if (inserts.length === 0) return WRITE_LATER_TURNS;
-  return updates.length + taskIds.length + receipts.length === 0 ? WRITE_FIRST_TURNS : WRITE_TURNS;
+function fits({ form, clauses }: Writing, writes: TurnWrites): boolean {
+  return WRITE_TURNS.clauses.every((each) => {
+    const { length } = each.rowsOf(writes);
+    return clauses.includes(each) ? form === 'many' || length === 1 : length === 0;
+  });
 }
 
 /** Another commit took one of the inbox keys, or a row is not as it was known: nothing was written. */
@@ -198,69 +277,6 @@ export function isWriteConflict(error: unknown): boolean {
   if (!(error instanceof Error) || !('code' in error)) return false;
   if (error.code === '22012') return true;
   return error.code === '23505' && 'constraint' in error && error.constraint === 'inbox_pkey';
-}
-
-function insertColumns(writes: readonly InstanceWrite[]): readonly unknown[] {
-  return [
-    writes.map((write) => write.id),
-    writes.map((write) => write.deploymentId),
-    writes.map((write) => write.tenant),
-    writes.map((write) => write.module),
-    writes.map((write) => write.processId),
-    writes.map((write) => write.status),
-    writes.map((write) => write.snapshot),
-    writes.map((write) => write.turn),
-    ...outcomeColumns(writes),
-  ];
-}
-
-function updateColumns(writes: readonly InstanceWrite[]): readonly unknown[] {
-  return [
-    writes.map((write) => write.id),
-    writes.map((write) => write.deploymentId),
-    writes.map((write) => write.status),
-    writes.map((write) => write.snapshot),
-    writes.map((write) => write.turn),
-    writes.map((write) => write.readTurn),
-    ...outcomeColumns(writes),
-  ];
-}
-
-function outcomeColumns(writes: readonly InstanceWrite[]): readonly unknown[] {
-  return [
-    writes.map((write) => write.failureCode),
-    writes.map((write) => write.failureMessage),
-    writes.map((write) => write.failureElement),
-    writes.map((write) => encodeReply(write.reply)),
-  ];
-}
-
-function inboxColumns(rows: TurnWrites['inbox']): readonly unknown[] {
-  return [
-    rows.map((row) => row.tenant),
-    rows.map((row) => row.module),
-    rows.map((row) => row.channel),
-    rows.map((row) => row.dedupKey),
-    rows.map((row) => row.instanceId),
-    rows.map((row) => encodeReply(row.reply)),
-  ];
-}
-
-function receiptColumns(receipts: readonly Receipt[]): readonly unknown[] {
-  return [
-    receipts.map((receipt) => receipt.taskId),
-    receipts.map((receipt) => receipt.generation),
-    receipts.map((receipt) => receipt.completionId),
-    receipts.map((receipt) => receipt.outcome),
-    receipts.map((receipt) => receipt.lockOwner),
-    receipts.map((receipt) => receipt.bodyHash),
-    receipts.map((receipt) => receipt.channel),
-    receipts.map((receipt) => receipt.instanceId),
-  ];
-}
-
-function historyColumns(rows: readonly HistoryRow[]): readonly unknown[] {
-  return [rows.map((row) => row.instanceId), rows.map((row) => row.turn), rows.map((row) => row.entries)];
 }
 
 function encodeReply(reply: StoredReply | null): string | null {

@@ -111,7 +111,7 @@ SELECT i.id, i.status, i.snapshot, j.completed, j.ended
  CROSS JOIN LATERAL (
    SELECT count(*) FILTER (WHERE e ->> 'event' = 'taskCompleted')::integer AS completed,
           count(*) FILTER (WHERE e ->> 'event' = 'ended')::integer AS ended
-     FROM history AS h CROSS JOIN LATERAL jsonb_array_elements(h.entries) AS e
+     FROM history AS h CROSS JOIN LATERAL jsonb_array_elements(h.entries::jsonb) AS e
     WHERE h.instance_id = i.id
  ) AS j
  WHERE i.process_id = $1`,

@@ -94,7 +94,7 @@ for (const target of testDatabases()) {
       assert.equal(verdictOf(await engine.complete(task, {})), 'ACCEPTED');
       assert.deepEqual([await batches('remembered'), await batches('read')], [2, 0]);
       const [told] = await sql<{ detail: unknown }>(
-        `SELECT entries -> 0 -> 'detail' AS detail FROM history WHERE instance_id = $1::uuid AND turn = 2`,
+        `SELECT entries::jsonb -> 0 -> 'detail' AS detail FROM history WHERE instance_id = $1::uuid AND turn = 2`,
         task,
       );
       assert.deepEqual(told?.detail, {
@@ -126,6 +126,17 @@ for (const target of testDatabases()) {
         assert.equal(status, verdict === 'ACCEPTED' ? 'completed' : 'running');
       });
     }
+
+    it('find the one among several whose lock has run out', async () => {
+      const [kept, lost] = [await order(), await order()];
+      await sql(setTask('visible_at = now()'), lost);
+      const tasks = [kept, lost].map(({ id, lockToken }) => ({ id, lockToken, result: {} }));
+      await guessedWrongly(() =>
+        engine.post('/sutra/external-tasks/complete', { workerId: 'worker-1', tasks }),
+      );
+      assert.equal((await engine.instance(kept.instanceId)).status, 'completed');
+      assert.equal((await engine.instance(lost.instanceId)).status, 'running');
+    });
 
     it('refuse nobody from memory: the worker that has the lock now completes', async () => {
       const task = await order();

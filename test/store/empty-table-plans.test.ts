@@ -67,12 +67,16 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'boolean[]': `'{t,f}'`,
   bytea: `'\\x01'`,
   'bytea[]': `'{"\\\\x01","\\\\x02"}'`,
+  jsonb: `'{}'`,
   'jsonb[]': `'{"{}","{}"}'`,
   'timestamp with time zone[]': `'{now,now}'`,
 };
 
 /** With rows that are not there they would fail, as they must. */
 const WRITE_NOTHING = ['write_turns', 'write_first_turns', 'write_later_turns', 'confirm_calls'];
+
+/** These cannot be given no row. Their plans are made by EXPLAIN, and kept all the same. */
+const OF_ONE_ROW = /^(?:confirm_call|write_completion|write_(?:keyed_)?(?:start|turn))$/;
 
 /** One access to a hot table. `column`: the first one of the index, null when there is none. */
 interface Access {
@@ -124,7 +128,8 @@ for (const target of testDatabases()) {
       }
       // After five runs PostgreSQL plans for any values, and keeps that plan.
       for (const [{ name }, call] of callOf) {
-        for (let run = 0; run < 6 && !ONLY_INSERTS.test(name); run += 1) await sql(`EXECUTE ${call}`);
+        const command = OF_ONE_ROW.test(name) ? 'EXPLAIN EXECUTE' : 'EXECUTE';
+        for (let run = 0; run < 6 && !ONLY_INSERTS.test(name); run += 1) await sql(`${command} ${call}`);
       }
       for (const text of fill(target.name === 'embedded' ? 10_000 : 50_000)) await sql(text);
       const indexes = await sql<{ name: string; table: string; column: string }>(`

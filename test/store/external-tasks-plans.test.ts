@@ -13,7 +13,7 @@ import { REPORT_FAILURE, REPORT_FAILURES } from '../../engine/store/external-tas
 import { ADJUST_TASK } from '../../engine/store/external-tasks-adjust.ts';
 import {
   FETCH_AND_LOCK,
-  FETCH_AND_LOCK_BY_CHANNEL,
+  FETCH_AND_LOCK_IN_FULL,
   NEXT_VISIBLE_AT,
 } from '../../engine/store/external-tasks-fetch.ts';
 import {
@@ -69,16 +69,16 @@ const ID = 'gen_random_uuid()';
 const IDS = `ARRAY[${ID}, ${ID}]`;
 const FAILURES = `(${IDS}, '{w,w}', '{NULL,NULL}', '{NULL,1}', '{NULL,5}', '{1000,1000}', '{e,e}', '{NULL,NULL}', ${IDS})`;
 const MIGRATED = `(${IDS}, '{a,b}', '{d,d}', '{1,1}', '{p,p}', '{e,e}', '{"{}","{}"}')`;
-const CLAIM_VALUES = `'{c0,c1}', '{dep-0,dep-1}', '{5,5}', '{c0,c1}', '{0,0}', '{0,0}', '{1,1}', '{0,0}', '{1,2}', '{w,w}',
-  '{"\\\\x01","\\\\x02"}', '{}', 1000000, 30000, '{NULL,NULL}', 3, ${IDS}`;
+const CLAIM_VALUES = `'{}', 1000000, 30000, '{c0,c1}', '{dep-0,dep-1}', '{5,5}', '{0,0}', '{1,2}', '{w,w}',
+  '{"\\\\x01","\\\\x02"}', '{NULL,NULL}', '{c0,c1}', '{0,0}'`;
 const CLAIM = `(${CLAIM_VALUES})`;
-const CLAIM_BY_CHANNEL = `(${CLAIM_VALUES}, '{1000,NULL}', '{NULL,1}')`;
+const CLAIM_IN_FULL = `(${CLAIM_VALUES}, '{0,0}', '{1,1}', '{1000,NULL}', '{NULL,1}', 3, ${IDS})`;
 
 /** Statement, its arguments as SQL, the indexes it names. */
 const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [PARK_TASKS, '(100)', ['outbox_due', 'outbox_pkey']],
-  [FETCH_AND_LOCK, CLAIM, ['external_task_fetch', 'external_task_pkey']],
-  [FETCH_AND_LOCK_BY_CHANNEL, CLAIM_BY_CHANNEL, ['external_task_fetch', 'external_task_pkey']],
+  [FETCH_AND_LOCK, CLAIM, ['external_task_fetch', 'Tid Scan']],
+  [FETCH_AND_LOCK_IN_FULL, CLAIM_IN_FULL, ['external_task_fetch', 'external_task_pkey']],
   [EXTEND_LOCK, `(${ID}, 'w', '\\x01', 1000)`, ['external_task_pkey']],
   [UNLOCK_TASK, `(${ID}, 'w', NULL)`, ['external_task_pkey']],
   [NOTE_PROGRESS, `(${ID}, 'w', '\\x01', '1')`, ['external_task_pkey']],
@@ -134,7 +134,7 @@ for (const target of testDatabases()) {
           connection.run({ name: '', text }, []);
         for (const [statement, values] of [
           [FETCH_AND_LOCK, CLAIM],
-          [FETCH_AND_LOCK_BY_CHANNEL, CLAIM_BY_CHANNEL],
+          [FETCH_AND_LOCK_IN_FULL, CLAIM_IN_FULL],
           [NEXT_VISIBLE_AT, `('{c0,c1}', '{dep-0,dep-1}')`],
         ] as const) {
           await sql(`PREPARE kept AS ${statement.text}`);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, test } from 'node:test';
+import fc from 'fast-check';
 import type { Database } from '../../engine/store/database.ts';
 import {
   discardTask,
@@ -73,6 +74,32 @@ for (const target of testDatabases()) {
 
     const fetchOne = (options: Partial<FetchRequest> = {}): Promise<FetchResult> =>
       claim([{ channels: ['score'], count: 1 }], options);
+
+    test('the usual claim gives what the full one gives (F8)', async () => {
+      const anySeed = fc.record({
+        count: fc.integer({ min: 1, max: 4 }),
+        channel: fc.constantFrom('a', 'b', 'c'),
+        deploymentId: fc.constantFrom('dep-1', 'dep-2'),
+        priority: fc.nat(2),
+      });
+      const slotCount = fc.integer({ min: 1, max: 6 });
+      const anyCase = fc.tuple(fc.array(anySeed, { minLength: 1 }), slotCount, slotCount, fc.nat(90));
+      const property = fc.asyncProperty(anyCase, async ([seeds, first, second, maxBodyBytes]) => {
+        await clearTasks(database);
+        for (const seed of seeds) await seedTasks(database, seed);
+        const wishes = [
+          { channels: ['a', 'b'], count: first },
+          { channels: ['c'], count: second },
+        ];
+        const claimed = async (maxAttempts: number | null): Promise<unknown> => {
+          await query(database, 'UPDATE external_task SET visible_at = created_at');
+          const { tasks, ...rest } = await claim(wishes, { maxBodyBytes, maxAttempts });
+          return { slots: new Map(tasks.map(({ id, group, position }) => [id, [group, position]])), ...rest };
+        };
+        assert.deepEqual(await claimed(null), await claimed(1_000));
+      });
+      await fc.assert(property, { numRuns: 30 });
+    });
 
     function failure(taskId: string, changes: Partial<TaskFailure> = {}): TaskFailure {
       return {

@@ -62,6 +62,26 @@ for (const target of testDatabases()) {
       assert.deepEqual(await ledger(database), migrations.map(entry));
     });
 
+    it('keeps the history that was written as jsonb, and takes more of it from an engine that still runs', async () => {
+      const entries = [{ event: 'entered', elementId: 'ä', detail: { amount: 1.5 } }];
+      const text =
+        'INSERT INTO history (instance_id, turn, entries) SELECT gen_random_uuid(), 1, unnest($1::jsonb[])';
+      const write = (): Promise<unknown> =>
+        database.run({ name: 'test_old_history', text }, [[JSON.stringify(entries)]]);
+      await migrate(database, { migrations: migrations.slice(0, 8) });
+      await write();
+      await migrate(database);
+      await write();
+      const rows = await database.run<{ entries: string }>(
+        { name: '', text: 'SELECT entries FROM history' },
+        [],
+      );
+      assert.deepEqual(
+        rows.map((row): unknown => JSON.parse(row.entries)),
+        [entries, entries],
+      );
+    });
+
     it('applies only what is missing', async () => {
       await migrate(database, { migrations: [first] });
       await migrate(database, { migrations: [first, second] });

@@ -7,7 +7,7 @@ import { findReceipts, taskExists, type Receipt } from '../../engine/store/exter
 import { findInboxRows, type InboxRow } from '../../engine/store/turn-inbox.ts';
 import { instancesExist, readInstanceStates } from '../../engine/store/turn-instances.ts';
 import { isWriteConflict, writeTurns, type InstanceWrite } from '../../engine/store/turn-writes.ts';
-import { clearTasks, query, seedTasks } from '../channels/pull/parked-tasks.ts';
+import { clearTasks, counted, query, seedTasks } from '../channels/pull/parked-tasks.ts';
 import { testDatabases } from '../support/database.ts';
 import { noWrites } from '../support/turn-writes.ts';
 
@@ -47,6 +47,15 @@ const receiptOf = (taskId: string, instanceId: string): Receipt => ({
   channel: 'score',
   instanceId,
 });
+
+/** In the order of `TurnWrites`. $1: ids of tasks, and of instances that were there; $2: of new instances. */
+const COUNT_WRITTEN = `SELECT ARRAY[
+  (SELECT count(*) FROM instance WHERE id = ANY($2::uuid[])),
+  (SELECT count(*) FROM instance WHERE id = ANY($1::uuid[]) AND turn = 2),
+  (SELECT count(*) FROM inbox WHERE instance_id = ANY($1)),
+  (SELECT cardinality($1) - count(*) FROM external_task WHERE id = ANY($1)),
+  (SELECT count(*) FROM receipt WHERE task_id = ANY($1)),
+  (SELECT count(*) FROM history WHERE instance_id = ANY($1))] AS counts`;
 
 for (const target of testDatabases()) {
   describe(`what turns write on ${target.name}`, { timeout: 60_000 }, () => {
@@ -97,6 +106,61 @@ for (const target of testDatabases()) {
       assert.equal((await findReceipts(database, [taskId])).length, 1);
       assert.deepEqual([await historyCount(begun), await historyCount(ended)], [1, 1]);
     });
+
+    test('every choice of tables is written whole, with one row in each or two, by each of the statements', async () => {
+      const view = counted(database);
+      for (let choice = 0; choice < 128; choice += 1) {
+        const count = choice < 64 ? 1 : 2;
+        const chosen = <Row>(bit: number, rows: Row[]): Row[] => ((choice >> bit) & 1 ? rows : []);
+        const ids = await seedTasks(database, { count });
+        const newIds = ids.map(() => randomUUID());
+        await writeTurns(database, { ...noWrites, inserts: ids.map((id) => instance(id)) });
+        const writes = {
+          inserts: chosen(
+            0,
+            newIds.map((id) => instance(id)),
+          ),
+          updates: chosen(
+            1,
+            ids.map((id) => instance(id, { turn: 2, readTurn: 1 })),
+          ),
+          inbox: chosen(
+            2,
+            ids.map((id) => inboxRow(id, id)),
+          ),
+          taskIds: chosen(3, ids),
+          receipts: chosen(
+            4,
+            ids.map((id) => receiptOf(id, id)),
+          ),
+          history: chosen(
+            5,
+            ids.map((instanceId) => ({ instanceId, turn: 2, entries: '[]' })),
+          ),
+        };
+        await writeTurns(view.database, writes);
+        const counts = Object.values(writes).map(({ length }) => length);
+        assert.deepEqual(await query(database, COUNT_WRITTEN, [ids, newIds]), [{ counts }]);
+      }
+      assert.equal(view.counts.size, 8);
+    });
+
+    for (const stale of ['instance', 'task']) {
+      test(`a lone completion is a conflict when its ${stale} is not as it was`, async () => {
+        const [id = ''] = await seedTasks(database);
+        await writeTurns(database, { ...noWrites, inserts: [instance(id)] });
+        const written = writeTurns(database, {
+          inserts: [],
+          updates: [instance(id, { turn: 2, readTurn: stale === 'instance' ? 0 : 1 })],
+          inbox: [inboxRow(id, id)],
+          taskIds: [stale === 'task' ? randomUUID() : id],
+          receipts: [receiptOf(id, id)],
+          history: [{ instanceId: id, turn: 2, entries: '[]' }],
+        });
+        await assert.rejects(written, (error) => isWriteConflict(error));
+        assert.deepEqual(await query(database, COUNT_WRITTEN, [[id], []]), [{ counts: [0, 0, 0, 0, 0, 0] }]);
+      });
+    }
 
     test('nothing to write is written without complaint', async () => {
       await writeTurns(database, noWrites);

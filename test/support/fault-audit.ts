@@ -58,7 +58,7 @@ SELECT instance_id,
   count(*) FILTER (WHERE e ->> 'event' = 'taskCompleted')::integer AS completed,
   count(*) FILTER (WHERE e ->> 'event' = 'timerFired')::integer AS fired,
   count(*) FILTER (WHERE e ->> 'event' = 'ended')::integer AS ended
-FROM history CROSS JOIN LATERAL jsonb_array_elements(entries) AS e
+FROM history CROSS JOIN LATERAL jsonb_array_elements(entries::jsonb) AS e
 GROUP BY instance_id`,
     },
     [],

@@ -183,11 +183,11 @@ for (const target of testDatabases()) {
         asyncResponseTimeout: 'PT20S',
       });
       await hasLooked;
-      const before = view.counts.get('fetch_and_lock_by_channel');
+      const before = view.counts.get('fetch_and_lock_in_full');
       await Promise.all([1, 2, 3].map(() => engine.post('/channels/a', {})));
       assert.deepEqual(countsOf(await waiting), { a: 1 });
       assert.deepEqual((await lockSeconds())['a'], [600]);
-      assert.equal(view.counts.get('fetch_and_lock_by_channel'), before, 'nobody had to claim it');
+      assert.equal(view.counts.get('fetch_and_lock_in_full'), before, 'nobody had to claim it');
     });
 
     const statements: readonly (readonly [string, readonly unknown[], Fields, string])[] = [
@@ -209,15 +209,15 @@ for (const target of testDatabases()) {
         'fetch_and_lock',
       ],
       ['with bounds above that of all', [{ name: 'a', maxTasks: 9 }, 'b'], { maxTasks: 5 }, 'fetch_and_lock'],
-      ['with a bound', [{ name: 'a', maxTasks: 2 }, 'b'], {}, 'fetch_and_lock_by_channel'],
-      ['with a duration', [{ name: 'a', lockDuration: 'PT5M' }, 'b'], {}, 'fetch_and_lock_by_channel'],
+      ['with a bound', [{ name: 'a', maxTasks: 2 }, 'b'], {}, 'fetch_and_lock_in_full'],
+      ['with a duration', [{ name: 'a', lockDuration: 'PT5M' }, 'b'], {}, 'fetch_and_lock_in_full'],
     ];
     for (const [title, entries, more, name] of statements) {
       it(`a fetch ${title} is claimed for by ${name}`, async () => {
         await seed('a', 1);
         const before = new Map(view.counts);
         assert.equal((await fetch({ channels: entries, ...more })).length, 1);
-        for (const statement of ['fetch_and_lock', 'fetch_and_lock_by_channel']) {
+        for (const statement of ['fetch_and_lock', 'fetch_and_lock_in_full']) {
           const ran = (view.counts.get(statement) ?? 0) - (before.get(statement) ?? 0);
           assert.equal(ran, statement === name ? 1 : 0, statement);
         }

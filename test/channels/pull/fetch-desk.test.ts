@@ -75,7 +75,8 @@ for (const target of testDatabases()) {
       return ids;
     }
 
-    const claims = (): number => view.counts.get('fetch_and_lock') ?? 0;
+    const claims = (): number =>
+      (view.counts.get('fetch_and_lock') ?? 0) + (view.counts.get('fetch_and_lock_in_full') ?? 0);
 
     test('who comes back to a channel that it has just emptied waits without a claim', async () => {
       open();

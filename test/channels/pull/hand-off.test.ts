@@ -92,7 +92,7 @@ for (const target of testDatabases()) {
     /** A fetch that has looked and found nothing. */
     async function idleFetch(wish: Wish = {}): Promise<{ readonly tasks: Promise<readonly LockedTask[]> }> {
       const { signal = new AbortController().signal, ...demand } = wish;
-      const statement = demand.terms === undefined ? 'fetch_and_lock' : 'fetch_and_lock_by_channel';
+      const statement = demand.terms === undefined ? 'fetch_and_lock' : 'fetch_and_lock_in_full';
       const hasLooked = desk.waitingCount === 0 ? view.next(statement) : Promise.resolve();
       const tasks = desk.fetch(
         { workerId: 'w', channels: ['score'], maxTasks: 1, lockDurationMs: null, waitMs: LONG_MS, ...demand },

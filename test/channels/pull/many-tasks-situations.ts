@@ -165,7 +165,7 @@ const TABLES = [
   'SELECT id, status, turn FROM instance WHERE id = ANY ($1::uuid[])',
   `SELECT kind, instance_id, subject_id, code, message, resolved_at IS NULL AS is_open
    FROM incident WHERE instance_id = ANY ($1::uuid[])`,
-  `SELECT instance_id, turn, jsonb_path_query_array(entries, '$[*].event') AS events
+  `SELECT instance_id, turn, jsonb_path_query_array(entries::jsonb, '$[*].event') AS events
    FROM history WHERE instance_id = ANY ($1::uuid[])`,
   'SELECT channel, instance_id FROM inbox WHERE instance_id = ANY ($1::uuid[])',
 ];
