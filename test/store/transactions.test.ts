@@ -39,6 +39,15 @@ for (const target of testDatabases()) {
       assert.equal(await count('commit'), 2);
     });
 
+    it('roll back when a value is refused that would have been a round trip by itself', async () => {
+      const work = database.transaction(async (connection) => {
+        await connection.run(INSERT, ['unbound', 'a']);
+        await connection.run(INSERT, ['unbound', undefined]);
+      });
+      await assert.rejects(work, TypeError);
+      assert.equal(await count('unbound'), 0);
+    });
+
     it('roll back when the work rejects, with its own error (D1)', async () => {
       const own = new Error('mine');
       const work = database.transaction(async (connection) => {
