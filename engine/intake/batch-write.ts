@@ -129,11 +129,10 @@ export async function writeBatch(
  */
 export async function allAnswered(writes: readonly Promise<unknown>[]): Promise<void> {
   const answers = await Promise.allSettled(writes);
-  if (answers.every(({ status }) => status === 'fulfilled')) return;
-  const failures = answers.flatMap((answer) =>
-    answer.status === 'rejected' ? [answer.reason as unknown] : [],
-  );
-  throw failures.find((failure) => !isAborted(failure)) ?? failures[0];
+  const failures = answers
+    .filter((answer) => answer.status === 'rejected')
+    .map(({ reason }): unknown => reason);
+  if (failures.length > 0) throw failures.find((failure) => !isAborted(failure)) ?? failures[0];
 }
 
 /** SQLSTATE 25P02: refused because a statement before it had failed. */

@@ -12,6 +12,9 @@ export type Form = 'one' | 'many';
 /** Its type in SQL, and its value in a row. */
 type Column<Row> = readonly [type: string, valueOf: (row: Row) => unknown];
 
+/** By name, in the order of their parameters. */
+export type Columns<Row> = Readonly<Record<string, Column<Row>>>;
+
 /** Pieces of SQL. */
 export interface GivenText {
   /** A subquery with the columns by name; it needs an alias. */
@@ -26,7 +29,7 @@ export class GivenRows<Row> {
   readonly #names: readonly string[];
   readonly #columns: readonly Column<Row>[];
 
-  constructor(columns: Readonly<Record<string, Column<Row>>>) {
+  constructor(columns: Columns<Row>) {
     this.#names = Object.keys(columns);
     this.#columns = Object.values(columns);
   }

@@ -12,7 +12,7 @@ import type { StatementRunner } from '../transport.ts';
 import type { Statement } from './database.ts';
 import type { TaskForCompletion } from './external-tasks-settle.ts';
 import { formOf, GivenRows, type Form } from './given-rows.ts';
-import type { InboxKey } from './turn-inbox.ts';
+import { INBOX_KEYS, type InboxKey } from './turn-inbox.ts';
 import type { LockedInstance } from './turn-instances.ts';
 
 /** An instance's row as a commit has left it. */
@@ -77,17 +77,10 @@ export function confirmCalls(runner: StatementRunner, calls: readonly KnownCall[
   return runner.run(form === 'one' ? CONFIRM_CALL : CONFIRM_CALLS, CALLS.values(form, calls));
 }
 
-const KEYS = new GivenRows<InboxKey>({
-  tenant: ['text', (row) => row.tenant],
-  module: ['text', (row) => row.module],
-  channel: ['text', (row) => row.channel],
-  dedup_key: ['text', (row) => row.dedupKey],
-});
-
 /** Uses `inbox_pkey`. The insert would fail by itself, but with the key in the server's log, and not for a refused turn. */
 const confirmingNewKeys = (form: Form): string => `
 SELECT 1 / (count(*) = 0)::integer AS remembered_rows_hold
-FROM ${KEYS.text(form).rows} AS k
+FROM ${INBOX_KEYS.text(form).rows} AS k
 CROSS JOIN LATERAL (
   SELECT FROM inbox
   WHERE inbox.tenant = k.tenant AND inbox.module = k.module
@@ -101,5 +94,5 @@ export const CONFIRM_NEW_KEYS: Statement = { name: 'confirm_new_keys', text: con
 /** Rejects when one of the keys is recorded. */
 export function confirmNewKeys(runner: StatementRunner, keys: readonly InboxKey[]): Promise<unknown> {
   const form = formOf(keys);
-  return runner.run(form === 'one' ? CONFIRM_NEW_KEY : CONFIRM_NEW_KEYS, KEYS.values(form, keys));
+  return runner.run(form === 'one' ? CONFIRM_NEW_KEY : CONFIRM_NEW_KEYS, INBOX_KEYS.values(form, keys));
 }

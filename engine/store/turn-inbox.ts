@@ -6,6 +6,7 @@
  * the primary key at the end, and the later one runs again and finds the duplicate.
  */
 import type { StatementRunner } from '../transport.ts';
+import { GivenRows, type Columns } from './given-rows.ts';
 
 export interface InboxKey {
   readonly tenant: string;
@@ -13,6 +14,15 @@ export interface InboxKey {
   readonly channel: string;
   readonly dedupKey: string;
 }
+
+export const INBOX_KEY_COLUMNS: Columns<InboxKey> = {
+  tenant: ['text', (row) => row.tenant],
+  module: ['text', (row) => row.module],
+  channel: ['text', (row) => row.channel],
+  dedup_key: ['text', (row) => row.dedupKey],
+};
+
+export const INBOX_KEYS = new GivenRows(INBOX_KEY_COLUMNS);
 
 /** A reply as it is kept for duplicates and for whoever holds the request on another replica. */
 export interface StoredReply {
@@ -80,7 +90,7 @@ export async function findInboxRows(
     const [clock] = await runner.run<Pick<FoundRow, 'now_ms'>>(READ_TURN_TIME, []);
     return { nowMs: clock?.now_ms ?? 0, rows: [] };
   }
-  const found = await runner.run<FoundRow>(FIND_INBOX_ROWS, [...keyColumns(keys), taskIds]);
+  const found = await runner.run<FoundRow>(FIND_INBOX_ROWS, [...INBOX_KEYS.values('many', keys), taskIds]);
   const rows: InboxRow[] = [];
   for (const row of found) {
     if (row.tenant === null || row.module === null || row.channel === null) continue;
@@ -118,7 +128,7 @@ export async function insertInboxRows(
   rows: readonly (InboxRow & { readonly reply: StoredReply | null })[],
 ): Promise<number> {
   const inserted = await runner.run(INSERT_INBOX_ROWS, [
-    ...keyColumns(rows),
+    ...INBOX_KEYS.values('many', rows),
     rows.map((row) => row.instanceId),
     rows.map((row) => (row.reply === null ? null : JSON.stringify(row.reply))),
   ]);
@@ -150,7 +160,10 @@ export async function recordReplies(
   runner: StatementRunner,
   rows: readonly (InboxKey & { readonly reply: StoredReply })[],
 ): Promise<void> {
-  await runner.run(RECORD_REPLIES, [...keyColumns(rows), rows.map((row) => JSON.stringify(row.reply))]);
+  await runner.run(RECORD_REPLIES, [
+    ...INBOX_KEYS.values('many', rows),
+    rows.map((row) => JSON.stringify(row.reply)),
+  ]);
 }
 
 /** Uses `inbox_pkey`. */
@@ -170,13 +183,4 @@ export async function readInboxReply(runner: StatementRunner, key: InboxKey): Pr
     key.dedupKey,
   ]);
   return rows[0]?.reply ?? null;
-}
-
-function keyColumns(keys: readonly InboxKey[]): [string[], string[], string[], string[]] {
-  return [
-    keys.map((key) => key.tenant),
-    keys.map((key) => key.module),
-    keys.map((key) => key.channel),
-    keys.map((key) => key.dedupKey),
-  ];
 }

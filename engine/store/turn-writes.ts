@@ -12,8 +12,8 @@
 import type { StatementRunner } from '../transport.ts';
 import type { Statement } from './database.ts';
 import type { Receipt } from './external-tasks-settle.ts';
-import { GivenRows, type Form, type GivenText } from './given-rows.ts';
-import type { InboxRow, StoredReply } from './turn-inbox.ts';
+import { GivenRows, type Columns, type Form, type GivenText } from './given-rows.ts';
+import { INBOX_KEY_COLUMNS, type InboxRow, type StoredReply } from './turn-inbox.ts';
 
 export interface InstanceWrite {
   readonly id: string;
@@ -66,6 +66,13 @@ function clause<Row>(
   return { given, text, rowsOf, values: (form, writes) => given.values(form, rowsOf(writes)) };
 }
 
+const OUTCOME_COLUMNS: Columns<InstanceWrite> = {
+  failure_code: ['text', (row) => row.failureCode],
+  failure_message: ['text', (row) => row.failureMessage],
+  failure_element: ['text', (row) => row.failureElement],
+  reply: ['jsonb', (row) => encodeReply(row.reply)],
+};
+
 const BEGUN = clause(
   ({ inserts }) => inserts,
   new GivenRows<InstanceWrite>({
@@ -77,10 +84,7 @@ const BEGUN = clause(
     status: ['text', (row) => row.status],
     snapshot: ['text', (row) => row.snapshot],
     turn: ['integer', (row) => row.turn],
-    failure_code: ['text', (row) => row.failureCode],
-    failure_message: ['text', (row) => row.failureMessage],
-    failure_element: ['text', (row) => row.failureElement],
-    reply: ['jsonb', (row) => encodeReply(row.reply)],
+    ...OUTCOME_COLUMNS,
   }),
   ({ rows }) => `
 begun AS (
@@ -102,10 +106,7 @@ const CHANGED = clause(
     snapshot: ['text', (row) => row.snapshot],
     turn: ['integer', (row) => row.turn],
     read_turn: ['integer', (row) => row.readTurn],
-    failure_code: ['text', (row) => row.failureCode],
-    failure_message: ['text', (row) => row.failureMessage],
-    failure_element: ['text', (row) => row.failureElement],
-    reply: ['jsonb', (row) => encodeReply(row.reply)],
+    ...OUTCOME_COLUMNS,
   }),
   ({ rows, anyKey }) => `
 changed AS (
@@ -131,10 +132,7 @@ changed AS (
 const RECORDED = clause(
   ({ inbox }) => inbox,
   new GivenRows<TurnWrites['inbox'][number]>({
-    tenant: ['text', (row) => row.tenant],
-    module: ['text', (row) => row.module],
-    channel: ['text', (row) => row.channel],
-    dedup_key: ['text', (row) => row.dedupKey],
+    ...INBOX_KEY_COLUMNS,
     instance_id: ['uuid', (row) => row.instanceId],
     reply: ['jsonb', (row) => encodeReply(row.reply)],
   }),
