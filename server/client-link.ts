@@ -6,6 +6,9 @@ export class ClientLink<Open = unknown> {
   readonly open: Open[] = [];
   #controller: AbortController | null = null;
   #isClosed = false;
+  /** What had been read at the last look; null: a request was under way. */
+  #idleAtBytes: number | null = null;
+  #idleCount = 0;
 
   /** Made on first use, and once for all requests of the connection: a signal is dear to make. */
   get closed(): AbortSignal {
@@ -23,6 +26,13 @@ export class ClientLink<Open = unknown> {
     const index = this.open.indexOf(open);
     if (index !== -1) this.open.splice(index, 1);
     return index !== -1;
+  }
+
+  /** One look. Gives for how many intervals between looks in a row nothing was read and no request was under way. */
+  countIdle(bytesRead: number): number {
+    this.#idleCount = bytesRead === this.#idleAtBytes ? this.#idleCount + 1 : 0;
+    this.#idleAtBytes = this.open.length === 0 ? bytesRead : null;
+    return this.#idleCount;
   }
 
   /** Gives what was under way. */

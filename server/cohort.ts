@@ -5,6 +5,8 @@
  *
  * C1 Each is begun exactly once, in the order of arrival.
  * C2 Fewer than `MAX_COHORT` wait: under a flood a round does not end.
+ * C3 What a cohort puts off to the next round comes behind that round's cohort. So a batch of turns also has the requests that
+ *    came while its first ones were read, and a fetch that came just behind a message is there to be handed its task.
  */
 
 /** A guess: enough to share the cost, and about a millisecond of reading. */
@@ -12,12 +14,23 @@ export const MAX_COHORT = 32;
 
 export class Cohort {
   readonly #waiting: (() => void)[] = [];
+  #isScheduled = false;
 
   /** @param handle does not throw */
   add(handle: () => void): void {
-    const count = this.#waiting.push(handle);
-    if (count === 1) setImmediate(() => this.#begin());
-    else if (count === MAX_COHORT) this.#begin();
+    this.#schedule();
+    if (this.#waiting.push(handle) === MAX_COHORT) this.#begin();
+  }
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      if (this.#waiting.length === 0) return;
+      this.#schedule();
+      this.#begin();
+    });
   }
 
   #begin(): void {

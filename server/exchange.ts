@@ -44,18 +44,12 @@ const COMMON_HEADERS: Readonly<Record<string, string>> = {
 const COMMON_NAMES = Object.keys(COMMON_HEADERS);
 
 /** A flat list, which Node does not take apart. An answer's own headers come before the common ones. */
-function headersOf(
-  own: Answer['headers'],
-  contentType: string | null,
-  length: string,
-  isLast: boolean,
-): string[] {
+function headersOf(own: Answer['headers'], contentType: string | null, length: string): string[] {
   const headers = contentType === null ? [] : ['content-type', contentType, 'content-length', length];
   for (const name in own) headers.push(name, own[name] ?? '');
   for (const name of COMMON_NAMES) {
     if (own?.[name] === undefined) headers.push(name, COMMON_HEADERS[name] ?? '');
   }
-  if (isLast) headers.push('connection', 'close');
   return headers;
 }
 
@@ -82,6 +76,13 @@ function contentTypeOf(body: AnswerBody): string | null {
   }
 }
 
+export interface ExchangeOptions {
+  readonly log: Log;
+  readonly isClosing: () => boolean;
+  /** The `Keep-Alive` header of an answer whose connection stays open. */
+  readonly keepAlive: string;
+}
+
 export class Exchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
@@ -92,8 +93,7 @@ export class Exchange {
   /** By the monotonic clock. */
   readonly startedAt = performance.now();
   readonly #link: ClientLink;
-  readonly #log: Log;
-  readonly #isClosing: () => boolean;
+  readonly #options: ExchangeOptions;
   #state: 'open' | 'answering' | 'finished' | 'gone' = 'open';
   #undelivered: Answer['undelivered'];
 
@@ -102,15 +102,14 @@ export class Exchange {
     response: ServerResponse,
     target: { readonly path: string; readonly query: string },
     link: ClientLink,
-    options: { readonly log: Log; readonly isClosing: () => boolean },
+    options: ExchangeOptions,
   ) {
     this.request = request;
     this.response = response;
     this.path = target.path;
     this.query = target.query;
     this.#link = link;
-    this.#log = options.log;
-    this.#isClosing = options.isClosing;
+    this.#options = options;
   }
 
   get disconnected(): AbortSignal {
@@ -140,16 +139,17 @@ export class Exchange {
     this.#state = 'answering';
     this.#undelivered = answer.undelivered;
     const canGoOn = this.request.complete || (await discardBody(this.request));
-    this.#write(answer, content, !canGoOn || this.#isClosing());
+    this.#write(answer, content, !canGoOn || this.#options.isClosing());
   }
 
   /** Answers what was thrown, unless the client is gone. */
   async fail(thrown: unknown): Promise<void> {
     if (thrown instanceof ClientGoneError || this.#state !== 'open') {
-      if (!(thrown instanceof ClientGoneError) && this.#state !== 'gone') problemOf(thrown, this.#log);
+      if (!(thrown instanceof ClientGoneError) && this.#state !== 'gone')
+        problemOf(thrown, this.#options.log);
       return;
     }
-    return this.answerProblem(problemOf(thrown, this.#log));
+    return this.answerProblem(problemOf(thrown, this.#options.log));
   }
 
   answerProblem({ problem, headers }: ProblemAnswer): Promise<void> {
@@ -179,19 +179,22 @@ export class Exchange {
 
   #giveBack(undelivered: Answer['undelivered']): void {
     undelivered?.().catch((error: unknown) => {
-      this.#log.error('http.undelivered-failed', { route: this.route, error });
+      this.#options.log.error('http.undelivered-failed', { route: this.route, error });
     });
   }
 
   #write({ status, headers, body }: Answer, content: string | Uint8Array, isLast: boolean): void {
     if (this.#state === 'gone') return;
     const length = String(Buffer.byteLength(content));
+    const all = headersOf(headers, contentTypeOf(body), length);
+    if (isLast) all.push('connection', 'close');
+    else if (this.response.shouldKeepAlive) all.push('keep-alive', this.#options.keepAlive);
     try {
-      this.response.writeHead(status, headersOf(headers, contentTypeOf(body), length, isLast));
+      this.response.writeHead(status, all);
       this.response.end(content);
     } catch (error) {
       // A header that Node refuses to write. Nothing is on the wire, and nothing of it can be trusted.
-      this.#log.error('http.answer-unwritable', { route: this.route, status, error });
+      this.#options.log.error('http.answer-unwritable', { route: this.route, status, error });
       this.request.socket.destroy();
     }
   }

@@ -8,10 +8,11 @@
  * N1 Every request is answered with a documented body, or its socket is closed; none is left hanging.
  * N2 Slow senders are bounded in time, bodies in bytes, pipelined requests of one socket in number.
  * N3 After `stopAccepting` no work is taken; what is under way is answered, and its connection closed.
+ * N4 A connection on which nothing is read or owed is closed, and not before `keepAliveMs`, as its answers say.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import type { Express } from 'express';
+import type { Router } from 'express';
 import { EngineError } from '../config/engine-error.ts';
 import type { HttpIntake, HttpIntakeAnswer, HttpIntakeMatch } from '../channels/http/intake.ts';
 import type { Meter } from '../engine/observe.ts';
@@ -19,8 +20,8 @@ import { answerClientError, answerRaw } from './client-error.ts';
 import { ClientLink } from './client-link.ts';
 import type { ServerCode } from './codes.ts';
 import { Cohort } from './cohort.ts';
-import { createExpressApp, routeRefusal } from './express-app.ts';
-import { Exchange, jsonAnswer } from './exchange.ts';
+import { createColdRouter, routeRefusal, runCold } from './cold-router.ts';
+import { Exchange, jsonAnswer, type ExchangeOptions } from './exchange.ts';
 import { InvariantError } from '../engine/core/invariant-error.ts';
 import { makeProblem } from './problem.ts';
 import { isReservedPath, RouteTable } from './route-table.ts';
@@ -50,6 +51,8 @@ export interface HttpTimeouts {
 const DEFAULT_TIMEOUTS: HttpTimeouts = { headersMs: 15_000, requestMs: 60_000, keepAliveMs: 75_000 };
 /** How often Node looks for requests past their time. */
 const TIMEOUT_CHECK_MS = 1_000;
+/** Looks for idle connections within `keepAliveMs`: one lives for up to a tenth longer. */
+const IDLE_CHECKS = 10;
 /** Requests of one socket that wait for their answers. A guess: real clients do not pipeline at all. */
 const MAX_PIPELINED = 64;
 /** Answered also while stopping: the orchestrator must see that the process lives. */
@@ -65,14 +68,15 @@ interface RequestLabels {
 export class HttpServer {
   readonly #options: HttpServerOptions;
   readonly #table: RouteTable;
-  readonly #express: Express;
+  readonly #coldRouter: Router;
   readonly #server: Server;
-  /** Of the requests that Express has. */
-  readonly #exchanges = new WeakMap<object, Exchange>();
   readonly #links = new Map<Socket, ClientLink<Exchange>>();
   /** Constants for the meter, by route: as many as there are routes, methods and statuses. */
   readonly #labels = new Map<string, readonly RequestLabels[]>();
   readonly #cohort = new Cohort();
+  readonly #keepAliveMs: number;
+  readonly #exchangeOptions: ExchangeOptions;
+  #idleTimer: NodeJS.Timeout | undefined;
   #isClosing = false;
   #openCount = 0;
   #onDrained: (() => void)[] = [];
@@ -80,13 +84,20 @@ export class HttpServer {
   constructor(options: HttpServerOptions) {
     this.#options = options;
     this.#table = new RouteTable(options.routes);
-    this.#express = createExpressApp(this.#table, options, (response) => this.#exchangeOf(response));
+    this.#coldRouter = createColdRouter(this.#table, options);
     const timeouts = { ...DEFAULT_TIMEOUTS, ...options.timeouts };
+    this.#keepAliveMs = timeouts.keepAliveMs;
+    this.#exchangeOptions = {
+      log: options.log,
+      isClosing: () => this.#isClosing,
+      keepAlive: `timeout=${Math.floor(timeouts.keepAliveMs / 1000)}`,
+    };
     this.#server = createServer({
       connectionsCheckingInterval: Math.min(TIMEOUT_CHECK_MS, timeouts.headersMs),
       headersTimeout: timeouts.headersMs,
       requestTimeout: timeouts.requestMs,
-      keepAliveTimeout: timeouts.keepAliveMs,
+      // Node would make a timer after each answer, and renew it at each read and write: see `#closeIdle`.
+      keepAliveTimeout: 0,
       noDelay: true,
       // Node would answer a request without Host in its own words.
       requireHostHeader: false,
@@ -108,6 +119,7 @@ export class HttpServer {
         this.#server.on('error', (error) => {
           this.#options.log.error('http.server-error', { error });
         });
+        this.#idleTimer = setInterval(() => this.#closeIdle(), this.#keepAliveMs / IDLE_CHECKS).unref();
         resolve(portOf(this.#server));
       });
     });
@@ -117,6 +129,7 @@ export class HttpServer {
   stopAccepting(): void {
     if (this.#isClosing) return;
     this.#isClosing = true;
+    clearInterval(this.#idleTimer);
     if (this.#server.listening) this.#server.close();
     this.#server.closeIdleConnections();
   }
@@ -178,12 +191,21 @@ export class HttpServer {
     });
   }
 
+  #closeIdle(): void {
+    for (const [socket, link] of this.#links) {
+      if (link.countIdle(socket.bytesRead) >= IDLE_CHECKS) socket.destroy();
+    }
+  }
+
   #open(request: IncomingMessage, response: ServerResponse): Exchange {
     const link = this.#links.get(request.socket) ?? new ClientLink<Exchange>();
-    const exchange = new Exchange(request, response, splitTarget(request.url ?? ''), link, {
-      log: this.#options.log,
-      isClosing: () => this.#isClosing,
-    });
+    const exchange = new Exchange(
+      request,
+      response,
+      splitTarget(request.url ?? ''),
+      link,
+      this.#exchangeOptions,
+    );
     link.open.push(exchange);
     this.#openCount += 1;
     response.on('finish', () => {
@@ -201,12 +223,6 @@ export class HttpServer {
     const waiting = this.#onDrained;
     this.#onDrained = [];
     for (const resolve of waiting) resolve();
-  }
-
-  #exchangeOf(response: object): Exchange {
-    const exchange = this.#exchanges.get(response);
-    if (exchange === undefined) throw new InvariantError('a response without an open exchange');
-    return exchange;
   }
 
   #measure(exchange: Exchange, durationMs: number): void {
@@ -240,7 +256,7 @@ export class HttpServer {
   }
 
   #handle(exchange: Exchange, refusal: EngineError | null): void {
-    const { request, response } = exchange;
+    const { request } = exchange;
     const surface = surfaceOf(this.#options.surfaces, exchange.path);
     if (surface !== null) {
       void runSurface(this.#options, surface, exchange, refusal);
@@ -261,8 +277,7 @@ export class HttpServer {
       void this.#runChannel(channel, exchange);
       return;
     }
-    this.#exchanges.set(response, exchange);
-    this.#express(request, response);
+    runCold(this.#coldRouter, this.#table, exchange);
   }
 
   #refusalOf(exchange: Exchange): EngineError | null {

@@ -14,3 +14,13 @@ for (const count of [1, MAX_COHORT - 1, MAX_COHORT, 3 * MAX_COHORT + 2]) {
     assert.deepEqual(begun, arrived);
   });
 }
+
+test('C3: a request of the next round begins before what the cohort has put off to that round', async () => {
+  const cohort = new Cohort();
+  const begun: string[] = [];
+  cohort.add(() => setImmediate(() => begun.push('batch')));
+  await roundEnded();
+  cohort.add(() => begun.push('fetch'));
+  await roundEnded();
+  assert.deepEqual(begun, ['fetch', 'batch']);
+});

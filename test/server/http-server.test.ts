@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
+import { IncomingMessage, ServerResponse } from 'node:http';
 import { after, before, describe, it } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../config/engine-error.ts';
 import { silentLog } from '../../engine/observe.ts';
 import {
@@ -458,6 +461,50 @@ describe('the HTTP server bounds what a client can hold', () => {
       assert.match(slowBody, /^HTTP\/1\.1 408 /);
       assert.match(slowBody, /SUTRA\.HTTP\.REQUEST_TIMEOUT/);
     } finally {
+      await server.stop();
+    }
+  });
+
+  it('N4: closes an idle connection, but not while its answer is owed, nor sooner than the answer says', async () => {
+    let answeredAt = Infinity;
+    const fetchAndLock = async () => {
+      await delay(1_500);
+      answeredAt = performance.now();
+      return { answer: Buffer.from('{"tasks":[]}'), undelivered: () => Promise.resolve() };
+    };
+    const server = await startTestServer(
+      { pull: { ...testDeps().pull, fetchAndLock } },
+      { keepAliveMs: 1_100 },
+    );
+    try {
+      const text = await rawExchange(
+        server.port,
+        `POST ${FETCH} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}`,
+      );
+      assert.match(text, /^HTTP\/1\.1 200 [^]*\r\nkeep-alive: timeout=1\r\n/);
+      assert.ok(performance.now() - answeredAt >= 1_000);
+    } finally {
+      await server.stop();
+    }
+  });
+
+  it('X1: leaves the request and the response of a route that is not hot as Node made them', async () => {
+    const seen: unknown[] = [];
+    const onFinish = (message: unknown): void => {
+      const { request, response } = message as { request: object; response: object };
+      seen.push(
+        Object.getPrototypeOf(request) === IncomingMessage.prototype,
+        Object.getPrototypeOf(response) === ServerResponse.prototype,
+        !('params' in request),
+      );
+    };
+    const server = await startTestServer({});
+    subscribe('http.server.response.finish', onFinish);
+    try {
+      await rawExchange(server.port, 'GET /metrics HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n');
+      assert.deepEqual(seen, [true, true, true]);
+    } finally {
+      unsubscribe('http.server.response.finish', onFinish);
       await server.stop();
     }
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { allRoutes } from '../../server/all-routes.ts';
 import { codeRegistry } from '../../server/code-registry.ts';
-import { createExpressApp } from '../../server/express-app.ts';
+import { createColdRouter } from '../../server/cold-router.ts';
 import { codesOf, openApiDocument } from '../../server/openapi.ts';
 import { expressPath, isReservedPath, RouteTable } from '../../server/route-table.ts';
 import { testDeps } from './fixture.ts';
@@ -21,10 +21,7 @@ function documented(): string[] {
 function registered(): string[] {
   const table = new RouteTable(routes);
   const runner = { maxPayloadBytes: 1, checkAdmin: () => {} };
-  const app = createExpressApp(table, runner, () => {
-    throw new Error('not called');
-  });
-  const cold = app.router.stack.flatMap((layer) => {
+  const cold = createColdRouter(table, runner).stack.flatMap((layer) => {
     const { route } = layer;
     if (route === undefined) return [];
     const path = route.path.replaceAll(/:([A-Za-z]+)/g, '{$1}');
