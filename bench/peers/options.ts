@@ -28,7 +28,7 @@ export const usage = `npm run bench:peers -- [options]
   --measure a,b      of ${measurements.join(', ')} (all)
   --workers a,b      concurrency of throughput (16,64)
   --seconds N        of each measurement (8)
-  --warm-up N        seconds before each (4)
+  --warm-up N        seconds before each, for every peer (12)
   --pick-ups N       units of pickUp (200)
   --settings JSON    overrides, as {"pg-boss":{"batchSize":50}}; see settings.ts
   --engine-env K=V   a setting of our engine, as SUTRA_DATASOURCE_POOL_MAX=20; may be repeated
@@ -48,7 +48,7 @@ export function readOptions(args: readonly string[]): BenchOptions | null {
       measure: { type: 'string', default: measurements.join(',') },
       workers: { type: 'string', default: '16,64' },
       seconds: { type: 'string', default: '8' },
-      'warm-up': { type: 'string', default: '4' },
+      'warm-up': { type: 'string', default: '12' },
       'pick-ups': { type: 'string', default: '200' },
       settings: { type: 'string', default: '{}' },
       'engine-env': { type: 'string', multiple: true, default: [] },
