@@ -17,10 +17,16 @@ export function parseDuration(text: string): number | null {
     return digits === undefined || unitMs === undefined ? [] : [{ digits, unitMs }];
   });
   if (parts.slice(0, -1).some(({ digits }) => digits.includes('.'))) return null;
-  const totalMs = parts.reduce((sum, { digits, unitMs }) => sum + Number(digits) * unitMs, 0);
-  const wholeMs = Math.round(totalMs);
-  // `PT0.1S` times 1,000 is not exactly 100; a part of a millisecond is further away than that.
-  return Number.isSafeInteger(wholeMs) && Math.abs(totalMs - wholeMs) < 1e-6 ? wholeMs : null;
+  let totalMs = 0n;
+  for (const { digits, unitMs } of parts) {
+    // In integers: as doubles, 530.786 days are no whole number of milliseconds.
+    const [whole = '', fraction = ''] = digits.split('.');
+    const scale = 10n ** BigInt(fraction.length);
+    const scaledMs = BigInt(whole + fraction) * BigInt(unitMs);
+    if (scaledMs % scale !== 0n) return null;
+    totalMs += scaledMs / scale;
+  }
+  return totalMs <= BigInt(Number.MAX_SAFE_INTEGER) ? Number(totalMs) : null;
 }
 
 /** @param ms a non-negative whole number. */

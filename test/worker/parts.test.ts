@@ -31,7 +31,7 @@ describe('durations', () => {
         const engines = enginesParse(text);
         assert.equal(parseDuration(text), engines.ok ? engines.ms : null);
       }),
-      { numRuns: 2_000 },
+      { numRuns: 2_000, examples: [['P530.786D']] },
     );
   });
 
