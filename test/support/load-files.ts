@@ -8,11 +8,16 @@ import { pathToFileURL } from 'node:url';
 import { FILE_MARK } from './line-reporter.ts';
 import { moduleOf } from './program.ts';
 
+let allLoaded = (): void => {};
+/** No test begins before: to load a file holds the thread, on a busy machine for longer than a test's timers wait. */
+const loaded = new Promise<void>((resolve) => (allLoaded = resolve));
+
 for (const file of process.argv.slice(2)) {
-  void test(`${FILE_MARK}${file}`, () => {});
+  void test(`${FILE_MARK}${file}`, () => loaded);
   await import(moduleOf(pathToFileURL(resolve(file))).href).catch((error: unknown) => {
     void test('loads', () => {
       throw error;
     });
   });
 }
+allLoaded();

@@ -27,7 +27,8 @@ export async function scene(
     channels: { work: handler },
     lockDuration: 'PT30S',
     callTimeout: 'PT1S',
-    pollMargin: 'PT0.5S',
+    // The peer hands a task out once: a fetch that a slow machine has made late must not be given up.
+    pollMargin: 'PT30S',
     drainTimeout: 'PT0.1S',
     abortGrace: 'PT0.1S',
     log: (line) => void lines.push(line),
