@@ -39,9 +39,18 @@ const SLOWEST_SHOWN = 10;
 const GROUP_SIZE = 16;
 /** Of folders whose tests start programs: these run beside each other. */
 const SMALL_GROUP_SIZE = 4;
+/**
+ * Files that keep several processes busy while locks run out by the clock. Each takes two of the places of `--concurrency`:
+ * with the share of one, on a slow machine their engines and workers fall behind their load.
+ */
+const DEMANDING: readonly string[] = [
+  'test/fault/kill',
+  'test/fault/worker-faults',
+  'test/fault/worker-long',
+];
 /** Parts of paths, those that take longest first. */
 const ALONE: readonly string[] = [
-  'test/fault/kill',
+  ...DEMANDING,
   'test/fuzz/',
   'test/store/embedded-database',
   'test/e2e/cli',
@@ -138,26 +147,30 @@ async function runAll(
   }
   const env = { ...process.env, [EVIDENCE_VARIABLE]: evidenceFile };
   const results: FilesResult[] = [];
-  const waiting = groupsOf(files);
-  const groupCount = waiting.length;
-  const work = async (): Promise<void> => {
-    for (let group = waiting.shift(); group !== undefined; group = waiting.shift()) {
-      const result = await runFiles(group, {
-        env,
-        testTimeoutMs: options.testTimeoutMs,
-        idleTimeoutMs: IDLE_TIMEOUT_MS,
-        signal: interrupt.signal,
-        mayBeEmpty: isWithoutServer,
-        onFailure: ({ file, test, reason }) => console.log(`\nFAILED ${file}: ${test}\n${indent(reason)}\n`),
-      });
-      results.push(result);
-      printResult(result, `${results.length}/${groupCount}`);
-      if (interrupt.signal.aborted) {
-        waiting.length = 0;
-      }
-    }
+  const groups = groupsOf(files);
+  const run = async (group: readonly string[]): Promise<void> => {
+    const result = await runFiles(group, {
+      env,
+      testTimeoutMs: options.testTimeoutMs,
+      idleTimeoutMs: IDLE_TIMEOUT_MS,
+      signal: interrupt.signal,
+      mayBeEmpty: isWithoutServer,
+      onFailure: ({ file, test, reason }) => console.log(`\nFAILED ${file}: ${test}\n${indent(reason)}\n`),
+    });
+    results.push(result);
+    printResult(result, `${results.length}/${groups.length}`);
   };
-  await Promise.all(Array.from({ length: options.concurrency }, work));
+  const running = new Map<Promise<unknown>, number>();
+  const takenCount = (): number => [...running.values()].reduce((sum, count) => sum + count, 0);
+  for (const group of groups) {
+    const placeCount = DEMANDING.some((part) => group[0]?.includes(part)) ? 2 : 1;
+    while (running.size > 0 && takenCount() + placeCount > options.concurrency)
+      await Promise.race(running.keys());
+    if (interrupt.signal.aborted) break;
+    const ended: Promise<unknown> = run(group).finally(() => running.delete(ended));
+    running.set(ended, placeCount);
+  }
+  await Promise.all(running.keys());
   return results;
 }
 

@@ -33,7 +33,7 @@ for (const target of testDatabases()) {
   describe(`kill -9 while operators are at work on ${target.name}`, () => {
     it(
       'leaves each order where its journal says, and each effect once',
-      { timeout: 300_000 + count * 15_000 },
+      { timeout: 420_000 + count * 15_000 },
       async () => {
         const store = await target.create();
         const env = { ...store.env, SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.1S' };

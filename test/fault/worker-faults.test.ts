@@ -26,7 +26,7 @@ const faults = faultNames.filter((fault) => !isEndless(fault));
 const isLarge = ordersAWindow * windowNames.length > 2 * leastOrders;
 const sideBySide = isLarge ? 3 : faults.length;
 /** Against a hang only: a scenario ends by itself when nothing moves any more. On a busy machine it takes minutes. */
-const limitMs = isLarge ? 3_000_000 : 400_000;
+const limitMs = isLarge ? 3_000_000 : 570_000;
 /** Longer than a lock, which is what an order may have to wait for. */
 const patienceMs = 30_000;
 

@@ -44,6 +44,8 @@ export class MixAudit {
   openOrders = 0;
   readonly #client: RetryLoadClient;
   readonly #operators: MixOperators;
+  /** Orders that a sample has seen ended. To read them in each further one would take longer the slower the machine is. */
+  readonly #ended = new Map<string, MixReplay>();
 
   constructor(client: RetryLoadClient, operators: MixOperators) {
     this.#client = client;
@@ -55,10 +57,11 @@ export class MixAudit {
     const replays = new Map<string, MixReplay>();
     const ids = [...this.#operators.begunIn.keys()].slice(-count);
     await this.#readAll(ids, async (id) => {
-      const read = await this.#explained(id);
+      const read = this.#ended.get(id) ?? (await this.#explained(id));
       if (read === null) return;
       replays.set(id, read);
       if (read.status === 'running' || read.status === 'failed') this.openOrders += 1;
+      else this.#ended.set(id, read);
     });
     return replays;
   }
