@@ -9,9 +9,12 @@
  * R2 Behind a statement that fails nothing is executed, not even `COMMIT` or `ROLLBACK`: all of them get its error.
  * R3 The last statement is answered as done only when the server is ready again: outside a transaction that is its commit.
  * R4 A statement counts as prepared on a connection once it has run there to its end; until then it is prepared anew.
+ * R5 A failure, too, is answered only when the server is ready again: it tells of one before it lets go of the locks, and
+ *    whoever went on at once, over another connection, would find the rows of the failed statement held.
  */
 import pg from 'pg';
 import { bindMessage } from './bind-message.ts';
+import { isConnectionLost } from './connection-errors.ts';
 import { resultTypes } from './database-values.ts';
 import type { Statement } from './database.ts';
 
@@ -40,6 +43,14 @@ interface Call extends StatementAnswer<AnyRow> {
   unreadable: unknown;
 }
 
+/** Messages without values, of the unnamed portal. As one piece with the others they cost the socket one write. */
+const DESCRIBE_PORTAL = Buffer.from([0x44, 0, 0, 0, 6, 0x50, 0]);
+const EXECUTE = Buffer.from([0x45, 0, 0, 0, 9, 0, 0, 0, 0, 0]);
+const SYNC = Buffer.from([0x53, 0, 0, 0, 4]);
+
+/** For a server that falls silent just after an error. A guess: far more than it takes to abort. */
+const READY_AFTER_ERROR_MS = 1_000;
+
 /** By connection, then by name. As many as there are statements, which are constants. */
 const preparedOn = new WeakMap<pg.Client, Map<string, Prepared>>();
 
@@ -52,7 +63,7 @@ export class RoundTrip extends pg.Query {
 
   /** @param hasNames false behind a pooler that shares server connections: nothing stays prepared */
   constructor(client: pg.Client, hasNames: boolean) {
-    super('', (error) => this.#answer(error ?? null));
+    super('', (error) => this.#ended(error ?? null));
     this.#client = client;
     this.#hasNames = hasNames;
   }
@@ -71,19 +82,26 @@ export class RoundTrip extends pg.Query {
   }
 
   override readonly submit = (connection: pg.Connection): void => {
+    const pieces: Buffer[] = [];
+    const flush = (): void => {
+      if (pieces.length > 0 && connection.stream.writable) connection.stream.write(Buffer.concat(pieces));
+      pieces.length = 0;
+    };
     connection.stream.cork();
     for (const { prepared, bind } of this.#calls) {
       const { name, text, isPrepared } = prepared;
       if (!isPrepared) {
+        flush();
         // A run that failed may have left it there; to close what is not there is no error.
         if (name !== '') connection.close({ type: 'S', name }, true);
         connection.parse({ name, text, types: [] }, true);
       }
-      if (connection.stream.writable) connection.stream.write(bind);
-      if (!isPrepared) connection.describe({ type: 'P' }, true);
-      connection.execute(null, true);
+      pieces.push(bind);
+      if (!isPrepared) pieces.push(DESCRIBE_PORTAL);
+      pieces.push(EXECUTE);
     }
-    connection.sync();
+    pieces.push(SYNC);
+    flush();
     connection.stream.uncork();
   };
 
@@ -115,6 +133,21 @@ export class RoundTrip extends pg.Query {
     const call = this.#calls[this.#doneCount];
     if (call === undefined) throw new RangeError('the server answers more statements than were sent');
     return call;
+  }
+
+  #ended(error: Error | null): void {
+    if (!(error instanceof pg.DatabaseError) || isConnectionLost(error)) {
+      this.#answer(error);
+      return;
+    }
+    const { connection } = this.#client;
+    const answer = (): void => {
+      clearTimeout(timer);
+      connection.off('readyForQuery', answer).off('end', answer);
+      this.#answer(error);
+    };
+    const timer = setTimeout(answer, READY_AFTER_ERROR_MS).unref();
+    connection.on('readyForQuery', answer).on('end', answer);
   }
 
   #answer(error: Error | null): void {
