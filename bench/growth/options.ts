@@ -31,7 +31,7 @@ export const usage = `npm run bench:growth -- [options]
   --parts a,b          of ${growthParts.join(', ')} (all)
   --rounds N           rounds of rows and channels, each of both sides in turn (3)
   --seconds N          measured in each round (10)
-  --warm-up N          seconds before each measurement (5)
+  --warm-up N          seconds before each measurement (12)
   --tasks N            rows: parked tasks of the large database (1000000)
   --instances N        rows: its suspended instances (200000)
   --inbox N            rows: its inbox rows (5000000)
@@ -56,7 +56,7 @@ export function readOptions(args: readonly string[]): GrowthOptions | 'help' {
       parts: text(growthParts.join(',')),
       rounds: text('3'),
       seconds: text('10'),
-      'warm-up': text('5'),
+      'warm-up': text('12'),
       tasks: text('1000000'),
       instances: text('200000'),
       inbox: text('5000000'),

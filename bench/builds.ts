@@ -1,0 +1,175 @@
+/**
+ * `npm run bench:builds`: whether a change made the engine faster. Several builds run at once and are loaded in turn, in
+ * slices so short that a machine which changes its pace does so for all of them. The load is that of `bench:peers`.
+ */
+import { join, resolve } from 'node:path';
+import { performance } from 'node:perf_hooks';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { root, runCommand, startServer } from './engine-process.ts';
+import { cpuSecondsOf, postgresqlCpuSeconds } from './peers/cpu.ts';
+import { PeerDatabase, readServer } from './peers/database.ts';
+import { DriverProcess } from './peers/driver-process.ts';
+import { numberOf, settingsOf, type SettingsOf } from './peers/settings.ts';
+import { withCleanup, type Cleanup } from './support/cleanup.ts';
+import { median, quantile, Report, requireServer, wholeNumber } from './support/report.ts';
+
+const usage = `npm run bench:builds -- [options] <build> <build>...
+
+A build is a checkout that is installed and built. The others are compared with the first. In the same argument may follow
+options of Node, and numbers of peers/settings.ts: ". --max-semi-space-size=64 maxTasks=20".
+
+  --workers N   1 sends one order at a time (64)
+  --batch       one completing call for all that a fetch brought
+  --slices N    measured half seconds of each build (40)
+  --warm-up N   seconds of each build before them (15)
+`;
+
+/** Until a closed loop that has just begun is in its stride. */
+const RUN_UP_MS = 150;
+const SLICE_MS = 500;
+const WARM_UP_SHARES = 5;
+
+/** Orders, and what they took: milliseconds by the clock, and of processor time. */
+type Spent = Record<'orders' | 'elapsed' | 'engine' | 'postgresql' | 'load', number>;
+
+class Side {
+  readonly name: string;
+  readonly slices: Spent[] = [];
+  readonly #driver = new DriverProcess('sutra');
+  /** Arguments of Node. */
+  readonly #command: readonly string[];
+  readonly #workers: number;
+  readonly #settings: SettingsOf;
+  readonly #postmaster: number | null;
+  #enginePid = 0;
+
+  constructor(name: string, peer: string, workers: number, postmaster: number | null) {
+    const [checkout = '', ...words] = name.split(' ');
+    const numbers = words.filter((word) => !word.startsWith('-')).map((word) => word.split('='));
+    const overrides = numbers.map(([key = '', text = '']) => [key, wholeNumber(key, text)] as const);
+    this.name = name;
+    this.#command = [...words.filter((word) => word.startsWith('-')), resolve(checkout, 'dist/bin/sutra.js')];
+    this.#workers = workers;
+    this.#settings = settingsOf(peer, workers, Object.fromEntries(overrides));
+    this.#postmaster = postmaster;
+  }
+
+  async start(database: PeerDatabase, cleanup: Cleanup): Promise<void> {
+    cleanup.add(() => database.drop());
+    await database.create();
+    const { process: child, url } = await startServer([...this.#command, 'serve'], {
+      SUTRA_HTTP_PORT: '0',
+      SUTRA_ADMIN_OPEN: 'true',
+      SUTRA_DATASOURCE_URL: database.url,
+    });
+    cleanup.addProcess(child);
+    cleanup.add(() => this.#driver.end());
+    this.#enginePid = child.pid ?? 0;
+    await runCommand('deploy', join(root, 'bench/package'), '--url', url);
+    const [workers, settings] = [this.#workers, this.#settings];
+    const senders = numberOf(settings, 'senders');
+    await this.#driver.ask({
+      kind: 'start',
+      peer: 'sutra',
+      options: { url, adminUrl: '', role: 'all', workers, senders, isLatency: false, index: 0, settings },
+    });
+  }
+
+  async load(ms: number): Promise<Spent> {
+    const driver = this.#driver;
+    if (this.#workers === 1) return this.#spent(() => driver.ask({ kind: 'oneAtATime', seconds: ms / 1000 }));
+    const [senders, maxOpen] = [numberOf(this.#settings, 'senders'), numberOf(this.#settings, 'maxOpen')];
+    await driver.ask({ kind: 'load', senders, maxOpen });
+    await sleep(RUN_UP_MS);
+    const spent = await this.#spent(() => sleep(ms));
+    await driver.ask({ kind: 'unload' });
+    for (;;) {
+      const { sent, recorded } = await driver.ask({ kind: 'count' });
+      if (sent === recorded) return spent;
+      await sleep(20);
+    }
+  }
+
+  async #spent(work: () => Promise<unknown>): Promise<Spent> {
+    const postgresqlBefore = await postgresqlCpuSeconds(this.#postmaster);
+    const before = await this.#read();
+    await work();
+    const after = await this.#read();
+    const postgresqlAfter = await postgresqlCpuSeconds(this.#postmaster);
+    return {
+      orders: after.orders - before.orders,
+      elapsed: after.elapsed - before.elapsed,
+      engine: after.engine - before.engine,
+      postgresql: 1000 * ((postgresqlAfter ?? NaN) - (postgresqlBefore ?? NaN)),
+      load: after.load - before.load,
+    };
+  }
+
+  async #read(): Promise<Omit<Spent, 'postgresql'>> {
+    const { recorded } = await this.#driver.ask({ kind: 'count' });
+    const elapsed = performance.now();
+    const ms = async (pid: number): Promise<number> => 1000 * ((await cpuSecondsOf([pid])) ?? NaN);
+    return { orders: recorded, elapsed, engine: await ms(this.#enginePid), load: await ms(this.#driver.pid) };
+  }
+}
+
+function tell(report: Report, { name, slices }: Side, first: Side): void {
+  const rate = (spent: Spent | undefined): number =>
+    (1000 * (spent?.orders ?? NaN)) / (spent?.elapsed ?? NaN);
+  const total = (key: keyof Spent): number => slices.reduce((sum, spent) => sum + spent[key], 0);
+  const cpu = (['engine', 'postgresql', 'load'] as const).map(
+    (key) => `${key} ${(total(key) / total('orders')).toFixed(3)}`,
+  );
+  report.figure(name, (1000 * total('orders')) / total('elapsed'), {
+    unit: 'orders/s',
+    digits: 0,
+    note: `ms an order: ${cpu.join(', ')}`,
+    raw: slices,
+  });
+  if (slices === first.slices) return;
+  const ratios = slices.map((spent, index) => rate(spent) / rate(first.slices[index]));
+  const quartiles = [0.25, 0.75].map((share) => quantile(ratios, share).toFixed(2)).join('..');
+  report.figure(`  / ${first.name}, median of the slices`, median(ratios), {
+    note: `quartiles ${quartiles}`,
+  });
+}
+
+const { values, positionals: builds } = parseArgs({
+  allowPositionals: true,
+  options: {
+    workers: { type: 'string', default: '64' },
+    batch: { type: 'boolean', default: false },
+    slices: { type: 'string', default: '40' },
+    'warm-up': { type: 'string', default: '15' },
+    help: { type: 'boolean', default: false },
+  },
+});
+
+async function compare(cleanup: Cleanup): Promise<void> {
+  const workers = wholeNumber('workers', values.workers);
+  const sliceCount = wholeNumber('slices', values.slices);
+  const warmUpMs = 1000 * wholeNumber('warm-up', values['warm-up']);
+  const server = requireServer();
+  const { postmaster } = await readServer(server);
+  const sides: Side[] = [];
+  for (const [index, build] of builds.entries()) {
+    const side = new Side(build, values.batch ? 'sutra-batch' : 'sutra', workers, postmaster);
+    sides.push(side);
+    await side.start(new PeerDatabase(server, `build_${index}`), cleanup);
+  }
+  // In turn too: the runtime of an engine that idles for long gives back memory and compiled code.
+  for (let share = 0; share < WARM_UP_SHARES; share += 1) {
+    for (const side of sides) await side.load(warmUpMs / WARM_UP_SHARES);
+  }
+  for (let slice = 0; slice < sliceCount; slice += 1) {
+    for (const side of slice % 2 === 0 ? sides : sides.toReversed())
+      side.slices.push(await side.load(SLICE_MS));
+  }
+  const report = new Report('builds', { builds, ...values });
+  for (const side of sides) tell(report, side, sides[0] ?? side);
+  await report.write();
+}
+
+if (values.help || builds.length === 0) process.stdout.write(usage);
+else await withCleanup(compare);
