@@ -33,7 +33,7 @@ export interface VacuumLoopOptions {
   readonly database: Database;
   readonly log: Log;
   /**
-   * Default: a minute when embedded, as a server's; ten seconds on a server. Longer: tables and their scans grow.
+   * Default: a minute when embedded, as a server's; two seconds on a server. Longer: tables and their scans grow.
    * Shorter: the embedded session, or a connection, is held oftener.
    */
   readonly intervalMs?: number;
@@ -52,9 +52,9 @@ interface Care {
 const cares = {
   // Over a second: the engine stood still so long that somebody may ask why.
   embedded: { intervalMs: 60_000, slowMs: 1_000, readUpkeep: readTablesUpkeep, vacuum: vacuumTable },
-  // In ten seconds 2,700 orders a second leave 27,000 dead entries; behind 40,000 a claim took 19 ms instead of 1 to 5.
+  // In two seconds 2,700 orders a second leave 11,000 dead entries; behind 40,000 a claim took 19 ms instead of 1 to 5.
   // Over ten seconds: nothing stood still, but a third of the time after which the server cancels it has gone.
-  postgresql: { intervalMs: 10_000, slowMs: 10_000, readUpkeep: readQueuesUpkeep, vacuum: vacuumQueue },
+  postgresql: { intervalMs: 2_000, slowMs: 10_000, readUpkeep: readQueuesUpkeep, vacuum: vacuumQueue },
 } satisfies Record<Database['kind'], Care>;
 
 /** So that vacuums of a table take at most a tenth of a replica's time. A guess. */
