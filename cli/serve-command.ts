@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import { loadSettings } from '../config/load.ts';
 import { shutdownOnSignals } from '../server/lifecycle.ts';
+import { compileSooner } from './compile-sooner.ts';
 
 export function serveCommand(): Command {
   return new Command('serve')
@@ -26,6 +27,7 @@ A second process with the same SUTRA_DATASOURCE_URL and another port is a second
       // Only here: the other commands, and the help, need not wait for a whole engine to load.
       const { startEngine } = await import('../server/engine.ts');
       const engine = await startEngine({ settings: loaded.settings, secrets: loaded.secrets });
+      compileSooner();
       shutdownOnSignals(engine.lifecycle, (code) => process.exit(code));
       process.stdout.write(`sutra is ready at ${engine.url}\n`);
     });
