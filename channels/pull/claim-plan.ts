@@ -9,11 +9,12 @@ import { drawRandom } from '../../engine/primitives/random-bytes.ts';
 import { sha256 } from '../../engine/primitives/sha256.ts';
 import type {
   FetchedTask,
+  FetchPair,
   FetchRequest,
   FetchShare,
   FetchSlot,
 } from '../../engine/store/external-tasks-fetch.ts';
-import { roomOn, type TermsByChannel } from './channel-terms.ts';
+import type { TermsByChannel } from './channel-terms.ts';
 import type { LiveChannels } from './live-channels.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
 
@@ -121,18 +122,19 @@ export function planClaim<Fetch extends WaitingFetch>(
       lockDurationMs: fetch.lockDurationMs,
     })),
   );
-  const shares = shareChannels(groups);
-  const wanted = new Map<string, number>();
-  for (const { channel, group } of shares) {
-    const room = owners[group]?.length ?? 0;
-    const terms = groups[group]?.terms;
-    const mine =
-      terms === undefined ? room : roomOn(channel, { maxTasks: room, lockDurationMs: null, terms });
-    wanted.set(channel, (wanted.get(channel) ?? 0) + mine);
+  const shares: FetchShare[] = [];
+  const pairs: FetchPair[] = [];
+  for (const [channel, sharing] of groupsByChannel(groups)) {
+    let wanted = 0;
+    sharing.forEach((group, shareIndex) => {
+      const room = owners[group]?.length ?? 0;
+      const terms = groups[group]?.terms?.get(channel);
+      const share = { channel, group, shareIndex, shareCount: sharing.length };
+      shares.push(terms === undefined ? share : { terms, ...share });
+      wanted += Math.min(room, terms?.maxTasks ?? room);
+    });
+    for (const deploymentId of live.deploymentsOf(channel)) pairs.push({ channel, deploymentId, wanted });
   }
-  const pairs = live
-    .pairsOf(wanted.keys())
-    .map((pair) => ({ wanted: wanted.get(pair.channel) ?? 0, ...pair }));
   const incidentIds = options.maxAttempts === null ? [] : slots.map(() => newId());
   return { request: { pairs, shares, slots, incidentIds, ...options }, owners };
 }
@@ -201,18 +203,13 @@ function dealSlots<Fetch extends WaitingFetch>(
   return owners;
 }
 
-function shareChannels(groups: readonly Group[]): FetchShare[] {
-  const groupsOf = new Map<string, number[]>();
-  for (const [group, { channels }] of groups.entries()) {
+/** The places of the groups that want each channel. */
+function groupsByChannel(groups: readonly Group[]): ReadonlyMap<string, readonly number[]> {
+  const byChannel = new Map<string, number[]>();
+  groups.forEach(({ channels }, group) => {
     for (const channel of channels) {
-      groupsOf.set(channel, [...(groupsOf.get(channel) ?? []), group]);
+      if (byChannel.get(channel)?.push(group) === undefined) byChannel.set(channel, [group]);
     }
-  }
-  return [...groupsOf].flatMap(([channel, sharing]) =>
-    sharing.map((group, shareIndex) => {
-      const terms = groups[group]?.terms?.get(channel);
-      const share = { channel, group, shareIndex, shareCount: sharing.length };
-      return terms === undefined ? share : { ...share, terms };
-    }),
-  );
+  });
+  return byChannel;
 }

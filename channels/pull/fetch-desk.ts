@@ -257,7 +257,7 @@ export class FetchDesk implements Service {
     resolve: (tasks: readonly LockedTask[]) => void,
     reject: (error: unknown) => void,
   ): void {
-    const channels = [...new Set(demand.channels)];
+    const channels = [...new Set(demand.channels.map((channel) => this.#live.interned(channel)))];
     const { workerId, maxTasks, lockDurationMs, terms, waitMs } = demand;
     const sequence = (this.#sequence += 1);
     const isBehindOthers = waitMs > 0 && channels.every((channel) => this.#waiting.idleCount(channel) > 0);

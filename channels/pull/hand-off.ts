@@ -37,6 +37,8 @@ type Deal = SlotOwner<OpenFetch>;
 /** By the id of the task. */
 type Deals = ReadonlyMap<string, Deal>;
 
+const BY_PULL = Object.freeze({ transport: 'pull' });
+
 export class HandOff {
   readonly #options: HandOffOptions;
 
@@ -58,7 +60,7 @@ export class HandOff {
       written,
       settled: (isCommitted) => {
         if (isCommitted) {
-          meter.add('sutra_outbox_delivered_total', rows.length, { transport: 'pull' });
+          meter.add('sutra_outbox_delivered_total', rows.length, BY_PULL);
           this.#handOver(fetchable, deals, born);
         } else desk.giveUp(fetchesOf(deals));
       },

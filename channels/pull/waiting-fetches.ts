@@ -9,7 +9,7 @@
  * Q1 A fetch keeps its place in the queues of all its channels until it is answered.
  * Q2 Waking takes idle fetches only, oldest first; one that is due or claiming will look by itself.
  * Q3 Answering is O(channels): the entries stay behind and are dropped when they reach the head, or when
- *    they outnumber the live ones. A channel that nobody waits on has no queue.
+ *    they outnumber the live ones. Queues in which nobody waits stay for the worker's next fetch, `SPARE_QUEUES` at most.
  */
 
 import type { FetchTerms } from './channel-terms.ts';
@@ -30,16 +30,14 @@ export interface WaitingFetch extends FetchTerms {
 /** Dead entries that a queue may carry beside as many as it has live ones. */
 const DEAD_ENTRY_SLACK = 32;
 
+/** A guess: the channels of a large installation. Any name can be asked for, so they cannot all stay. */
+export const SPARE_QUEUES = 4_096;
+
 class ChannelQueue<Fetch extends WaitingFetch> {
   liveCount = 0;
   idleCount = 0;
   #entries: Fetch[] = [];
   #head = 0;
-  readonly channel: string;
-
-  constructor(channel: string) {
-    this.channel = channel;
-  }
 
   push(fetch: Fetch): void {
     this.#entries.push(fetch);
@@ -48,7 +46,10 @@ class ChannelQueue<Fetch extends WaitingFetch> {
 
   dropped(): void {
     this.liveCount -= 1;
-    if (this.#entries.length > 2 * this.liveCount + DEAD_ENTRY_SLACK) {
+    if (this.liveCount === 0) {
+      this.#entries = [];
+      this.#head = 0;
+    } else if (this.#entries.length > 2 * this.liveCount + DEAD_ENTRY_SLACK) {
       this.#entries = this.#entries.filter(
         (fetch, index) => index >= this.#head && fetch.state !== 'answered',
       );
@@ -76,9 +77,15 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
   readonly #queues = new Map<string, ChannelQueue<Fetch>>();
   /** With the queues in which it stands. */
   readonly #live = new Map<Fetch, readonly ChannelQueue<Fetch>[]>();
+  #spareCount = 0;
 
   get size(): number {
     return this.#live.size;
+  }
+
+  /** Those in which nobody waits included. */
+  get queueCount(): number {
+    return this.#queues.size;
   }
 
   /** All that are not answered, oldest first. */
@@ -90,6 +97,7 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
     const queues = fetch.channels.map((channel) => this.#queueOf(channel));
     this.#live.set(fetch, queues);
     for (const queue of queues) {
+      if (queue.liveCount === 0) this.#spareCount -= 1;
       queue.push(fetch);
       if (fetch.state === 'idle') {
         queue.idleCount += 1;
@@ -98,9 +106,17 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
   }
 
   #queueOf(channel: string): ChannelQueue<Fetch> {
-    let queue = this.#queues.get(channel);
-    if (queue === undefined) this.#queues.set(channel, (queue = new ChannelQueue<Fetch>(channel)));
+    const known = this.#queues.get(channel);
+    if (known !== undefined) return known;
+    const queue = new ChannelQueue<Fetch>();
+    this.#queues.set(channel, queue);
+    this.#spareCount += 1;
     return queue;
+  }
+
+  #dropSpares(): void {
+    for (const [channel, { liveCount }] of this.#queues) if (liveCount === 0) this.#queues.delete(channel);
+    this.#spareCount = 0;
   }
 
   /** Every change of state goes through here: the counts of the queues depend on it. */
@@ -114,13 +130,12 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
       queue.idleCount += idleChange;
       if (state === 'answered') {
         queue.dropped();
-        if (queue.liveCount === 0) {
-          this.#queues.delete(queue.channel);
-        }
+        if (queue.liveCount === 0) this.#spareCount += 1;
       }
     }
     if (state === 'answered') {
       this.#live.delete(fetch);
+      if (this.#spareCount > SPARE_QUEUES) this.#dropSpares();
     }
   }
 

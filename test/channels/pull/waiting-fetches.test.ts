@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { WaitingFetches } from '../../../channels/pull/waiting-fetches.ts';
+import { SPARE_QUEUES, WaitingFetches } from '../../../channels/pull/waiting-fetches.ts';
 import type { FetchState, WaitingFetch } from '../../../channels/pull/waiting-fetches.ts';
 
 interface Entry extends WaitingFetch {
@@ -100,4 +100,17 @@ test('counts and wakes agree with a plain list, whatever happens', () => {
       }
     }),
   );
+});
+
+test('Q3: queues of channels that were asked for once are bounded, and one in which somebody waits stays', () => {
+  const waiting = new WaitingFetches<Entry>();
+  waiting.add(entry(0, ['kept']));
+  for (let sequence = 1; sequence <= 3 * SPARE_QUEUES; sequence += 1) {
+    const fetch = entry(sequence, ['kept', 'again', `once-${sequence}`]);
+    waiting.add(fetch);
+    waiting.move(fetch, 'answered');
+    assert.ok(waiting.queueCount <= SPARE_QUEUES + 1);
+  }
+  assert.deepEqual(waiting.awaitedChannels(), ['kept']);
+  assert.equal(waiting.wake('kept', 9).length, 1);
 });
