@@ -54,6 +54,14 @@ export function ownProperty(context: Context, key: string): Value | undefined {
   return Object.hasOwn(context, key) ? context[key] : undefined;
 }
 
+/** Gives a context that nobody else has yet the own property `key`, whatever its name is (V3). */
+export function setProperty(context: Context, key: string, value: Value): void {
+  // An assignment would meet what is inherited: `__proto__` sets the prototype, and a frozen prototype refuses.
+  if (key in Object.prototype)
+    Object.defineProperty(context, key, { value, writable: true, enumerable: true, configurable: true });
+  else (context as Record<string, Value>)[key] = value;
+}
+
 /** A copy of `base` with the properties of `patch` on top. Spread defines, so V3 holds. */
 export function mergeContext(base: Context, patch: Context): Context {
   // Begun with a spread, each copy would have a hidden class of its own: see CONTRIBUTING.md, "The hot path".

@@ -303,7 +303,7 @@ export class HttpServer {
   #runHot(route: Route, rawParams: Readonly<Record<string, string>>, exchange: Exchange): Promise<void> {
     let params: Readonly<Record<string, string>>;
     try {
-      params = decodeParams(rawParams);
+      params = exchange.path.includes('%') ? decodeParams(rawParams) : rawParams;
     } catch (error) {
       return exchange.fail(error);
     }

@@ -35,19 +35,26 @@ function checkJsonType(headers: IncomingHttpHeaders): void {
   }
 }
 
-/** `undefined` for an empty body. @throws EngineError SUTRA.HTTP.*, SUTRA.CODEC.* */
-export async function readJsonBody(exchange: Exchange, maxBytes: number): Promise<unknown> {
+/** `undefined` for an empty body that is optional. @throws EngineError SUTRA.HTTP.*, SUTRA.CODEC.* */
+export async function readJsonBody(
+  exchange: Exchange,
+  maxBytes: number,
+  need: 'required' | 'optional',
+): Promise<unknown> {
   const { headers } = exchange.request;
-  if (!hasBody(exchange.request) && headers['content-type'] === undefined) return undefined;
-  checkJsonType(headers);
-  const bytes = await exchange.readBody(maxBytes);
-  if (bytes.byteLength === 0) return undefined;
+  const isAbsent = headers['content-type'] === undefined && !hasBody(exchange.request);
+  if (!isAbsent) checkJsonType(headers);
+  const bytes = isAbsent ? null : await exchange.readBody(maxBytes);
+  if (bytes === null || bytes.byteLength === 0) {
+    if (need === 'required') throw bodyRequired();
+    return undefined;
+  }
   const parsed = parseExactJson(bytes);
   if (!parsed.ok) throw new EngineError(parsed.code, `the body cannot be taken as JSON: ${parsed.message}`);
   return parsed.value;
 }
 
-export function bodyRequired(): EngineError {
+function bodyRequired(): EngineError {
   return new EngineError('SUTRA.HTTP.BODY_REQUIRED', 'this route needs a JSON object as its body');
 }
 

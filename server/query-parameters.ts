@@ -52,7 +52,7 @@ function refuse(name: string, reason: string): EngineError {
 /** @throws EngineError SUTRA.HTTP.QUERY_INVALID for an unknown, repeated or invalid parameter. */
 export function parseQuery<Q extends QueryParameters>(parameters: Q, given: URLSearchParams): QueryValues<Q> {
   const values: Record<string, unknown> = {};
-  for (const name of given.keys()) {
+  for (const name of given.size === 0 ? [] : given.keys()) {
     if (!Object.hasOwn(parameters, name)) {
       const known = Object.keys(parameters);
       const hint = known.length === 0 ? 'this route takes none' : `known are ${known.join(', ')}`;

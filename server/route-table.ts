@@ -56,7 +56,9 @@ export class RouteTable {
       const hot = suffixes.get(path.slice(end));
       const route = hot?.methods.get(method);
       if (route === undefined || hot === undefined || hot.parameter === null) continue;
-      return { route, rawParams: { [hot.parameter]: path.slice(prefix.length, end) } };
+      const rawParams: Record<string, string> = {};
+      rawParams[hot.parameter] = path.slice(prefix.length, end);
+      return { route, rawParams };
     }
     return null;
   }

@@ -1,7 +1,7 @@
 /** Runs one route for one exchange: access, query, body, handler, answer. The same for hot and cold routes. */
 import { EngineError } from '../config/engine-error.ts';
 import type { Exchange } from './exchange.ts';
-import { bodyRequired, contentTypeRefusal, mediaTypeOf, readJsonBody } from './json-body.ts';
+import { contentTypeRefusal, mediaTypeOf, readJsonBody } from './json-body.ts';
 import type { Route, RouteRequest } from './route.ts';
 
 export interface RouteRunner {
@@ -29,11 +29,7 @@ export async function runRoute(
 
 /** @throws EngineError SUTRA.HTTP.URL_INVALID for an escape that is not UTF-8. */
 export function decodeParams(rawParams: Readonly<Record<string, string>>): Record<string, string> {
-  const decoded: Record<string, string> = {};
-  for (const [name, raw] of Object.entries(rawParams)) {
-    decoded[name] = raw.includes('%') ? decodeComponent(raw) : raw;
-  }
-  return decoded;
+  return Object.fromEntries(Object.entries(rawParams).map(([name, raw]) => [name, decodeComponent(raw)]));
 }
 
 /** @throws EngineError SUTRA.HTTP.URL_INVALID for an escape that is not UTF-8. */
@@ -78,14 +74,12 @@ class ExchangeRequest implements RouteRequest {
     return this.#exchange.disconnected;
   }
 
-  async readJson(): Promise<unknown> {
-    const value = await this.readOptionalJson();
-    if (value === undefined) throw bodyRequired();
-    return value;
+  readJson(): Promise<unknown> {
+    return readJsonBody(this.#exchange, this.#maxPayloadBytes, 'required');
   }
 
   readOptionalJson(): Promise<unknown> {
-    return readJsonBody(this.#exchange, this.#maxPayloadBytes);
+    return readJsonBody(this.#exchange, this.#maxPayloadBytes, 'optional');
   }
 
   async readBytes(mediaTypes: readonly string[]): Promise<{ mediaType: string; body: Buffer }> {

@@ -13,7 +13,9 @@ export interface SurfaceRunner extends RouteRunner {
 
 /** Null: the path is no facade's. */
 export function surfaceOf(surfaces: readonly CompatSurface[], path: string): CompatSurface | null {
-  return surfaces.find(({ prefix }) => path === prefix || path.startsWith(`${prefix}/`)) ?? null;
+  return (
+    surfaces.find(({ prefix }) => path.startsWith(prefix) && (path[prefix.length] ?? '/') === '/') ?? null
+  );
 }
 
 /** Never rejects: whatever is thrown becomes the answer. `refusal`: why the request is not to be handled; null: it is. */

@@ -44,20 +44,18 @@ export function inboundHeaders(
   credentialHeader: string | null,
 ): Readonly<Record<string, string>> {
   const named = namedByConnection(headers.connection);
-  const kept: [string, string][] = [];
+  const kept: Record<string, string> = {};
   for (const name of Object.keys(headers)) {
     const value = headers[name];
-    if (typeof value !== 'string' || isDropped(name) || named.has(name) || name === credentialHeader)
-      continue;
-    kept.push([name, value]);
+    // Node keeps no header called `__proto__`, and neither would this assignment.
+    if (typeof value === 'string' && !isDropped(name) && !named.includes(name) && name !== credentialHeader)
+      kept[name] = value;
   }
-  // fromEntries defines own properties, so a header called __proto__ is a header like any other.
-  return Object.fromEntries(kept);
+  return kept;
 }
 
-function namedByConnection(connection: string | undefined): ReadonlySet<string> {
-  if (connection === undefined) return new Set();
-  return new Set(connection.split(',').map((name) => name.trim().toLowerCase()));
+function namedByConnection(connection: string | undefined): readonly string[] {
+  return connection?.split(',').map((name) => name.trim().toLowerCase()) ?? [];
 }
 
 /** Headers of an answer that came back from a peer, for the message that re-enters. */

@@ -77,6 +77,10 @@ export interface HttpIntakeOptions {
   readonly resolveSecret: ResolveSecret;
 }
 
+/** Labels of `sutra_http_channel_messages_total`. */
+const ACCEPTED = Object.freeze({ result: 'accepted' });
+const DUPLICATE = Object.freeze({ result: 'duplicate' });
+
 export class BoundHttpIntake implements HttpIntake {
   readonly #options: HttpIntakeOptions;
   #bindings: ReadonlyMap<string, PathBinding> = new Map();
@@ -117,9 +121,11 @@ export class BoundHttpIntake implements HttpIntake {
       contentType: request.headers['content-type'] ?? null,
       body,
     });
-    this.#options.meter.add('sutra_http_channel_messages_total', 1, {
-      result: outcome.isDuplicate ? 'duplicate' : 'accepted',
-    });
+    this.#options.meter.add(
+      'sutra_http_channel_messages_total',
+      1,
+      outcome.isDuplicate ? DUPLICATE : ACCEPTED,
+    );
     if (outcome.ackMode === 'on-persist') return persisted(outcome);
     const settled = await outcome.settled(this.#options.maxHoldMs, request.disconnected);
     return settledAnswer(outcome, settled);

@@ -29,7 +29,7 @@ export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { read
 /** Runs the step to its quiescent point and gives its result. */
 export function run(step: Step, isFresh = false): AdvanceResult {
   runToQuiescence(step, isFresh);
-  return { kind: 'advanced', ...step.finish() };
+  return step.finish();
 }
 
 export function refusal(code: CoreCode, message: string, isRetryable = false): AdvanceResult {
@@ -260,7 +260,7 @@ export function setVariables(step: Step, { tokenId, variables }: StimulusOf<'set
   step.history('variablesSet', null, { names: Object.keys(variables).join(', ') }, payload);
   assignAll(scope, variables);
   // A failed instance takes nothing up by itself: what its conditions say now is asked when it is retried.
-  return before.status === 'failed' ? { kind: 'advanced', ...step.finish() } : run(step);
+  return before.status === 'failed' ? step.finish() : run(step);
 }
 
 /** What says whether variables that are written there are audited. */

@@ -4,7 +4,7 @@
  * A `registered:` function is the same call on an internal channel, so that there is one way to wait for work.
  */
 import type { ServiceTask } from '../../definitions/model.ts';
-import { isContext, type Context, type Value } from '../../definitions/value.ts';
+import { isContext, setProperty, type Context, type Value } from '../../definitions/value.ts';
 import { evaluateAliases, registerAliases } from './aliases.ts';
 import { auditRequest } from './audit.ts';
 import { throwBpmnError } from './bpmn-error.ts';
@@ -85,7 +85,10 @@ function sendRequest(
       purpose: 'call-timeout',
     });
   }
-  const effect = {
+  const effect: SendEffect = {
+    kind: 'send',
+    deploymentId: token.scope.deploymentId,
+    processId: token.scope.graph.process.id,
     elementId: node.id,
     channel,
     idempotencyKey,
@@ -98,15 +101,15 @@ function sendRequest(
     deadlineMs,
     terminalWait: terminalWaitOf(token, waitId),
   };
-  emitSend(step, token.scope, effect, auditRequest(step, token.scope, node, body, node.params));
+  emitSend(step, effect, auditRequest(step, token.scope, node, body, node.params));
 }
 
 /** The `q:param`s as one context, or all visible variables when there are none. */
 function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
   if (node.params.length === 0) return visibleContext(token.scope);
-  return Object.fromEntries(
-    node.params.map(({ name, expression }) => [name, evaluate(step, token, expression)]),
-  );
+  const body = {};
+  for (const { name, expression } of node.params) setProperty(body, name, evaluate(step, token, expression));
+  return body;
 }
 
 /** Takes the answer over: into the `q:output` variable, else a context property by property. */

@@ -33,9 +33,10 @@ export class ConditionWatch {
     const { count } = step.root.writes;
     const hasWrites = count !== this.#writeCount;
     const firstUnseenId = this.#firstUnseenId;
-    const waits = [...step.waits.values()].filter(
-      (wait): wait is ConditionWait => wait.kind === 'condition' && (hasWrites || wait.id >= firstUnseenId),
-    );
+    const waits: ConditionWait[] = [];
+    for (const wait of step.waits.values()) {
+      if (wait.kind === 'condition' && (hasWrites || wait.id >= firstUnseenId)) waits.push(wait);
+    }
     this.#writeCount = count;
     this.#firstUnseenId = step.nextSequence;
     let hasFired = false;

@@ -107,6 +107,7 @@ export function evaluateHeaders(
   site: Site,
   headers: readonly HeaderDefinition[],
 ): Readonly<Record<string, string>> {
+  if (headers.length === 0) return {};
   const entries: [string, string][] = [];
   for (const { name, value: expression } of headers) {
     if (name.toLowerCase().startsWith('sutra-park-')) continue;

@@ -280,10 +280,11 @@ function loadScope(state: LiveState, stored: Scope, { root, groundOf, writes, pa
     variables,
     writes,
   });
-  for (const [gatewayId, flowIds] of Object.entries(stored.complexGateways ?? {})) {
+  state.scopes.set(id, scope);
+  if (stored.complexGateways === undefined) return;
+  for (const [gatewayId, flowIds] of Object.entries(stored.complexGateways)) {
     keepTaken(scope, gatewayId, new Set(flowIds));
   }
-  state.scopes.set(id, scope);
 }
 
 /** A scope is known before its owner: the owner of a restored scope stands in no scope around it. */

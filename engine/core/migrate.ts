@@ -65,7 +65,7 @@ export function migrate(
 }
 
 function goOn(step: Step, next: Step): AdvanceResult {
-  if (next.before.status === 'failed') return { kind: 'advanced', ...next.finish() };
+  if (next.before.status === 'failed') return next.finish();
   // A join may wait for less than in the old model.
   for (const scope of next.scopes.values()) next.changedScopes.add(scope);
   return run(next, hasOtherConditions(step, next));
@@ -95,9 +95,13 @@ function refused({ before }: Step, deploymentId: string, reasons: MigrationReaso
 }
 
 function contextIn(context: AdvanceContext, deploymentId: string): AdvanceContext {
-  const { channels: _, ...rest } = context;
-  const channels = context.calls?.channelsOf(deploymentId);
-  return { ...rest, deploymentId, ...(channels === undefined ? {} : { channels }) };
+  // The time by its name: it may be a getter, which a spread leaves behind.
+  return {
+    ...context,
+    nowMs: context.nowMs,
+    deploymentId,
+    channels: context.calls?.channelsOf(deploymentId),
+  };
 }
 
 /** What everyone else must know: where the tokens, the calls and the timers are now. */

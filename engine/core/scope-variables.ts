@@ -9,7 +9,14 @@
  * V3 A context that was handed out is never written to: the first write after that copies it.
  */
 import { isActivity } from '../../definitions/model.ts';
-import { isContext, mergeContext, ownProperty, type Context, type Value } from '../../definitions/value.ts';
+import {
+  isContext,
+  mergeContext,
+  ownProperty,
+  setProperty,
+  type Context,
+  type Value,
+} from '../../definitions/value.ts';
 import { ElementFailure } from './element-failure.ts';
 import type { LiveScope } from './live-state.ts';
 
@@ -60,17 +67,10 @@ export function define(scope: LiveScope, name: string, value: Value): void {
   scope.writes.count += 1;
   if (!scope.areVariablesOwned) {
     countCopy(scope, scope.variables);
-    scope.variables = mergeContext(scope.variables, { [name]: value });
+    scope.variables = mergeContext(scope.variables, {});
     scope.areVariablesOwned = true;
-    return;
   }
-  // A plain `variables[name] = value` would set the prototype when the name is `__proto__`.
-  Object.defineProperty(scope.variables, name, {
-    value,
-    writable: true,
-    enumerable: true,
-    configurable: true,
-  });
+  setProperty(scope.variables, name, value);
 }
 
 /** Forgets variables of this very scope: those further out are visible again. */

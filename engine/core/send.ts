@@ -31,15 +31,10 @@ export function newIdempotencyKey(step: Step, { partId }: LiveScope, kind: 'send
 }
 
 /** @param audited what the history shows of the body; undefined: nothing */
-export function emitSend(
-  step: Step,
-  { deploymentId, graph }: LiveScope,
-  effect: Omit<SendEffect, 'kind' | 'deploymentId' | 'processId'>,
-  audited: Value | undefined,
-): void {
+export function emitSend(step: Step, effect: SendEffect, audited: Value | undefined): void {
   const { elementId, channel, idempotencyKey } = effect;
   step.budget.spend(SEND_UNITS + Math.ceil(sizeOf(effect.body) / SIZE_PER_UNIT));
-  step.effects.push({ kind: 'send', deploymentId, processId: graph.process.id, ...effect });
+  step.effects.push(effect);
   step.history('sent', elementId, { channel, idempotencyKey }, audited);
 }
 
@@ -51,7 +46,10 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
     definition.body === null ? visibleContext(token.scope) : evaluate(step, token, definition.body);
   const { scope, elementId } = token;
   const priority = taskPriority(step, token, channelsAt(step, scope), { channel, body, headers });
-  const effect = {
+  const effect: SendEffect = {
+    kind: 'send',
+    deploymentId: scope.deploymentId,
+    processId: scope.graph.process.id,
     elementId,
     channel,
     idempotencyKey: newIdempotencyKey(step, scope, 'send'),
@@ -64,7 +62,7 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
     deadlineMs: null,
     terminalWait: null,
   };
-  emitSend(step, scope, effect, auditSend(step, scope, scope.graph.node(elementId), body, definition.body));
+  emitSend(step, effect, auditSend(step, scope, scope.graph.node(elementId), body, definition.body));
 }
 
 function destinationOf(step: Step, token: LiveToken, definition: SendDefinition): string {

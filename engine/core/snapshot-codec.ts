@@ -16,6 +16,8 @@ import type { Part, Scope, Snapshot } from './snapshot.ts';
 /** Characters of its text from which a variable is large. A guess: some times what naming it costs. */
 export const LARGE_VALUE_LENGTH = 8_192;
 
+export const NO_VALUE_IDS: ReadonlySet<string> = new Set();
+
 /** Keeps the large variables of a snapshot beside its text. */
 export interface ValueKeeper {
   /** The id of a large value that was kept before; null for any other. */
@@ -69,8 +71,11 @@ function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
   } satisfies Record<keyof StoredSnapshot, unknown>);
 }
 
-function inOrder({ id, parentId, elementId, ownerTokenId, variables, ...rest }: Scope): Scope {
-  return { id, parentId, elementId, ownerTokenId, variables, ...rest };
+/** What is undefined is left out of the text. */
+function inOrder(scope: Scope): Scope {
+  const { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways } = scope;
+  const ordered = { id, parentId, elementId, ownerTokenId, variables, kind, index, called, complexGateways };
+  return ordered satisfies Record<keyof Scope, unknown> as Scope;
 }
 
 /** Looks for large values that are not known only where the text of all others is large. */
@@ -117,11 +122,8 @@ export function parseSnapshot(text: string): StoredSnapshot {
 
 /** The ids of the large variables that the snapshot names, each once. */
 export function valueIds({ scopes }: StoredSnapshot): ReadonlySet<string> {
-  const ids = new Set<string>();
-  for (const { largeValues } of scopes) {
-    if (largeValues !== undefined) for (const id of Object.values(largeValues)) ids.add(id);
-  }
-  return ids;
+  if (scopes.every(({ largeValues }) => largeValues === undefined)) return NO_VALUE_IDS;
+  return new Set(scopes.flatMap(({ largeValues = {} }) => Object.values(largeValues)));
 }
 
 /** Puts the large variables back. @param find gives the value of an id, or throws */

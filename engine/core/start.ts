@@ -1,12 +1,6 @@
 /** The first turn of an instance: its root scope, its variables, and where its tokens begin. */
-import type {
-  CatchDefinition,
-  FlowNode,
-  ProcessDefinition,
-  SourceDefinition,
-  StartEvent,
-} from '../../definitions/model.ts';
-import { mergeContext, isContext, type Context, type Value } from '../../definitions/value.ts';
+import type { CatchDefinition, FlowNode, ProcessDefinition, StartEvent } from '../../definitions/model.ts';
+import { isContext, mergeContext, setProperty, type Context } from '../../definitions/value.ts';
 import { evaluateAliases, registerAliases } from './aliases.ts';
 import { auditMessage, messageFacts } from './audit.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
@@ -139,24 +133,31 @@ function triggerOf(node: FlowNode, trigger: number): CatchDefinition | undefined
   return 'triggers' in node ? node.triggers[trigger] : undefined;
 }
 
-function receivedVariables(source: SourceDefinition | null, payload: Value): Context {
-  return source?.mergesPayload === true && isContext(payload)
-    ? payload
-    : { [source?.variable ?? 'payload']: payload };
+/** The declared ones, null until something writes them; those that are given; those of the message. */
+function firstVariables(
+  process: ProcessDefinition,
+  node: FlowNode | null,
+  { message, variables: given, trigger }: StimulusOf<'start'>,
+): Context {
+  const variables: Context = {};
+  for (const name of process.variables.keys()) setProperty(variables, name, null);
+  for (const name of Object.keys(given)) setProperty(variables, name, given[name] ?? null);
+  if (message === null) return variables;
+  const source = node === null ? null : sourceOf(node, trigger);
+  if (source?.mergesPayload === true && isContext(message.payload))
+    return mergeContext(variables, message.payload);
+  setProperty(variables, source?.variable ?? 'payload', message.payload);
+  return variables;
 }
 
-/** The state just before the first token. Declared variables are null until something writes them. */
+/** The state just before the first token. */
 function unstarted(
   process: ProcessDefinition,
   node: FlowNode | null,
   stimulus: StimulusOf<'start'>,
   context: AdvanceContext,
 ): Snapshot {
-  const { message, replyTo } = stimulus;
-  const declared: Context = Object.fromEntries([...process.variables.keys()].map((name) => [name, null]));
-  const source = node === null ? null : sourceOf(node, stimulus.trigger);
-  const received: Context = message === null ? {} : receivedVariables(source, message.payload);
-  const variables: Context = mergeContext(mergeContext(declared, stimulus.variables), received);
+  const variables = firstVariables(process, node, stimulus);
   return {
     formatVersion: 1,
     instanceId: context.instanceId,
@@ -168,7 +169,7 @@ function unstarted(
     tokens: [],
     waits: [],
     aliases: [],
-    replyTo,
+    replyTo: stimulus.replyTo,
     failure: null,
   };
 }

@@ -11,7 +11,7 @@ import { TurnBudget } from '../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../definitions/model.ts';
 import type { Context, Value } from '../../definitions/value.ts';
 import { CompensationBook } from './compensation-book.ts';
-import type { Effect, HistoryEffect } from './effect.ts';
+import type { AdvanceResult, Effect, HistoryEffect } from './effect.ts';
 import { ElementFailure } from './element-failure.ts';
 import { graphOf, type Graph } from './graph.ts';
 import { NeedsParts } from './incomplete.ts';
@@ -45,6 +45,8 @@ const INSTANCE_UNITS = SCOPE_UNITS + TOKEN_UNITS + WAIT_UNITS + 80;
 
 /** Tokens of the queue that have run and are still held, at most, or half of the queue. */
 const FORGOTTEN_AT = 1_000;
+
+const NO_DETAIL: HistoryEffect['detail'] = Object.freeze({});
 
 /** What is special about a new scope; without any of it, it is the inside of the owner's sub-process. */
 export interface ScopeOptions {
@@ -83,9 +85,10 @@ export class Step {
   #queue: LiveToken[] = [];
   #queueHead = 0;
   readonly #clearedTimerIds: number[] = [];
-  readonly #unsentKeys = new Set<string>();
+  /** Null, here and below, until there is one: most steps have none. */
+  #unsentKeys: Set<string> | null = null;
   /** What the step has written to records of data stores, by `recordName`, the last value last. */
-  readonly #records = new Map<string, Value[]>();
+  #records: Map<string, Value[]> | null = null;
   /** Where in `effects` the phase began that a token is in, and the records that it has written since. */
   #phaseStart = 0;
   readonly #phaseRecords: string[] = [];
@@ -343,7 +346,7 @@ export class Step {
     if (wait.kind === 'timer' && !isNew) this.#clearedTimerIds.push(wait.id);
     if (wait.kind !== 'call') return;
     const { idempotencyKey, elementId } = wait;
-    if (isNew) this.#unsentKeys.add(idempotencyKey);
+    if (isNew) (this.#unsentKeys ??= new Set()).add(idempotencyKey);
     else this.effects.push({ kind: 'callWithdrawn', idempotencyKey, elementId });
   }
 
@@ -356,7 +359,7 @@ export class Step {
   history(
     event: HistoryEffect['event'],
     elementId: string | null,
-    detail: HistoryEffect['detail'] = {},
+    detail: HistoryEffect['detail'] = NO_DETAIL,
     payload?: Value,
   ): void {
     const entry = { kind: 'history', event, elementId, detail } as const;
@@ -367,11 +370,12 @@ export class Step {
 
   /** The value that this step has written to a record; undefined when it has not. */
   writtenRecord(store: string, key: string): Value | undefined {
-    return this.#records.get(recordName(store, key))?.at(-1);
+    return this.#records?.get(recordName(store, key))?.at(-1);
   }
 
   writeRecord(store: string, key: string, value: Value): void {
     const name = recordName(store, key);
+    this.#records ??= new Map();
     const values = this.#records.get(name);
     if (values === undefined) this.#records.set(name, [value]);
     else values.push(value);
@@ -388,42 +392,43 @@ export class Step {
   /** The phase has failed, and a retry will do it again from its beginning. */
   rollBackRecords(): void {
     if (this.#phaseRecords.length === 0) return;
-    for (const name of this.#phaseRecords.splice(0)) this.#records.get(name)?.pop();
+    for (const name of this.#phaseRecords.splice(0)) this.#records?.get(name)?.pop();
     const since = this.effects.splice(this.#phaseStart);
     this.effects.push(...since.filter(({ kind }) => kind !== 'recordWritten'));
   }
 
   /** The snapshot and the effects, once the step has come to rest. */
-  finish(): { readonly snapshot: Snapshot; readonly effects: readonly Effect[] } {
+  finish(): Extract<AdvanceResult, { readonly kind: 'advanced' }> {
     const failure = this.endedAs === null ? this.#openFailure() : null;
     const status = this.endedAs ?? (failure === null ? 'running' : 'failed');
     const { main, parts } = this.#stored();
-    const snapshot: Snapshot = {
+    let snapshot: Snapshot = {
       formatVersion: 1,
       instanceId: this.context.instanceId,
       deploymentId: this.context.deploymentId,
       processId: this.root.graph.process.id,
       status,
       nextSequence: this.#nextSequence,
-      ...main,
-      ...(parts.length === 0 ? {} : { parts }),
-      ...(this.compensations.isEmpty || this.endedAs !== null
-        ? {}
-        : { compensations: this.compensations.stored() }),
+      scopes: main.scopes,
+      tokens: main.tokens,
+      waits: main.waits,
       aliases: this.endedAs === null ? this.aliases : [],
       replyTo: this.#before.replyTo,
       failure,
     };
-    return { snapshot, effects: this.#netEffects(status, failure) };
+    if (parts.length > 0) snapshot = { parts, ...snapshot };
+    if (!this.compensations.isEmpty && this.endedAs === null)
+      snapshot = { compensations: this.compensations.stored(), ...snapshot };
+    return { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) };
   }
 
   /** What is stored in the snapshot itself, and in its parts. */
   #stored(): { readonly main: Contents; readonly parts: readonly Part[] } {
     const main: Contents = { scopes: [], tokens: [], waits: [] };
-    const byPart = new Map<number, Contents>();
-    for (const id of this.parts.keys()) byPart.set(id, { scopes: [], tokens: [], waits: [] });
+    const byPart = this.parts.size === 0 ? null : new Map<number, Contents>();
+    for (const id of this.parts.keys()) byPart?.set(id, { scopes: [], tokens: [], waits: [] });
     const contentsOf = (partId: number | null): Contents => {
-      const contents = partId === null ? main : byPart.get(partId);
+      const contents = partId === null ? main : byPart?.get(partId);
       if (contents === undefined) throw new InvariantError(`there is no part ${partId ?? 0}`);
       return contents;
     };
@@ -433,6 +438,7 @@ export class Step {
       const holder = this.holderOf(wait);
       contentsOf('tokens' in holder ? holder.partId : holder.scope.partId).waits.push(wait);
     }
+    if (byPart === null) return { main, parts: [] };
     const parts = [...this.parts.values()].map(({ id, owner, index, output }) => ({
       id,
       ownerTokenId: owner.id,
@@ -459,7 +465,7 @@ export class Step {
   #netEffects(status: InstanceStatus, failure: Failure | null): readonly Effect[] {
     const unsent = this.#unsentKeys;
     const effects =
-      unsent.size === 0 ? this.effects : this.effects.filter((effect) => !isOfSend(effect, unsent));
+      unsent === null ? this.effects : this.effects.filter((effect) => !isOfSend(effect, unsent));
     for (const waitId of this.#clearedTimerIds) effects.push({ kind: 'timerCleared', waitId });
     for (const wait of this.waits.values()) {
       if (wait.kind !== 'timer' || wait.id < this.#before.nextSequence) continue;

@@ -11,7 +11,7 @@ import type { Step } from './step.ts';
  * the token ends. BPMN 2.0.2 §13.3.1.
  */
 export function takeFlows(step: Step, token: LiveToken, flows: readonly SequenceFlow[]): void {
-  const [first, ...others] = flows;
+  const first = flows[0];
   if (first === undefined) {
     endToken(step, token);
     return;
@@ -21,7 +21,8 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
     for (const flow of flows) step.history('flowTaken', node.id, { flowId: flow.id });
   }
   step.moveToken(token, first.targetId, first.id);
-  for (const flow of others) step.newToken(token.scope, flow.targetId, 'entering', flow.id);
+  if (flows.length === 1) return;
+  for (const flow of flows.slice(1)) step.newToken(token.scope, flow.targetId, 'entering', flow.id);
 }
 
 /**

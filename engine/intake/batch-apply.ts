@@ -43,7 +43,7 @@ export interface ReadyTurn {
   readonly partId: number | null;
   /** What brought the turn, for the journal. */
   readonly cause: JournalEntry | null;
-  readonly isDry?: true;
+  readonly isDry: boolean;
 }
 
 export interface LockedState extends AdvanceState {
@@ -112,6 +112,8 @@ type Attempt =
   | { readonly kind: 'busy' }
   | { readonly kind: 'refused'; readonly error: EngineError };
 
+const NO_ALIASES: ReadonlySet<string> = new Set();
+
 class ApplyPass {
   readonly works = new Map<string, InstanceWork>();
   readonly needs = new BatchNeeds();
@@ -134,7 +136,7 @@ class ApplyPass {
       const earlier = this.#state.recordedKeys.get(dedupText) ?? this.#keysTaken.get(dedupText);
       if (earlier !== undefined) return { kind: 'duplicate', instanceId: earlier };
     }
-    if (turn.isDry === true) return this.#preview(turn);
+    if (turn.isDry) return this.#preview(turn);
     if (turn.settlesOnly) return { kind: 'applied', instanceIds: [] };
     const answer = turn.isBroadcast ? this.#broadcast(turn) : this.#first(turn);
     const first = answer.kind === 'applied' ? answer.instanceIds[0] : undefined;
@@ -234,7 +236,7 @@ class ApplyPass {
     if (work === null || (scope !== null && this.#isForeign(work, scope, partId))) {
       return { kind: 'refused', error: notCorrelated() };
     }
-    const taken = new Set<string>();
+    let taken = NO_ALIASES;
     for (;;) {
       const advanced = this.#advance.run(work, target.stimulus, partId, taken);
       if (advanced.kind !== 'advanced') return advanced;
@@ -246,7 +248,7 @@ class ApplyPass {
         return { kind: 'accepted', work, stimulus: target.stimulus, result, choice };
       }
       if (isRefusable(target.stimulus)) return this.#onConflict(target, conflict, turn);
-      taken.add(aliasKeyText(conflict.effect));
+      taken = new Set(taken).add(aliasKeyText(conflict.effect));
     }
   }
 

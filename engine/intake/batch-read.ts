@@ -78,7 +78,10 @@ export async function lockSettlements(
 
 /** Of a batch that settles these tasks and nothing else. */
 export function onlyTasks(tasks: readonly TaskForCompletion[]): LockedSettlements {
-  return { ...NOTHING_LOCKED, tasks: new Map(tasks.map((task) => [task.id, task])) };
+  if (tasks.length === 0) return NOTHING_LOCKED;
+  const byId = new Map<string, TaskForCompletion>();
+  for (const task of tasks) byId.set(task.id, task);
+  return { ...NOTHING_LOCKED, tasks: byId };
 }
 
 const NOTHING_LOCKED: LockedSettlements = {
@@ -203,9 +206,12 @@ export class BatchState implements LockedState {
 
   /** Answers whether anything was new to look up. */
   async lock(instanceIds: Iterable<string>): Promise<boolean> {
-    const ids = unique([...instanceIds].filter((id) => !this.#seenInstances.has(id)));
+    const ids: string[] = [];
+    for (const id of instanceIds) {
+      if (!this.#seenInstances.has(id)) ids.push(id);
+      this.#seenInstances.add(id);
+    }
     if (ids.length === 0) return false;
-    for (const id of ids) this.#seenInstances.add(id);
     await this.takeInstances(await lockInstances(this.#runner, ids));
     const missing = ids.filter((id) => !this.instances.has(id));
     if (missing.length > 0) {
@@ -287,8 +293,7 @@ export class BatchState implements LockedState {
   }
 
   async loadModels(deploymentIds: readonly string[]): Promise<void> {
-    for (const id of unique(deploymentIds)) {
-      if (this.models.has(id)) continue;
+    for (const id of unique(deploymentIds.filter((wanted) => !this.models.has(wanted)))) {
       const model = await this.#loadModel(id, this.#runner);
       if (model !== null) this.models.set(id, model);
     }

@@ -6,18 +6,24 @@ import type { PackageModel } from '../../definitions/package-model.ts';
 import type { Snapshot } from '../core/snapshot.ts';
 import { newId } from '../primitives/new-id.ts';
 import { holdInstances, type Receipt } from '../store/external-tasks-settle.ts';
-import { deleteValues, insertValues } from '../store/instance-values.ts';
+import { deleteValues, insertValues, type ValueKey, type ValueRow } from '../store/instance-values.ts';
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../store/outbox.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../store/timers.ts';
 import { deleteAliases, insertAliases } from '../store/turn-aliases.ts';
-import { recordReplies, type InboxKey, type StoredReply } from '../store/turn-inbox.ts';
+import { recordReplies, type InboxKey, type InboxRow, type StoredReply } from '../store/turn-inbox.ts';
 import { deleteInstances } from '../store/turn-instances.ts';
 import {
   insertHistoryEnds,
   raiseInstanceIncidents,
   resolveInstanceIncidents,
 } from '../store/turn-journal.ts';
-import { writeTurns, type HistoryRow, type InstanceWrite, type TurnWrites } from '../store/turn-writes.ts';
+import {
+  hasRows,
+  writeTurns,
+  type HistoryRow,
+  type InstanceWrite,
+  type TurnWrites,
+} from '../store/turn-writes.ts';
 import { withdrawDeliveries, withdrawInstances } from '../store/withdrawals.ts';
 import type { Transaction } from '../store/database.ts';
 import type { Parking, StatementRunner } from '../transport.ts';
@@ -43,7 +49,7 @@ export interface SettledRows {
   readonly outboxIds: readonly string[];
   readonly deadLetterIds: readonly string[];
   readonly triggers: SettledTriggers;
-  readonly inbox: readonly (InboxKey & { readonly instanceId: string })[];
+  readonly inbox: readonly InboxRow[];
 }
 
 export interface WriteOptions {
@@ -83,8 +89,10 @@ export interface Written {
  * Sends all statements one behind the other, and COMMIT behind them, without waiting for answers in between: to the
  * database it is one round trip. They are executed in the order in which they are sent. Where an answer decides how to go
  * on, COMMIT waits for the answers.
+ *
+ * What waits for the answers holds none of the instances: the collector would copy them for as long as the commit takes.
  */
-export async function writeBatch(
+export function writeBatch(
   transaction: Transaction,
   applied: Applied,
   settled: SettledRows,
@@ -93,8 +101,7 @@ export async function writeBatch(
   const changed = [...applied.works.values()].filter((work) => work.hasChanged);
   const sent = sentRows(changed, options);
   const timers = timersOf(changed, settled);
-  const waiting: RememberedInstance[] = [];
-  const main = writeMain(transaction, changed, settled, options, waiting);
+  const { writes: main, waiting } = writeMain(transaction, changed, settled, options);
   const parts = writeParts(transaction, changed);
   const calls = writeCalls(transaction, changed, options.models);
   const aliases = writeAliases(transaction, changed, options.models);
@@ -111,16 +118,17 @@ export async function writeBatch(
   const letters = writeLetters(transaction, deadLetterIds, settledTriggers.letters, options.maxDeadLetters);
   const awaited = parts.concat(aliases, records, withdrawals, triggers.writes, letters.writes);
   if (awaited.length === 0) transaction.commitBehind();
-  await allAnswered(main.concat(calls, others, held, migrations.writes, awaited));
-  return {
-    transports: new Set(sent.outbox.map((row) => row.transport)),
-    earliestTimerMs:
-      timers.inserts.length === 0 ? null : Math.min(...timers.inserts.map((timer) => timer.dueAtMs)),
+  const transports = new Set(sent.outbox.map((row) => row.transport));
+  const earliestTimerMs =
+    timers.inserts.length === 0 ? null : Math.min(...timers.inserts.map((timer) => timer.dueAtMs));
+  return allAnswered(main.concat(calls, others, held, migrations.writes, awaited)).then(async () => ({
+    transports,
+    earliestTimerMs,
     hasSignals: await triggers.hasSignals,
     fetchable: await migrations.fetchable,
     letters: await letters.counts,
     waiting,
-  };
+  }));
 }
 
 /**
@@ -128,11 +136,14 @@ export async function writeBatch(
  * on their way. Of several failures the first that is a cause and not a consequence.
  */
 export async function allAnswered(writes: readonly Promise<unknown>[]): Promise<void> {
-  const answers = await Promise.allSettled(writes);
-  const failures = answers
-    .filter((answer) => answer.status === 'rejected')
-    .map(({ reason }): unknown => reason);
-  if (failures.length > 0) throw failures.find((failure) => !isAborted(failure)) ?? failures[0];
+  try {
+    await Promise.all(writes);
+  } catch {
+    const failures = (await Promise.allSettled(writes))
+      .filter((answer) => answer.status === 'rejected')
+      .map(({ reason }): unknown => reason);
+    throw failures.find((failure) => !isAborted(failure)) ?? failures[0];
+  }
 }
 
 /** SQLSTATE 25P02: refused because a statement before it had failed. */
@@ -140,57 +151,90 @@ function isAborted(failure: unknown): boolean {
   return failure instanceof Error && 'code' in failure && failure.code === '25P02';
 }
 
-/** Rows of instances, inbox, receipts and history, and the tasks that go: one statement. Its answer fills `waiting`. */
+/**
+ * Rows of instances, inbox, receipts and history, and the tasks that go: one statement. `waiting` is whole once the writes
+ * are answered.
+ */
 function writeMain(
   runner: StatementRunner,
   works: readonly InstanceWork[],
   settled: SettledRows,
   options: WriteOptions,
-  waiting: RememberedInstance[],
-): Promise<unknown>[] {
-  const { dropsEnded, keepsHistory, largeValues, valueIds } = options;
-  const kept = works
-    .filter((work) => !(dropsEnded && work.hasEnded))
-    .map((work) => {
-      const written = largeValues.write(snapshotOf(work), valueIds.get(work.origin.id));
-      return { work, written, write: instanceWriteOf(work, written) };
-    });
+): { readonly writes: Promise<unknown>[]; readonly waiting: readonly RememberedInstance[] } {
+  const { dropsEnded, keepsHistory } = options;
+  const gone = dropsEnded ? works.filter((work) => work.hasEnded) : [];
+  const kept = gone.length === 0 ? works : works.filter((work) => !work.hasEnded);
+  const { inserts, updates, newValues, oldValues, waiting } = instanceRowsOf(kept, options);
   const replies = repliesByKey(works);
   const rows: TurnWrites = {
-    inserts: kept.filter(({ work }) => work.isNew).map(({ write }) => write),
-    updates: kept.filter(({ work }) => !work.isNew).map(({ write }) => write),
-    inbox: settled.inbox.map((row) => ({ reply: takeReply(replies, row), ...row })),
+    inserts,
+    updates,
+    inbox: settled.inbox.map((row) => inboxWriteOf(row, takeReply(replies, row))),
     taskIds: settled.taskIds,
     receipts: settled.receipts,
     history: historyOf(works, options),
   };
-  const drops = works
-    .filter((work) => dropsEnded && work.hasEnded && !work.isNew)
-    .map((work) => work.origin.id);
-  const newValues = kept.flatMap(({ written }) => written.inserts);
-  const oldValues = kept.flatMap(({ written }) => written.deletes);
-  const gone = dropsEnded && keepsHistory ? works.filter((work) => work.hasEnded) : [];
+  const drops = gone.filter((work) => !work.isNew).map((work) => work.origin.id);
   const writes: Promise<unknown>[] = [];
-  if (Object.values(rows).some(({ length }: readonly unknown[]) => length > 0)) {
-    const noteWaiting = (writtenBy: string): void => {
-      for (const { work, write } of kept) {
-        const callKeys = callKeysOf(snapshotOf(work));
-        const { id, deploymentId, tenant, module, snapshot, turn } = write;
-        if (callKeys.length > 0)
-          waiting.push({ id, deploymentId, tenant, module, snapshot, turn, writtenBy, callKeys });
-      }
-    };
-    writes.push(writeTurns(runner, rows).then(noteWaiting));
-  }
+  if (hasRows(rows)) writes.push(noteWriter(writeTurns(runner, rows), waiting));
   if (drops.length > 0) writes.push(deleteInstances(runner, drops, keepsHistory));
   if (newValues.length > 0) writes.push(insertValues(runner, newValues));
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
   if (replies.size > 0) writes.push(recordReplies(runner, [...replies.values()]));
-  if (gone.length > 0) {
+  if (gone.length > 0 && keepsHistory) {
     const goneIds = gone.map((work) => work.origin.id);
     writes.push(insertHistoryEnds(runner, goneIds));
   }
-  return writes;
+  return { writes, waiting };
+}
+
+/** Its transaction is known with the answer. */
+type WaitingInstance = RememberedInstance & { writtenBy: string };
+
+async function noteWriter(written: Promise<string>, waiting: readonly WaitingInstance[]): Promise<void> {
+  const writtenBy = await written;
+  for (const instance of waiting) instance.writtenBy = writtenBy;
+}
+
+interface InstanceRows {
+  readonly inserts: InstanceWrite[];
+  readonly updates: InstanceWrite[];
+  readonly newValues: ValueRow[];
+  readonly oldValues: ValueKey[];
+  readonly waiting: WaitingInstance[];
+}
+
+function instanceRowsOf(
+  works: readonly InstanceWork[],
+  { largeValues, valueIds }: WriteOptions,
+): InstanceRows {
+  const rows: InstanceRows = { inserts: [], updates: [], newValues: [], oldValues: [], waiting: [] };
+  for (const work of works) {
+    const { id, deploymentId, tenant, module } = work.origin;
+    const written = largeValues.write(snapshotOf(work), work.isNew ? undefined : valueIds.get(id));
+    (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written));
+    for (const row of written.inserts) rows.newValues.push(row);
+    for (const key of written.deletes) rows.oldValues.push(key);
+    const callKeys = callKeysOf(snapshotOf(work));
+    if (callKeys.length === 0) continue;
+    const { turn } = work;
+    rows.waiting.push({
+      id,
+      deploymentId,
+      tenant,
+      module,
+      snapshot: written.text,
+      turn,
+      writtenBy: '',
+      callKeys,
+    });
+  }
+  return rows;
+}
+
+function inboxWriteOf(row: InboxRow, reply: StoredReply | null): TurnWrites['inbox'][number] {
+  const { tenant, module, channel, dedupKey, instanceId } = row;
+  return { tenant, module, channel, dedupKey, instanceId, reply };
 }
 
 function callKeysOf({ waits }: Snapshot): readonly string[] {
@@ -269,6 +313,8 @@ function writeAliases(
   works: readonly InstanceWork[],
   models: ReadonlyMap<string, PackageModel>,
 ): Promise<unknown>[] {
+  if (works.every((work) => work.aliases.length === 0 && (work.readSnapshot?.aliases.length ?? 0) === 0))
+    return [];
   const rows = works
     .filter((work) => !work.hasEnded && work.aliases.length > 0)
     .flatMap((work) =>
@@ -305,6 +351,7 @@ function writeDeliveries(
 
 /** Asks again for what was withdrawn, so COMMIT waits for it. */
 function writeWithdrawals(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
+  if (!works.some((work) => work.isCancelled || work.withdrawnKeys.length > 0)) return [];
   const cancelledIds = works.filter((work) => work.isCancelled).map((work) => work.origin.id);
   const withdrawn = works
     .filter((work) => !work.isCancelled && work.withdrawnKeys.length > 0)
@@ -324,15 +371,20 @@ interface TimerWrites {
 
 function timersOf(works: readonly InstanceWork[], settled: SettledRows): TimerWrites {
   const inserts: TimerRow[] = [];
+  if (
+    settled.timers.length === 0 &&
+    works.every((work) => work.timersSet === null && work.timersCleared === null)
+  )
+    return { inserts, deletes: [] };
   const deletes = new Map<string, TimerKey>();
   const remove = ({ instanceId, waitId }: TimerKey): void => {
     deletes.set(timerText({ instanceId, waitId }), { instanceId, waitId });
   };
   for (const key of settled.timers) remove(key);
   for (const work of works) {
-    for (const waitId of work.timersCleared) remove({ instanceId: work.origin.id, waitId });
+    for (const waitId of work.timersCleared ?? []) remove({ instanceId: work.origin.id, waitId });
     if (work.hasEnded) continue;
-    for (const [waitId, timer] of work.timersSet)
+    for (const [waitId, timer] of work.timersSet ?? [])
       inserts.push({ instanceId: work.origin.id, waitId, ...timer });
   }
   return { inserts, deletes: [...deletes.values()] };
@@ -347,6 +399,8 @@ function writeTimers(runner: StatementRunner, { inserts, deletes }: TimerWrites)
 
 /** After the timers and the deliveries: what a failed instance has of them is held. */
 function writeIncidents(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
+  if (!works.some((work) => work.snapshot?.status === 'failed' || work.readSnapshot?.status === 'failed'))
+    return [];
   const failed = works.filter(
     (work) => work.snapshot?.status === 'failed' && work.readSnapshot?.status !== 'failed',
   );
@@ -358,7 +412,8 @@ function writeIncidents(runner: StatementRunner, works: readonly InstanceWork[])
   // One that had failed before and stays so may have timers that were set just now.
   const heldIds = works
     .filter(
-      (work) => work.snapshot?.status === 'failed' && (failed.includes(work) || work.timersSet.size > 0),
+      (work) =>
+        work.snapshot?.status === 'failed' && (failed.includes(work) || (work.timersSet?.size ?? 0) > 0),
     )
     .map((work) => work.origin.id);
   if (heldIds.length > 0) writes.push(holdInstances(runner, heldIds, true));

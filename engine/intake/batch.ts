@@ -207,14 +207,13 @@ async function carryRead(attempt: Attempt): Promise<Outcome> {
   return carry(attempt, locked);
 }
 
-async function carryConfirmed(attempt: Attempt, calls: readonly KnownCall[]): Promise<Outcome> {
+function carryConfirmed(attempt: Attempt, calls: readonly KnownCall[]): Promise<Outcome> {
   const { transaction, known } = attempt;
   const confirmations: Promise<unknown>[] = [];
   if (calls.length > 0) confirmations.push(confirmCalls(transaction, calls));
   if (known.keys.length > 0) confirmations.push(confirmNewKeys(transaction, known.keys));
   const outcome = carryRemembered(attempt, calls);
-  await allAnswered([...confirmations, outcome]);
-  return outcome;
+  return confirmations.length === 0 ? outcome : allAnswered([...confirmations, outcome]).then(() => outcome);
 }
 
 async function carryRemembered(attempt: Attempt, calls: readonly KnownCall[]): Promise<Outcome> {
@@ -238,7 +237,8 @@ async function carry(
   if (state.time.wasAsked) options.remembered.timeAsked();
   const { answers, settled, rejectedTaskIds } = sorting.settle(applied);
   if (rejectedTaskIds.length > 0) await graceRejectedTasks(transaction, rejectedTaskIds, options.graceMs);
-  const written = await writeBatch(transaction, applied, settled, {
+  const instances = [...applied.works.values()].filter((work) => work.hasChanged).map(afterTurn);
+  const writing = writeBatch(transaction, applied, settled, {
     models: state.models,
     outboxRowOf: options.outboxRowOf,
     sinks: options.sinks(),
@@ -250,8 +250,8 @@ async function carry(
     valueIds: state.valueIds,
     maxDeadLetters: options.maxDeadLetters,
   });
-  const instances = [...applied.works.values()].filter((work) => work.hasChanged).map(afterTurn);
-  return { answers, written, instances };
+  // Not awaited here, where all that was read and applied would stay alive.
+  return writing.then((written) => ({ answers, written, instances }));
 }
 
 /** Applies, looks up what turned out to be missing, and applies again until nothing is. */

@@ -73,7 +73,10 @@ export function completionHash(settlement: TaskSettlement): Buffer {
 }
 
 function hashOf(head: string, body: Uint8Array | null): Buffer {
-  return sha256(body === null ? head : Buffer.concat([Buffer.from(head), body]));
+  if (body === null) return sha256(head);
+  const whole = Buffer.allocUnsafe(Buffer.byteLength(head) + body.length);
+  whole.set(body, whole.write(head));
+  return sha256(whole);
 }
 
 /** A refusal of the inbound path, as the worker sees it. The task stays. */

@@ -14,6 +14,7 @@ export function instanceOfKey(key: string): string | null {
 
 /** The part of the instance's snapshot from which the key's call or send came; null: none. */
 export function partOfKey(key: string): number | null {
+  if (!key.includes('.')) return null;
   const digits = implicitKey.exec(key)?.[2];
   const partId = digits === undefined ? null : Number(digits);
   return partId !== null && partId <= MAX_PART_ID ? partId : null;

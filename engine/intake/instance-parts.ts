@@ -38,7 +38,8 @@ export class InstanceParts {
   readonly areAllKnown: boolean;
   readonly #read: ReadonlyMap<number, StoredPart>;
   readonly #mayBeStored: boolean;
-  readonly #present = new Map<number, Part>();
+  /** Null until there is one. */
+  #present: Map<number, Part> | null = null;
 
   /** `snapshot` null: the instance is started by this batch, so none of its parts is stored. */
   constructor(snapshot: Snapshot | null, read: PartsRead | null) {
@@ -46,12 +47,12 @@ export class InstanceParts {
     this.#mayBeStored = snapshot !== null && hasParts(snapshot);
     this.areAllKnown = areAll || !this.#mayBeStored;
     this.#read = parts;
-    for (const [id, { part }] of parts) this.#present.set(id, part);
+    for (const { part } of parts.values()) this.#put(part);
   }
 
   /** The parts of the choice that exist and are known, in the order of their ids. */
   chosen(choice: PartChoice): readonly Part[] {
-    if (choice === null) return [];
+    if (choice === null || this.#present === null) return [];
     if (choice === 'all') return [...this.#present.values()].sort((left, right) => left.id - right.id);
     const part = this.#present.get(choice);
     return part === undefined ? [] : [part];
@@ -59,8 +60,12 @@ export class InstanceParts {
 
   /** What a turn made of the parts that it was given: those that are missing are gone, others are new. */
   replace(choice: PartChoice, parts: readonly Part[]): void {
-    for (const { id } of this.chosen(choice)) this.#present.delete(id);
-    for (const part of parts) this.#present.set(part.id, part);
+    for (const { id } of this.chosen(choice)) this.#present?.delete(id);
+    for (const part of parts) this.#put(part);
+  }
+
+  #put(part: Part): void {
+    (this.#present ??= new Map()).set(part.id, part);
   }
 
   /** The instance has ended and something may be stored of it. */
@@ -70,20 +75,20 @@ export class InstanceParts {
 
   /** Some were read or made. */
   get areAny(): boolean {
-    return this.#present.size + this.#read.size > 0;
+    return (this.#present?.size ?? 0) + this.#read.size > 0;
   }
 
   writes(instanceId: string): PartWrites {
     const inserts: PartWrite[] = [];
     const updates: PartWrite[] = [];
-    for (const [partId, part] of this.#present) {
+    for (const [partId, part] of this.#present ?? []) {
       const read = this.#read.get(partId);
       if (read?.part === part) continue;
       const write = { instanceId, partId, isOpen: part.scopes.length > 0, data: encodePart(part) };
       if (read === undefined) inserts.push(write);
       else if (read.text !== write.data) updates.push(write);
     }
-    const deletes = [...this.#read.keys()].filter((partId) => !this.#present.has(partId));
+    const deletes = [...this.#read.keys()].filter((partId) => this.#present?.has(partId) !== true);
     return { inserts, updates, deletes: deletes.map((partId) => ({ instanceId, partId })) };
   }
 }

@@ -5,6 +5,7 @@
  *    leave no trace in the writes.
  * W2 `snapshot` holds no parts: those that the batch has read or made are in `parts`, and each turn is given
  *    the ones that it needs (S6 of `engine/core/snapshot.ts`).
+ * W3 Maps and sets are null until they have had an entry: most instances need none of them.
  */
 import type { Value } from '../../definitions/value.ts';
 import type { AliasEffect, Effect, HistoryEffect, SendEffect } from '../core/effect.ts';
@@ -44,12 +45,12 @@ export class InstanceWork {
   readonly sends: SendEffect[] = [];
   readonly withdrawnKeys: string[] = [];
   /** By idempotency key: calls sent by earlier commits, whose rows go with the instance to another deployment. */
-  readonly migratedCalls = new Map<string, MigratedCallEffect>();
-  readonly timersSet = new Map<number, { elementId: string; dueAtMs: number; partId: number | null }>();
-  readonly timersCleared = new Set<number>();
+  migratedCalls: Map<string, MigratedCallEffect> | null = null;
+  timersSet: Map<number, { elementId: string; dueAtMs: number; partId: number | null }> | null = null;
+  timersCleared: Set<number> | null = null;
   readonly aliases: AliasEffect[] = [];
   /** Other deployments whose processes it has called. */
-  readonly calls = new Set<string>();
+  calls: Set<string> | null = null;
   readonly parts: InstanceParts;
   /** What it has thrown, for everyone else. */
   readonly signals: Extract<Effect, { readonly kind: 'signalThrown' }>[] = [];
@@ -135,20 +136,22 @@ export class InstanceWork {
         this.#withdraw(effect.idempotencyKey);
         return;
       case 'timerSet':
-        this.timersSet.set(effect.waitId, {
+        (this.timersSet ??= new Map()).set(effect.waitId, {
           elementId: effect.elementId,
           dueAtMs: effect.dueAtMs,
           partId: effect.partId,
         });
         return;
       case 'timerCleared':
-        if (!this.timersSet.delete(effect.waitId)) this.timersCleared.add(effect.waitId);
+        if (this.timersSet?.delete(effect.waitId) !== true)
+          (this.timersCleared ??= new Set()).add(effect.waitId);
         return;
       case 'aliasSet':
         this.aliases.push(effect);
         return;
       case 'deploymentCalled':
-        if (effect.deploymentId !== this.origin.deploymentId) this.calls.add(effect.deploymentId);
+        if (effect.deploymentId !== this.origin.deploymentId)
+          (this.calls ??= new Set()).add(effect.deploymentId);
         return;
       case 'callMigrated':
         this.#migrateCall(effect);
@@ -175,14 +178,14 @@ export class InstanceWork {
     const sentHere = this.sends.findIndex((send) => send.idempotencyKey === idempotencyKey);
     if (sentHere >= 0) this.sends.splice(sentHere, 1);
     else this.withdrawnKeys.push(idempotencyKey);
-    this.migratedCalls.delete(idempotencyKey);
+    this.migratedCalls?.delete(idempotencyKey);
   }
 
   #migrateCall(effect: MigratedCallEffect): void {
     const { idempotencyKey, deploymentId, processId, elementId, terminalWait } = effect;
     const index = this.sends.findIndex((send) => send.idempotencyKey === idempotencyKey);
     const send = this.sends[index];
-    if (send === undefined) this.migratedCalls.set(idempotencyKey, effect);
+    if (send === undefined) (this.migratedCalls ??= new Map()).set(idempotencyKey, effect);
     else this.sends[index] = { ...send, deploymentId, processId, elementId, terminalWait };
   }
 

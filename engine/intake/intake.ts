@@ -66,6 +66,9 @@ export interface IntakeOptions {
 
 const noSinks: DirectSinks = new Map();
 
+/** The usual labels of `sutra_messages_total`. */
+const APPLIED = Object.freeze({ outcome: 'applied' });
+
 /** Turns a batch. Beyond, batches only grow slower; measured with the order benchmark. */
 const maxBatch = 256;
 
@@ -173,9 +176,8 @@ export class Intake
     // Decoding is the dearer part of a refusal.
     this.admit();
     try {
-      const prepared = this.#prepare(route, delivery);
-      const answer = await this.#count(this.#queue.submit(prepared.request));
-      return this.#outcome(answer, prepared.ackMode);
+      const { request, ackMode } = this.#prepare(route, delivery);
+      return this.#outcome(await this.#queue.submit(request), ackMode);
     } catch (refusal) {
       throw await this.deadLetters.keep(route, delivery, refusal);
     }
@@ -186,21 +188,19 @@ export class Intake
     this.admit();
     const { tenant, module, channel } = route;
     const message = withKey(this.#decode(route, delivery), null);
-    const answer = await this.#count(
-      this.#queue.submit({
-        shardKey: instanceId,
-        ...{ dedup: null, settles: null, isBroadcast: false },
-        targets: [
-          {
-            ...{ kind: 'instance', instanceId, scope: { tenant, module } },
-            stimulus: {
-              ...{ kind: 'message', channel: channel.name, key: null, aliases: [] },
-              ...{ isAddressed: true, message },
-            },
+    const answer = await this.#queue.submit({
+      shardKey: instanceId,
+      ...{ dedup: null, settles: null, isBroadcast: false },
+      targets: [
+        {
+          ...{ kind: 'instance', instanceId, scope: { tenant, module } },
+          stimulus: {
+            ...{ kind: 'message', channel: channel.name, key: null, aliases: [] },
+            ...{ isAddressed: true, message },
           },
-        ],
-      }),
-    );
+        },
+      ],
+    });
     return this.#outcome(answer, channel.ackMode);
   }
 
@@ -226,7 +226,8 @@ export class Intake
   }
 
   #complete(completion: TaskCompletion, shardKey: string): Promise<TaskCompleted> {
-    return this.#settle({ kind: 'task', ...completion }, shardKey);
+    const { taskId, workerId, lockToken, completionId, result } = completion;
+    return this.#settle({ kind: 'task', taskId, workerId, lockToken, completionId, result }, shardKey);
   }
 
   async #settle(settles: TaskSettlement, shardKey: string): Promise<TaskCompleted> {
@@ -240,9 +241,16 @@ export class Intake
         throw busyError(taskId);
       case 'applied':
       case 'duplicate':
-      case 'replayed':
+      case 'replayed': {
         if (answer.task === null) break;
-        return { outcome: answer.kind === 'duplicate' ? 'DUPLICATE' : 'ACCEPTED', ...answer.task };
+        const { channel, instanceId } = answer.task;
+        return {
+          outcome: answer.kind === 'duplicate' ? 'DUPLICATE' : 'ACCEPTED',
+          taskId,
+          channel,
+          instanceId,
+        };
+      }
       case 'gone':
       case 'previewed':
         break;
@@ -385,6 +393,8 @@ export class Intake
   }
 
   #outcome(answer: TurnAnswer, ackMode: InboundOutcome['ackMode']): InboundOutcome {
+    const labels = answer.kind === 'applied' ? APPLIED : { outcome: answer.kind };
+    this.#options.meter.add('sutra_messages_total', 1, labels);
     if (answer.kind === 'refused') throw answer.error;
     if (answer.kind === 'duplicate') {
       return {
@@ -425,12 +435,6 @@ export class Intake
     // A reply that is not kept beside this key belongs to an earlier message.
     const hasReplied = state.reply !== null;
     return outcomeOf(state, false) ?? this.#watch.watch(instanceId, holdMs, signal, !hasReplied);
-  }
-
-  async #count(answer: Promise<TurnAnswer>): Promise<TurnAnswer> {
-    const settled = await answer;
-    this.#options.meter.add('sutra_messages_total', 1, { outcome: settled.kind });
-    return settled;
   }
 }
 

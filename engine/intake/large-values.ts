@@ -13,9 +13,11 @@ import type { Value } from '../../definitions/value.ts';
 import {
   decodeLargeValue,
   encodeSnapshot,
+  NO_VALUE_IDS,
   parseSnapshot,
   restoreValues,
   valueIds,
+  type StoredSnapshot,
 } from '../core/snapshot-codec.ts';
 import type { Snapshot } from '../core/snapshot.ts';
 import { readValues, type ValueKey, type ValueRow } from '../store/instance-values.ts';
@@ -48,8 +50,6 @@ export interface WrittenSnapshot {
   readonly deletes: readonly ValueKey[];
 }
 
-const none: ReadonlySet<string> = new Set();
-
 export class LargeValues {
   readonly #ids = new WeakMap<object, string>();
   /** By id, the one used longest ago first. */
@@ -61,10 +61,15 @@ export class LargeValues {
     runner: StatementRunner,
     rows: readonly StoredText[],
   ): Promise<ReadonlyMap<string, ReadSnapshot>> {
-    const stored = rows.map(({ id, snapshot: text }) => {
+    const read = new Map<string, ReadSnapshot>();
+    const stored: { instanceId: string; snapshot: StoredSnapshot; ids: ReadonlySet<string> }[] = [];
+    for (const { id, snapshot: text } of rows) {
       const snapshot = parseSnapshot(text);
-      return { instanceId: id, snapshot, ids: valueIds(snapshot) };
-    });
+      const ids = valueIds(snapshot);
+      if (ids.size === 0) read.set(id, { snapshot, valueIds: ids });
+      else stored.push({ instanceId: id, snapshot, ids });
+    }
+    if (stored.length === 0) return read;
     const values = new Map<string, Value>();
     const missing = stored.flatMap(({ instanceId, ids }) =>
       [...ids].filter((id) => !this.#find(id, values)).map((id) => ({ instanceId, id })),
@@ -75,38 +80,34 @@ export class LargeValues {
       this.#remember(id, value, data.length);
     }
     const find = (id: string): Value => values.get(id) ?? decodeLargeValue(undefined, id);
-    return new Map(
-      stored.map(({ instanceId, snapshot, ids }) => [
-        instanceId,
-        { snapshot: restoreValues(snapshot, find), valueIds: ids },
-      ]),
-    );
+    for (const { instanceId, snapshot, ids } of stored)
+      read.set(instanceId, { snapshot: restoreValues(snapshot, find), valueIds: ids });
+    return read;
   }
 
   /** @param known the ids of the values that are stored for the instance */
-  write(snapshot: Snapshot, known: ReadonlySet<string> = none): WrittenSnapshot {
+  write(snapshot: Snapshot, known: ReadonlySet<string> = NO_VALUE_IDS): WrittenSnapshot {
     const { instanceId } = snapshot;
-    const kept = new Map<string, Value>();
-    const texts = new Map<string, string>();
+    const named: { readonly id: string; readonly value: Value; readonly text: string | null }[] = [];
     const text = encodeSnapshot(snapshot, {
       idOf: (value) => {
         const id = typeof value === 'object' && value !== null ? this.#ids.get(value) : undefined;
         if (id === undefined) return null;
-        kept.set(id, value);
+        named.push({ id, value, text: null });
         return id;
       },
       keep: (value, valueText) => {
         const id = createHash('sha256').update(valueText).digest('base64url');
-        kept.set(id, value);
-        texts.set(id, valueText);
+        named.push({ id, value, text: valueText });
         this.#remember(id, value, valueText.length);
         return id;
       },
     });
-    if (kept.size === 0 && known.size === 0) return { text, inserts: [], deletes: [] };
-    const inserts = [...kept]
-      .filter(([id]) => !known.has(id))
-      .map(([id, value]) => ({ instanceId, id, data: texts.get(id) ?? encodeValue(value) }));
+    if (named.length === 0 && known.size === 0) return { text, inserts: [], deletes: [] };
+    const kept = new Map(named.map((each) => [each.id, each]));
+    const inserts = [...kept.values()]
+      .filter(({ id }) => !known.has(id))
+      .map(({ id, value, text: data }) => ({ instanceId, id, data: data ?? encodeValue(value) }));
     const deletes = [...known].filter((id) => !kept.has(id)).map((id) => ({ instanceId, id }));
     return { text, inserts, deletes };
   }

@@ -17,19 +17,21 @@ export interface MigrationWrites {
   readonly fetchable: Promise<ReadonlyMap<string, number>>;
 }
 
+const NONE: MigrationWrites = { writes: [], fetchable: Promise.resolve(new Map()) };
+
 /** Sends its statements at once, in this order, and waits for none. `works`: those that have changed. */
 export function writeMigrations(
   runner: StatementRunner,
   works: readonly InstanceWork[],
   models: ReadonlyMap<string, PackageModel>,
 ): MigrationWrites {
+  if (works.every((work) => work.migratedCalls === null && work.readSnapshot?.status !== 'failed'))
+    return NONE;
   // Of an ended instance there are none: its calls were withdrawn.
-  const calls = works
-    .filter((work) => work.migratedCalls.size > 0)
-    .flatMap((work) => migratedCalls(work, models));
+  const calls = works.flatMap((work) => migratedCalls(work, models));
   const failures = works.flatMap(movedFailure);
   const writes: Promise<unknown>[] = [];
-  let fetchable: Promise<ReadonlyMap<string, number>> = Promise.resolve(new Map());
+  let { fetchable } = NONE;
   if (calls.length > 0) {
     writes.push(migrateOutboxRows(runner, calls));
     fetchable = migrateTasks(runner, calls);
@@ -43,7 +45,7 @@ export function writeMigrations(
 }
 
 function migratedCalls(work: InstanceWork, models: ReadonlyMap<string, PackageModel>): MigratedCall[] {
-  return [...work.migratedCalls.values()].map((call) => {
+  return [...(work.migratedCalls?.values() ?? [])].map((call) => {
     const { idempotencyKey, deploymentId, processId, elementId, terminalWait } = call;
     const identity = models.get(deploymentId)?.identity;
     if (identity === undefined) throw new Error(`deployment ${deploymentId} is not loaded`);

@@ -31,6 +31,10 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
     }
     const encoded = encodeBody(send.contentType, send.body);
     const task = channel?.task ?? null;
+    const policy = {
+      lockDurationMs: task?.lockDurationMs ?? null,
+      retryTimeoutMs: task?.retryTimeoutMs ?? null,
+    };
     return {
       id: newId(),
       transport,
@@ -49,11 +53,7 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
       expectsAnswer: send.expectsAnswer,
       retries: task?.retries ?? externalTask.retries,
       priority: send.priority,
-      policy: {
-        lockDurationMs: task?.lockDurationMs ?? null,
-        retryTimeoutMs: task?.retryTimeoutMs ?? null,
-        ...terminalPolicyOf(send.terminalWait),
-      },
+      policy: send.terminalWait === null ? policy : { ...policy, ...terminalPolicyOf(send.terminalWait) },
       deadlineMs: send.deadlineMs,
     };
   };

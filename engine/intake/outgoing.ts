@@ -46,6 +46,7 @@ export function park(
   direct: SentRows['direct'],
   parkings: Parking[],
 ): Promise<void>[] {
+  if (direct.size === 0) return [];
   const failed = works.filter((work) => work.snapshot?.status === 'failed').map((work) => work.origin.id);
   const begun = [...direct].map(([sink, rows]) => sink.park(runner, rows, new Set(failed)));
   parkings.push(...begun);

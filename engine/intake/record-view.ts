@@ -63,6 +63,7 @@ export class RecordView {
    * way, and takes none of them then.
    */
   accept(tenant: string, effects: readonly Effect[]): readonly RecordRequest[] {
+    if (!effects.some(({ kind }) => kind === 'recordWritten')) return [];
     const writes = effects
       .filter((effect) => effect.kind === 'recordWritten')
       .map(({ store, key, value }) => ({ tenant, store, key, value }));
@@ -80,6 +81,7 @@ export class RecordView {
 
   /** The turn under way is applied. */
   keep(): void {
+    if (this.#pending.size === 0) return;
     for (const [text, write] of this.#pending) this.#kept.set(text, write);
     this.drop();
   }

@@ -37,9 +37,9 @@ export function planMessage(
   if (starts.length === 0)
     return { starts, targets: waitTargets(route, message, budget), isBroadcast: false };
   const isBroadcast = starts.length > 1;
-  const resumed =
-    !isBroadcast && starts[0]?.resumesFirst === true ? keyedTargets(route, message, budget) : [];
-  return { starts, targets: [...resumed, ...startTargets(route, starts, message, replyTo)], isBroadcast };
+  const started = startTargets(route, starts, message, replyTo);
+  if (isBroadcast || starts[0]?.resumesFirst !== true) return { starts, targets: started, isBroadcast };
+  return { starts, targets: [...keyedTargets(route, message, budget), ...started], isBroadcast };
 }
 
 /** What this message starts; more than one only on a broadcast channel. */

@@ -10,6 +10,7 @@ import { expectCount, WriteConflict } from './write-conflict.ts';
 
 /** Of an ended instance nothing is kept: its parts are of use to a running one only. */
 export function writeParts(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
+  if (!works.some(({ parts }) => parts.areAny || parts.mayBeStored)) return [];
   const changes = works
     .filter((work) => !work.hasEnded && work.parts.areAny)
     .map((work) => work.parts.writes(work.origin.id));
@@ -41,9 +42,11 @@ export function writeCalls(
     const process = models.get(deploymentId)?.processes.get(origin.processId);
     return process !== undefined && mayCall(process);
   };
-  const calls = works
-    .filter((work) => !work.hasEnded && mayCallBy(work.origin.deploymentId, work))
-    .flatMap((work) => [...work.calls].map((deploymentId) => ({ instanceId: work.origin.id, deploymentId })));
+  const calls: Parameters<typeof insertCalls>[1][number][] = [];
+  for (const work of works) {
+    if (work.calls === null || work.hasEnded || !mayCallBy(work.origin.deploymentId, work)) continue;
+    for (const deploymentId of work.calls) calls.push({ instanceId: work.origin.id, deploymentId });
+  }
   const done = works.filter((work) => {
     if (work.readSnapshot === null) return false;
     const callsNow = mayCallBy(work.origin.deploymentId, work);

@@ -29,6 +29,8 @@ export interface TriggerWrites {
   readonly hasSignals: Promise<boolean>;
 }
 
+const NO_SIGNALS = Promise.resolve(false);
+
 /** Sends its statements at once, in this order, and waits for none. `works`: those that have changed. */
 export function writeTriggers(
   runner: StatementRunner,
@@ -36,7 +38,7 @@ export function writeTriggers(
   settled: SettledTriggers,
 ): TriggerWrites {
   const { begun, ended } = waitChanges(works);
-  const thrown = works.filter((work) => work.signals.length > 0).flatMap(thrownBy);
+  const throwers = works.filter((work) => work.signals.length > 0);
   const repaired = works.filter(wasFailed);
   const repairedIds = repaired.filter((work) => !work.hasEnded).map(({ origin }) => origin.id);
   const endedIds = repaired.filter((work) => work.hasEnded).map(({ origin }) => origin.id);
@@ -53,10 +55,13 @@ export function writeTriggers(
   counted(movedTimers, () => moveStartTimers(runner, movedTimers), 'start timers to move');
   if (endedIds.length > 0) writes.push(dropHeldSignalDeliveries(runner, endedIds));
   const due: Promise<number>[] = [];
-  if (thrown.length > 0) {
-    due.push(throwSignals(runner, thrown).then(({ instances, starts }) => instances + starts));
+  if (throwers.length > 0) {
+    due.push(
+      throwSignals(runner, throwers.flatMap(thrownBy)).then(({ instances, starts }) => instances + starts),
+    );
   }
   if (repairedIds.length > 0) due.push(releaseSignalDeliveries(runner, repairedIds));
+  if (due.length === 0) return { writes, hasSignals: NO_SIGNALS };
   const hasSignals = Promise.all(due).then((counts) => counts.some((count) => count > 0));
   // Whoever waits for the writes meets the failure there.
   hasSignals.catch(() => undefined);

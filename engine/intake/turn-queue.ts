@@ -127,11 +127,11 @@ export class TurnQueue implements Service {
    * Resolves when the commit that carries the turn is durable, or the turn is refused.
    * @throws EngineError SUTRA.INTAKE.CAPACITY, SUTRA.INTAKE.STOPPING: the turn was not taken.
    */
-  async submit(request: TurnRequest): Promise<TurnAnswer> {
-    const isContinuing = isOfBegunWork(request);
-    this.#admit(isContinuing);
-    this.#inFlight += 1;
+  submit(request: TurnRequest): Promise<TurnAnswer> {
     return new Promise<TurnAnswer>((resolve, reject) => {
+      const isContinuing = isOfBegunWork(request);
+      this.#admit(isContinuing);
+      this.#inFlight += 1;
       this.#push({
         request,
         shardKey: request.shardKey,

@@ -10,6 +10,7 @@ import { EngineError } from '../../config/engine-error.ts';
 import { instantText } from '../primitives/instant-text.ts';
 import type { Receipt, TaskForCompletion } from '../store/external-tasks-settle.ts';
 import { taskRefusal } from '../store/external-tasks-verdict.ts';
+import type { InboxKey, InboxRow } from '../store/turn-inbox.ts';
 import type { Applied, ReadyTurn } from './batch-apply.ts';
 import { timerText, type LockedSettlements } from './batch-read.ts';
 import type { SettledRows } from './batch-write.ts';
@@ -93,6 +94,7 @@ export class TurnSorting {
     const [target] = turn.targets;
     if (target?.kind === 'instance' && migrationTargetOf(target) !== null)
       this.#migrated.add(target.instanceId);
+    if (settles?.kind === 'task') return this.#prepareCompletion(turn, settles, index, nowMs);
     const plain: ReadyTurn = {
       index,
       targets: turn.targets,
@@ -103,10 +105,9 @@ export class TurnSorting {
       settlesDelivery: settles !== null && settles.kind !== 'deadLetter',
       partId: settles?.kind === 'timer' ? (this.#locked.timers.get(timerText(settles)) ?? null) : null,
       cause: turn.cause ?? null,
-      ...(turn.isDry === true ? { isDry: turn.isDry } : {}),
+      isDry: turn.isDry === true,
     };
     if (settles === null) return plain;
-    if (settles.kind === 'task') return this.#prepareCompletion(turn, settles, index, nowMs);
     const { key, holds } = this.#rowOf(settles);
     const isTaken = settles.kind === 'deadLetter' && this.#takenLetters.has(key);
     if (holds && !isTaken) {
@@ -180,6 +181,7 @@ export class TurnSorting {
         settlesDelivery: true,
         partId: null,
         cause: taskEntry(task, settles),
+        isDry: false,
       };
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
@@ -200,7 +202,7 @@ export class TurnSorting {
     const outboxIds: string[] = [];
     const deadLetterIds: string[] = [];
     const triggers = new TriggerOutcomes(this.#locked, this.#nowMs);
-    const inbox: (NonNullable<ReadyTurn['dedup']> & { instanceId: string })[] = [];
+    const inbox: InboxRow[] = [];
     const answers = this.#turns.map((turn, index): TurnAnswer => {
       const early = this.#answers.get(index);
       if (early !== undefined) return early;
@@ -226,7 +228,7 @@ export class TurnSorting {
       if (result.kind === 'duplicate')
         return { kind: 'duplicate', instanceId: result.instanceId, key: dedup, task: facts };
       const recordedFor = result.instanceIds[0] ?? task?.instanceId;
-      if (dedup !== null && recordedFor !== undefined) inbox.push({ instanceId: recordedFor, ...dedup });
+      if (dedup !== null && recordedFor !== undefined) inbox.push(inboxRowOf(dedup, recordedFor));
       return { kind: 'applied', instances: instancesOf(result.instanceIds, applied), task: facts };
     });
     return {
@@ -259,6 +261,10 @@ export class TurnSorting {
     }
     return { kind: 'refused', error };
   }
+}
+
+function inboxRowOf({ tenant, module, channel, dedupKey }: InboxKey, instanceId: string): InboxRow {
+  return { tenant, module, channel, dedupKey, instanceId };
 }
 
 function instancesOf(ids: readonly string[], applied: Applied): InstanceAfterTurn[] {
@@ -303,22 +309,21 @@ function taskEntry(
 ): JournalEntry {
   const { lastError } = task;
   const fault = failure ?? bpmnError;
-  return {
-    event: fault === undefined ? 'taskCompleted' : failure === undefined ? 'taskBpmnError' : 'taskFailed',
-    elementId: task.elementId,
-    detail: {
-      taskId: task.id,
-      channel: task.channel,
-      workerId: task.lockOwner,
-      attempts: task.generation,
-      parkedAt: instantText(task.createdAt),
-      lockedAt: task.lockedAt === null ? null : instantText(task.lockedAt),
-      ...(completionId === null ? {} : { completionId }),
-      // Of the attempts before: of several failures the last one.
-      ...(lastError === null ? {} : { lastError: cutText(lastError) }),
-      ...(fault === undefined ? {} : { code: fault.code }),
-    },
+  const detail: Record<string, unknown> = {
+    taskId: task.id,
+    channel: task.channel,
+    workerId: task.lockOwner,
+    attempts: task.generation,
+    parkedAt: instantText(task.createdAt),
+    lockedAt: task.lockedAt === null ? null : instantText(task.lockedAt),
   };
+  if (completionId !== null) detail['completionId'] = completionId;
+  // Of the attempts before: of several failures the last one.
+  if (lastError !== null) detail['lastError'] = cutText(lastError);
+  if (fault !== undefined) detail['code'] = fault.code;
+  const event =
+    fault === undefined ? 'taskCompleted' : failure === undefined ? 'taskBpmnError' : 'taskFailed';
+  return { event, elementId: task.elementId, detail };
 }
 
 /** What the commit made of an instance. */

@@ -22,20 +22,3 @@ export class TurnTime {
     return this.#wasAsked && this.readMs === null;
   }
 }
-
-interface Timed {
-  readonly time: TurnTime;
-}
-
-/** One for all, so that they share a hidden class. Own and enumerable, so that a copy has the time too. */
-const NOW: PropertyDescriptor = {
-  enumerable: true,
-  get(this: Timed) {
-    return this.time.nowMs;
-  },
-};
-
-/** Gives the object a `nowMs` that asks for the time only when it is read. */
-export function withNow<Context extends Timed>(context: Context): Context & { readonly nowMs: number } {
-  return Object.defineProperty(context, 'nowMs', NOW) as Context & { readonly nowMs: number };
-}

@@ -9,15 +9,15 @@ import { EngineError } from '../../config/engine-error.ts';
 import type { CostLimits } from '../../definitions/feel.ts';
 import { advance } from '../core/advance.ts';
 import type { AdvanceResult } from '../core/effect.ts';
-import type { Stimulus } from '../core/stimulus.ts';
+import type { AdvanceContext, RecordReader, Stimulus } from '../core/stimulus.ts';
 import type { RecordRequest } from '../store/data-records.ts';
 import type { BatchNeeds } from './batch-needs.ts';
 import { calledIn, type CallTargets } from './call-targets.ts';
 import type { PartChoice } from './instance-parts.ts';
-import type { InstanceWork } from './instance-work.ts';
+import type { InstanceOrigin, InstanceWork } from './instance-work.ts';
 import { refusedChannels, refusedTarget, type MigrationState } from './migration-target.ts';
 import type { RecordView } from './record-view.ts';
-import { withNow, type TurnTime } from './turn-time.ts';
+import type { TurnTime } from './turn-time.ts';
 
 export interface AdvanceState extends MigrationState {
   readonly time: TurnTime;
@@ -34,6 +34,33 @@ export type Advanced =
     }
   | { readonly kind: 'busy' }
   | { readonly kind: 'refused'; readonly error: EngineError };
+
+/** Asks for the time only when `nowMs` is read. */
+class TurnContext implements AdvanceContext {
+  readonly instanceId: string;
+  readonly deploymentId: string;
+  readonly costLimits: CostLimits;
+  readonly channels: AdvanceContext['channels'];
+  readonly calls: CallTargets;
+  readonly records: RecordReader;
+  readonly takenAliases: ReadonlySet<string>;
+  readonly #time: TurnTime;
+
+  constructor(origin: InstanceOrigin, state: AdvanceState, records: RecordView, taken: ReadonlySet<string>) {
+    this.instanceId = origin.id;
+    this.deploymentId = origin.deploymentId;
+    this.costLimits = state.costLimits;
+    this.channels = state.calls.channelsOf(origin.deploymentId);
+    this.calls = state.calls;
+    this.records = records.reader(origin.tenant);
+    this.takenAliases = taken;
+    this.#time = state.time;
+  }
+
+  get nowMs(): number {
+    return this.#time.nowMs;
+  }
+}
 
 export class WorkAdvance {
   readonly #state: AdvanceState;
@@ -99,8 +126,8 @@ export class WorkAdvance {
     choice: PartChoice,
     takenAliases: ReadonlySet<string>,
   ): AdvanceResult | EngineError {
-    const { deploymentId, processId, id, tenant } = work.origin;
-    const { calls, models, time, costLimits } = this.#state;
+    const { deploymentId, processId } = work.origin;
+    const { calls, models } = this.#state;
     const refused = refusedTarget(work.origin, stimulus, this.#state);
     if (refused !== null) return refused;
     const process = calls.get(deploymentId, processId);
@@ -109,16 +136,7 @@ export class WorkAdvance {
     for (const called of snapshot === null ? [] : calledIn(snapshot)) {
       if (!models.has(called)) return deploymentMissing(called, null);
     }
-    const context = withNow({
-      instanceId: id,
-      deploymentId,
-      time,
-      costLimits,
-      channels: calls.channelsOf(deploymentId),
-      calls,
-      records: this.#records.reader(tenant),
-      takenAliases,
-    });
+    const context = new TurnContext(work.origin, this.#state, this.#records, takenAliases);
     try {
       const result = advance(process, snapshot, stimulus, context);
       if (stimulus.kind !== 'migrate' || snapshot === null || result.kind !== 'advanced') return result;

@@ -39,19 +39,26 @@ export class OpenTransaction implements Transaction {
     this.#host = host;
   }
 
-  async run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> {
-    if (this.#isSettled) throw new TypeError(`${statement.name} was run after its transaction had settled`);
+  /** Not `async`: its frame would keep the values until they are answered. */
+  run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> {
+    if (this.#isSettled)
+      return Promise.reject(new TypeError(`${statement.name} was run after its transaction had settled`));
     try {
       // When it fails, the statement behind it does.
       if (!this.#hasBegun) void this.#control(BEGIN);
       this.#hasBegun = true;
-      return (await this.#add<Row>(statement, values)).rows;
+      return this.#add<Row>(statement, values).then(rowsOf, this.#failed);
     } catch (error) {
       // Also what could not be sent: a commit on its way behind would make the rest durable.
       this.#failure ??= { error };
-      throw asStoreError(error, this.#outcome());
+      return Promise.resolve(error).then(this.#failed);
     }
   }
+
+  readonly #failed = (error: unknown): never => {
+    this.#failure ??= { error };
+    throw asStoreError(error, this.#outcome());
+  };
 
   commitBehind(): void {
     if (this.#isSettled || !this.#hasBegun || this.#failure !== null) return;
@@ -120,4 +127,8 @@ export class OpenTransaction implements Transaction {
     this.#trip?.send();
     this.#trip = null;
   }
+}
+
+function rowsOf<Row>({ rows }: StatementAnswer<Row>): Row[] {
+  return rows;
 }

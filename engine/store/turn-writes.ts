@@ -254,13 +254,24 @@ const NARROWER = [
  * Answers the id of the transaction, which the rows now have as their `xmin`.
  * Rejects with an error of which `isWriteConflict` is true when a row was not as this transaction had found it.
  */
-export async function writeTurns(runner: StatementRunner, writes: TurnWrites): Promise<string> {
+export function writeTurns(runner: StatementRunner, writes: TurnWrites): Promise<string> {
   const statement = NARROWER.find((narrower) => fits(narrower, writes)) ?? WRITE_TURNS;
   const values: unknown[] = [];
   for (const each of statement.clauses) values.push(...each.values(statement.form, writes));
-  const [answer] = await runner.run<{ readonly writtenBy: string }>(statement, values);
-  if (answer === undefined) throw new Error(`${statement.name} answered no row`);
+  return runner.run<Answer>(statement, values).then(writerOf);
+}
+
+interface Answer {
+  readonly writtenBy: string;
+}
+
+function writerOf([answer]: readonly Answer[]): string {
+  if (answer === undefined) throw new Error('the statement that writes turns answered no row');
   return answer.writtenBy;
+}
+
+export function hasRows(writes: TurnWrites): boolean {
+  return WRITE_TURNS.clauses.some((each) => each.rowsOf(writes).length > 0);
 }
 
 function fits({ form, clauses }: Writing, writes: TurnWrites): boolean {
