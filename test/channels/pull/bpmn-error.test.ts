@@ -45,7 +45,7 @@ const files = packageFiles({
       'calling',
       `<callActivity id="calling" calledElement="called"/>${catching('calling', 'DECLINED')}`,
     ),
-    forked: `${start('forked')}<parallelGateway id="fork"/>${work('forked-work')}${catching('work-it', 'DECLINED')}<userTask id="other"/><boundaryEvent id="soon" attachedToRef="other"><timerEventDefinition id="soon-timer"><timeDuration>PT0.01S</timeDuration></timerEventDefinition></boundaryEvent><endEvent id="boom"><errorEventDefinition id="boom-error" errorRef="e-OTHER"/></endEvent><endEvent id="end"/>${flows('start -> fork', 'fork -> work-it', 'fork -> other', 'other -> end', 'soon -> boom', 'work-it -> end')}${caughtFlows}`,
+    forked: `${start('forked')}<parallelGateway id="fork"/>${work('forked-work')}${catching('work-it', 'DECLINED')}<userTask id="other"/><endEvent id="boom"><errorEventDefinition id="boom-error" errorRef="e-OTHER"/></endEvent><endEvent id="end"/>${flows('start -> fork', 'fork -> work-it', 'fork -> other', 'other -> boom', 'work-it -> end')}${caughtFlows}`,
     called: `<startEvent id="begin"/>${work('called-work')}<endEvent id="done"/>${flows('begin -> work-it', 'work-it -> done')}`,
     each: around('each', 'work-it', three + catching('work-it', null)),
     retried: around('retried', 'work-it', work('retried-work', oneRetry) + catching('work-it', 'DECLINED')),
@@ -213,6 +213,10 @@ for (const target of testDatabases()) {
 
     it('for an instance that has failed elsewhere is refused for the time being, and accepted after the repair', async () => {
       const task = await begin('forked');
+      const move = (from: string, to: string) =>
+        engine.post(`/admin/instances/${task.instanceId}/move`, { moves: [{ from, to }] });
+      // Only now: the task of an instance that has failed is not handed out.
+      await move('other', 'boom');
       const { failure } = await engine.ended(task.instanceId);
       assert.equal(failure?.elementId, 'boom');
       const early = await report(task, { completionId: 'c' });
@@ -221,8 +225,7 @@ for (const target of testDatabases()) {
         [early.body.attributes['causeCode'], early.body.attributes['retryable']],
         ['SUTRA.INBOUND.INSTANCE_FAILED', true],
       );
-      const moves = [{ from: 'boom', to: 'end' }];
-      const moved = await engine.post(`/admin/instances/${task.instanceId}/move`, { moves });
+      const moved = await move('boom', 'end');
       assert.equal(moved.status, 200, JSON.stringify(moved.body));
       accepted(await report(task, { completionId: 'c' }));
       await reviewed(task);
