@@ -1,7 +1,7 @@
 /**
  * V8 optimises a function once it has run a budget of bytecode. What runs once for each turn or batch is short, and with the
- * usual budget needs some ten thousand orders: a minute of a busy engine, and days of most. With this one a lone order is a
- * tenth faster in the first half minute (`npm run bench:builds -- --workers 1`).
+ * usual budget needs thousands of orders. With this one a lone order is about a tenth faster in the first half minute
+ * (`npm run bench:builds -- --workers 1`).
  */
 import { setFlagsFromString } from 'node:v8';
 
