@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
+import { appendFileSync, renameSync, writeFileSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, rename, rm, symlink, utimes, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { testDatabases, type TestDatabase } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { becomes, fastPolling, orderPackage, sendOrder, statesByVersion } from './states.ts';
@@ -102,16 +104,15 @@ for (const target of testDatabases()) {
     it('leaves a package alone that is still being copied', async () => {
       const folder = join(dir, 'copied');
       const files = moduleOf('copied');
-      const whole = files['channels.yaml'] ?? '';
-      await writePackage(folder, { ...files, 'channels.yaml': '' });
-      // Each look sees another file than the one before, and none of them is a whole package.
-      let at = 0;
-      while (at < 40) {
-        at += 1;
-        await writeFile(join(folder, 'channels.yaml'), whole.slice(0, at));
-        await new Promise((resolve) => setTimeout(resolve, 10));
+      const channels = join(folder, 'channels.yaml');
+      await writePackage(join(dir, '.copied'), { ...files, 'channels.yaml': 'channels: [' });
+      renameSync(join(dir, '.copied'), folder);
+      // Each look sees another file than the one before, and none of them is a whole package. It grows in every round of the
+      // event loop, which the watch shares: a write that a slow disk holds up then holds the looks up too.
+      for (const until = performance.now() + 400; performance.now() < until; await setImmediate()) {
+        appendFileSync(channels, ' ');
       }
-      await writeFile(join(folder, 'channels.yaml'), whole);
+      writeFileSync(channels, files['channels.yaml'] ?? '');
       await becomes(() => statesByVersion(engine, 'copied'), { '1.0.0': 'active' });
       assert.equal(refusals('copied'), 0);
     });
