@@ -55,11 +55,11 @@ export function ownProperty(context: Context, key: string): Value | undefined {
 }
 
 /** Gives a context that nobody else has yet the own property `key`, whatever its name is (V3). */
-export function setProperty(context: Context, key: string, value: Value): void {
+export function setProperty<Item>(context: Readonly<Record<string, Item>>, key: string, value: Item): void {
   // An assignment would meet what is inherited: `__proto__` sets the prototype, and a frozen prototype refuses.
   if (key in Object.prototype)
     Object.defineProperty(context, key, { value, writable: true, enumerable: true, configurable: true });
-  else (context as Record<string, Value>)[key] = value;
+  else (context as Record<string, Item>)[key] = value;
 }
 
 /** A copy of `base` with the properties of `patch` on top. Spread defines, so V3 holds. */

@@ -1,4 +1,5 @@
 /** Literals, lists, contexts and ranges. */
+import { setProperty } from '../../value.ts';
 import type { ContextLiteral, Expression, ListLiteral, RangeLiteral } from '../ast.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../runtime.ts';
 import { kindOf, type ValueKind } from '../value-kind.ts';
@@ -61,14 +62,9 @@ export function buildContext(entries: readonly EntryCode[], frame: Frame): FeelC
   for (const { key, value: code, slot } of entries) {
     const value = code(frame);
     if (slot !== null) frame.slots[slot] = value;
-    if (key === '__proto__') defineProperty(context, key, value);
-    else context[key] = value;
+    setProperty(context, key, value);
   }
   return context;
-}
-
-function defineProperty(context: Record<string, FeelValue>, key: string, value: FeelValue): void {
-  Object.defineProperty(context, key, { value, enumerable: true, configurable: true, writable: true });
 }
 
 /** Kinds of values that have an order. */
