@@ -7,6 +7,7 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { root, runCommand, startServer } from './engine-process.ts';
+import { channelPackages, withPackage } from './growth/packages.ts';
 import { cpuSecondsOf, postgresqlCpuSeconds } from './peers/cpu.ts';
 import { PeerDatabase, readServer } from './peers/database.ts';
 import { DriverProcess } from './peers/driver-process.ts';
@@ -14,10 +15,15 @@ import { numberOf, settingsOf, type SettingsOf } from './peers/settings.ts';
 import { withCleanup, type Cleanup } from './support/cleanup.ts';
 import { median, quantile, Report, requireServer, wholeNumber } from './support/report.ts';
 
+/** Peers that need nothing but a database. */
+const QUEUES = ['graphile-worker', 'pg-boss', 'raw-batched'];
+
 const usage = `npm run bench:builds -- [options] <build> <build>...
 
 A build is a checkout that is installed and built. The others are compared with the first. In the same argument may follow
-options of Node, and numbers of peers/settings.ts: ". --max-semi-space-size=64 maxTasks=20".
+options of Node, and numbers of peers/settings.ts: ". --max-semi-space-size=64 maxTasks=20". With "channels=1000"
+the orders go to so many processes in turn, each with a pull channel that one worker serves.
+In the place of a build may stand a peer: ${QUEUES.join(', ')}.
 
   --workers N   1 sends one order at a time (64)
   --batch       one completing call for all that a fetch brought
@@ -29,9 +35,18 @@ options of Node, and numbers of peers/settings.ts: ". --max-semi-space-size=64 m
 const RUN_UP_MS = 150;
 const SLICE_MS = 500;
 const WARM_UP_SHARES = 5;
+/** As `bench:growth` has them. */
+const CHANNELS_OF_A_PACKAGE = 100;
 
 /** Orders, and what they took: milliseconds by the clock, and of processor time. */
 type Spent = Record<'orders' | 'elapsed' | 'engine' | 'postgresql' | 'load', number>;
+
+/** The engine's counters that are shown for an order, warm-up included. */
+const COUNTERS = {
+  batches: 'sutra_batches_total',
+  claims: 'sutra_fetch_claims_total',
+  requests: 'sutra_http_requests_total',
+} as const;
 
 class Side {
   readonly name: string;
@@ -42,36 +57,33 @@ class Side {
   readonly #workers: number;
   readonly #settings: SettingsOf;
   readonly #postmaster: number | null;
-  #enginePid = 0;
+  /** The peer that stands in the place of a build. */
+  readonly #queue: string | null;
+  #engine: { readonly pid: number; readonly url: string } | null = null;
 
   constructor(name: string, peer: string, workers: number, postmaster: number | null) {
     const [checkout = '', ...words] = name.split(' ');
     const numbers = words.filter((word) => !word.startsWith('-')).map((word) => word.split('='));
     const overrides = numbers.map(([key = '', text = '']) => [key, wholeNumber(key, text)] as const);
     this.name = name;
+    this.#queue = QUEUES.includes(checkout) ? checkout : null;
     this.#command = [...words.filter((word) => word.startsWith('-')), resolve(checkout, 'dist/bin/sutra.js')];
     this.#workers = workers;
-    this.#settings = settingsOf(peer, workers, Object.fromEntries(overrides));
+    const { channels, ...ofPeer } = Object.fromEntries(overrides);
+    this.#settings = { ...settingsOf(this.#queue ?? peer, workers, ofPeer), ...(channels === undefined ? {} : { channels }) };
     this.#postmaster = postmaster;
   }
 
   async start(database: PeerDatabase, cleanup: Cleanup): Promise<void> {
     cleanup.add(() => database.drop());
     await database.create();
-    const { process: child, url } = await startServer([...this.#command, 'serve'], {
-      SUTRA_HTTP_PORT: '0',
-      SUTRA_ADMIN_OPEN: 'true',
-      SUTRA_DATASOURCE_URL: database.url,
-    });
-    cleanup.addProcess(child);
+    const url = this.#queue === null ? await this.#startEngine(database, cleanup) : database.url;
     cleanup.add(() => this.#driver.end());
-    this.#enginePid = child.pid ?? 0;
-    await runCommand('deploy', join(root, 'bench/package'), '--url', url);
     const [workers, settings] = [this.#workers, this.#settings];
     const senders = numberOf(settings, 'senders');
     await this.#driver.ask({
       kind: 'start',
-      peer: 'sutra',
+      peer: this.#queue ?? 'sutra',
       options: { url, adminUrl: '', role: 'all', workers, senders, isLatency: false, index: 0, settings },
     });
   }
@@ -88,6 +100,38 @@ class Side {
       const { sent, recorded } = await driver.ask({ kind: 'count' });
       if (sent === recorded) return spent;
       await sleep(20);
+    }
+  }
+
+  /** Such as `0.04 batches`. */
+  async countsOfAnOrder(): Promise<readonly string[]> {
+    if (this.#engine === null) return [];
+    const { recorded } = await this.#driver.ask({ kind: 'count' });
+    const lines = (await (await fetch(`${this.#engine.url}/metrics`)).text()).split('\n');
+    return Object.entries(COUNTERS).map(([what, metric]) => {
+      const counts = lines.filter((line) => line.startsWith(metric)).map((line) => Number(line.split(' ').at(-1)));
+      return `${(counts.reduce((sum, count) => sum + count, 0) / recorded).toFixed(3)} ${what}`;
+    });
+  }
+
+  async #startEngine(database: PeerDatabase, cleanup: Cleanup): Promise<string> {
+    const { process: child, url } = await startServer([...this.#command, 'serve'], {
+      SUTRA_HTTP_PORT: '0',
+      SUTRA_ADMIN_OPEN: 'true',
+      SUTRA_DATASOURCE_URL: database.url,
+    });
+    cleanup.addProcess(child);
+    this.#engine = { pid: child.pid ?? 0, url };
+    await this.#deploy(url);
+    return url;
+  }
+
+  async #deploy(url: string): Promise<void> {
+    const deploy = (directory: string): Promise<void> => runCommand('deploy', directory, '--url', url);
+    const count = this.#settings['channels'];
+    if (typeof count !== 'number') return deploy(join(root, 'bench/package'));
+    for (const files of await channelPackages(count, Math.ceil(count / CHANNELS_OF_A_PACKAGE))) {
+      await withPackage(files, deploy);
     }
   }
 
@@ -110,21 +154,23 @@ class Side {
     const { recorded } = await this.#driver.ask({ kind: 'count' });
     const elapsed = performance.now();
     const ms = async (pid: number): Promise<number> => 1000 * ((await cpuSecondsOf([pid])) ?? NaN);
-    return { orders: recorded, elapsed, engine: await ms(this.#enginePid), load: await ms(this.#driver.pid) };
+    const engine = this.#engine === null ? 0 : await ms(this.#engine.pid);
+    return { orders: recorded, elapsed, engine, load: await ms(this.#driver.pid) };
   }
 }
 
-function tell(report: Report, { name, slices }: Side, first: Side): void {
+async function tell(report: Report, side: Side, first: Side): Promise<void> {
+  const { name, slices } = side;
   const rate = (spent: Spent | undefined): number =>
     (1000 * (spent?.orders ?? NaN)) / (spent?.elapsed ?? NaN);
   const total = (key: keyof Spent): number => slices.reduce((sum, spent) => sum + spent[key], 0);
   const cpu = (['engine', 'postgresql', 'load'] as const).map(
-    (key) => `${key} ${(total(key) / total('orders')).toFixed(3)}`,
+    (key) => `${key} ${(total(key) / total('orders')).toFixed(3)} ms`,
   );
   report.figure(name, (1000 * total('orders')) / total('elapsed'), {
     unit: 'orders/s',
     digits: 0,
-    note: `ms an order: ${cpu.join(', ')}`,
+    note: `an order: ${[...cpu, ...(await side.countsOfAnOrder())].join(', ')}`,
     raw: slices,
   });
   if (slices === first.slices) return;
@@ -167,7 +213,7 @@ async function compare(cleanup: Cleanup): Promise<void> {
       side.slices.push(await side.load(SLICE_MS));
   }
   const report = new Report('builds', { builds, ...values });
-  for (const side of sides) tell(report, side, sides[0] ?? side);
+  for (const side of sides) await tell(report, side, sides[0] ?? side);
   await report.write();
 }
 

@@ -7,7 +7,7 @@ import type { OwnDatabase } from '../engine-process.ts';
 import { ratio, say, spread } from './figures.ts';
 import { runLoop, type LoopInterval } from './load-process.ts';
 import type { GrowthOptions } from './options.ts';
-import { channelPackages, orderChannels } from './packages.ts';
+import { channelPackages, channelsOf, orderChannels } from './packages.ts';
 import { checkAllEnded, deploy, holdDatabase, settle, withEngine } from './resources.ts';
 
 const WORKERS = 64;
@@ -62,7 +62,7 @@ async function measureSide(side: Side, options: GrowthOptions): Promise<void> {
     const { seconds, warmUpSeconds } = options;
     const intervals = await runLoop(engine.url, {
       paths: channels.map(({ path }) => path),
-      workers: Array.from({ length: WORKERS }, (_, worker) => channelsOf(worker, channels)),
+      workers: Array.from({ length: WORKERS }, (_, worker) => channelsOf(worker, WORKERS, channels)),
       maxTasks: 5,
       senders: 32,
       maxOpen: 400,
@@ -82,12 +82,6 @@ async function measureSide(side: Side, options: GrowthOptions): Promise<void> {
     `${last?.perSecond.toFixed(0) ?? '-'} orders/s`,
     `engine ${cpu} ms CPU/order`,
   );
-}
-
-/** Every channel has a worker, also where there are fewer than workers. */
-function channelsOf(worker: number, channels: readonly { readonly pull: string }[]): readonly string[] {
-  if (channels.length <= WORKERS) return [channels[worker % channels.length]?.pull ?? ''];
-  return channels.filter((_, index) => index % WORKERS === worker).map(({ pull }) => pull);
 }
 
 function named({ channelCount }: Side): string {

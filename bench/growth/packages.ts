@@ -61,6 +61,12 @@ export function orderChannels(index: number): OrderChannels {
   return { path: `/channels/growth-orders-${String(index)}`, pull: `growth-score-${String(index)}` };
 }
 
+/** The pull channels of one of `workerCount` workers. Every channel has a worker, and every worker a channel. */
+export function channelsOf(worker: number, workerCount: number, channels: readonly OrderChannels[]): readonly string[] {
+  if (channels.length <= workerCount) return [channels[worker % channels.length]?.pull ?? ''];
+  return channels.filter((_, index) => index % workerCount === worker).map(({ pull }) => pull);
+}
+
 /** Packages that together have `count` orders, each a process with a pull channel of its own. */
 export async function channelPackages(count: number, packageCount: number): Promise<readonly Files[]> {
   const model = await orderModel();

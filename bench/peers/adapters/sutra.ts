@@ -3,6 +3,7 @@
  * completed by a call of its own (or, with `batchComplete`, with all that were fetched with it), gateway, instance ended
  * with history.
  */
+import { channelsOf, MEASURED, orderChannels, type OrderChannels } from '../../growth/packages.ts';
 import { HttpClient } from '../../http-client.ts';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
 import { numberOf } from '../settings.ts';
@@ -23,6 +24,8 @@ class SutraAdapter implements Adapter {
   readonly #workers: number;
   readonly #maxTasks: number;
   readonly #isBatch: boolean;
+  readonly #channels: readonly OrderChannels[];
+  #sentCount = 0;
   #running: Promise<void>[] = [];
   #isOver = false;
 
@@ -33,14 +36,18 @@ class SutraAdapter implements Adapter {
     this.#workers = workers;
     this.#maxTasks = numberOf(settings, 'maxTasks');
     this.#isBatch = settings['batchComplete'] === true;
+    // Of `bench:builds`, which deploys as many.
+    const count = settings['channels'];
+    this.#channels = typeof count === 'number' ? Array.from({ length: count }, (_, index) => orderChannels(index)) : [MEASURED];
   }
 
   async start(): Promise<void> {
-    this.#running = Array.from({ length: this.#workers }, (_, index) => this.#work(`bench-${String(index)}`));
+    this.#running = Array.from({ length: this.#workers }, (_, index) => this.#work(index));
   }
 
   async send(): Promise<void> {
-    const answer = await this.#client.post('/channels/bench-orders', orderText);
+    const { path } = this.#channels[this.#sentCount++ % this.#channels.length] ?? MEASURED;
+    const answer = await this.#client.post(path, orderText);
     if (answer.status !== 202)
       throw new Error(`the order was answered ${String(answer.status)}: ${answer.text}`);
   }
@@ -51,10 +58,11 @@ class SutraAdapter implements Adapter {
     this.#client.close();
   }
 
-  async #work(workerId: string): Promise<void> {
+  async #work(worker: number): Promise<void> {
+    const workerId = `bench-${String(worker)}`;
     const fetchBody = JSON.stringify({
       workerId,
-      channels: ['bench-score'],
+      channels: channelsOf(worker, this.#workers, this.#channels),
       maxTasks: this.#maxTasks,
       asyncResponseTimeout: 'PT1S',
     });
