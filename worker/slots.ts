@@ -3,6 +3,8 @@
  *
  * S1 A slot is a member of a set, not a count: it is free when its run is not in the set, so none can leak or be freed twice.
  * S2 What is wished for is never more than there is room for, in all and on each channel.
+ * S3 A run whose handler is done needs no slot to report its result, so the next fetch does not wait for that commit. All runs
+ *    together are at most twice the slots: a worker whose results are not taken stops fetching.
  */
 
 /** What takes a slot. */
@@ -27,6 +29,8 @@ export class Slots<Run extends Running> {
   readonly #concurrency: number;
   readonly #channels: readonly ChannelRoom[];
   readonly #runs = new Set<Run>();
+  /** Those of the runs that only report any more. */
+  readonly #reporting = new Set<Run>();
   readonly #waiting = new Set<() => void>();
 
   constructor(concurrency: number, channels: readonly ChannelRoom[]) {
@@ -39,16 +43,23 @@ export class Slots<Run extends Running> {
   }
 
   get freeCount(): number {
-    return this.#concurrency - this.#runs.size;
+    return this.#concurrency - this.#runs.size + Math.min(this.#reporting.size, this.#concurrency);
   }
 
   take(run: Run): void {
     this.#runs.add(run);
   }
 
+  /** Its handler is done, and what is left is to report. */
+  handled(run: Run): void {
+    if (!this.#runs.has(run)) return;
+    this.#reporting.add(run);
+    this.#wakeAll();
+  }
+
   release(run: Run): void {
-    if (!this.#runs.delete(run)) return;
-    for (const wake of [...this.#waiting]) wake();
+    this.#reporting.delete(run);
+    if (this.#runs.delete(run)) this.#wakeAll();
   }
 
   /** Null: there is no room at all. */
@@ -59,7 +70,7 @@ export class Slots<Run extends Running> {
     return channels.length === 0 ? null : { maxTasks: this.freeCount, channels };
   }
 
-  /** Resolves with the next release, or when `signal` aborts. */
+  /** Resolves when there may be more room, or when `signal` aborts. */
   released(signal: AbortSignal): Promise<void> {
     return new Promise((resolve) => {
       if (signal.aborted) {
@@ -81,9 +92,13 @@ export class Slots<Run extends Running> {
     while (this.#runs.size > 0 && !signal.aborted) await this.released(signal);
   }
 
+  #wakeAll(): void {
+    for (const wake of [...this.#waiting]) wake();
+  }
+
   #roomOf(name: string, maxTasks: number | null): number {
     if (maxTasks === null) return this.freeCount;
-    const running = [...this.#runs].filter(({ channel }) => channel === name).length;
+    const running = [...this.#runs].filter((run) => run.channel === name && !this.#reporting.has(run)).length;
     return Math.min(maxTasks - running, this.freeCount);
   }
 }

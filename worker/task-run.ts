@@ -57,6 +57,8 @@ export interface TaskRunOptions extends Omit<OutcomeOptions, 'completionId'> {
   readonly client: EngineClient;
   readonly callTimeoutMs: number;
   readonly backoff: BackoffOptions;
+  /** The handler has given its result, which is being reported. Not for a failure: its task may come again at once. */
+  readonly onResult: (run: TaskRun) => void;
   readonly onEnd: (run: TaskRun, end: RunEnd) => void;
 }
 
@@ -110,7 +112,10 @@ export class TaskRun implements Running {
       const completionId = `${this.task.id}-${this.task.attempts}`;
       const report = await outcomeOf(this.task, this.#context(), { ...this.#options, completionId });
       this.#keeper.stop();
-      if (!this.#hasEnded) await this.#finish(report);
+      if (this.#hasEnded) return;
+      const finished = this.#finish(report);
+      if (report.call === 'complete') this.#options.onResult(this);
+      await finished;
     } finally {
       cancelDeadline();
       this.#keeper.stop();

@@ -3,7 +3,7 @@
  *
  * I1 It fetches while it has room, for ever: no fault of the network, the engine, a handler, a listener or the credentials ends
  *    that. `stop` does.
- * I2 A slot is taken by a run and freed by the same run's end, in one place.
+ * I2 A slot is taken by a run and freed by the same run: by its result, or else its end.
  * I3 What is locked for this worker is run, or given back.
  * I4 A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
  * I5 `stop` always resolves, within the drain time, the grace and one call's time; then no timer and no call is left.
@@ -245,6 +245,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       client: this.#client,
       backoff: { maxMs: maxBackoffMs, now: monotonicNow, random: Math.random },
       log: (line) => this.#log(line),
+      onResult: (handled) => this.#slots.handled(handled),
       onEnd: (ended, end) => this.#tellEnd(ended.task, end),
     });
     this.#slots.take(run);

@@ -6,6 +6,39 @@ import { answer, handOut, refuse, type ScriptedPeer, task, usual, type PeerAct }
 import { done, inTurn, scene, silent, untilAborted, type Options } from './scene.ts';
 import { nextEvent, pause } from './watching.ts';
 
+describe('a slot', () => {
+  const oneEach: PeerAct = (call) => answer(call, 200, { tasks: [task(`t${call.number}`)] });
+  const options: Options = { concurrency: 1, callTimeout: 'PT30S' };
+
+  it('S3: is free while its result is reported, but not while as many results are as there are slots', async () => {
+    await scene(
+      { 'fetch-and-lock': oneEach, complete: silent },
+      done,
+      async ({ peer, worker, events }) => {
+        await peer.until('complete', 2);
+        assert.deepEqual([worker.state, worker.health().inFlight, events.names], ['idle', 2, []]);
+        assert.equal(peer.callsOf('fetch-and-lock').length, 2);
+        for (const call of peer.callsOf('complete').slice(0, 1)) usual(call);
+        await peer.until('complete', 3);
+        assert.deepEqual([worker.state, worker.health().inFlight, events.names], ['idle', 2, ['completed']]);
+      },
+      options,
+    );
+  });
+
+  it('is not free while a failure is reported', async () => {
+    await scene(
+      { 'fetch-and-lock': oneEach, failure: silent },
+      () => Promise.reject(new Error('no')),
+      async ({ peer, worker }) => {
+        await peer.until('failure', 1);
+        assert.deepEqual([worker.state, peer.callsOf('fetch-and-lock').length], ['idle', 1]);
+      },
+      options,
+    );
+  });
+});
+
 describe('a lock', () => {
   it('is extended at a third of its duration, and an extension without an answer is repeated', async () => {
     const cut: PeerAct = ({ response }) => response.destroy();

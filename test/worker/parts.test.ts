@@ -105,12 +105,14 @@ describe('the back-off', () => {
 });
 
 describe('slots', () => {
-  it('never wish for more than there is room for, whatever is taken and released how often', () => {
+  it('never wish for more than there is room for, whatever is taken, handled and released how often', () => {
     const names = ['a', 'b', 'c'];
     fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 5 }),
-        fc.array(fc.tuple(fc.constantFrom(...names), fc.boolean(), fc.nat(10))),
+        fc.array(
+          fc.tuple(fc.constantFrom(...names), fc.constantFrom('take', 'handled', 'release'), fc.nat(10)),
+        ),
         (concurrency, steps) => {
           const slots = new Slots<{ readonly channel: string }>(concurrency, [
             { name: 'a', maxTasks: null },
@@ -118,22 +120,27 @@ describe('slots', () => {
             { name: 'c', maxTasks: 1 },
           ]);
           const known: { readonly channel: string }[] = [];
-          for (const [channel, isTake, index] of steps) {
+          const handled = new Set<unknown>();
+          for (const [channel, step, index] of steps) {
             const room = slots.wish()?.channels.find(({ name }) => name === channel)?.maxTasks ?? 0;
             const run = { channel };
-            if (isTake && room > 0) {
+            // Also one that was released before.
+            const any = known[index % Math.max(known.length, 1)];
+            if (step === 'take' && room > 0) {
               slots.take(run);
               known.push(run);
-            } else {
-              const any = known[index % Math.max(known.length, 1)];
-              // Also one that was released before.
-              if (any !== undefined) slots.release(any);
+            } else if (any !== undefined && step === 'handled') {
+              slots.handled(any);
+              handled.add(any);
+            } else if (any !== undefined) {
+              slots.release(any);
             }
-            const count = (name: string): number =>
-              [...slots.runs].filter((each) => each.channel === name).length;
-            assert.ok(slots.runs.size <= concurrency && count('b') <= 2 && count('c') <= 1);
-            assert.equal(slots.wish() === null, slots.runs.size === concurrency);
-            assert.equal(slots.wish()?.maxTasks ?? 0, concurrency - slots.runs.size);
+            const running = [...slots.runs].filter((each) => !handled.has(each));
+            const count = (name: string): number => running.filter((each) => each.channel === name).length;
+            const free = Math.min(concurrency - running.length, 2 * concurrency - slots.runs.size);
+            assert.ok(free >= 0 && count('b') <= 2 && count('c') <= 1);
+            assert.equal(slots.wish() === null, free === 0);
+            assert.equal(slots.wish()?.maxTasks ?? 0, free);
           }
         },
       ),
