@@ -70,7 +70,10 @@ class Side {
     this.#command = [...words.filter((word) => word.startsWith('-')), resolve(checkout, 'dist/bin/sutra.js')];
     this.#workers = workers;
     const { channels, ...ofPeer } = Object.fromEntries(overrides);
-    this.#settings = { ...settingsOf(this.#queue ?? peer, workers, ofPeer), ...(channels === undefined ? {} : { channels }) };
+    this.#settings = {
+      ...settingsOf(this.#queue ?? peer, workers, ofPeer),
+      ...(channels === undefined ? {} : { channels }),
+    };
     this.#postmaster = postmaster;
   }
 
@@ -109,7 +112,9 @@ class Side {
     const { recorded } = await this.#driver.ask({ kind: 'count' });
     const lines = (await (await fetch(`${this.#engine.url}/metrics`)).text()).split('\n');
     return Object.entries(COUNTERS).map(([what, metric]) => {
-      const counts = lines.filter((line) => line.startsWith(metric)).map((line) => Number(line.split(' ').at(-1)));
+      const counts = lines
+        .filter((line) => line.startsWith(metric))
+        .map((line) => Number(line.split(' ').at(-1)));
       return `${(counts.reduce((sum, count) => sum + count, 0) / recorded).toFixed(3)} ${what}`;
     });
   }

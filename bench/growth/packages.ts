@@ -62,7 +62,11 @@ export function orderChannels(index: number): OrderChannels {
 }
 
 /** The pull channels of one of `workerCount` workers. Every channel has a worker, and every worker a channel. */
-export function channelsOf(worker: number, workerCount: number, channels: readonly OrderChannels[]): readonly string[] {
+export function channelsOf(
+  worker: number,
+  workerCount: number,
+  channels: readonly OrderChannels[],
+): readonly string[] {
   if (channels.length <= workerCount) return [channels[worker % channels.length]?.pull ?? ''];
   return channels.filter((_, index) => index % workerCount === worker).map(({ pull }) => pull);
 }

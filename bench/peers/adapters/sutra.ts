@@ -38,7 +38,10 @@ class SutraAdapter implements Adapter {
     this.#isBatch = settings['batchComplete'] === true;
     // Of `bench:builds`, which deploys as many.
     const count = settings['channels'];
-    this.#channels = typeof count === 'number' ? Array.from({ length: count }, (_, index) => orderChannels(index)) : [MEASURED];
+    this.#channels =
+      typeof count === 'number'
+        ? Array.from({ length: count }, (_, index) => orderChannels(index))
+        : [MEASURED];
   }
 
   async start(): Promise<void> {
