@@ -29,7 +29,8 @@ export type InstantResult = { readonly ok: true; readonly ms: number } | Iso8601
 
 /** `repetitions` is at least 1; null: without end. `intervalMs` is at least 1. */
 export type RepeatingIntervalResult =
-  { readonly ok: true; readonly repetitions: number | null; readonly intervalMs: number } | Iso8601Fault;
+  | { readonly ok: true; readonly repetitions: number | null; readonly intervalMs: number }
+  | Iso8601Fault;
 
 /** No text that we accept needs more; longer ones are refused before any pattern sees them. */
 const MAX_TEXT_LENGTH = 100;

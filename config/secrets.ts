@@ -9,7 +9,8 @@ import { join } from 'node:path';
 import { quoteText } from './quote-text.ts';
 
 export type SecretResult =
-  { readonly ok: true; readonly secret: string } | { readonly ok: false; readonly message: string };
+  | { readonly ok: true; readonly secret: string }
+  | { readonly ok: false; readonly message: string };
 
 /** Resolves references of the configuration and of channels. Reads at every call: secrets rotate. */
 export interface SecretSource {

@@ -16,7 +16,8 @@ import { mayBeDecimal, readDoubleLiteral } from './number-literal.ts';
 export const defaultJsonLimits: JsonLimits = { maxDepth: 200, numbers: 'all' };
 
 export type ExactJsonResult =
-  { readonly ok: true; readonly value: unknown } | ({ readonly ok: false } & JsonFault);
+  | { readonly ok: true; readonly value: unknown }
+  | ({ readonly ok: false } & JsonFault);
 
 /** Strict about UTF-8; a byte order mark at the beginning is passed over. */
 const decoder = new TextDecoder('utf-8', { fatal: true });

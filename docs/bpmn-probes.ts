@@ -6,7 +6,8 @@ import { bpmnCodes } from '../definitions/bpmn/codes.ts';
 import { compileBpmn } from '../definitions/bpmn/compile.ts';
 
 export type Outcome =
-  { readonly isExecuted: true } | { readonly isExecuted: false; readonly code: keyof typeof bpmnCodes };
+  | { readonly isExecuted: true }
+  | { readonly isExecuted: false; readonly code: keyof typeof bpmnCodes };
 
 export interface EventProbe {
   /** The element that holds the event definitions. */

@@ -11,7 +11,8 @@ import { messageOf } from './errors.ts';
 import { monotonicNow, startTimer } from './timing.ts';
 
 export type HeaderSource =
-  Readonly<Record<string, string>> | (() => Record<string, string> | Promise<Record<string, string>>);
+  | Readonly<Record<string, string>>
+  | (() => Record<string, string> | Promise<Record<string, string>>);
 
 export interface HttpCallerOptions {
   readonly fetch: typeof fetch;

@@ -151,7 +151,7 @@ export function readOptions(options: unknown): Settings {
 
 function logToConsole(line: string): void {
   // A worker that cannot work and says nothing looks fine: silence is what must be asked for.
-  // eslint-disable-next-line no-console
+  // oxlint-disable-next-line no-console
   console.error(`sutra worker: ${line}`);
 }
 

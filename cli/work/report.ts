@@ -23,7 +23,8 @@ export type Report =
   | { readonly kind: 'retryAfter'; readonly ms: number };
 
 export type ReportResult =
-  { readonly ok: true; readonly report: Report } | { readonly ok: false; readonly message: string };
+  | { readonly ok: true; readonly report: Report }
+  | { readonly ok: false; readonly message: string };
 
 /** As the engine's route has it. */
 export const MAX_PROGRESS_BYTES = 4096;

@@ -6,7 +6,14 @@
  * variable's name otherwise. `coercion`: JUEL would convert a value, or fail. `size`: too long, or too deep.
  */
 export type JuelRefusalReason =
-  'syntax' | 'call' | 'bean' | 'assignment' | 'lambda' | 'name' | 'coercion' | 'size';
+  | 'syntax'
+  | 'call'
+  | 'bean'
+  | 'assignment'
+  | 'lambda'
+  | 'name'
+  | 'coercion'
+  | 'size';
 
 /** A fault at an offset of the JUEL text. The message says what to do instead. */
 export class JuelFault extends Error {

@@ -1,7 +1,19 @@
 /** The syntax tree of JUEL. Offsets count in the whole text, from 0. */
 
 export type JuelBinaryOperator =
-  '||' | '&&' | '==' | '!=' | '<' | '<=' | '>' | '>=' | '+' | '-' | '*' | '/' | '%';
+  | '||'
+  | '&&'
+  | '=='
+  | '!='
+  | '<'
+  | '<='
+  | '>'
+  | '>='
+  | '+'
+  | '-'
+  | '*'
+  | '/'
+  | '%';
 
 interface Placed {
   /** Of the first sign of a literal, a name or a unary operator; of the operator between two operands. */

@@ -4,7 +4,15 @@ import { isFeelNumber, type FeelNumber } from './number.ts';
 import { FeelFunction, FeelRange, type FeelContext, type FeelValue } from './runtime.ts';
 
 export type ValueKind =
-  'null' | 'boolean' | 'number' | 'string' | TemporalKind | 'list' | 'context' | 'range' | 'function';
+  | 'null'
+  | 'boolean'
+  | 'number'
+  | 'string'
+  | TemporalKind
+  | 'list'
+  | 'context'
+  | 'range'
+  | 'function';
 
 export function kindOf(value: FeelValue): ValueKind {
   if (value === null) return 'null';

@@ -16,7 +16,8 @@ export interface XmlFault {
 }
 
 export type DecodeResult =
-  { readonly ok: true; readonly text: string } | { readonly ok: false; readonly fault: XmlFault };
+  | { readonly ok: true; readonly text: string }
+  | { readonly ok: false; readonly fault: XmlFault };
 
 /** The declared names we read, lower case, and how. Every ASCII file is UTF-8. */
 const DECODERS: Readonly<Record<string, (bytes: Uint8Array) => string | null>> = {

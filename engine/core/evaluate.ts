@@ -11,7 +11,7 @@ import type { Step } from './step.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
 /** Values of headers in which no transport may see a line break or another control character. */
-// eslint-disable-next-line no-control-regex -- control characters are what it looks for
+// oxlint-disable-next-line no-control-regex -- control characters are what it looks for
 const CONTROL_CHARACTER = /[\u0000-\u001f\u007f]/;
 
 /** Where an expression is evaluated: a token, or the scope of an event that has no token yet. */

@@ -232,7 +232,8 @@ LEFT JOIN LATERAL (
 };
 
 type ExplainRow = { readonly taskId: string; readonly latestReceipt: ReceiptOutcome | null } & (
-  LockFacts | { readonly state: null }
+  | LockFacts
+  | { readonly state: null }
 );
 
 /** Who asks for a task, with what proof. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import ts from 'typescript';
+import ts from '@typescript/typescript6';
 import { readCodeTables } from '../../docs/code-tables.ts';
 import { findStalePages } from '../../docs/generate.ts';
 import { readSources, visitNodes } from './source-files.ts';

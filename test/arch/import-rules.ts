@@ -111,7 +111,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     packages: ['node:'],
     importedBy: ['test', 'bench'],
   },
-  docs: { ours: ['*'], packages: ['node:', 'typescript', 'prettier'], importedBy: ['test'] },
+  docs: { ours: ['*'], packages: ['node:'], importedBy: ['test'] },
   test: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },
   bench: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },
 };

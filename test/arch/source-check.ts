@@ -1,5 +1,5 @@
 /** What the text of a source may not contain: the world in the pure core, the environment elsewhere. */
-import ts from 'typescript';
+import ts from '@typescript/typescript6';
 import { visitNodes } from './source-files.ts';
 import type { Sources } from './source-files.ts';
 

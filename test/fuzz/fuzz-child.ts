@@ -19,7 +19,8 @@ export type Outcome<Found extends Judgement = Verdict> =
   | { readonly kind: 'died'; readonly reason: string };
 
 type Said<Found extends Judgement> =
-  Exclude<Answer<Found>, { readonly kind: 'entering' }> | Extract<Outcome, { readonly kind: 'died' }>;
+  | Exclude<Answer<Found>, { readonly kind: 'entering' }>
+  | Extract<Outcome, { readonly kind: 'died' }>;
 
 export interface ChildOptions {
   /** Of the old generation, in MB: what an input may make the process hold. */

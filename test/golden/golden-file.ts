@@ -8,7 +8,6 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { format, resolveConfig } from 'prettier';
 import { parseWithValues, stringifyWithValues } from '../../definitions/value-codec.ts';
 import type { Context, Value } from '../../definitions/value.ts';
 import { decodePart, decodeSnapshot, encodePart, encodeSnapshot } from '../../engine/core/snapshot-codec.ts';
@@ -54,15 +53,12 @@ export function readGoldenFiles(): readonly GoldenFile[] {
     .map((name) => parseWithValues(readFileSync(join(GOLDEN_DIR, name), 'utf8')) as GoldenFile);
 }
 
-/** Writes the files of the present version; those of other versions stay as they are. */
-export async function writeGoldenFiles(): Promise<void> {
+/** Writes the files of the present version; those of other versions stay as they are. `npm run format` lays them out. */
+export function writeGoldenFiles(): void {
   for (const [name, golden] of Object.entries(cases)) {
     const file = goldenFileOf(name, golden);
     const path = join(GOLDEN_DIR, `${file.version}-${name}.json`);
-    writeFileSync(
-      path,
-      await format(stringifyWithValues(file), { ...(await resolveConfig(path)), filepath: path }),
-    );
+    writeFileSync(path, stringifyWithValues(file));
   }
 }
 

@@ -10,7 +10,7 @@ import { cases } from './cases.ts';
 import { currentVersion, instanceAfter, readGoldenFiles, writeGoldenFiles } from './golden-file.ts';
 import { takeStep } from './steps.ts';
 
-if (process.env['SUTRA_GOLDEN'] === 'write') await writeGoldenFiles();
+if (process.env['SUTRA_GOLDEN'] === 'write') writeGoldenFiles();
 
 const files = readGoldenFiles();
 

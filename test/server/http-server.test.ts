@@ -375,7 +375,10 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
       const attributes = answer.json['attributes'] as Record<string, unknown>;
       assert.match(String(attributes['errorId']), /^[0-9a-f-]{36}$/);
       assert.equal(logged.length, 1);
-      assert.equal((logged[0]?.fields as Record<string, unknown>)['errorId'], attributes['errorId']);
+      assert.equal(
+        (logged[0]?.fields as Record<string, unknown> | undefined)?.['errorId'],
+        attributes['errorId'],
+      );
     } finally {
       await loud.stop();
     }

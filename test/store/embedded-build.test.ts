@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import ts from 'typescript';
+import ts from '@typescript/typescript6';
 import { migratedSnapshot } from '../support/migrated-database.ts';
 
 const PROJECT = fileURLToPath(new URL('../..', import.meta.url));

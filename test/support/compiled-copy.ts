@@ -27,7 +27,7 @@ export async function runCompiled(args: readonly string[]): Promise<number> {
   if (isCompiled) throw new Error('these tests are compiled; leave out --compiled');
   await rm(COPY, { recursive: true, force: true });
   for (const step of BUILD) {
-    const exitCode = await runNode(['--max-semi-space-size=64', ...step], PROJECT);
+    const exitCode = await runNode(step, PROJECT);
     if (exitCode !== 0) return exitCode;
   }
   for (const name of await readdir(PROJECT)) {

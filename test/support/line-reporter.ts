@@ -103,5 +103,5 @@ function describeLeftOut(word: string, mark: string | boolean | undefined): stri
   return typeof mark === 'string' && mark !== '' ? `${word}: ${mark}` : word;
 }
 
-// eslint-disable-next-line no-restricted-syntax -- the runtime loads a reporter by its default export
+// oxlint-disable-next-line import/no-default-export -- the runtime loads a reporter by its default export
 export { report as default };

@@ -100,7 +100,9 @@ export function reply(body: string | undefined): ReplyDefinition | null {
 
 /** One event definition, several of which the first one counts, or several that all must occur. */
 export type Triggers =
-  CatchDefinition | readonly CatchDefinition[] | { readonly allOf: readonly CatchDefinition[] };
+  | CatchDefinition
+  | readonly CatchDefinition[]
+  | { readonly allOf: readonly CatchDefinition[] };
 
 export function allOf(...events: readonly CatchDefinition[]): Triggers {
   return { allOf: events };

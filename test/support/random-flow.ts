@@ -194,22 +194,22 @@ function loops(step: MadeSteps): MadeSteps {
     collect: fc.constant({ results: 'item' }),
   });
   return fc.oneof(
-    fc
-      .tuple(limit, stepsOf(step, 1))
-      .map(([repeat, steps]) => (name: Namer) => [{ repeat, id: name('repeat'), steps: steps(name) }]),
-    fc
-      .tuple(each, stepsOf(step, 1))
-      .map(([own, steps]) => (name: Namer) => [
-        { 'for-each': 'item', in: '=[1, 2]', id: name('each'), ...own, steps: steps(name) },
-      ]),
+    fc.tuple(limit, stepsOf(step, 1)).map(([repeat, steps]) => (name: Namer) => [
+      { repeat, id: name('repeat'), steps: steps(name) },
+    ]),
+    fc.tuple(each, stepsOf(step, 1)).map(([own, steps]) => (name: Namer) => [
+      { 'for-each': 'item', in: '=[1, 2]', id: name('each'), ...own, steps: steps(name) },
+    ]),
   );
 }
 
 function attempt(step: MadeSteps): MadeSteps {
   const handler = (own: fc.Arbitrary<Mapping>): Made<Mapping> =>
-    fc
-      .tuple(own, stepsOf(step, 0))
-      .map(([parts, steps]) => (name) => ({ id: name('on'), ...parts, steps: steps(name) }));
+    fc.tuple(own, stepsOf(step, 0)).map(([parts, steps]) => (name) => ({
+      id: name('on'),
+      ...parts,
+      steps: steps(name),
+    }));
   const maybe = (made: Made<unknown>): fc.Arbitrary<((name: Namer) => unknown) | null> =>
     fc.option(made, { nil: null });
   const handlers = {
@@ -268,9 +268,9 @@ const startTrigger: Made<Mapping> = fc.oneof(
 
 const starts: Made<readonly unknown[]> = fc.oneof(
   { weight: 6, arbitrary: fc.constant(() => []) },
-  fc
-    .tuple(startTrigger, options({ audit: fc.boolean() }))
-    .map(([make, own]) => (name: Namer) => [{ start: { id: name('start'), ...own, ...make(name) } }]),
+  fc.tuple(startTrigger, options({ audit: fc.boolean() })).map(([make, own]) => (name: Namer) => [
+    { start: { id: name('start'), ...own, ...make(name) } },
+  ]),
   fc
     .array(startTrigger, { minLength: 2, maxLength: 3 })
     .map((each) => (name: Namer) => [{ start: each.map((make) => ({ id: name('start'), ...make(name) })) }]),

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'node:test';
-import ts from 'typescript';
+import ts from '@typescript/typescript6';
 
 const folder = fileURLToPath(new URL('../../worker/', import.meta.url));
 const files = readdirSync(folder)

@@ -4,7 +4,13 @@ import type { Checker } from './checker.ts';
 import { anyType, describe, kindsOf, simple, unionOf, type StaticType } from './static-type.ts';
 
 type Operand =
-  'number' | 'string' | 'date' | 'time' | 'date-time' | 'days-time-duration' | 'years-months-duration';
+  | 'number'
+  | 'string'
+  | 'date'
+  | 'time'
+  | 'date-time'
+  | 'days-time-duration'
+  | 'years-months-duration';
 
 type Rule = readonly [left: Operand, right: Operand, result: Operand];
 

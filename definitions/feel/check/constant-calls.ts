@@ -26,7 +26,8 @@ const matchers: ReadonlySet<string> = new Set(['matches', 'replace', 'split']);
 
 /** What such a call gives: a value, of a kind, or null, for a reason. */
 export type ConstantResult =
-  { readonly kind: ValueKind; readonly fault: null } | { readonly kind: 'null'; readonly fault: string };
+  | { readonly kind: ValueKind; readonly fault: null }
+  | { readonly kind: 'null'; readonly fault: string };
 
 /** A signature that the arguments of a call fit. */
 export interface Fit {

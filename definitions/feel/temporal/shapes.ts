@@ -22,7 +22,8 @@ const MAX_OFFSET_SECONDS = 14 * 3_600;
 
 /** What a time or a date and time says of its place: how far from UTC it is, or the name of an IANA zone. */
 export type Zone =
-  { readonly kind: 'offset'; readonly seconds: number } | { readonly kind: 'iana'; readonly id: string };
+  | { readonly kind: 'offset'; readonly seconds: number }
+  | { readonly kind: 'iana'; readonly id: string };
 
 export const UTC: Zone = { kind: 'offset', seconds: 0 };
 

@@ -81,7 +81,7 @@ for (const target of testDatabases()) {
           refuse: (input) => {
             const { kind } = input as { readonly kind: string };
             if (kind === 'class') throw new BpmnError('DECLINED', { limit: 5 }, 'no credit');
-            // eslint-disable-next-line @typescript-eslint/only-throw-error -- what is documented is its shape
+            // oxlint-disable-next-line typescript/only-throw-error -- what is documented is its shape
             throw { bpmnErrorCode: 'DECLINED', message: 'no credit', variables: { limit: 5 } };
           },
         },
