@@ -8,7 +8,8 @@
  *
  * D1 First come, first served per channel: wakes take the oldest idle fetch, and a claim deals to the
  *    oldest first.
- * D2 A park of k tasks wakes at most k fetches here; what nobody here waits for is rung on to the others.
+ * D2 A park of k tasks wakes at most k fetches here; what nobody here waits for is rung on to the others. A ring of several
+ *    tasks wakes more (`withThoseBehind`).
  * D3 One claim is under way at a time; what comes due meanwhile is claimed together in the next.
  * D4 No wake is lost. It stands until a fetch is claimed for; a claim that left tasks behind wakes
  *    further fetches; a woken fetch that goes away before its claim hands its wakes back.
@@ -91,6 +92,14 @@ const CONTENTION_DELAY_MS = 50;
  */
 const FIRST_LOOK_DELAY_MS = 50;
 
+/**
+ * A ring of several tasks is of a burst that goes on while it travels. A claim for no more fetches than it says would leave tasks
+ * behind, for a second claim. In `npm run bench:waiting` a claim found up to 2.5 times as many.
+ */
+function withThoseBehind(counts: ReadonlyMap<string, number>): ReadonlyMap<string, number> {
+  return new Map([...counts].map(([channel, count]) => [channel, count === 1 ? 1 : 2 * count + 8]));
+}
+
 export class FetchDesk implements Service {
   readonly #options: FetchDeskOptions;
   readonly #claimOptions: ClaimOptions;
@@ -137,7 +146,7 @@ export class FetchDesk implements Service {
       database,
       replicaId,
       log,
-      heard: (counts) => this.#wake(counts, 'elsewhere'),
+      heard: (counts) => this.#wake(withThoseBehind(counts), 'elsewhere'),
     });
     meter.gauge('sutra_fetches_waiting', () => this.#waiting.size);
   }

@@ -238,6 +238,20 @@ for (const target of testDatabases()) {
       assert.ok(claims() <= 8, `${claims()} claims`);
     });
 
+    if (target.name === 'postgresql') {
+      test('D2: the claim for a ring of several tasks also takes those that were parked behind it', async () => {
+        open({ tickMs: LONG_MS });
+        await desk.start();
+        const waits = Array.from({ length: 12 }, () => fetch({ waitMs: LONG_MS }));
+        await view.next('next_visible_at');
+        const before = claims();
+        await seedTasks(real, { count: 12 });
+        await real.notify('sutra_tasks_parked', JSON.stringify({ replica: 'other', counts: [['score', 5]] }));
+        assert.equal((await Promise.all(waits)).flat().length, 12);
+        assert.equal(claims() - before, 1);
+      });
+    }
+
     test('a fetch served on one of its channels leaves the wake of the other to the next', async () => {
       open({ channels: ['score', 'mail'] });
       const both = fetch({ channels: ['score', 'mail'] });
