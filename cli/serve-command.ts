@@ -1,7 +1,7 @@
 import { Command } from 'commander';
 import { loadSettings } from '../config/load.ts';
 import { shutdownOnSignals } from '../server/lifecycle.ts';
-import { compileSooner } from './compile-sooner.ts';
+import { compileSooner, tuneCollector } from './tune-v8.ts';
 
 export function serveCommand(): Command {
   return new Command('serve')
@@ -24,6 +24,7 @@ A second process with the same SUTRA_DATASOURCE_URL and another port is a second
     )
     .action(async (options: { config?: string }) => {
       const loaded = loadSettings(options.config === undefined ? {} : { configFile: options.config });
+      tuneCollector();
       // Only here: the other commands, and the help, need not wait for a whole engine to load.
       const { startEngine } = await import('../server/engine.ts');
       const engine = await startEngine({ settings: loaded.settings, secrets: loaded.secrets });
