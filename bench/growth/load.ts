@@ -36,7 +36,7 @@ class Loop {
   async run(): Promise<void> {
     const { workers, senders, warmUpSeconds } = this.#options;
     const working = workers.map((channels, index) => this.#work(`growth-${String(index)}`, channels));
-    const sending = Array.from({ length: senders }, (_, index) => this.#send(index));
+    const sending = Array.from({ length: senders }, () => this.#send());
     await sleep(warmUpSeconds * 1000);
     print({ event: 'warm' });
     await this.#measure();
@@ -72,17 +72,16 @@ class Loop {
     }
   }
 
-  /** Each sender goes through all paths, beginning at another one. */
-  async #send(first: number): Promise<void> {
+  /** All senders share one round of the paths: each with a round of its own, they move in step and leave half of the workers idle. */
+  async #send(): Promise<void> {
     const { paths, maxOpen } = this.#options;
-    for (let index = first; !this.#isOver;) {
+    while (!this.#isOver) {
       if (this.#sentCount - this.#completedCount >= maxOpen) {
         await new Promise<void>((resolve) => this.#blocked.push(resolve));
         continue;
       }
       this.#sentCount += 1;
-      const { status } = await this.#client.post(paths[index % paths.length] ?? '', order);
-      index += 1;
+      const { status } = await this.#client.post(paths[this.#sentCount % paths.length] ?? '', order);
       if (status === 202) continue;
       this.#sentCount -= 1;
       this.#refusedCount += 1;
