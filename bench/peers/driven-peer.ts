@@ -102,20 +102,10 @@ export class DrivenPeer implements Peer {
     };
   }
 
-  async oneAtATime(seconds: number, warmUpSeconds: number): Promise<Throughput> {
-    const driver = await this.#startOne();
-    await driver.ask({ kind: 'oneAtATime', seconds: warmUpSeconds });
-    const before = await this.#cpu();
+  async oneAtATime(seconds: number): Promise<number> {
+    const driver = this.#drivers[0] ?? (await this.#startOne());
     const { units, elapsedMs } = await driver.ask({ kind: 'oneAtATime', seconds });
-    const after = await this.#cpu();
-    await this.#stopDrivers();
-    return {
-      units,
-      perSecond: (units * 1000) / elapsedMs,
-      cpuMs: perUnit(before, after, units),
-      commitsPerUnit: null,
-      drainMs: 0,
-    };
+    return (units * 1000) / elapsedMs;
   }
 
   async pickUp(units: number): Promise<PickUp | null> {

@@ -7,8 +7,8 @@ export interface Peer {
   /** Its server, if it has one apart from its clients: once a turn. */
   start(): Promise<void>;
   throughput(load: Load): Promise<Throughput>;
-  /** One worker; the next unit is sent when the outcome of the last is recorded. */
-  oneAtATime(seconds: number, warmUpSeconds: number): Promise<Throughput>;
+  /** One worker, which stays until `stop`; the next unit is sent when the outcome of the last is recorded. Gives units a second. */
+  oneAtATime(seconds: number): Promise<number>;
   /** One idle worker; null: nobody is woken here. */
   pickUp(units: number): Promise<PickUp | null>;
   /** Idempotent. */

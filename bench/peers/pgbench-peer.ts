@@ -69,12 +69,20 @@ export class PgbenchPeer implements Peer {
     return this.#database.settle();
   }
 
-  throughput({ workers, seconds, warmUpSeconds }: Load): Promise<Throughput> {
-    return this.#run(settingsOf(this.name, workers, this.#overrides), seconds, warmUpSeconds);
+  async throughput({ workers, seconds, warmUpSeconds }: Load): Promise<Throughput> {
+    await this.#run(workers, Math.max(1, Math.floor(warmUpSeconds)));
+    const before = await postgresqlCpuSeconds(this.#postmaster);
+    const perSecond = await this.#run(workers, seconds);
+    const after = await postgresqlCpuSeconds(this.#postmaster);
+    const units = Math.round(perSecond * seconds);
+    const postgresql = before === null || after === null ? null : ((after - before) * 1000) / units;
+    const cpuMs = { server: null, postgresql, clients: null };
+    const rows = numberOf(settingsOf(this.name, workers, this.#overrides), 'rows');
+    return { units, perSecond, cpuMs, commitsPerUnit: 3 / rows, drainMs: 0 };
   }
 
-  oneAtATime(seconds: number, warmUpSeconds: number): Promise<Throughput> {
-    return this.#run(settingsOf(this.name, 1, this.#overrides), seconds, warmUpSeconds);
+  oneAtATime(seconds: number): Promise<number> {
+    return this.#run(1, seconds);
   }
 
   /** Nobody waits here to be woken. */
@@ -90,19 +98,11 @@ export class PgbenchPeer implements Peer {
     this.#folder = null;
   }
 
-  async #run(settings: SettingsOf, seconds: number, warmUpSeconds: number): Promise<Throughput> {
-    const rows = numberOf(settings, 'rows');
-    const clients = numberOf(settings, 'clients');
-    const run = (duration: number): Promise<number> =>
-      this.#hasPgbench ? this.#pgbench(rows, clients, duration) : this.#overPg(rows, clients, duration);
-    await run(Math.max(1, Math.floor(warmUpSeconds)));
-    const before = await postgresqlCpuSeconds(this.#postmaster);
-    const perSecond = await run(seconds);
-    const after = await postgresqlCpuSeconds(this.#postmaster);
-    const units = Math.round(perSecond * seconds);
-    const postgresql = before === null || after === null ? null : ((after - before) * 1000) / units;
-    const cpuMs = { server: null, postgresql, clients: null };
-    return { units, perSecond, cpuMs, commitsPerUnit: 3 / rows, drainMs: 0 };
+  /** @returns units a second */
+  #run(workers: number, seconds: number): Promise<number> {
+    const settings = settingsOf(this.name, workers, this.#overrides);
+    const [rows, clients] = [numberOf(settings, 'rows'), numberOf(settings, 'clients')];
+    return this.#hasPgbench ? this.#pgbench(rows, clients, seconds) : this.#overPg(rows, clients, seconds);
   }
 
   /** @returns units a second */

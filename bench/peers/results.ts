@@ -5,7 +5,8 @@ import { median, type PickUp, type Throughput } from './peer.ts';
 export interface Turn {
   /** By the number of workers. */
   readonly throughput: Record<string, Throughput>;
-  oneAtATime?: Throughput;
+  /** Units a second. */
+  oneAtATime?: number;
   pickUp?: PickUp | null;
 }
 
@@ -19,7 +20,7 @@ function figuresOf(turn: Turn): Readonly<Record<string, number>> {
   const rates = Object.entries(turn.throughput);
   for (const [workers, { perSecond }] of rates) figures[`${workers} w`] = perSecond;
   if (rates.length > 0) figures['best'] = Math.max(...rates.map(([, { perSecond }]) => perSecond));
-  if (turn.oneAtATime !== undefined) figures['one at a time'] = turn.oneAtATime.perSecond;
+  if (turn.oneAtATime !== undefined) figures['one at a time'] = turn.oneAtATime;
   const { pickUp } = turn;
   if (pickUp !== undefined && pickUp !== null) {
     figures['commit p50'] = pickUp.afterCommitMs.p50;

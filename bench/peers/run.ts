@@ -15,6 +15,11 @@ import { mediansOf, ratiosOf, tableOf, type Turn } from './results.ts';
 import { settingsOf } from './settings.ts';
 import { targetLines } from './targets.ts';
 
+/** Of units that come one at a time. */
+const SLICE_SECONDS = 0.5;
+/** The warm-up is in turn too: the runtime of a process that idles for long gives back compiled code. */
+const WARM_UP_SHARES = 4;
+
 /** What was prepared and must not be left behind, whatever happens. */
 const prepared: Peer[] = [];
 /** A signal has come: nothing is to be started any more. */
@@ -37,45 +42,74 @@ async function main(): Promise<void> {
     prepared.push(peer);
     await peer.prepare();
   }
-  for (let round = 1; round <= options.rounds; round += 1) {
-    for (const peer of peers) {
-      const turns = results[peer.name];
-      if (turns === undefined) continue;
-      stop.signal.throwIfAborted();
-      try {
-        const turn = await takeTurn(peer, options);
-        turns.push(turn);
-        process.stdout.write(`${String(round)} ${peer.name.padEnd(16)} ${lineOf(turn)}\n`);
-      } catch (error) {
-        // The others are still of use; this one has no further turn and no figure.
-        delete results[peer.name];
-        process.exitCode = 1;
-        process.stderr.write(`${String(round)} ${peer.name.padEnd(16)} failed: ${messageOf(error)}\n`);
-      }
-    }
-  }
+  for (let round = 1; round <= options.rounds; round += 1) await runRound(round, peers, results, options);
   process.stdout.write(`\n${tableOf(results)}\n`);
   const reached = targetLines(results);
   if (reached.length > 0) process.stdout.write(`\n${reached.join('\n')}\n`);
   await writeResults(options, facts, results);
 }
 
-async function takeTurn(peer: Peer, options: BenchOptions): Promise<Turn> {
-  const { seconds, warmUpSeconds, measure } = options;
-  const turn: Turn = { throughput: {} };
-  await peer.start();
-  try {
-    if (measure.includes('throughput')) {
-      for (const workers of options.workers) {
-        turn.throughput[workers] = await peer.throughput({ workers, seconds, warmUpSeconds });
+async function runRound(
+  round: number,
+  peers: readonly Peer[],
+  results: Record<string, Turn[]>,
+  options: BenchOptions,
+): Promise<void> {
+  const say = ({ name }: Peer, text: string): string => `${String(round)} ${name.padEnd(16)} ${text}\n`;
+  const inTurn: InTurn = async (act) => {
+    for (const peer of peers) {
+      const turns = results[peer.name];
+      if (turns === undefined) continue;
+      stop.signal.throwIfAborted();
+      try {
+        await act(peer, (turns[round - 1] ??= { throughput: {} }));
+      } catch (error) {
+        // The others are still of use; this one has no further turn and no figure.
+        delete results[peer.name];
+        process.exitCode = 1;
+        process.stderr.write(say(peer, `failed: ${messageOf(error)}`));
+        await peer.stop();
       }
     }
-    if (measure.includes('oneAtATime')) turn.oneAtATime = await peer.oneAtATime(seconds, warmUpSeconds);
-    if (measure.includes('pickUp')) turn.pickUp = await peer.pickUp(options.pickUps);
-  } finally {
-    await peer.stop();
+  };
+  if (options.measure.includes('oneAtATime')) await measureOneAtATime(inTurn, options);
+  await inTurn(async (peer, turn) => {
+    await takeTurn(peer, turn, options);
+    process.stdout.write(say(peer, lineOf(turn)));
+  });
+}
+
+/** Does something with each peer that has not failed, and its turn of this round. */
+type InTurn = (act: (peer: Peer, turn: Turn) => Promise<unknown>) => Promise<void>;
+
+/**
+ * All peers run, and are given units in turn. A machine's pace may change by half within seconds, and a disk is slow after a
+ * load: one after the other, the same two peers had ratios from 0.33 to 1.25.
+ */
+async function measureOneAtATime(inTurn: InTurn, { seconds, warmUpSeconds }: BenchOptions): Promise<void> {
+  await inTurn((peer) => peer.start());
+  for (let share = 0; share < WARM_UP_SHARES; share += 1) {
+    await inTurn((peer) => peer.oneAtATime(warmUpSeconds / WARM_UP_SHARES));
   }
-  return turn;
+  const sliceCount = Math.ceil(seconds / SLICE_SECONDS);
+  for (let slice = 0; slice < sliceCount; slice += 1) {
+    await inTurn(async (peer, turn) => {
+      turn.oneAtATime = (turn.oneAtATime ?? 0) + (await peer.oneAtATime(SLICE_SECONDS)) / sliceCount;
+    });
+  }
+  await inTurn((peer) => peer.stop());
+}
+
+async function takeTurn(peer: Peer, turn: Turn, options: BenchOptions): Promise<void> {
+  const { seconds, warmUpSeconds, measure } = options;
+  await peer.start();
+  if (measure.includes('throughput')) {
+    for (const workers of options.workers) {
+      turn.throughput[workers] = await peer.throughput({ workers, seconds, warmUpSeconds });
+    }
+  }
+  if (measure.includes('pickUp')) turn.pickUp = await peer.pickUp(options.pickUps);
+  await peer.stop();
 }
 
 /** @throws Error that says what to do first */
@@ -106,8 +140,7 @@ function lineOf(turn: Turn): string {
     ([workers, { perSecond, drainMs }]) =>
       `${workers} w ${perSecond.toFixed(0)}/s (drained in ${drainMs.toFixed(0)} ms)`,
   );
-  const one =
-    turn.oneAtATime === undefined ? [] : [`one at a time ${turn.oneAtATime.perSecond.toFixed(0)}/s`];
+  const one = turn.oneAtATime === undefined ? [] : [`one at a time ${turn.oneAtATime.toFixed(0)}/s`];
   const { pickUp } = turn;
   const picked =
     pickUp === undefined || pickUp === null
