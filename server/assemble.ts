@@ -217,13 +217,13 @@ export function endpointsOf(
   const declared = [...deployment.model.channels.values()]
     .filter((channel) => channel.transport === transport)
     .map(({ name, direction, bind, ackMode, payloadCapBytes, auth }) => ({
-      ...base,
       name,
       direction,
       bind,
       ackMode,
       payloadCapBytes,
       auth,
+      ...base,
     }));
   if (transport !== 'pull') return declared;
   const registered = registeredNames.map((name) => ({
