@@ -15,6 +15,8 @@ export const shortLifeArguments: readonly string[] = [
   '--liftoff-only',
   '--no-turbo-inlining',
   '--single-threaded-gc',
+  // Optimises later: a fifteenth less. Other versions of V8 refuse the flag.
+  ...(process.versions.v8.startsWith('11.3.') ? ['--interrupt-budget=500000'] : []),
 ];
 
 /** Node's arguments before the program. */
