@@ -6,13 +6,15 @@ import { join, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { root, runCommand, startServer } from './engine-process.ts';
-import { channelPackages, withPackage } from './growth/packages.ts';
+import { root, runCommand, startServer, type MeasuredEngine } from './engine-process.ts';
+import { channelPackages } from './growth/packages.ts';
+import { deploy } from './growth/resources.ts';
 import { cpuSecondsOf, postgresqlCpuSeconds } from './peers/cpu.ts';
 import { PeerDatabase, readServer } from './peers/database.ts';
 import { DriverProcess } from './peers/driver-process.ts';
 import { numberOf, settingsOf, type SettingsOf } from './peers/settings.ts';
 import { withCleanup, type Cleanup } from './support/cleanup.ts';
+import { readMetrics } from './support/counted-engine.ts';
 import { median, quantile, Report, requireServer, wholeNumber } from './support/report.ts';
 
 /** Peers that need nothing but a database. */
@@ -59,7 +61,7 @@ class Side {
   readonly #postmaster: number | null;
   /** The peer that stands in the place of a build. */
   readonly #queue: string | null;
-  #engine: { readonly pid: number; readonly url: string } | null = null;
+  #engine: MeasuredEngine | null = null;
 
   constructor(name: string, peer: string, workers: number, postmaster: number | null) {
     const [checkout = '', ...words] = name.split(' ');
@@ -110,34 +112,28 @@ class Side {
   async countsOfAnOrder(): Promise<readonly string[]> {
     if (this.#engine === null) return [];
     const { recorded } = await this.#driver.ask({ kind: 'count' });
-    const lines = (await (await fetch(`${this.#engine.url}/metrics`)).text()).split('\n');
+    const samples = [...(await readMetrics(this.#engine.url))];
     return Object.entries(COUNTERS).map(([what, metric]) => {
-      const counts = lines
-        .filter((line) => line.startsWith(metric))
-        .map((line) => Number(line.split(' ').at(-1)));
-      return `${(counts.reduce((sum, count) => sum + count, 0) / recorded).toFixed(3)} ${what}`;
+      const total = samples.reduce((sum, [name, count]) => sum + (name.startsWith(metric) ? count : 0), 0);
+      return `${(total / recorded).toFixed(3)} ${what}`;
     });
   }
 
   async #startEngine(database: PeerDatabase, cleanup: Cleanup): Promise<string> {
-    const { process: child, url } = await startServer([...this.#command, 'serve'], {
+    const engine = await startServer([...this.#command, 'serve'], {
       SUTRA_HTTP_PORT: '0',
       SUTRA_ADMIN_OPEN: 'true',
       SUTRA_DATASOURCE_URL: database.url,
     });
-    cleanup.addProcess(child);
-    this.#engine = { pid: child.pid ?? 0, url };
-    await this.#deploy(url);
-    return url;
-  }
-
-  async #deploy(url: string): Promise<void> {
-    const deploy = (directory: string): Promise<void> => runCommand('deploy', directory, '--url', url);
+    cleanup.addProcess(engine.process);
+    this.#engine = engine;
     const count = this.#settings['channels'];
-    if (typeof count !== 'number') return deploy(join(root, 'bench/package'));
-    for (const files of await channelPackages(count, Math.ceil(count / CHANNELS_OF_A_PACKAGE))) {
-      await withPackage(files, deploy);
+    if (typeof count === 'number') {
+      await deploy(engine, await channelPackages(count, Math.ceil(count / CHANNELS_OF_A_PACKAGE)));
+    } else {
+      await runCommand('deploy', join(root, 'bench/package'), '--url', engine.url);
     }
+    return engine.url;
   }
 
   async #spent(work: () => Promise<unknown>): Promise<Spent> {
@@ -159,7 +155,7 @@ class Side {
     const { recorded } = await this.#driver.ask({ kind: 'count' });
     const elapsed = performance.now();
     const ms = async (pid: number): Promise<number> => 1000 * ((await cpuSecondsOf([pid])) ?? NaN);
-    const engine = this.#engine === null ? 0 : await ms(this.#engine.pid);
+    const engine = this.#engine === null ? 0 : await ms(this.#engine.process.pid ?? 0);
     return { orders: recorded, elapsed, engine, load: await ms(this.#driver.pid) };
   }
 }

@@ -29,24 +29,27 @@ export class LoggedEngine {
     return this.complaints.filter((line) => LOCK_TROUBLE.test(line));
   }
 
-  /** Every sample, by its name with its labels as they are written: `sutra_x_total{a="b"}`. */
-  async metrics(): Promise<ReadonlyMap<string, number>> {
-    const client = new HttpClient(this.url, 1);
-    const { text } = await client.get('/metrics');
-    client.close();
-    const samples = new Map<string, number>();
-    for (const line of text.split('\n')) {
-      const space = line.lastIndexOf(' ');
-      if (!line.startsWith('#') && space > 0)
-        samples.set(line.slice(0, space), Number(line.slice(space + 1)));
-    }
-    return samples;
+  metrics(): Promise<ReadonlyMap<string, number>> {
+    return readMetrics(this.url);
   }
 
   /** SIGTERM; resolves when it has ended. */
   stop(): Promise<void> {
     return ended(this.process, 'SIGTERM');
   }
+}
+
+/** Every sample, by its name with its labels as they are written: `sutra_x_total{a="b"}`. */
+export async function readMetrics(url: string): Promise<ReadonlyMap<string, number>> {
+  const client = new HttpClient(url, 1);
+  const { text } = await client.get('/metrics');
+  client.close();
+  const samples = new Map<string, number>();
+  for (const line of text.split('\n')) {
+    const space = line.lastIndexOf(' ');
+    if (!line.startsWith('#') && space > 0) samples.set(line.slice(0, space), Number(line.slice(space + 1)));
+  }
+  return samples;
 }
 
 /** The arguments of `serve`, and an environment with nothing of this process's own but its path. */
