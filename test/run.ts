@@ -12,6 +12,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
 import { parseDuration } from '../config/iso8601.ts';
 import { runCompiled } from './support/compiled-copy.ts';
+import { hasCorpus } from './support/corpus.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
 import type { EvidencePart } from './support/evidence.ts';
 import { moduleOf } from './support/program.ts';
@@ -154,7 +155,7 @@ async function runAll(
       testTimeoutMs: options.testTimeoutMs,
       idleTimeoutMs: IDLE_TIMEOUT_MS,
       signal: interrupt.signal,
-      mayBeEmpty: isWithoutServer,
+      mayBeEmpty: lacksWhatItNeeds,
       onFailure: ({ file, test, reason }) => console.log(`\nFAILED ${file}: ${test}\n${indent(reason)}\n`),
     });
     results.push(result);
@@ -174,12 +175,13 @@ async function runAll(
   return results;
 }
 
-/** A file of which nothing can run here, because it is about PostgreSQL alone and there is no server. */
-function isWithoutServer(file: string): boolean {
-  const server = process.env['SUTRA_TEST_DATABASE_URL'];
-  if (server !== undefined && server !== '') return false;
-  const source = moduleOf(pathToFileURL(join(ROOT_DIR, file)));
-  return readFileSync(source, 'utf8').includes('postgresqlOnly(');
+/** A file of which nothing may run here, because it is about PostgreSQL or the corpus alone, and that is not there. */
+function lacksWhatItNeeds(file: string): boolean {
+  const hasServer = (process.env['SUTRA_TEST_DATABASE_URL'] ?? '') !== '';
+  const source = readFileSync(moduleOf(pathToFileURL(join(ROOT_DIR, file))), 'utf8');
+  return (
+    (!hasServer && source.includes('postgresqlOnly(')) || (!hasCorpus && source.includes('if (hasCorpus)'))
+  );
 }
 
 function printResult(result: FilesResult, progress: string): void {
@@ -235,6 +237,8 @@ function printSummary(
         : 'PostgreSQL was not tested; set SUTRA_TEST_DATABASE_URL to a server where databases may be created',
     );
   }
+  if (!hasCorpus)
+    console.log('the corpus of public models was not tested; CONTRIBUTING.md says where it goes');
   if (failures.length > 0) {
     console.log(`\nfailed:\n${failures.map((failure) => `  ${failure}`).join('\n')}`);
   }

@@ -1,15 +1,13 @@
 /** Models of other engines, as their modelers wrote them, run to their end against workers over HTTP. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { testDatabases, type TestDatabase } from '../support/database.ts';
 import { type InstanceAnswer, TestEngine } from '../support/engine.ts';
+import { corpus, hasCorpus } from '../support/corpus.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { camunda7Models, type VendorModel, zeebeModels } from './vendor-models.ts';
 
-const corpus =
-  process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../../../shared/corpus', import.meta.url));
 const LIMIT_MS = 60_000;
 
 function packageOf(model: VendorModel, module: string): Record<string, string> {
@@ -103,7 +101,7 @@ class Play {
   }
 }
 
-if (existsSync(`${corpus}/MANIFEST.tsv`)) {
+if (hasCorpus) {
   for (const target of testDatabases()) {
     describe(`models of other engines on ${target.name}`, () => {
       let store: TestDatabase;

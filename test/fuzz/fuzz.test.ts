@@ -5,11 +5,11 @@
  */
 import assert from 'node:assert/strict';
 import { after, describe, test } from 'node:test';
+import { hasCorpus } from '../support/corpus.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { FuzzChild } from './fuzz-child.ts';
 import { builtRegressions, readRegressions } from './regressions.ts';
 import { runInputs } from './run-inputs.ts';
-import { corpusFolder } from './sources.ts';
 import { Tally } from './tally.ts';
 import { LIMITS, tryInput } from './try-input.ts';
 
@@ -38,7 +38,7 @@ test('mutated files neither crash nor hang, and every promise holds', async () =
   assert.deepEqual(failures, []);
   assert.equal(tally.inputCount, INPUT_COUNT);
   assert.ok(tally.compiledCount > 10 && tally.turnCount > 30, tally.figures(0).join('\n'));
-  if (corpusFolder() !== null) recordEvidence('corpus');
+  if (hasCorpus) recordEvidence('corpus');
 });
 
 describe('an input that once failed', () => {

@@ -1,6 +1,7 @@
 /** The files that are mutated: the public corpus, when it is there, and the seeds beside this file. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { corpus, hasCorpus } from '../support/corpus.ts';
 import type { Random } from './random.ts';
 
 export interface Source {
@@ -16,21 +17,11 @@ export interface Sources {
   readonly seeds: readonly Source[];
 }
 
-/** The folder with `MANIFEST.tsv`, or null when it is not on this machine. */
-export function corpusFolder(): string | null {
-  const folder =
-    process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../../../shared/corpus', import.meta.url));
-  return existsSync(`${folder}/MANIFEST.tsv`) ? folder : null;
-}
-
 export function loadSources(): Sources {
-  const folder = corpusFolder();
-  const corpus =
-    folder === null
-      ? []
-      : modelPaths(folder).map((path) => readSource(`corpus/${path}`, `${folder}/${path}`));
   return {
-    corpus,
+    corpus: hasCorpus
+      ? modelPaths(corpus).map((path) => readSource(`corpus/${path}`, `${corpus}/${path}`))
+      : [],
     seeds: [...readFolder('seeds', 'seeds/'), ...readFolder('fixtures', '../fixtures/bpmn/')],
   };
 }

@@ -5,8 +5,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, readdir, rm, symlink } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { corpus } from './corpus.ts';
 import { isCompiled } from './program.ts';
 
 const PROJECT = fileURLToPath(new URL('../../', import.meta.url));
@@ -17,7 +18,6 @@ const BUILD = [
   ['bundle.js'],
   [COMPILER, '-p', 'tsconfig.test.json'],
 ];
-const CORPUS = resolve(PROJECT, process.env['SUTRA_TEST_CORPUS'] ?? '../shared/corpus');
 const LEFT_OUT: readonly string[] = ['.git', '.cache', 'dist', 'node_modules'];
 /** Kept for the next run, or made by the build. */
 const LINKED: readonly string[] = ['dist', 'node_modules', '.cache/test-database'];
@@ -45,7 +45,7 @@ async function runNode(args: readonly string[], cwd: string): Promise<number> {
   const child = spawn(process.execPath, args, {
     cwd,
     stdio: 'inherit',
-    env: { ...process.env, SUTRA_TEST_CORPUS: CORPUS },
+    env: { ...process.env, SUTRA_TEST_CORPUS: corpus },
   });
   const stop = (): boolean => child.kill('SIGTERM');
   process.once('SIGINT', stop).once('SIGTERM', stop);

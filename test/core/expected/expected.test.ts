@@ -3,9 +3,9 @@
  * step, they do here, but for the rows of `exceptions.ts`.
  */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
+import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { exceptions, MAX_EXCEPTIONS } from './exceptions.ts';
 import { expectedRows } from './expected-rows.ts';
@@ -21,9 +21,6 @@ import { messageScenarios } from './scenarios-messages.ts';
 import { signalScenarios } from './scenarios-signals.ts';
 import { subProcessAndCallScenarios } from './scenarios-sub-processes.ts';
 import { timerScenarios } from './scenarios-timers.ts';
-
-const corpus =
-  process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../../../../shared/corpus', import.meta.url));
 
 const scenarios: readonly Scenario[] = [
   ...compensationScenarios,
@@ -42,7 +39,7 @@ function stepNumbers(steps: readonly Step[]): readonly number[] {
   return [...new Set(steps.map(({ number }) => number))];
 }
 
-if (existsSync(`${corpus}/EXPECTED.md`)) {
+if (hasCorpus) {
   describe('the expected behaviour of the public models', () => {
     const rows = expectedRows(readFileSync(`${corpus}/EXPECTED.md`, 'utf8'));
     let behavingCount = 0;

@@ -8,8 +8,7 @@
  * why; it is written by hand, and checked.
  */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import type { Finding } from '../../../config/engine-error.ts';
 import { compilePackage } from '../../../definitions/package.ts';
@@ -24,10 +23,9 @@ import {
   type RefusalClass,
 } from '../../../docs/public-models.ts';
 import { decisionModel, literal } from '../../support/decisions.ts';
+import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 
-const corpus =
-  process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../../../../shared/corpus', import.meta.url));
 const outcomesFile = new URL('corpus-outcomes.tsv', import.meta.url);
 
 /** Far above what the largest file takes; the machine may be busy. */
@@ -112,7 +110,7 @@ const EVIDENCE: Partial<Record<RefusalClass, (model: PublicModel) => boolean>> =
   'other file missing': ({ withDecisions }) => withDecisions.includes('SUTRA.BPMN.DECISION_UNKNOWN'),
 };
 
-if (existsSync(`${corpus}/MANIFEST.tsv`)) {
+if (hasCorpus) {
   describe('the public models', () => {
     test('have the recorded outcomes', () => {
       const lines = corpusModels().map(outcomesOf);

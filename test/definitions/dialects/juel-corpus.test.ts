@@ -5,17 +5,15 @@
  * text as JSON, and the FEEL or the reason. To write it anew after a deliberate change: SUTRA_TEST_CORPUS_WRITE=true.
  */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { translateJuel } from '../../../definitions/dialects/juel-translate.ts';
 import { compileExpression } from '../../../definitions/feel.ts';
 import type { XmlElement } from '../../../definitions/xml/document.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';
+import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 
-const corpus =
-  process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../../../../shared/corpus', import.meta.url));
 const outcomesFile = new URL('juel-corpus-outcomes.tsv', import.meta.url);
 
 const JUEL = /[$#]\{/;
@@ -62,7 +60,7 @@ function outcomeOf({ place, text }: Found): string {
   return `${written}\tfeel\t${translation.text}`;
 }
 
-if (existsSync(`${corpus}/MANIFEST.tsv`)) {
+if (hasCorpus) {
   describe('the JUEL of the public models', () => {
     test('has the recorded outcomes', () => {
       const lines = [...new Set(corpusExpressions().map(outcomeOf))].toSorted();

@@ -1,17 +1,15 @@
 /** The models of the DMN TCK, where it is there: SUTRA_TEST_CORPUS, or `shared/corpus` beside the repository. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { compileItemTypes } from '../../../definitions/dmn/compile-item-types.ts';
 import { dmnElements } from '../../../definitions/dmn/elements.ts';
 import { readDmn, type DmnResult } from '../../../definitions/dmn/read-dmn.ts';
+import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { readRefusals } from './read-refusal-rows.ts';
 
-const corpus =
-  process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../../../../shared/corpus', import.meta.url));
 const tck = `${corpus}/dmn-tck`;
 
 function readAll(): readonly { readonly path: string; readonly content: Buffer }[] {
@@ -20,7 +18,7 @@ function readAll(): readonly { readonly path: string; readonly content: Buffer }
     .map((path) => ({ path, content: readFileSync(`${tck}/${path}`) }));
 }
 
-if (existsSync(tck)) {
+if (hasCorpus) {
   describe('the models of the DMN TCK', () => {
     it('are read without an error, and so are their types', () => {
       const results = readAll().map(({ path, content }) => readDmn(path, content));

@@ -5,20 +5,18 @@
  * correction goes by.
  */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { compileDecisions, type Decision, type DecisionModel } from '../../../definitions/dmn/decisions.ts';
 import { TurnBudget } from '../../../definitions/feel/budget.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import { isFeelContext, propertyOf } from '../../../definitions/feel/value-kind.ts';
+import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { show } from '../feel/compile-run.ts';
 import { readTckFolders, type TckCase, type TckFolder, type TckResult } from './tck-cases.ts';
 import { isExpected } from './tck-compare.ts';
 
-const corpus =
-  process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../../../../shared/corpus', import.meta.url));
 const tck = `${corpus}/dmn-tck`;
 /** 2026-03-01T10:00:00Z */
 const NOW_MS = 1_772_359_200_000;
@@ -99,7 +97,7 @@ function findDecision({ decisions }: DecisionModel, name: string): Decision | un
   return decisions.find((decision) => decision.name === name);
 }
 
-if (existsSync(tck)) {
+if (hasCorpus) {
   const counts = { cases: 0, failedCases: 0 };
   const folders = readTckFolders(tck);
 

@@ -1,8 +1,7 @@
 /** No false alarm: what has a result in the DMN TCK has no error, with the types that its models declare. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import {
   checkExpression,
   checkUnaryTests,
@@ -19,11 +18,10 @@ import { namedTypes } from '../../../definitions/feel/compile/conformance.ts';
 import { parseExpression, parseUnaryTests } from '../../../definitions/feel/parse-expression.ts';
 import { attributeOf, type XmlElement } from '../../../definitions/xml/document.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';
+import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { readTckFolders, type TckFolder } from '../dmn/tck-cases.ts';
 
-const corpus =
-  process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../../../../shared/corpus', import.meta.url));
 const tck = `${corpus}/dmn-tck`;
 
 /** Decisions that this engine does not decide as the TCK has it, by file and name. */
@@ -153,7 +151,7 @@ function checkModel(root: XmlElement): readonly Checked[] {
   return checked;
 }
 
-if (existsSync(tck)) {
+if (hasCorpus) {
   describe('the expressions of the DMN TCK', () => {
     it('have no error where there is a result', () => {
       let [checkedCount, errorCount] = [0, 0];

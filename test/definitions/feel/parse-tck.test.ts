@@ -1,15 +1,13 @@
 /** The expressions of the DMN TCK, where it is there: SUTRA_TEST_CORPUS, or `shared/corpus` beside the repository. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { parseExpression, parseUnaryTests } from '../../../definitions/feel/parse-expression.ts';
 import { readDmnTexts, type FeelText } from '../../support/dmn-texts.ts';
+import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { printExpression, printUnaryTests, withoutSpans } from '../../support/feel-print.ts';
 
-const corpus =
-  process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../../../../shared/corpus', import.meta.url));
 const tck = `${corpus}/dmn-tck`;
 
 /** Reads a text, and what is printed of its tree. */
@@ -22,7 +20,7 @@ function readTwice({ form, text }: FeelText, knownNames: readonly string[]): rea
   return [expression, parseExpression(printExpression(expression), { knownNames })];
 }
 
-if (existsSync(tck)) {
+if (hasCorpus) {
   describe('the expressions of the DMN TCK', () => {
     it('are read, and again when they are printed', () => {
       const paths = readdirSync(tck, { recursive: true, encoding: 'utf8' }).filter((path) =>

@@ -1,8 +1,7 @@
 /** There and back: one process in two notations is the same model. A failing run prints its seed. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { compileBpmn } from '../../../definitions/bpmn/compile.ts';
 import { DecisionDirectory } from '../../../definitions/decision-directory.ts';
@@ -14,6 +13,7 @@ import { readXml } from '../../../definitions/xml/read-xml.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 import { behaviourOf } from '../../support/same-behaviour.ts';
 import { saidBy } from '../../support/same-process.ts';
+import { corpus, hasCorpus } from '../../support/corpus.ts';
 
 /** Which decisions there are is not asked. */
 const decisions = new DecisionDirectory([], false);
@@ -157,9 +157,6 @@ test('flows that do different things are told apart by these tests', () => {
   assert.notDeepEqual(one?.behaviour, other?.behaviour);
 });
 
-const corpus =
-  process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../../../../shared/corpus', import.meta.url));
-
 function corpusFiles(): readonly PackageFile[] {
   return readFileSync(`${corpus}/MANIFEST.tsv`, 'utf8')
     .split('\n')
@@ -172,10 +169,8 @@ function corpusFiles(): readonly PackageFile[] {
 /** More is better: raise it. */
 const LEAST_CONVERTED = 25;
 
-test(
-  'public models are refused with places, or become flows that do the same',
-  { skip: !existsSync(corpus) && 'no corpus' },
-  () => {
+if (hasCorpus) {
+  test('public models are refused with places, or become flows that do the same', () => {
     let count = 0;
     const allowed = { unboundTasks: 'external-task', listeners: 'ignore' } as const;
     for (const file of corpusFiles()) {
@@ -198,5 +193,5 @@ test(
       );
     }
     assert.ok(count >= LEAST_CONVERTED, `${count} of the models became flows`);
-  },
-);
+  });
+}

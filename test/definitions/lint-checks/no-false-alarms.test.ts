@@ -5,7 +5,7 @@
  * a deliberate change: SUTRA_TEST_CORPUS_WRITE=true.
  */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, it } from 'node:test';
 import { lintModel } from '../../../definitions/lint-checks/index.ts';
@@ -13,9 +13,9 @@ import { lintFiles, lintPackage } from '../../../definitions/lint.ts';
 import { compilePackage } from '../../../definitions/package.ts';
 import type { PackageModel } from '../../../definitions/package-model.ts';
 import { packageFiles, simpleOrder } from '../../support/packages.ts';
+import { corpus, hasCorpus } from '../../support/corpus.ts';
 
 const root = new URL('../../../', import.meta.url);
-const corpus = process.env['SUTRA_TEST_CORPUS'] ?? fileURLToPath(new URL('../shared/corpus', root));
 const recorded = new URL('corpus-findings.tsv', import.meta.url);
 
 /** What an engine that nobody configured has. */
@@ -80,7 +80,7 @@ function modelOf(path: string): PackageModel | null {
   return null;
 }
 
-if (existsSync(`${corpus}/MANIFEST.tsv`)) {
+if (hasCorpus) {
   it('lint says of the public models what is recorded', () => {
     const paths = readFileSync(`${corpus}/MANIFEST.tsv`, 'utf8')
       .split('\n')

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { readDmnTexts } from '../../support/dmn-texts.ts';
 import type { Random } from '../random.ts';
-import { corpusFolder } from '../sources.ts';
+import { corpus as corpusFolder, hasCorpus } from '../../support/corpus.ts';
 
 export interface FeelSources {
   /** Each text once. */
@@ -16,11 +16,10 @@ const CORPUS_SHARE = 0.6;
 
 /** @param withCorpus false: the same on every machine */
 export function loadFeelSources({ withCorpus }: { readonly withCorpus: boolean }): FeelSources {
-  const folder = withCorpus ? corpusFolder() : null;
   const examples = fileURLToPath(new URL('../../../examples', import.meta.url));
   const seeds = readFileSync(new URL('seeds.txt', import.meta.url), 'utf8').split('\n');
   return {
-    corpus: folder === null ? [] : distinct(dmnTexts(`${folder}/dmn-tck`)),
+    corpus: withCorpus && hasCorpus ? distinct(dmnTexts(`${corpusFolder}/dmn-tck`)) : [],
     seeds: distinct([...seeds, ...dmnTexts(examples), ...bpmnTexts(examples)]),
   };
 }
