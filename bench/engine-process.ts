@@ -86,3 +86,12 @@ export async function withClient<Result>(
     await client.end();
   }
 }
+
+/** In sessions that begin later, whoever flushes the log sleeps so long before: a slower disk. */
+export async function delayCommits(databaseUrl: string, delayUs: number): Promise<void> {
+  const name = new URL(databaseUrl).pathname.slice(1);
+  await withClient(databaseUrl, async (client) => {
+    await client.query(`ALTER DATABASE ${name} SET commit_delay = ${delayUs}`);
+    await client.query(`ALTER DATABASE ${name} SET commit_siblings = 0`);
+  });
+}

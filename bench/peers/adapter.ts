@@ -56,9 +56,11 @@ const modules: Readonly<Record<string, string>> = {
   sutra: './adapters/sutra.ts',
   'sutra-batch': './adapters/sutra.ts',
   'http-batched': './adapters/sutra.ts',
+  'rows-only': './adapters/sutra.ts',
   'raw-batched': './adapters/raw.ts',
   'pg-boss': './vendors/pg-boss.ts',
   'graphile-worker': './vendors/graphile-worker.ts',
+  'graphile-defaults': './vendors/graphile-worker.ts',
   dbos: './vendors/dbos.ts',
   restate: './vendors/restate.ts',
 };

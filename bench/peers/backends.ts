@@ -106,6 +106,8 @@ export class ServerBackend implements Backend {
   }
 }
 
+const UNENDED = 'SELECT count(*) FROM instance WHERE ended_at IS NULL';
+
 /** Ours: the built engine, with the package of `npm run bench`. */
 export function sutraBackend(database: PeerDatabase, env: Readonly<Record<string, string>>): Backend {
   const start = async (databaseUrl: string): Promise<MeasuredEngine> => {
@@ -113,14 +115,22 @@ export function sutraBackend(database: PeerDatabase, env: Readonly<Record<string
     await runCommand('deploy', join(root, 'bench/package'), '--url', engine.url);
     return engine;
   };
-  return new ServerBackend(database, start, 'SELECT count(*) FROM instance WHERE ended_at IS NULL');
+  return new ServerBackend(database, start, UNENDED);
 }
 
 export function httpQueueBackend(database: PeerDatabase): Backend {
-  const program = fileURLToPath(new URL('http-queue.ts', import.meta.url));
+  return programBackend(database, 'http-queue.ts', 'SELECT count(*) FROM unit');
+}
+
+export function rowsOnlyBackend(database: PeerDatabase): Backend {
+  return programBackend(database, 'rows-only.ts', UNENDED);
+}
+
+function programBackend(database: PeerDatabase, file: string, unfinishedSql: string): Backend {
+  const program = fileURLToPath(new URL(file, import.meta.url));
   const start = (databaseUrl: string): Promise<MeasuredEngine> =>
     startServer(['--import', import.meta.resolve('tsx'), program, databaseUrl]);
-  return new ServerBackend(database, start, 'SELECT count(*) FROM unit');
+  return new ServerBackend(database, start, unfinishedSql);
 }
 
 /** Restate: its own server, which keeps everything in a folder of its own and needs no PostgreSQL. */

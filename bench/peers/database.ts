@@ -1,5 +1,5 @@
 /** The PostgreSQL server that all share: what it is, that it writes durably, and a database for each peer. */
-import { withClient } from '../engine-process.ts';
+import { delayCommits, withClient } from '../engine-process.ts';
 import { postmasterOf } from './cpu.ts';
 
 export interface ServerFacts {
@@ -48,8 +48,10 @@ export async function readServer(server: string): Promise<ServerFacts> {
 export class PeerDatabase {
   readonly #server: string;
   readonly #name: string;
+  readonly #commitDelayUs: number;
 
-  constructor(server: string, peer: string) {
+  constructor(server: string, peer: string, commitDelayUs = 0) {
+    this.#commitDelayUs = commitDelayUs;
     this.#server = server;
     this.#name = `sutra_peers_${String(process.pid)}_${peer.replaceAll('-', '_')}`;
   }
@@ -62,6 +64,7 @@ export class PeerDatabase {
 
   async create(): Promise<void> {
     await withClient(this.#server, (client) => client.query(`CREATE DATABASE ${this.#name}`));
+    if (this.#commitDelayUs > 0) await delayCommits(this.url, this.#commitDelayUs);
   }
 
   /** Idempotent. */

@@ -8,9 +8,9 @@
  * A process of its own; the first argument is its database, which must be empty. Says `ready at <url>`.
  */
 import { randomUUID } from 'node:crypto';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import type { AddressInfo } from 'node:net';
+import type { ServerResponse } from 'node:http';
 import pg from 'pg';
+import { answer, giveUp, serve } from './bare-server.ts';
 
 const CREATE = `
   CREATE TABLE IF NOT EXISTS unit (
@@ -163,22 +163,11 @@ function answerTasks(response: ServerResponse, units: readonly Unit[]): void {
   answer(response, 200, `{"tasks":[${tasks.join(',')}]}`);
 }
 
-function answer(response: ServerResponse, status: number, text: string): void {
-  response.writeHead(status, ['content-type', 'application/json', 'content-length', String(text.length)]);
-  response.end(text);
-}
-
 function route(path: string, text: string, response: ServerResponse): void {
   const body = JSON.parse(text) as { readonly maxTasks: number; readonly lockToken: string };
   if (path.startsWith('/channels/')) inserts.push({ response, body: text });
   else if (path.endsWith('/fetch-and-lock')) fetchTasks(response, body.maxTasks);
   else settles.push({ response, id: path.split('/')[3] ?? '', token: body.lockToken });
-}
-
-function receive(request: IncomingMessage, response: ServerResponse): void {
-  const chunks: Buffer[] = [];
-  request.on('data', (chunk: Buffer) => chunks.push(chunk));
-  request.on('end', () => route(request.url ?? '', Buffer.concat(chunks).toString(), response));
 }
 
 async function connect(): Promise<pg.Client> {
@@ -189,13 +178,4 @@ async function connect(): Promise<pg.Client> {
   return client;
 }
 
-function giveUp(error: unknown): void {
-  process.stderr.write(`${String(error)}\n`);
-  process.exit(1);
-}
-
-const server = createServer(receive);
-server.listen(0, '127.0.0.1', () => {
-  process.stdout.write(`ready at http://127.0.0.1:${String((server.address() as AddressInfo).port)}\n`);
-});
-process.once('SIGTERM', () => process.exit(0));
+serve(route);

@@ -14,6 +14,8 @@ export interface BenchOptions {
   readonly seconds: number;
   readonly warmUpSeconds: number;
   readonly pickUps: number;
+  /** What each flush of PostgreSQL's log takes more. */
+  readonly commitDelayUs: number;
   /** Null: bench/results/. */
   readonly json: string | null;
   readonly dataDir: string;
@@ -30,6 +32,7 @@ export const usage = `npm run bench:peers -- [options]
   --seconds N        of each measurement (8)
   --warm-up N        seconds before each, for every peer (12)
   --pick-ups N       units of pickUp (200)
+  --commit-delay N   microseconds that each flush of PostgreSQL's log takes more, as on a slower disk; not for Restate (none)
   --settings JSON    overrides, as {"pg-boss":{"batchSize":50}}; see settings.ts
   --engine-env K=V   a setting of our engine, as SUTRA_DATASOURCE_POOL_MAX=20; may be repeated
   --data-dir PATH    on a disk; Restate's folder is made in it (${tmpdir()})
@@ -50,6 +53,7 @@ export function readOptions(args: readonly string[]): BenchOptions | null {
       seconds: { type: 'string', default: '8' },
       'warm-up': { type: 'string', default: '12' },
       'pick-ups': { type: 'string', default: '200' },
+      'commit-delay': { type: 'string' },
       settings: { type: 'string', default: '{}' },
       'engine-env': { type: 'string', multiple: true, default: [] },
       'data-dir': { type: 'string', default: tmpdir() },
@@ -59,6 +63,7 @@ export function readOptions(args: readonly string[]): BenchOptions | null {
   });
   if (values.help) return null;
   const settings = JSON.parse(values.settings) as Record<string, Record<string, Setting>>;
+  const commitDelay = values['commit-delay'];
   // Refused here, not in the middle of a run.
   for (const [peer, overrides] of Object.entries(settings)) settingsOf(peer, 1, overrides);
   return {
@@ -69,6 +74,7 @@ export function readOptions(args: readonly string[]): BenchOptions | null {
     seconds: positive('--seconds', values.seconds),
     warmUpSeconds: positive('--warm-up', values['warm-up']),
     pickUps: positive('--pick-ups', values['pick-ups']),
+    commitDelayUs: commitDelay === undefined ? 0 : positive('--commit-delay', commitDelay),
     json: values.json ?? null,
     dataDir: values['data-dir'],
     settings,

@@ -102,6 +102,7 @@ async function measureOneAtATime(inTurn: InTurn, { seconds, warmUpSeconds }: Ben
 
 async function takeTurn(peer: Peer, turn: Turn, options: BenchOptions): Promise<void> {
   const { seconds, warmUpSeconds, measure } = options;
+  if (!measure.includes('throughput') && !measure.includes('pickUp')) return;
   await peer.start();
   if (measure.includes('throughput')) {
     for (const workers of options.workers) {

@@ -87,6 +87,18 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     completeJobBatchDelay: isSingle(workers) ? -1 : 0,
   }),
 
+  /** graphile-worker as it comes, with the same pool: each job is fetched and deleted by itself. */
+  'graphile-defaults': () => ({
+    processes: 1,
+    senders: SENDERS,
+    maxOpen: BACKLOG,
+    poolSize: 20,
+    localQueueSize: -1,
+    refetchDelayMs: -1,
+    pollIntervalMs: 2_000,
+    completeJobBatchDelay: -1,
+  }),
+
   /**
    * https://docs.dbos.dev/typescript/reference/configuration: `systemDatabasePoolSize`. Workflows are started directly,
    * not enqueued: a queue is polled once in its polling interval. `useListenNotify` is for `recv` and events, of which there are none.
@@ -119,6 +131,15 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     senders: SENDERS,
     maxOpen: BACKLOG,
     maxTasks: isSingle(workers) ? 1 : 5,
+    batchComplete: false,
+  }),
+
+  /** Our rows without an engine, by the same client: the floor of units that come one at a time. */
+  'rows-only': () => ({
+    processes: 1,
+    senders: SENDERS,
+    maxOpen: BACKLOG,
+    maxTasks: 1,
     batchComplete: false,
   }),
 

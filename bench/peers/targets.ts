@@ -27,6 +27,11 @@ const targets: readonly Target[] = [
     of: (figure) => ratio(figure('sutra', 'best'), figure('graphile-worker', 'best')),
   },
   {
+    what: 'best / graphile-worker at its defaults',
+    atLeast: 2.5,
+    of: (figure) => ratio(figure('sutra', 'best'), figure('graphile-defaults', 'best')),
+  },
+  {
     what: 'best / DBOS',
     atLeast: 4,
     of: (figure) => ratio(figure('sutra', 'best'), figure('dbos', 'best')),

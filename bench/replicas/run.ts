@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { root, runCommand, withClient } from '../engine-process.ts';
+import { delayCommits, root, runCommand } from '../engine-process.ts';
 import { withCleanup, type Cleanup } from '../support/cleanup.ts';
 import { startLoggedEngine, type LoggedEngine } from '../support/counted-engine.ts';
 import { runLoad, type Turn } from './load.ts';
@@ -100,11 +100,7 @@ async function measure(server: string, options: Options, report: Report, cleanup
 
 /** Settings of sessions that begin later: to be made before the engines come. */
 async function slowCommits(databaseUrl: string, delayUs: number, report: Report): Promise<void> {
-  const name = new URL(databaseUrl).pathname.slice(1);
-  await withClient(databaseUrl, async (client) => {
-    await client.query(`ALTER DATABASE ${name} SET commit_delay = ${delayUs}`);
-    await client.query(`ALTER DATABASE ${name} SET commit_siblings = 0`);
-  });
+  await delayCommits(databaseUrl, delayUs);
   report.say(
     `slow commits: commit_delay = ${delayUs} us, commit_siblings = 0: whoever flushes the log sleeps so long before, ` +
       `so every commit takes at least ${(delayUs / 1_000).toFixed(1)} ms, and those that come meanwhile share the flush`,
