@@ -7,6 +7,7 @@
  *    of its own.
  */
 import type { ChannelTerms } from '../../engine/store/external-tasks-fetch.ts';
+import type { ChannelList } from './channel-lists.ts';
 
 export type TermsByChannel = ReadonlyMap<string, ChannelTerms>;
 
@@ -56,14 +57,13 @@ export function lockDurationOn(channel: string, { lockDurationMs, terms }: Fetch
 
 /** The same for all fetches that one group can stand for. `sequence` is the fetch's own. */
 export function groupKeyOf(
-  channels: readonly string[],
+  { channels, key }: ChannelList,
   terms: TermsByChannel | undefined,
   sequence: number,
 ): string {
-  const sorted = [...channels].sort();
-  // No name has a NUL, and no JSON.
-  if (terms === undefined) return `${sorted.join('\0')}\0`;
+  // It has a NUL, which no JSON has.
+  if (terms === undefined) return key;
   const isBounded = [...terms.values()].some(({ maxTasks }) => maxTasks !== null);
-  const locks = sorted.map((channel) => [channel, terms.get(channel)?.lockDurationMs ?? null]);
+  const locks = channels.toSorted().map((channel) => [channel, terms.get(channel)?.lockDurationMs ?? null]);
   return JSON.stringify([locks, isBounded ? sequence : null]);
 }

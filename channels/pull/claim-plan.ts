@@ -96,18 +96,18 @@ export function hashToken(token: string): Buffer {
 }
 
 /**
- * Null: none of the fetches names a channel that a live deployment has and that is not passed over.
+ * Null: none of the fetches names a channel that a live deployment has and that is asked for.
  * @param fetches oldest first
+ * @param askedOf which of a fetch's channels are asked for
  */
 export function planClaim<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
   live: LiveChannels,
   options: Pick<FetchRequest, 'exceptIds' | 'defaultLockDurationMs' | 'maxBodyBytes' | 'maxAttempts'>,
-  isPassedOver: (channel: string) => boolean = () => false,
+  askedOf: (channels: readonly string[]) => readonly string[] = (channels) => channels,
 ): ClaimPlan<Fetch> | null {
-  const groups = groupFetches(
-    fetches,
-    (channel) => !isPassedOver(channel) && live.deploymentsOf(channel).length > 0,
+  const groups = groupFetches(fetches, (channels) =>
+    askedOf(channels).filter((channel) => live.deploymentsOf(channel).length > 0),
   );
   if (groups.length === 0) {
     return null;
@@ -170,13 +170,16 @@ interface Group {
   readonly terms: TermsByChannel | undefined;
 }
 
-function groupFetches(fetches: readonly WaitingFetch[], isAsked: (channel: string) => boolean): Group[] {
+function groupFetches(
+  fetches: readonly WaitingFetch[],
+  askedOf: (channels: readonly string[]) => readonly string[],
+): Group[] {
   const groups = new Map<string, Group>();
   for (const { groupKey, channels, terms } of fetches) {
     if (groups.has(groupKey)) {
       continue;
     }
-    const known = channels.filter(isAsked);
+    const known = askedOf(channels);
     if (known.length > 0) {
       groups.set(groupKey, { key: groupKey, channels: known, terms });
     }

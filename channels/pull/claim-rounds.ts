@@ -54,8 +54,9 @@ export async function claimRounds<Fetch extends WaitingFetch>(
   let isContended = false;
   for (let round = 1; round <= MAX_ROUNDS; round += 1) {
     const askedAt = performance.now();
-    const isPassedOver = (channel: string): boolean => trustsEmpty && empty.has(channel, askedAt);
-    const plan = planClaim(unserved, live, { exceptIds, ...limits }, isPassedOver);
+    const plan = planClaim(unserved, live, { exceptIds, ...limits }, (channels) =>
+      trustsEmpty ? empty.without(channels, askedAt) : channels,
+    );
     if (plan === null) {
       break;
     }

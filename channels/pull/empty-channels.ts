@@ -21,10 +21,13 @@ interface Knowledge {
 /** Times are milliseconds of a monotonic clock. */
 export class EmptyChannels {
   #channels: ReadonlyMap<string, Knowledge> = new Map();
+  /** By the arrays of `channel-lists.ts`. */
+  #ofLists = new WeakMap<readonly string[], readonly (Knowledge | undefined)[]>();
 
   /** Forgets everything: another deployment may bring tasks along. */
   bind(channels: Iterable<string>, nowMs: number): void {
     this.#channels = new Map([...channels].map((name) => [name, { heardAt: nowMs, emptyAt: -Infinity }]));
+    this.#ofLists = new WeakMap();
   }
 
   /** There is, or may be, something to fetch. */
@@ -38,8 +41,22 @@ export class EmptyChannels {
     if (known !== undefined) known.emptyAt = Math.max(known.emptyAt, askedAt);
   }
 
-  has(channel: string, nowMs: number): boolean {
-    const known = this.#channels.get(channel);
-    return known !== undefined && known.emptyAt > known.heardAt && nowMs - known.emptyAt < FRESH_MS;
+  /** Those of `channels` that are not known as empty. */
+  without(channels: readonly string[], nowMs: number): readonly string[] {
+    const known = this.#knowledgeOf(channels);
+    return channels.filter((_, index) => !isEmpty(known[index], nowMs));
   }
+
+  #knowledgeOf(channels: readonly string[]): readonly (Knowledge | undefined)[] {
+    let known = this.#ofLists.get(channels);
+    if (known === undefined) {
+      known = channels.map((channel) => this.#channels.get(channel));
+      this.#ofLists.set(channels, known);
+    }
+    return known;
+  }
+}
+
+function isEmpty(known: Knowledge | undefined, nowMs: number): boolean {
+  return known !== undefined && known.emptyAt > known.heardAt && nowMs - known.emptyAt < FRESH_MS;
 }

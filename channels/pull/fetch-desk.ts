@@ -27,6 +27,7 @@ import { nextVisibleAt, type LivePair } from '../../engine/store/external-tasks-
 import type { ChannelEndpoint, Service } from '../../engine/transport.ts';
 import { MAX_BODY_BYTES } from './claim-plan.ts';
 import type { LockedTask } from './claim-plan.ts';
+import { ChannelLists } from './channel-lists.ts';
 import { groupKeyOf, type FetchTerms } from './channel-terms.ts';
 import { claimRounds } from './claim-rounds.ts';
 import type { ClaimOptions, ClaimOutcome } from './claim-rounds.ts';
@@ -35,6 +36,7 @@ import { Doorbell } from './doorbell.ts';
 import { EmptyChannels } from './empty-channels.ts';
 import { LiveChannels } from './live-channels.ts';
 import { startLongTimer } from './long-timer.ts';
+import { waitLengthMs } from './wait-length.ts';
 import { WaitingFetches } from './waiting-fetches.ts';
 import type { FetchState, WaitingFetch } from './waiting-fetches.ts';
 import { TICK_MS, WakeClock } from './wake-clock.ts';
@@ -104,6 +106,7 @@ export class FetchDesk implements Service {
   readonly #options: FetchDeskOptions;
   readonly #claimOptions: ClaimOptions;
   readonly #live = new LiveChannels();
+  readonly #lists = new ChannelLists();
   readonly #waiting = new WaitingFetches<OpenFetch>();
   readonly #due = new Set<OpenFetch>();
   readonly #empty = new EmptyChannels();
@@ -266,12 +269,14 @@ export class FetchDesk implements Service {
     resolve: (tasks: readonly LockedTask[]) => void,
     reject: (error: unknown) => void,
   ): void {
-    const channels = [...new Set(demand.channels.map((channel) => this.#live.interned(channel)))];
+    const list = this.#lists.of(demand.channels);
+    const { channels } = list;
     const { workerId, maxTasks, lockDurationMs, terms, waitMs } = demand;
     const sequence = (this.#sequence += 1);
     const isBehindOthers = waitMs > 0 && channels.every((channel) => this.#waiting.idleCount(channel) > 0);
     const onGone = (): void => this.#hungUp(fetch);
-    const timer = startLongTimer(waitMs, () => this.#expire(fetch));
+    const nowMs = performance.now();
+    const timer = startLongTimer(waitLengthMs(waitMs, this.#waiting.size, nowMs), () => this.#expire(fetch));
     const finish = (): void => {
       timer.cancel();
       disconnected.removeEventListener('abort', onGone);
@@ -279,7 +284,7 @@ export class FetchDesk implements Service {
     const fetch: OpenFetch = {
       sequence,
       channels,
-      groupKey: groupKeyOf(channels, terms, sequence),
+      groupKey: groupKeyOf(list, terms, sequence),
       workerId,
       maxTasks,
       lockDurationMs,
@@ -301,8 +306,7 @@ export class FetchDesk implements Service {
     disconnected.addEventListener('abort', onGone, { once: true });
     this.#waiting.add(fetch);
     if (isBehindOthers) return;
-    const nowMs = performance.now();
-    if (fetch.isPatient && channels.every((channel) => this.#empty.has(channel, nowMs))) {
+    if (fetch.isPatient && this.#empty.without(channels, nowMs).length === 0) {
       this.#goIdle(fetch);
     } else {
       this.#due.add(fetch);

@@ -15,6 +15,14 @@ import {
 } from './request-fields.ts';
 
 const MAX_CHANNELS = 100;
+const PLACES = Array.from({ length: MAX_CHANNELS }, (_, index) => `channels[${index}]`);
+
+interface NamedChannels {
+  /** In the order of the request; a mere name may come twice. */
+  readonly names: readonly string[];
+  /** Null: all entries are mere names. */
+  readonly terms: ReadonlyMap<string, ChannelTerms | null> | null;
+}
 
 /** @throws EngineError REQUEST_INVALID. */
 export function readFetch(body: unknown, settings: Settings['externalTask']): FetchDemand {
@@ -26,7 +34,7 @@ export function readFetch(body: unknown, settings: Settings['externalTask']): Fe
     'asyncResponseTimeout',
   ]);
   const workerId = fields.trimmedText('workerId', MAX_ID_LENGTH);
-  const channels = readChannels(fields, settings);
+  const { names, terms } = readChannels(fields, settings);
   const lockDurationMs = fields.duration('lockDuration', lockDurationRule(settings));
   const maxTasks = fields.integer('maxTasks', maxTasksRule(settings)) ?? settings.maxTasks;
   const waitMs = fields.duration('asyncResponseTimeout', {
@@ -36,9 +44,9 @@ export function readFetch(body: unknown, settings: Settings['externalTask']): Fe
   });
   return {
     workerId,
-    channels: [...channels.keys()],
+    channels: names,
     waitMs: waitMs ?? settings.maxAsyncResponseTimeoutMs,
-    ...simplifyTerms(channels, { maxTasks, lockDurationMs }),
+    ...(terms === null ? { maxTasks, lockDurationMs } : simplifyTerms(terms, { maxTasks, lockDurationMs })),
   };
 }
 
@@ -46,16 +54,26 @@ function maxTasksRule(settings: Settings['externalTask']): IntegerRule {
   return { min: 1, max: settings.maxTasks, maxKey: 'sutra.external-task.max-tasks' };
 }
 
+function readChannels(fields: RequestFields, settings: Settings['externalTask']): NamedChannels {
+  const entries = fields.list('channels', MAX_CHANNELS, 'strings or objects');
+  if (!entries.every((entry) => typeof entry === 'string')) {
+    const terms = readTerms(entries, settings);
+    return { names: [...terms.keys()], terms };
+  }
+  entries.forEach((name, index) => checkText(PLACES[index] ?? '', name, MAX_ID_LENGTH));
+  return { names: entries, terms: null };
+}
+
 /**
  * By name, in the order of the request. A name that comes twice as a mere string is one channel; an entry that is an object
  * must be the only one of its name, because two may ask for different things.
  */
-function readChannels(
-  fields: RequestFields,
+function readTerms(
+  entries: readonly unknown[],
   settings: Settings['externalTask'],
 ): ReadonlyMap<string, ChannelTerms | null> {
   const channels = new Map<string, ChannelTerms | null>();
-  for (const [index, entry] of fields.list('channels', MAX_CHANNELS, 'strings or objects').entries()) {
+  for (const [index, entry] of entries.entries()) {
     const place = `channels[${index}]`;
     if (typeof entry === 'string') {
       checkText(place, entry, MAX_ID_LENGTH);

@@ -6,7 +6,6 @@ const none: readonly string[] = [];
 
 export class LiveChannels {
   #deployments: ReadonlyMap<string, readonly string[]> = new Map();
-  #names: ReadonlyMap<string, string> = new Map();
 
   /** Replaces the whole set. Answers the channels that gained a deployment: they may have tasks to fetch. */
   bind(endpoints: readonly Pick<ChannelEndpoint, 'name' | 'deploymentId'>[]): ReadonlySet<string> {
@@ -23,17 +22,11 @@ export class LiveChannels {
       }
     }
     this.#deployments = next;
-    this.#names = new Map([...next.keys()].map((name) => [name, name]));
     return gained;
   }
 
   names(): Iterable<string> {
     return this.#deployments.keys();
-  }
-
-  /** An equal string; of a live channel the one that is kept here, which maps find without comparing its characters. */
-  interned(channel: string): string {
-    return this.#names.get(channel) ?? channel;
   }
 
   deploymentsOf(channel: string): readonly string[] {

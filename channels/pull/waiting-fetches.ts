@@ -40,7 +40,9 @@ class ChannelQueue<Fetch extends WaitingFetch> {
   #head = 0;
 
   push(fetch: Fetch): void {
-    this.#entries.push(fetch);
+    // An empty array would grow by 16 places, and most channels of many have one worker.
+    if (this.liveCount === 0) this.#entries = [fetch];
+    else this.#entries.push(fetch);
     this.liveCount += 1;
   }
 
@@ -77,6 +79,8 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
   readonly #queues = new Map<string, ChannelQueue<Fetch>>();
   /** With the queues in which it stands. */
   readonly #live = new Map<Fetch, readonly ChannelQueue<Fetch>[]>();
+  /** By the arrays of `channel-lists.ts`. */
+  #ofLists = new WeakMap<readonly string[], readonly ChannelQueue<Fetch>[]>();
   #spareCount = 0;
 
   get size(): number {
@@ -94,7 +98,7 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
   }
 
   add(fetch: Fetch): void {
-    const queues = fetch.channels.map((channel) => this.#queueOf(channel));
+    const queues = this.#queuesOf(fetch.channels);
     this.#live.set(fetch, queues);
     for (const queue of queues) {
       if (queue.liveCount === 0) this.#spareCount -= 1;
@@ -103,6 +107,15 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
         queue.idleCount += 1;
       }
     }
+  }
+
+  #queuesOf(channels: readonly string[]): readonly ChannelQueue<Fetch>[] {
+    let queues = this.#ofLists.get(channels);
+    if (queues === undefined) {
+      queues = channels.map((channel) => this.#queueOf(channel));
+      this.#ofLists.set(channels, queues);
+    }
+    return queues;
   }
 
   #queueOf(channel: string): ChannelQueue<Fetch> {
@@ -117,6 +130,7 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
   #dropSpares(): void {
     for (const [channel, { liveCount }] of this.#queues) if (liveCount === 0) this.#queues.delete(channel);
     this.#spareCount = 0;
+    this.#ofLists = new WeakMap();
   }
 
   /** Every change of state goes through here: the counts of the queues depend on it. */

@@ -2,11 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { hashToken, planClaim, shareOut } from '../../../channels/pull/claim-plan.ts';
+import { ChannelLists } from '../../../channels/pull/channel-lists.ts';
 import { groupKeyOf, simplifyTerms, type FetchTerms } from '../../../channels/pull/channel-terms.ts';
 import { LiveChannels } from '../../../channels/pull/live-channels.ts';
 import type { WaitingFetch } from '../../../channels/pull/waiting-fetches.ts';
 import type { ChannelTerms, FetchedTask } from '../../../engine/store/external-tasks-fetch.ts';
 
+const lists = new ChannelLists();
 const options = { exceptIds: [], defaultLockDurationMs: 1, maxAttempts: null, maxBodyBytes: 1 };
 
 function fetchOf(sequence: number, channels: readonly string[], maxTasks: number): WaitingFetch {
@@ -132,10 +134,11 @@ test('what says the same for all channels is no term, and only a bound makes a f
     ],
     null,
   );
-  const key = ({ terms }: FetchTerms, sequence: number): string => groupKeyOf(['b', 'a'], terms, sequence);
+  const key = ({ terms }: FetchTerms, sequence: number): string =>
+    groupKeyOf(lists.of(['b', 'a']), terms, sequence);
   assert.equal(key(durations, 1), key(durations, 2));
   assert.notEqual(key(bounds, 1), key(bounds, 2));
-  assert.notEqual(key(durations, 1), groupKeyOf(['a', 'b'], undefined, 1));
+  assert.notEqual(key(durations, 1), groupKeyOf(lists.of(['a', 'b']), undefined, 1));
   const fetches = [1, 2, 3].map((sequence) => {
     const terms = sequence === 3 ? durations : bounds;
     return { ...fetchOf(sequence, ['a', 'b'], 5), ...terms, groupKey: key(terms, sequence) };

@@ -11,6 +11,7 @@ const cases: readonly (readonly [string, (empty: EmptyChannels) => void, atMs: n
     ['E1: is not when something was heard meanwhile', (empty) => empty.heard('a', 11), 20, false],
     ['E1: is not when something was heard at the same instant', (empty) => empty.heard('a', 10), 20, false],
     ['E1: is not when deployments changed meanwhile', (empty) => empty.bind(['a'], 11), 20, false],
+    ['is empty after deployments changed before the question', (empty) => empty.bind(['a'], 9), 20, true],
     ['E2: is not a quarter of a second later', () => {}, 260, false],
     ['E3: is not kept when no deployment has it', (empty) => empty.bind(['b'], 1), 20, false],
   ];
@@ -20,10 +21,12 @@ describe('a channel on which nothing was found', () => {
     it(name, () => {
       const empty = new EmptyChannels();
       empty.bind(['a', 'b'], 0);
+      const channels = ['a', 'b'];
+      assert.deepEqual(empty.without(channels, 1), channels);
       meanwhile(empty);
-      assert.equal(empty.has('a', 12), false);
+      assert.deepEqual(empty.without(channels, 12), channels);
       empty.foundEmpty('a', 10);
-      assert.equal(empty.has('a', atMs), isEmpty);
+      assert.deepEqual(empty.without(channels, atMs), isEmpty ? ['b'] : channels);
     });
   }
 });

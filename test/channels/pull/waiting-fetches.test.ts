@@ -114,3 +114,17 @@ test('Q3: queues of channels that were asked for once are bounded, and one in wh
   assert.deepEqual(waiting.awaitedChannels(), ['kept']);
   assert.equal(waiting.wake('kept', 9).length, 1);
 });
+
+test('Q3: a worker whose queue was dropped meanwhile is found in the new one', () => {
+  const waiting = new WaitingFetches<Entry>();
+  const channels = ['a'];
+  for (let sequence = 0; sequence <= SPARE_QUEUES; sequence += 1) {
+    const fetch = entry(sequence, sequence === 0 ? channels : [`once-${sequence}`]);
+    waiting.add(fetch);
+    waiting.move(fetch, 'answered');
+  }
+  assert.equal(waiting.queueCount, 0);
+  const again = entry(SPARE_QUEUES + 1, channels);
+  waiting.add(again);
+  assert.deepEqual(waiting.wake('a', 1), [again]);
+});
