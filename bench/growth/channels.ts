@@ -59,12 +59,12 @@ async function measureSide(side: Side, options: GrowthOptions): Promise<void> {
   await settle(database);
   await withEngine(database, options.engineEnv, async (engine) => {
     const channels = Array.from({ length: channelCount }, (_, index) => orderChannels(index));
-    const { seconds, warmUpSeconds } = options;
+    const { senders, seconds, warmUpSeconds } = options;
     const intervals = await runLoop(engine.url, {
       paths: channels.map(({ path }) => path),
       workers: Array.from({ length: WORKERS }, (_, worker) => channelsOf(worker, WORKERS, channels)),
       maxTasks: 5,
-      senders: 32,
+      senders,
       maxOpen: 400,
       warmUpSeconds,
       reportSeconds: seconds,

@@ -20,6 +20,7 @@ export interface GrowthOptions {
   readonly claimFetches: number;
   readonly channels: number;
   readonly packages: number;
+  readonly senders: number;
   readonly units: number;
   readonly withoutAutovacuum: boolean;
   /** Beside the database, for every engine. */
@@ -39,6 +40,7 @@ export const usage = `npm run bench:growth -- [options]
   --claim-fetches N    rows: fetches of each of them (160; at most 190, as the small backlog has 1000 tasks)
   --channels N         channels: pull channels, each with a process (1000)
   --packages N         channels: packages that they are deployed in (10)
+  --senders N          channels: sends under way at once; bench:peers has 64, which keep the workers busy (32)
   --units N            churn: orders (2000000)
   --report N           churn: seconds between two lines (30)
   --without-autovacuum churn: also on a server that has it switched off
@@ -64,6 +66,7 @@ export function readOptions(args: readonly string[]): GrowthOptions | 'help' {
       'claim-fetches': text('160'),
       channels: text('1000'),
       packages: text('10'),
+      senders: text('32'),
       units: text('2000000'),
       report: text('30'),
       engine: text('{}'),
@@ -82,6 +85,7 @@ export function readOptions(args: readonly string[]): GrowthOptions | 'help' {
     claimFetches: numberOf('claim-fetches', values['claim-fetches']),
     channels: numberOf('channels', values.channels),
     packages: numberOf('packages', values.packages),
+    senders: numberOf('senders', values.senders),
     units: numberOf('units', values.units),
     reportSeconds: numberOf('report', values.report),
     withoutAutovacuum: values['without-autovacuum'],
