@@ -7,6 +7,7 @@
  *    replica compiles the same model under the same id.
  */
 import type { Finding } from '../config/engine-error.ts';
+import { interned } from '../config/interned.ts';
 import { quoteText } from '../config/quote-text.ts';
 import { type BpmnOptions, compileBpmn } from './bpmn/compile.ts';
 import { readChannels, type ChannelsReading, type TaskCeilings } from './channels/read-channels.ts';
@@ -93,7 +94,7 @@ export function compilePackage(files: readonly PackageFile[], options: CompileOp
   const allFiles = withLabels(files, identity);
   const model: PackageModel = {
     identity,
-    deploymentId: deploymentIdOf(allFiles),
+    deploymentId: interned(deploymentIdOf(allFiles)),
     channels,
     processes: withSensitiveNames(processes),
     schemas: schemas.schemas,

@@ -9,6 +9,7 @@
 import { isMap, isScalar, isSeq } from 'yaml';
 import type { ParsedNode, Scalar, YAMLMap } from 'yaml';
 import type { Finding, Place } from '../config/engine-error.ts';
+import { interned } from '../config/interned.ts';
 import { nearest } from '../config/nearest.ts';
 import { quoteText } from '../config/quote-text.ts';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from './feel.ts';
@@ -170,7 +171,7 @@ export class YamlEntry {
 
   text(key: string): string | undefined {
     return this.#typed(key, 'text (in quotes when it looks like a number)', (value) =>
-      typeof value === 'string' ? value : undefined,
+      typeof value === 'string' ? interned(value) : undefined,
     );
   }
 

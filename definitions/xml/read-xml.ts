@@ -7,6 +7,7 @@
  */
 import { XMLParser } from 'fast-xml-parser';
 import type { Finding } from '../../config/engine-error.ts';
+import { interned } from '../../config/interned.ts';
 import type { PackageFile } from '../package-file.ts';
 import { xmlBounds } from './bounds.ts';
 import { decodeXmlBytes, type XmlFault } from './decode-bytes.ts';
@@ -169,7 +170,7 @@ class TreeBuilder {
     // The default namespace is not that of attributes: Namespaces in XML 1.0 §6.2.
     const named = { name, namespace: prefix === '' ? '' : (prefixes.get(prefix) ?? ''), localName };
     const text = decodeAttribute(String(value));
-    return { ...named, value: this.#isCollapsed(element, named) ? collapsed(text) : text };
+    return { value: interned(this.#isCollapsed(element, named) ? collapsed(text) : text), ...named };
   }
 }
 

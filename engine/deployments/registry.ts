@@ -21,13 +21,7 @@ import {
   retireDeployments,
 } from '../store/deployments.ts';
 import type { Service, StatementRunner } from '../transport.ts';
-import {
-  buildRoutingTable,
-  routeKey,
-  type ChannelRoute,
-  type LiveDeployment,
-  type RoutingTable,
-} from './routing.ts';
+import { buildRoutingTable, type ChannelRoute, type LiveDeployment, type RoutingTable } from './routing.ts';
 
 export interface RegistryOptions {
   readonly database: Database;
@@ -93,7 +87,7 @@ export class DeploymentRegistry implements Service {
   }
 
   route(tenant: string, module: string, channel: string): ChannelRoute | undefined {
-    return this.#table.get(routeKey(tenant, module, channel));
+    return this.#table.get(tenant)?.get(module)?.get(channel);
   }
 
   loadedModel(deploymentId: string): PackageModel | undefined {

@@ -59,9 +59,10 @@ export interface ChannelRoute {
   readonly hasMessageWaits: boolean;
 }
 
-export type RoutingTable = ReadonlyMap<string, ChannelRoute>;
+/** By tenant, module and channel: a key made of the three would be hashed anew for each message. */
+export type RoutingTable = ReadonlyMap<string, ReadonlyMap<string, ReadonlyMap<string, ChannelRoute>>>;
 
-export function routeKey(tenant: string, module: string, channel: string): string {
+function routeKey(tenant: string, module: string, channel: string): string {
   // No name of a deployment has a NUL.
   return `${tenant}\0${module}\0${channel}`;
 }
@@ -89,11 +90,12 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
     }
     for (const process of deployment.model.processes.values()) addProcess(drafts, deployment, process);
   }
-  const table = new Map<string, ChannelRoute>();
-  for (const [key, draft] of drafts) {
-    table.set(key, {
-      tenant: draft.deployment.model.identity.tenant,
-      module: draft.deployment.model.identity.module,
+  const table = new Map<string, Map<string, Map<string, ChannelRoute>>>();
+  for (const draft of drafts.values()) {
+    const { tenant, module } = draft.deployment.model.identity;
+    mapAt(mapAt(table, tenant), module).set(draft.channel.name, {
+      tenant,
+      module,
       channel: draft.channel,
       deploymentId: draft.deployment.id,
       starts: draft.starts,
@@ -103,6 +105,12 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
     });
   }
   return table;
+}
+
+function mapAt<Value>(maps: Map<string, Map<string, Value>>, key: string): Map<string, Value> {
+  const map = maps.get(key) ?? new Map<string, Value>();
+  maps.set(key, map);
+  return map;
 }
 
 function addProcess(

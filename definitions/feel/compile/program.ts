@@ -45,7 +45,6 @@ export function compileProgram(tree: Expression, options: CompileOptions): Progr
   const height = heightOf(tree);
   const variables = program.names;
   return {
-    ...names(),
     evaluate(run, lookup) {
       run.meter.spend(units);
       run.enter(height);
@@ -53,6 +52,7 @@ export function compileProgram(tree: Expression, options: CompileOptions): Progr
       run.leave(height);
       return value;
     },
+    ...names(),
   };
 }
 
@@ -64,7 +64,6 @@ export function compileTestProgram(tests: UnaryTests, options: CompileOptions): 
   const height = heightOfAll(nodes);
   const variables = program.names;
   return {
-    ...names(),
     evaluate(input, run, lookup) {
       run.meter.spend(units);
       run.enter(height);
@@ -72,6 +71,7 @@ export function compileTestProgram(tests: UnaryTests, options: CompileOptions): 
       run.leave(height);
       return isPassed;
     },
+    ...names(),
   };
 }
 
