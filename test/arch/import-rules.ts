@@ -17,7 +17,12 @@ export interface ZoneRule {
 /** The error class and its tables: the one thing that everyone but the pure core may import. */
 const errors = 'config/engine-error.ts';
 /** Functions over text that know nothing of settings. */
-const textFunctions = ['config/iso8601.ts', 'config/nearest.ts', 'config/quote-text.ts'];
+const textFunctions = [
+  'config/interned.ts',
+  'config/iso8601.ts',
+  'config/nearest.ts',
+  'config/quote-text.ts',
+];
 const enginePart = [
   'engine/core',
   'engine/store',
