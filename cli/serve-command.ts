@@ -1,6 +1,7 @@
 import { Command } from 'commander';
 import { loadSettings } from '../config/load.ts';
 import { shutdownOnSignals } from '../server/lifecycle.ts';
+import { loadEngine } from './load-engine.ts';
 import { compileSooner, tuneCollector } from './tune-v8.ts';
 
 export function serveCommand(): Command {
@@ -26,7 +27,7 @@ A second process with the same SUTRA_DATASOURCE_URL and another port is a second
       const loaded = loadSettings(options.config === undefined ? {} : { configFile: options.config });
       tuneCollector();
       // Only here: the other commands, and the help, need not wait for a whole engine to load.
-      const { startEngine } = await import('../server/engine.ts');
+      const { startEngine } = await loadEngine();
       const engine = await startEngine({ settings: loaded.settings, secrets: loaded.secrets });
       compileSooner();
       shutdownOnSignals(engine.lifecycle, (code) => process.exit(code));

@@ -1,13 +1,9 @@
 /** `schemas/<folder>/<name>.json`: read exactly, and compiled once to see that each can be. */
-import { Ajv2020 } from 'ajv/dist/2020.js';
-import addFormatsModule from 'ajv-formats';
 import type { Finding } from '../config/engine-error.ts';
+import { compileSchema } from './compile-schema.ts';
 import { defaultJsonLimits, parseExactJson } from './exact-json.ts';
 import type { PackageLayout } from './package-layout.ts';
 import type { PackageModel } from './package-model.ts';
-
-// The package is CommonJS: its typings wrap the function once more than Node does.
-const addFormats = addFormatsModule as unknown as (ajv: Ajv2020) => Ajv2020;
 
 export interface SchemasReading {
   readonly schemas: PackageModel['schemas'];
@@ -52,7 +48,7 @@ function schemaFault(schema: unknown): string | null {
   // An asynchronous validator answers a promise, which would pass for "valid".
   if (typeof schema === 'object' && Object.hasOwn(schema, '$async')) return '$async is not supported';
   try {
-    addFormats(new Ajv2020({ strict: false, logger: false })).compile(schema);
+    compileSchema(schema);
     return null;
   } catch (error) {
     return error instanceof Error

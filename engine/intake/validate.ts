@@ -4,17 +4,13 @@
  * A schema folder holds one file per message type, and `default.json` for the rest; a folder with a
  * single file uses it for every message. A schema sees a number that no JS number holds as the double next to it.
  */
-import { Ajv2020 } from 'ajv/dist/2020.js';
 import type { ValidateFunction } from 'ajv';
-import addFormatsModule from 'ajv-formats';
 import { EngineError } from '../../config/engine-error.ts';
+import { compileSchema } from '../../definitions/compile-schema.ts';
 import type { PackageModel } from '../../definitions/package-model.ts';
 import { withDoubles } from '../../definitions/plain-json.ts';
 import type { InboundMessage } from '../core/stimulus.ts';
 import type { DecodedChannel } from './codec.ts';
-
-// The package is CommonJS: its function is the module's default's default under ESM typings.
-const addFormats = addFormatsModule as unknown as (ajv: Ajv2020) => Ajv2020;
 
 export class PayloadValidator {
   /** Keyed by the model object, so that a retired deployment's validators go with it. */
@@ -61,8 +57,7 @@ export class PayloadValidator {
     const key = JSON.stringify([schemaName, name]);
     let validator = compiled.get(key);
     if (validator === undefined) {
-      const ajv = addFormats(new Ajv2020({ strict: false, allErrors: false }));
-      validator = ajv.compile(folder.get(name) as object);
+      validator = compileSchema(folder.get(name));
       compiled.set(key, validator);
     }
     return validator;

@@ -54,7 +54,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
         'ajv',
         'ajv-formats',
       ],
-      ...['node:crypto', 'node:fs', 'node:path', 'node:zlib'],
+      ...['node:crypto', 'node:fs', 'node:module', 'node:path', 'node:zlib'],
     ],
   },
   'engine/core': { ours: ['definitions'], packages: [] },
