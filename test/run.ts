@@ -71,6 +71,8 @@ const EARLY: readonly string[] = [
   'test/intake/',
 ];
 
+const hasServer = (process.env['SUTRA_TEST_DATABASE_URL'] ?? '') !== '';
+
 function readArguments(): Arguments {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
@@ -177,7 +179,6 @@ async function runAll(
 
 /** A file of which nothing may run here, because it is about PostgreSQL or the corpus alone, and that is not there. */
 function lacksWhatItNeeds(file: string): boolean {
-  const hasServer = (process.env['SUTRA_TEST_DATABASE_URL'] ?? '') !== '';
   const source = readFileSync(moduleOf(pathToFileURL(join(ROOT_DIR, file))), 'utf8');
   return (
     (!hasServer && source.includes('postgresqlOnly(')) || (!hasCorpus && source.includes('if (hasCorpus)'))
@@ -230,9 +231,8 @@ function printSummary(
   }
   console.log(`\nparts that ran: ${ran.length === 0 ? 'none' : ran.join(', ')}`);
   if (!ran.includes('postgresql')) {
-    const isNamed = (process.env['SUTRA_TEST_DATABASE_URL'] ?? '') !== '';
     console.log(
-      isNamed
+      hasServer
         ? 'no test used the PostgreSQL of SUTRA_TEST_DATABASE_URL'
         : 'PostgreSQL was not tested; set SUTRA_TEST_DATABASE_URL to a server where databases may be created',
     );

@@ -33,7 +33,7 @@ const enginePart = [
   'engine/primitives',
 ];
 /** What decoding and validating messages takes. */
-const codecPackages = ['ajv', 'ajv-formats', 'fast-xml-parser', 'saxes', 'yaml'];
+const codecPackages = ['ajv', 'fast-xml-parser', 'saxes', 'yaml'];
 const developmentOnly = ['test', 'bench', 'docs'];
 
 export const importRules: Readonly<Record<string, ZoneRule>> = {
