@@ -2,7 +2,7 @@ import { Command } from 'commander';
 import { loadSettings } from '../config/load.ts';
 import { shutdownOnSignals } from '../server/lifecycle.ts';
 import { loadEngine } from './load-engine.ts';
-import { compileSooner, tuneCollector } from './tune-v8.ts';
+import { compileSooner, tuneV8 } from './tune-v8.ts';
 
 export function serveCommand(): Command {
   return new Command('serve')
@@ -25,7 +25,7 @@ A second process with the same SUTRA_DATASOURCE_URL and another port is a second
     )
     .action(async (options: { config?: string }) => {
       const loaded = loadSettings(options.config === undefined ? {} : { configFile: options.config });
-      tuneCollector();
+      tuneV8();
       // Only here: the other commands, and the help, need not wait for a whole engine to load.
       const { startEngine } = await loadEngine();
       const engine = await startEngine({ settings: loaded.settings, secrets: loaded.secrets });

@@ -5,11 +5,13 @@
 import { setFlagsFromString } from 'node:v8';
 
 /** Before the engine is loaded. */
-export function tuneCollector(): void {
+export function tuneV8(): void {
   // Left to itself, V8 collects all of a small heap after every 8 MB or so.
   setUnlessGiven('--heap-growing-percent=150');
   // With many models deployed, turns cost less so. A guess why: code that made long-lived objects for them also makes those of turns.
   setUnlessGiven('--no-allocation-site-pretenuring');
+  // The embedded database is WebAssembly. With the usual 1,800,000, V8 spends seconds on optimising what only its start runs.
+  setUnlessGiven('--wasm-tiering-budget=50000000');
 }
 
 /**

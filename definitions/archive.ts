@@ -10,11 +10,14 @@
  *    taken off, and its name may spell the labels.
  */
 import { crc32 } from 'node:zlib';
-import { unzipSync } from 'fflate';
+import type * as Fflate from 'fflate';
+import { onFirstUse } from '../config/on-first-use.ts';
 import { EngineError } from '../config/engine-error.ts';
 import { quoteText } from '../config/quote-text.ts';
 import { packageFolderNames, packageLimits, pathFault } from './package-layout.ts';
 import type { PackageFile } from './package-model.ts';
+
+const fflate = onFirstUse<typeof Fflate>('fflate');
 
 export interface PackageArchive {
   /** Sorted by path. */
@@ -28,7 +31,9 @@ export function readPackageArchive(bytes: Uint8Array): PackageArchive {
   const check = new EntryCheck(readChecksums(bytes));
   let unpacked: Readonly<Record<string, Uint8Array>>;
   try {
-    unpacked = unzipSync(bytes, { filter: ({ name, originalSize }) => check.accepts(name, originalSize) });
+    unpacked = fflate().unzipSync(bytes, {
+      filter: ({ name, originalSize }) => check.accepts(name, originalSize),
+    });
   } catch (cause) {
     if (cause instanceof EngineError) throw cause;
     throw invalid('The package is not a readable .zip archive.', cause);

@@ -4,11 +4,15 @@
  * X1 Express never has Node's request and response. It would give them other prototypes and more properties, and from the first
  *    health check on, `node:http` would be compiled anew, for several shapes of them: also for the hot routes.
  */
-import { Router, type Request, type Response } from 'express';
+import type * as Express from 'express';
+import type { Request, Response, Router } from 'express';
+import { onFirstUse } from '../config/on-first-use.ts';
 import { EngineError } from '../config/engine-error.ts';
 import type { Exchange } from './exchange.ts';
 import { expressPath, type RouteTable } from './route-table.ts';
 import { runRoute, type RouteRunner } from './run-route.ts';
+
+const express = onFirstUse<typeof Express>('express');
 
 const EXPRESS_METHODS = { GET: 'get', POST: 'post', PUT: 'put', DELETE: 'delete' } as const;
 
@@ -16,7 +20,7 @@ const EXPRESS_METHODS = { GET: 'get', POST: 'post', PUT: 'put', DELETE: 'delete'
 type Routed = Response<unknown, { exchange: Exchange }>;
 
 export function createColdRouter(table: RouteTable, runner: RouteRunner): Router {
-  const router = Router({ caseSensitive: true, strict: true });
+  const router = express().Router({ caseSensitive: true, strict: true });
   for (const route of table.routes) {
     if (route.isHot) continue;
     router[EXPRESS_METHODS[route.method]](

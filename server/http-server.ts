@@ -68,7 +68,8 @@ interface RequestLabels {
 export class HttpServer {
   readonly #options: HttpServerOptions;
   readonly #table: RouteTable;
-  readonly #coldRouter: Router;
+  /** Made for the first request that needs it: to load Express is a tenth of a start-up. */
+  #coldRouter: Router | null = null;
   readonly #server: Server;
   readonly #links = new Map<Socket, ClientLink<Exchange>>();
   /** Constants for the meter, by route: as many as there are routes, methods and statuses. */
@@ -84,7 +85,6 @@ export class HttpServer {
   constructor(options: HttpServerOptions) {
     this.#options = options;
     this.#table = new RouteTable(options.routes);
-    this.#coldRouter = createColdRouter(this.#table, options);
     const timeouts = { ...DEFAULT_TIMEOUTS, ...options.timeouts };
     this.#keepAliveMs = timeouts.keepAliveMs;
     this.#exchangeOptions = {
@@ -277,6 +277,7 @@ export class HttpServer {
       void this.#runChannel(channel, exchange);
       return;
     }
+    this.#coldRouter ??= createColdRouter(this.#table, this.#options);
     runCold(this.#coldRouter, this.#table, exchange);
   }
 

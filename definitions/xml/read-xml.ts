@@ -5,7 +5,8 @@
  * X2 Two independent parsers must agree on every element; where they differ the file is refused.
  * X3 Prefixes carry no meaning: every name is a namespace and a local name.
  */
-import { XMLParser } from 'fast-xml-parser';
+import type * as FastXml from 'fast-xml-parser';
+import { onFirstUse } from '../../config/on-first-use.ts';
 import type { Finding } from '../../config/engine-error.ts';
 import { interned } from '../../config/interned.ts';
 import type { PackageFile } from '../package-file.ts';
@@ -16,6 +17,8 @@ import { decodeAttribute, decodeText } from './entities.ts';
 import { LineIndex } from './line-index.ts';
 import { collapsed } from './schema-values.ts';
 import { checkWellFormed, type SeenElement } from './well-formed.ts';
+
+const fastXml = onFirstUse<typeof FastXml>('fast-xml-parser');
 
 export type XmlResult =
   | { readonly document: XmlDocument; readonly findings: readonly [] }
@@ -61,7 +64,8 @@ function refuse(faults: readonly XmlFault[]): XmlResult {
   return { document: null, findings: faults.map((fault) => ({ ...fault, severity: 'error' })) };
 }
 
-function createParser(): XMLParser {
+function createParser(): FastXml.XMLParser {
+  const { XMLParser } = fastXml();
   return new XMLParser({
     preserveOrder: true,
     ignoreAttributes: false,
@@ -113,7 +117,7 @@ type Prefixes = ReadonlyMap<string, string>;
 class TreeBuilder {
   readonly #seen: readonly SeenElement[];
   readonly #isCollapsed: IsCollapsed;
-  readonly #metaData = XMLParser.getMetaDataSymbol() as unknown as symbol;
+  readonly #metaData = fastXml().XMLParser.getMetaDataSymbol() as unknown as symbol;
   #next = 0;
   #mismatch: SeenElement | null = null;
 

@@ -12,7 +12,7 @@
  * E5 A killed process loses no committed work. A power failure may: nothing is ever flushed to the disk.
  */
 import { existsSync } from 'node:fs';
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import knexFactory from 'knex';
 import type { Knex } from 'knex';
@@ -155,8 +155,9 @@ class EmbeddedRuntime {
 
   static async open(options: EmbeddedDatabaseOptions): Promise<EmbeddedRuntime> {
     const log = options.log ?? silentLog;
+    const snapshotFile = options.snapshotFile ?? initialDatabaseFile();
     if (options.directory === null) {
-      const host = await startHost(null, options.snapshotFile ?? initialDatabaseFile(), 'memory:');
+      const host = await startHost(null, snapshotFile, 'memory:');
       return new EmbeddedRuntime(null, null, host, log);
     }
     const directory = resolve(options.directory);
@@ -170,15 +171,9 @@ class EmbeddedRuntime {
     const lock = await usable(directory, lockDirectory(directory, { lost, ...patience }));
     try {
       const dataDirectory = join(directory, 'postgres');
-      if (!existsSync(dataDirectory)) {
-        await initialise(dataDirectory, options.snapshotFile ?? initialDatabaseFile(), log);
-      }
-      runtime = new EmbeddedRuntime(
-        dataDirectory,
-        lock,
-        await startHost(dataDirectory, null, directory),
-        log,
-      );
+      if (!existsSync(dataDirectory)) log.info('database.initialising', { directory: dataDirectory });
+      const host = await startHost(dataDirectory, snapshotFile, directory);
+      runtime = new EmbeddedRuntime(dataDirectory, lock, host, log);
       return runtime;
     } catch (error) {
       await lock.release();
@@ -217,15 +212,6 @@ class EmbeddedRuntime {
     this.#isClosed = true;
     await (await this.#host).kill();
   }
-}
-
-async function initialise(dataDirectory: string, snapshotFile: string | null, log: Log): Promise<void> {
-  const draft = `${dataDirectory}.new`;
-  log.info('database.initialising', { directory: dataDirectory });
-  await rm(draft, { recursive: true, force: true });
-  const host = await startHost(draft, snapshotFile, draft);
-  await host.close();
-  await rename(draft, dataDirectory);
 }
 
 function startHost(

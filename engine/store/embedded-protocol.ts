@@ -1,9 +1,9 @@
 /** What the embedded database's thread and the engine's thread say to each other. */
 
 export interface EmbeddedWorkerData {
-  /** The PostgreSQL data directory, or null: in memory. */
+  /** The PostgreSQL data directory, which is made if there is none; or null: in memory. */
   readonly directory: string | null;
-  /** A data directory as a tar file to begin with, or null: initialise an empty one. */
+  /** A data directory as a tar file to begin a new one with, or null: initialise an empty one. */
   readonly snapshotFile: string | null;
 }
 

@@ -5,7 +5,8 @@
  * and every value has the type that it has with a server. It has one session; messages are answered in
  * the order in which they came.
  */
-import { readFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readFile, rename, rm } from 'node:fs/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { PGlite } from '@electric-sql/pglite';
 import type { EmbeddedWorkerData, FromWorker, ToWorker } from './embedded-protocol.ts';
@@ -17,7 +18,22 @@ function say(message: FromWorker, transfer: ArrayBuffer[] = []): void {
   port.postMessage(message, transfer);
 }
 
+/**
+ * A new directory is complete before it gets its name (E2 of `embedded-database.ts`). It is made by the thread that goes on to
+ * use it: another would compile PostgreSQL a second time.
+ */
 async function open({ directory, snapshotFile }: EmbeddedWorkerData): Promise<PGlite> {
+  if (directory === null) return start(null, snapshotFile);
+  if (!existsSync(directory)) {
+    const draft = `${directory}.new`;
+    await rm(draft, { recursive: true, force: true });
+    await (await start(draft, snapshotFile)).close();
+    await rename(draft, directory);
+  }
+  return start(directory, null);
+}
+
+async function start(directory: string | null, snapshotFile: string | null): Promise<PGlite> {
   const database = new PGlite({
     ...(directory === null ? {} : { dataDir: directory }),
     ...(snapshotFile === null ? {} : { loadDataDir: new Blob([await readFile(snapshotFile)]) }),

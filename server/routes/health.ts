@@ -15,6 +15,7 @@ export function healthRoutes(deps: Pick<ServerDeps, 'database' | 'isReady'>): re
     defineRoute({
       method: 'GET',
       path: '/sutra/health/live',
+      isHot: true,
       operationId: 'getLive',
       tag: 'health',
       summary: 'Does the process run? Asks nothing of the database.',
@@ -24,6 +25,7 @@ export function healthRoutes(deps: Pick<ServerDeps, 'database' | 'isReady'>): re
     defineRoute({
       method: 'GET',
       path: '/sutra/health/ready',
+      isHot: true,
       operationId: 'getReady',
       tag: 'health',
       summary: 'Can this replica take work now? Probes the database.',

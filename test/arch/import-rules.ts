@@ -23,6 +23,7 @@ const textFunctions = [
   'config/nearest.ts',
   'config/quote-text.ts',
 ];
+const onFirstUse = 'config/on-first-use.ts';
 const enginePart = [
   'engine/core',
   'engine/store',
@@ -37,9 +38,9 @@ const codecPackages = ['ajv', 'fast-xml-parser', 'saxes', 'yaml'];
 const developmentOnly = ['test', 'bench', 'docs'];
 
 export const importRules: Readonly<Record<string, ZoneRule>> = {
-  config: { ours: [], packages: ['yaml', 'luxon', 'zod', 'node:fs', 'node:path'] },
+  config: { ours: [], packages: ['yaml', 'luxon', 'zod', 'node:fs', 'node:module', 'node:path'] },
   definitions: {
-    ours: [errors, ...textFunctions],
+    ours: [errors, ...textFunctions, onFirstUse],
     // A package is read from a folder or an archive, its schemas compiled, its bytes hashed.
     packages: [
       ...[
@@ -54,7 +55,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
         'ajv',
         'ajv-formats',
       ],
-      ...['node:crypto', 'node:fs', 'node:module', 'node:path', 'node:zlib'],
+      ...['node:crypto', 'node:fs', 'node:path', 'node:zlib'],
     ],
   },
   'engine/core': { ours: ['definitions'], packages: [] },
