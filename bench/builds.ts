@@ -29,13 +29,13 @@ In the place of a build may stand a peer: ${QUEUES.join(', ')}.
 
   --workers N   1 sends one order at a time (64)
   --batch       one completing call for all that a fetch brought
-  --slices N    measured half seconds of each build (40)
+  --slices N    of each build (40)
+  --slice-ms N  measured length of a slice (500). To compare loads, let each go through all of its channels several times
   --warm-up N   seconds of each build before them (15)
 `;
 
 /** Until a closed loop that has just begun is in its stride. */
 const RUN_UP_MS = 150;
-const SLICE_MS = 500;
 const WARM_UP_SHARES = 5;
 /** As `bench:growth` has them. */
 const CHANNELS_OF_A_PACKAGE = 100;
@@ -188,6 +188,7 @@ const { values, positionals: builds } = parseArgs({
     workers: { type: 'string', default: '64' },
     batch: { type: 'boolean', default: false },
     slices: { type: 'string', default: '40' },
+    'slice-ms': { type: 'string', default: '500' },
     'warm-up': { type: 'string', default: '15' },
     help: { type: 'boolean', default: false },
   },
@@ -196,6 +197,7 @@ const { values, positionals: builds } = parseArgs({
 async function compare(cleanup: Cleanup): Promise<void> {
   const workers = wholeNumber('workers', values.workers);
   const sliceCount = wholeNumber('slices', values.slices);
+  const sliceMs = wholeNumber('slice-ms', values['slice-ms']);
   const warmUpMs = 1000 * wholeNumber('warm-up', values['warm-up']);
   const server = requireServer();
   const { postmaster } = await readServer(server);
@@ -211,7 +213,7 @@ async function compare(cleanup: Cleanup): Promise<void> {
   }
   for (let slice = 0; slice < sliceCount; slice += 1) {
     for (const side of slice % 2 === 0 ? sides : sides.toReversed())
-      side.slices.push(await side.load(SLICE_MS));
+      side.slices.push(await side.load(sliceMs));
   }
   const report = new Report('builds', { builds, ...values });
   for (const side of sides) await tell(report, side, sides[0] ?? side);
