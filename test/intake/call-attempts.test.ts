@@ -22,7 +22,8 @@ const around = (name: string, task: string): string =>
   `${start(name)}${task}<endEvent id="end"/>${flows('start -> run', 'run -> end')}`;
 
 function files(peerUrl: string): Record<string, string> {
-  const timeout = '<q:timeout duration="PT0.3S"/>';
+  // Also for the attempt that is to succeed: four requests must fit into it while other tests have the processors.
+  const timeout = '<q:timeout duration="PT1S"/>';
   return packageFiles({
     definitions: '<error id="terminal" errorCode="SUTRA.EXTERNAL_TASK.TERMINAL"/>',
     channels: [
