@@ -30,7 +30,7 @@ In the place of a build may stand a peer: ${QUEUES.join(', ')}.
   --workers N   1 sends one order at a time (64)
   --batch       one completing call for all that a fetch brought
   --slices N    of each build (40)
-  --slice-ms N  measured length of a slice (500). To compare loads, let each go through all of its channels several times
+  --slice-ms N  measured length of each (500)
   --warm-up N   seconds of each build before them (15)
 `;
 
