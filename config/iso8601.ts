@@ -11,11 +11,8 @@
  * `PT0.0000001S` to zero and makes 30 days of `P1M`. Instants are converted by luxon, which knows the
  * calendar, after the grammar has passed.
  */
-import type * as Luxon from 'luxon';
-import { onFirstUse } from './on-first-use.ts';
+import { DateTime } from 'luxon';
 import { quoteText } from './quote-text.ts';
-
-const luxon = onFirstUse<typeof Luxon>('luxon');
 
 /** Why a text was refused: it is not ISO-8601 at all, or it is but has no meaning here. */
 export type Iso8601Fault = {
@@ -140,7 +137,7 @@ export function parseInstant(text: string): InstantResult {
   }
   // luxon would take hour 24 and offsets of up to 99 hours.
   const isInRange = !text.includes('T24') && /(?:Z|[+-](?:0\d|1[0-4]):[0-5]\d)$/.test(text);
-  const instant = luxon().DateTime.fromISO(text);
+  const instant = DateTime.fromISO(text);
   if (!isInRange || !instant.isValid) {
     return notIso(text, 'there is no such date, time or offset');
   }

@@ -11,7 +11,7 @@
  */
 import { crc32 } from 'node:zlib';
 import type * as Fflate from 'fflate';
-import { onFirstUse } from '../config/on-first-use.ts';
+import { onFirstUse } from '../config/load-package.ts';
 import { EngineError } from '../config/engine-error.ts';
 import { quoteText } from '../config/quote-text.ts';
 import { packageFolderNames, packageLimits, pathFault } from './package-layout.ts';
@@ -29,11 +29,10 @@ export interface PackageArchive {
 /** @throws EngineError SUTRA.PACKAGE.ARCHIVE_INVALID, .TOO_LARGE, .PATH_UNSAFE, .PATH_DUPLICATE */
 export function readPackageArchive(bytes: Uint8Array): PackageArchive {
   const check = new EntryCheck(readChecksums(bytes));
+  const { unzipSync } = fflate();
   let unpacked: Readonly<Record<string, Uint8Array>>;
   try {
-    unpacked = fflate().unzipSync(bytes, {
-      filter: ({ name, originalSize }) => check.accepts(name, originalSize),
-    });
+    unpacked = unzipSync(bytes, { filter: ({ name, originalSize }) => check.accepts(name, originalSize) });
   } catch (cause) {
     if (cause instanceof EngineError) throw cause;
     throw invalid('The package is not a readable .zip archive.', cause);

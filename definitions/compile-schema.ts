@@ -1,6 +1,6 @@
 /** JSON Schema 2020-12 with formats (library: ajv). */
 import type { Ajv2020, AnySchema, ValidateFunction } from 'ajv/dist/2020.js';
-import { onFirstUse } from '../config/on-first-use.ts';
+import { onFirstUse } from '../config/load-package.ts';
 
 const ajv = onFirstUse<{ readonly Ajv2020: typeof Ajv2020 }>('ajv/dist/2020.js');
 const ajvFormats = onFirstUse<(ajv: Ajv2020) => Ajv2020>('ajv-formats');

@@ -2,11 +2,11 @@
  * The routes that are not hot, behind Express's router.
  *
  * X1 Express never has Node's request and response. It would give them other prototypes and more properties, and from the first
- *    health check on, `node:http` would be compiled anew, for several shapes of them: also for the hot routes.
+ *    such request on, `node:http` would be compiled anew, for several shapes of them: also for the hot routes.
  */
 import type * as Express from 'express';
 import type { Request, Response, Router } from 'express';
-import { onFirstUse } from '../config/on-first-use.ts';
+import { onFirstUse } from '../config/load-package.ts';
 import { EngineError } from '../config/engine-error.ts';
 import type { Exchange } from './exchange.ts';
 import { expressPath, type RouteTable } from './route-table.ts';

@@ -277,7 +277,17 @@ export class HttpServer {
       void this.#runChannel(channel, exchange);
       return;
     }
-    this.#coldRouter ??= createColdRouter(this.#table, this.#options);
+    this.#runCold(exchange);
+  }
+
+  #runCold(exchange: Exchange): void {
+    try {
+      // It reads files, which a process cannot when its connections have taken all descriptors.
+      this.#coldRouter ??= createColdRouter(this.#table, this.#options);
+    } catch (error) {
+      void exchange.fail(error);
+      return;
+    }
     runCold(this.#coldRouter, this.#table, exchange);
   }
 

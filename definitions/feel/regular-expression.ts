@@ -11,11 +11,8 @@
  * Source: XPath and XQuery Functions 3.1, 5.6. Differences: `\d`, `\w`, `\s` and `\b` are those of ASCII, named groups
  * are understood, classes cannot be subtracted, and a pattern that matches nothing at all may be replaced.
  */
-import type * as Re2 from 're2js';
-import { onFirstUse } from '../../config/on-first-use.ts';
+import { MatcherInput, RE2JS, RE2JSException, type Matcher } from 're2js';
 import { readPattern } from './pattern.ts';
-
-const re2 = onFirstUse<typeof Re2>('re2js');
 
 /** Who pays for what is searched. */
 export interface Payer {
@@ -71,7 +68,6 @@ export class RegularExpressions {
 }
 
 function compile(source: string, flags: string): RegularExpression | null {
-  const { RE2JS, RE2JSException } = re2();
   const isFolded = flags.includes('i') ? RE2JS.CASE_INSENSITIVE : 0;
   const hasLines = flags.includes('m') ? RE2JS.MULTILINE : 0;
   const dotIsAll = flags.includes('s') ? RE2JS.DOTALL : 0;
@@ -84,9 +80,9 @@ function compile(source: string, flags: string): RegularExpression | null {
 }
 
 export class RegularExpression {
-  readonly #compiled: Re2.RE2JS;
+  readonly #compiled: RE2JS;
 
-  constructor(compiled: Re2.RE2JS) {
+  constructor(compiled: RE2JS) {
     this.#compiled = compiled;
   }
 
@@ -130,9 +126,9 @@ export class RegularExpression {
     return parts;
   }
 
-  #matcher(text: string, payer: Payer): Re2.Matcher {
+  #matcher(text: string, payer: Payer): Matcher {
     const unitsPerRead = READ_UNITS + this.#compiled.programSize() * INSTRUCTION_UNITS;
-    return this.#compiled.matcher(re2().MatcherInput.utf16(new PaidText(text, payer, unitsPerRead)));
+    return this.#compiled.matcher(MatcherInput.utf16(new PaidText(text, payer, unitsPerRead)));
   }
 }
 

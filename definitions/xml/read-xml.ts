@@ -6,9 +6,9 @@
  * X3 Prefixes carry no meaning: every name is a namespace and a local name.
  */
 import type * as FastXml from 'fast-xml-parser';
-import { onFirstUse } from '../../config/on-first-use.ts';
 import type { Finding } from '../../config/engine-error.ts';
 import { interned } from '../../config/interned.ts';
+import { commonJs } from '../../config/load-package.ts';
 import type { PackageFile } from '../package-file.ts';
 import { xmlBounds } from './bounds.ts';
 import { decodeXmlBytes, type XmlFault } from './decode-bytes.ts';
@@ -18,7 +18,7 @@ import { LineIndex } from './line-index.ts';
 import { collapsed } from './schema-values.ts';
 import { checkWellFormed, type SeenElement } from './well-formed.ts';
 
-const fastXml = onFirstUse<typeof FastXml>('fast-xml-parser');
+const { XMLParser } = commonJs('fast-xml-parser') as typeof FastXml;
 
 export type XmlResult =
   | { readonly document: XmlDocument; readonly findings: readonly [] }
@@ -65,7 +65,6 @@ function refuse(faults: readonly XmlFault[]): XmlResult {
 }
 
 function createParser(): FastXml.XMLParser {
-  const { XMLParser } = fastXml();
   return new XMLParser({
     preserveOrder: true,
     ignoreAttributes: false,
@@ -117,7 +116,7 @@ type Prefixes = ReadonlyMap<string, string>;
 class TreeBuilder {
   readonly #seen: readonly SeenElement[];
   readonly #isCollapsed: IsCollapsed;
-  readonly #metaData = fastXml().XMLParser.getMetaDataSymbol() as unknown as symbol;
+  readonly #metaData = XMLParser.getMetaDataSymbol() as unknown as symbol;
   #next = 0;
   #mismatch: SeenElement | null = null;
 

@@ -7,14 +7,14 @@
  * W3 The bounds hold before any tree is built, so a hostile file costs one linear scan.
  */
 import type * as Saxes from 'saxes';
-import { onFirstUse } from '../../config/on-first-use.ts';
+import { commonJs } from '../../config/load-package.ts';
 import { xmlBounds } from './bounds.ts';
 import { shown } from './shown.ts';
 import type { XmlCode } from './codes.ts';
 import type { LineIndex } from './line-index.ts';
 import type { XmlFault } from './decode-bytes.ts';
 
-const saxes = onFirstUse<typeof Saxes>('saxes');
+const { SaxesParser } = commonJs('saxes') as typeof Saxes;
 
 /** What this pass saw of one element, in document order; the tree must show the same. */
 export interface SeenElement {
@@ -89,7 +89,7 @@ class Scan {
   readonly #text: string;
   readonly #file: string;
   readonly #lines: LineIndex;
-  readonly #parser = new (saxes().SaxesParser)({ xmlns: true });
+  readonly #parser = new SaxesParser({ xmlns: true });
   readonly #faults: XmlFault[] = [];
   readonly #elements: SeenElement[] = [];
   #depth = 0;

@@ -23,7 +23,7 @@ const textFunctions = [
   'config/nearest.ts',
   'config/quote-text.ts',
 ];
-const onFirstUse = 'config/on-first-use.ts';
+const loadPackage = 'config/load-package.ts';
 const enginePart = [
   'engine/core',
   'engine/store',
@@ -40,7 +40,7 @@ const developmentOnly = ['test', 'bench', 'docs'];
 export const importRules: Readonly<Record<string, ZoneRule>> = {
   config: { ours: [], packages: ['yaml', 'luxon', 'zod', 'node:fs', 'node:module', 'node:path'] },
   definitions: {
-    ours: [errors, ...textFunctions, onFirstUse],
+    ours: [errors, ...textFunctions, loadPackage],
     // A package is read from a folder or an archive, its schemas compiled, its bytes hashed.
     packages: [
       ...[
