@@ -2,6 +2,7 @@
  * Cheaper ways to load a package than `import`, for which every start of the engine and of every command waits.
  * Name its type by `import type`, which the table of imports checks as it does any other.
  */
+import { closeSync, openSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
 const require = createRequire(import.meta.url);
@@ -17,5 +18,10 @@ export function commonJs(name: string): unknown {
  */
 export function onFirstUse<Exports>(name: string): () => Exports {
   let exports: Exports | undefined;
-  return () => (exports ??= commonJs(name) as Exports);
+  const load = (): Exports => {
+    // Fails before Node can: it takes a package.json that it could not open as absent, for as long as the process lives.
+    closeSync(openSync(new URL(import.meta.url), 'r'));
+    return commonJs(name) as Exports;
+  };
+  return () => (exports ??= load());
 }

@@ -47,7 +47,7 @@ const unknownIdentity: PackageIdentity = { tenant: 'unknown', module: 'unknown',
 /** A package may do without channels.yaml. */
 const noChannels: ChannelsReading = { channels: new Map(), findings: [], isComplete: true, expressions: [] };
 
-/** Compiles a package. Never throws for what is in the files. */
+/** Compiles a package. Never throws for what is in the files; it does when it has schemas and ajv cannot be loaded. */
 export function compilePackage(files: readonly PackageFile[], options: CompileOptions = {}): CompiledPackage {
   const layout = layOut(files);
   const labels = readIdentity(files, options.folderName);

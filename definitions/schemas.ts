@@ -1,6 +1,6 @@
 /** `schemas/<folder>/<name>.json`: read exactly, and compiled once to see that each can be. */
 import type { Finding } from '../config/engine-error.ts';
-import { compileSchema } from './compile-schema.ts';
+import { schemaCompiler } from './compile-schema.ts';
 import { defaultJsonLimits, parseExactJson } from './exact-json.ts';
 import type { PackageLayout } from './package-layout.ts';
 import type { PackageModel } from './package-model.ts';
@@ -47,8 +47,9 @@ function schemaFault(schema: unknown): string | null {
   }
   // An asynchronous validator answers a promise, which would pass for "valid".
   if (typeof schema === 'object' && Object.hasOwn(schema, '$async')) return '$async is not supported';
+  const compile = schemaCompiler();
   try {
-    compileSchema(schema);
+    compile(schema);
     return null;
   } catch (error) {
     return error instanceof Error

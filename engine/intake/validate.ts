@@ -6,7 +6,7 @@
  */
 import type { ValidateFunction } from 'ajv';
 import { EngineError } from '../../config/engine-error.ts';
-import { compileSchema } from '../../definitions/compile-schema.ts';
+import { schemaCompiler } from '../../definitions/compile-schema.ts';
 import type { PackageModel } from '../../definitions/package-model.ts';
 import { withDoubles } from '../../definitions/plain-json.ts';
 import type { InboundMessage } from '../core/stimulus.ts';
@@ -57,7 +57,7 @@ export class PayloadValidator {
     const key = JSON.stringify([schemaName, name]);
     let validator = compiled.get(key);
     if (validator === undefined) {
-      validator = compileSchema(folder.get(name));
+      validator = schemaCompiler()(folder.get(name));
       compiled.set(key, validator);
     }
     return validator;

@@ -1,21 +1,34 @@
 /** An engine whose connections have taken all of its file descriptors, when it needs a package that it has not loaded yet. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
+import { zipSync } from 'fflate';
 import { anyDatabase } from '../support/database.ts';
 import { freePort, sutraCommand } from '../support/engine-process.ts';
+import { programArguments } from '../support/program.ts';
 
 /** Enough to start with. */
 const MAX_DESCRIPTORS = 400;
+
+/** Arguments of `sh`, before those of Node. */
+const limited = ['-c', `ulimit -n ${MAX_DESCRIPTORS}; exec "$@"`, 'sh', process.execPath];
+
+test('without descriptors no archive or schema is found faulty, and afterwards both are read', () => {
+  const program = programArguments(new URL('./descriptors-program.ts', import.meta.url));
+  const archive = Buffer.from(zipSync({ 'package.yaml': Buffer.from('{}') })).toString('base64');
+  assert.deepEqual(JSON.parse(execFileSync('sh', [...limited, ...program, archive], { encoding: 'utf8' })), {
+    without: { paths: 'EMFILE', findings: 'EMFILE' },
+    afterwards: { paths: ['package.yaml'], findings: [] },
+  });
+});
 
 for (const target of anyDatabase()) {
   test(`without descriptors a request is answered, and later served, on ${target.name}`, async (context) => {
     const database = await target.create();
     const port = await freePort();
-    const limited = ['-c', `ulimit -n ${MAX_DESCRIPTORS}; exec "$@"`, 'sh', process.execPath];
     const engine = spawn('sh', [...limited, ...sutraCommand, 'serve'], {
       env: { PATH: process.env['PATH'], SUTRA_HTTP_PORT: String(port), ...database.env },
       stdio: ['ignore', 'pipe', 'ignore'],
