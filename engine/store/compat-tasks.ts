@@ -143,9 +143,9 @@ function tasks({ knex }: Database, filter: CompatTaskFilter): Knex.QueryBuilder 
   any('element_id = ANY (?::text[])', filter.elementIds);
   any('process_id = ANY (?::text[])', filter.processIds);
   any('tenant = ANY (?::text[])', filter.tenants);
-  one('channel = ?::text', filter.channel);
+  one('channel = ?::text COLLATE "C"', filter.channel);
   one('lock_owner = ?::text', filter.lockOwner);
-  one('deployment_id = ?::text', filter.deploymentId);
+  one('deployment_id = ?::text COLLATE "C"', filter.deploymentId);
   one('priority >= ?::integer', filter.minPriority);
   one('priority <= ?::integer', filter.maxPriority);
   one('lock_owner IS NOT NULL AND visible_at > ?::timestamptz', filter.lockExpiresAfter);

@@ -243,8 +243,8 @@ const HAS_LIVE_INSTANCE = `(
 const HAS_OPEN_TASK = `(
     SELECT t.deployment_id
     FROM external_task AS t
-    WHERE t.deployment_id >= d.id AND t.state = 'open' AND NOT t.held
-    ORDER BY t.deployment_id
+    WHERE t.deployment_id >= d.id COLLATE "C" AND t.state = 'open' AND NOT t.held
+    ORDER BY t.deployment_id COLLATE "C"
     LIMIT 1
   ) IS NOT DISTINCT FROM d.id`;
 

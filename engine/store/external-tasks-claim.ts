@@ -15,6 +15,12 @@ import { terminalTasks } from './external-tasks-terminal.ts';
  */
 export const maxLevels = 16;
 
+/** Of a task `t`: `external_task_fetch` has it under the channel and deployment of `pair`, in the index's collation. */
+export const isQueuedOn = (pair: string): string => `t.channel = ${pair}.channel COLLATE "C"
+      AND t.deployment_id = ${pair}.deployment_id COLLATE "C"
+      AND t.state = 'open'
+      AND NOT t.held`;
+
 /** Stands behind the rows `pair`: channel, deployment_id, wanted. */
 export const LEVELS = `
 level (channel, deployment_id, wanted, priority, depth) AS (
@@ -23,10 +29,7 @@ level (channel, deployment_id, wanted, priority, depth) AS (
   CROSS JOIN LATERAL (
     SELECT t.priority
     FROM external_task AS t
-    WHERE t.channel = pair.channel
-      AND t.deployment_id = pair.deployment_id
-      AND t.state = 'open'
-      AND NOT t.held
+    WHERE ${isQueuedOn('pair')}
     ORDER BY t.priority DESC
     LIMIT 1
   ) AS top
@@ -36,10 +39,7 @@ level (channel, deployment_id, wanted, priority, depth) AS (
   CROSS JOIN LATERAL (
     SELECT t.priority
     FROM external_task AS t
-    WHERE t.channel = level.channel
-      AND t.deployment_id = level.deployment_id
-      AND t.state = 'open'
-      AND NOT t.held
+    WHERE ${isQueuedOn('level')}
       AND t.priority < level.priority
     ORDER BY t.priority DESC
     LIMIT 1
@@ -51,11 +51,8 @@ level (channel, deployment_id, wanted, priority, depth) AS (
 const readyTasks = (priorities: string): string => `
     SELECT t.id, t.ctid AS address, t.priority, t.visible_at, octet_length(t.body) AS size_bytes
     FROM external_task AS t
-    WHERE t.channel = level.channel
-      AND t.deployment_id = level.deployment_id
+    WHERE ${isQueuedOn('level')}
       AND t.priority ${priorities} level.priority
-      AND t.state = 'open'
-      AND NOT t.held
       AND t.visible_at <= now()
       AND (t.deadline IS NULL OR t.deadline > now())
       AND t.id <> ALL ($1::uuid[])

@@ -18,7 +18,7 @@
  * Within a group: priority first, then turn by turn across deployments, then the longest waiting.
  */
 import type { Connection, Statement } from './database.ts';
-import { CLAIM, CLAIM_IN_FULL, LEVELS, maxLevels } from './external-tasks-claim.ts';
+import { CLAIM, CLAIM_IN_FULL, isQueuedOn, LEVELS, maxLevels } from './external-tasks-claim.ts';
 
 /** A channel of a live deployment, and how many tasks the claim could use of it. */
 export interface FetchPair {
@@ -175,11 +175,8 @@ function furtherValues({ shares, maxAttempts, incidentIds }: FetchRequest): read
 const nextTask = (priorities: string, order: string): string => `
     SELECT ${order}
     FROM external_task AS t
-    WHERE t.channel = level.channel
-      AND t.deployment_id = level.deployment_id
+    WHERE ${isQueuedOn('level')}
       AND t.priority ${priorities} level.priority
-      AND t.state = 'open'
-      AND NOT t.held
       AND (t.deadline IS NULL OR t.deadline > GREATEST(t.visible_at, now()))`;
 
 /** Uses `external_task_fetch`. */

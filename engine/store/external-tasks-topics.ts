@@ -9,7 +9,7 @@
  *    than `MAX_COUNT` together, only those that come first are seen.
  */
 import type { Connection, Statement } from './database.ts';
-import { LEVELS, maxLevels } from './external-tasks-claim.ts';
+import { isQueuedOn, LEVELS, maxLevels } from './external-tasks-claim.ts';
 import type { LivePair } from './external-tasks-fetch.ts';
 
 /**
@@ -34,11 +34,8 @@ const part = (priorities: string, visibility: string): string => `
     SELECT t.visible_at, t.lock_owner IS NOT NULL AS is_locked,
       t.visible_at <= now() AND (t.deadline IS NULL OR t.deadline > now()) AS is_open
     FROM external_task AS t
-    WHERE t.channel = level.channel
-      AND t.deployment_id = level.deployment_id
+    WHERE ${isQueuedOn('level')}
       AND t.priority ${priorities} level.priority
-      AND t.state = 'open'
-      AND NOT t.held
       ${visibility}`;
 
 /**

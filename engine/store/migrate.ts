@@ -24,6 +24,7 @@ import * as deadLetters from './migrations/0006-dead-letters.ts';
 import * as summarizedRanges from './migrations/0007-summarized-ranges.ts';
 import * as progress from './migrations/0008-progress.ts';
 import * as historyAsText from './migrations/0009-history-as-text.ts';
+import * as fetchByBytes from './migrations/0010-fetch-by-bytes.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -43,6 +44,7 @@ export const migrations: readonly Migration[] = [
   summarizedRanges,
   progress,
   historyAsText,
+  fetchByBytes,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

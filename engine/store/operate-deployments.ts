@@ -99,7 +99,7 @@ export const READ_DEPLOYMENT_LOAD = {
 SELECT
   (SELECT count(*) FROM instance WHERE deployment_id = $1::text AND ended_at IS NULL) AS "liveInstances",
   (SELECT count(*) FROM instance_call WHERE deployment_id = $1::text) AS "callingInstances",
-  (SELECT count(*) FROM external_task WHERE deployment_id = $1::text AND state = 'open' AND NOT held) AS "openTasks",
+  (SELECT count(*) FROM external_task WHERE deployment_id = $1::text COLLATE "C" AND state = 'open' AND NOT held) AS "openTasks",
   (SELECT count(*) FROM outbox WHERE deployment_id = $1::text) AS "outboxRows"`,
 };
 
