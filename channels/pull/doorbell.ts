@@ -35,6 +35,8 @@ export interface DoorbellOptions {
 export class Doorbell implements Service {
   readonly #options: DoorbellOptions;
   readonly #pending = new Map<string, number>();
+  /** Of its own rings, which are most under load, and long with many channels: they are not read. */
+  readonly #ownBeginning: string;
   #timer: NodeJS.Timeout | null = null;
   #sending: Promise<void> | null = null;
   #unlisten: (() => Promise<void>) | null = null;
@@ -43,6 +45,7 @@ export class Doorbell implements Service {
 
   constructor(options: DoorbellOptions) {
     this.#options = options;
+    this.#ownBeginning = `{"replica":${JSON.stringify(options.replicaId)},"counts":`;
     this.#intervalMs = options.minIntervalMs ?? MIN_INTERVAL_MS;
   }
 
@@ -80,10 +83,10 @@ export class Doorbell implements Service {
 
   /** One notification; the next starts when it has ended and its interval has passed. */
   async #send(): Promise<void> {
-    const { database, replicaId, log } = this.#options;
+    const { database, log } = this.#options;
     const counts = this.#take();
     try {
-      await database.notify(NOTIFY_CHANNEL, JSON.stringify({ replica: replicaId, counts }));
+      await database.notify(NOTIFY_CHANNEL, `${this.#ownBeginning}${JSON.stringify(counts)}}`);
     } catch (error) {
       log.warn('doorbell.unsent', { error: error instanceof Error ? error.message : String(error) });
     }
@@ -124,16 +127,13 @@ export class Doorbell implements Service {
   }
 
   #hear(payload: string): void {
-    const ring = readRing(payload);
-    if (this.#isOn && ring !== null && ring.replica !== this.#options.replicaId) {
-      this.#options.heard(ring.counts);
-    }
+    if (!this.#isOn || payload.startsWith(this.#ownBeginning)) return;
+    const counts = readCounts(payload);
+    if (counts !== null) this.#options.heard(counts);
   }
 }
 
-function readRing(
-  payload: string,
-): { readonly replica: string; readonly counts: Map<string, number> } | null {
+function readCounts(payload: string): ReadonlyMap<string, number> | null {
   let value: unknown;
   try {
     value = JSON.parse(payload);
@@ -163,5 +163,5 @@ function readRing(
     }
     read.set(channel, count);
   }
-  return { replica, counts: read };
+  return read;
 }

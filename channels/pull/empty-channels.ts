@@ -12,51 +12,55 @@
 /** Several times the delay after which the wake clock looks for a fetch that has begun to wait, so that its looks renew it. */
 const FRESH_MS = 250;
 
-interface Knowledge {
-  heardAt: number;
-  /** When the last question began that found nothing. */
-  emptyAt: number;
-}
+/** The place of a channel that no live deployment has: nothing is written there. */
+const NOWHERE = 0;
 
-/** Times are milliseconds of a monotonic clock. */
+/** Times are milliseconds of a monotonic clock. They lie side by side, so that those of many channels stay in the processor's caches. */
 export class EmptyChannels {
-  #channels: ReadonlyMap<string, Knowledge> = new Map();
+  #places: ReadonlyMap<string, number> = new Map();
+  #heardAt = new Float64Array(1);
+  /** When the last question began that found nothing. */
+  #emptyAt = new Float64Array(1).fill(-Infinity);
   /** By the arrays of `channel-lists.ts`. */
-  #ofLists = new WeakMap<readonly string[], readonly (Knowledge | undefined)[]>();
+  #ofLists = new WeakMap<readonly string[], readonly number[]>();
 
   /** Forgets everything: another deployment may bring tasks along. */
   bind(channels: Iterable<string>, nowMs: number): void {
-    this.#channels = new Map([...channels].map((name) => [name, { heardAt: nowMs, emptyAt: -Infinity }]));
+    const names = [...channels];
+    this.#places = new Map(names.map((name, index) => [name, index + 1]));
+    this.#heardAt = new Float64Array(names.length + 1).fill(nowMs);
+    this.#emptyAt = new Float64Array(names.length + 1).fill(-Infinity);
     this.#ofLists = new WeakMap();
   }
 
   /** There is, or may be, something to fetch. */
   heard(channel: string, nowMs: number): void {
-    const known = this.#channels.get(channel);
-    if (known !== undefined) known.heardAt = nowMs;
+    const place = this.#places.get(channel);
+    if (place !== undefined) this.#heardAt[place] = nowMs;
   }
 
   foundEmpty(channel: string, askedAt: number): void {
-    const known = this.#channels.get(channel);
-    if (known !== undefined) known.emptyAt = Math.max(known.emptyAt, askedAt);
+    const place = this.#places.get(channel);
+    if (place !== undefined) this.#emptyAt[place] = Math.max(this.#emptyAt[place] ?? -Infinity, askedAt);
   }
 
   /** Those of `channels` that are not known as empty. */
   without(channels: readonly string[], nowMs: number): readonly string[] {
-    const known = this.#knowledgeOf(channels);
-    return channels.filter((_, index) => !isEmpty(known[index], nowMs));
+    const places = this.#placesOf(channels);
+    return channels.filter((_, index) => !this.#isEmpty(places[index] ?? NOWHERE, nowMs));
   }
 
-  #knowledgeOf(channels: readonly string[]): readonly (Knowledge | undefined)[] {
-    let known = this.#ofLists.get(channels);
-    if (known === undefined) {
-      known = channels.map((channel) => this.#channels.get(channel));
-      this.#ofLists.set(channels, known);
+  #isEmpty(place: number, nowMs: number): boolean {
+    const emptyAt = this.#emptyAt[place] ?? -Infinity;
+    return emptyAt > (this.#heardAt[place] ?? Infinity) && nowMs - emptyAt < FRESH_MS;
+  }
+
+  #placesOf(channels: readonly string[]): readonly number[] {
+    let places = this.#ofLists.get(channels);
+    if (places === undefined) {
+      places = channels.map((channel) => this.#places.get(channel) ?? NOWHERE);
+      this.#ofLists.set(channels, places);
     }
-    return known;
+    return places;
   }
-}
-
-function isEmpty(known: Knowledge | undefined, nowMs: number): boolean {
-  return known !== undefined && known.emptyAt > known.heardAt && nowMs - known.emptyAt < FRESH_MS;
 }

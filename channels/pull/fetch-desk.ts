@@ -177,9 +177,9 @@ export class FetchDesk implements Service {
     return this.#waiting.size;
   }
 
-  /** How many fetches wait on `channel`. */
-  waitingOn(channel: string): number {
-    return this.#waiting.liveCount(channel);
+  /** How many fetches wait on each channel; one without any may be absent. */
+  waitingByChannel(): ReadonlyMap<string, number> {
+    return this.#waiting.liveCounts();
   }
 
   /** The channels of live deployments. */

@@ -24,11 +24,12 @@ export interface TopicsAnswer {
 /** Every channel of a live deployment, and every other that has a terminal task; by name. Two statements. */
 export async function readTopics(
   database: Database,
-  desk: Pick<FetchDesk, 'livePairs' | 'waitingOn'>,
+  desk: Pick<FetchDesk, 'livePairs' | 'waitingByChannel'>,
 ): Promise<TopicsAnswer> {
   const pairs = desk.livePairs();
   const counts = new Map((await countOpenTasks(database, pairs)).map((row) => [row.channel, row]));
   const terminal = await countTerminalTasks(database);
+  const waiting = desk.waitingByChannel();
   const names = new Set([...pairs.map(({ channel }) => channel), ...terminal.keys()]);
   const topics = [...names].sort().map((channel): Topic => {
     const { open = 0, locked = 0, delayed = 0, oldestAgeSeconds = null } = counts.get(channel) ?? {};
@@ -39,7 +40,7 @@ export async function readTopics(
       delayed,
       terminal: terminal.get(channel) ?? 0,
       oldestAgeSeconds: oldestAgeSeconds === null ? null : Math.round(oldestAgeSeconds * 1_000) / 1_000,
-      waitingFetches: desk.waitingOn(channel),
+      waitingFetches: waiting.get(channel) ?? 0,
     };
   });
   return { topics };

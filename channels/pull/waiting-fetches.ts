@@ -6,7 +6,8 @@
  *                     └──task on its way for it──┘
  *    └─────────────────┴──────────────────────── ┴── answered (tasks, [], or an error)
  *
- * Q1 A fetch keeps its place in the queues of all its channels until it is answered.
+ * Q1 A fetch has its place by its arrival, in the queues of all its channels, until it is answered. It takes that place when it
+ *    first is idle: under load most are answered before, and so cost nothing for each of their channels.
  * Q2 Waking takes idle fetches only, oldest first; one that is due or claiming will look by itself.
  * Q3 Answering is O(channels): the entries stay behind and are dropped when they reach the head, or when
  *    they outnumber the live ones. Queues in which nobody waits stay for the worker's next fetch, `SPARE_QUEUES` at most.
@@ -39,11 +40,15 @@ class ChannelQueue<Fetch extends WaitingFetch> {
   #entries: Fetch[] = [];
   #head = 0;
 
-  push(fetch: Fetch): void {
+  insert(fetch: Fetch): void {
+    let place = this.#entries.length;
+    while (place > this.#head && (this.#entries[place - 1]?.sequence ?? 0) > fetch.sequence) place -= 1;
     // An empty array would grow by 16 places, and most channels of many have one worker.
     if (this.liveCount === 0) this.#entries = [fetch];
-    else this.#entries.push(fetch);
+    else if (place === this.#entries.length) this.#entries.push(fetch);
+    else this.#entries.splice(place, 0, fetch);
     this.liveCount += 1;
+    this.idleCount += 1;
   }
 
   dropped(): void {
@@ -77,8 +82,8 @@ class ChannelQueue<Fetch extends WaitingFetch> {
 
 export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> {
   readonly #queues = new Map<string, ChannelQueue<Fetch>>();
-  /** With the queues in which it stands. */
-  readonly #live = new Map<Fetch, readonly ChannelQueue<Fetch>[]>();
+  /** With the queues in which it stands; null: it has not been idle yet. */
+  readonly #live = new Map<Fetch, readonly ChannelQueue<Fetch>[] | null>();
   /** By the arrays of `channel-lists.ts`. */
   #ofLists = new WeakMap<readonly string[], readonly ChannelQueue<Fetch>[]>();
   #spareCount = 0;
@@ -98,14 +103,16 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
   }
 
   add(fetch: Fetch): void {
+    if (fetch.state === 'idle') this.#enqueue(fetch);
+    else this.#live.set(fetch, null);
+  }
+
+  #enqueue(fetch: Fetch): void {
     const queues = this.#queuesOf(fetch.channels);
     this.#live.set(fetch, queues);
     for (const queue of queues) {
       if (queue.liveCount === 0) this.#spareCount -= 1;
-      queue.push(fetch);
-      if (fetch.state === 'idle') {
-        queue.idleCount += 1;
-      }
+      queue.insert(fetch);
     }
   }
 
@@ -140,7 +147,9 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
     }
     const idleChange = (state === 'idle' ? 1 : 0) - (fetch.state === 'idle' ? 1 : 0);
     fetch.state = state;
-    for (const queue of this.#live.get(fetch) ?? []) {
+    const queues = this.#live.get(fetch);
+    if (queues === null && state === 'idle') this.#enqueue(fetch);
+    for (const queue of queues ?? []) {
       queue.idleCount += idleChange;
       if (state === 'answered') {
         queue.dropped();
@@ -157,9 +166,14 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
     return this.#queues.get(channel)?.idleCount ?? 0;
   }
 
-  /** How many fetches wait on `channel`, whatever is being done for them. */
-  liveCount(channel: string): number {
-    return this.#queues.get(channel)?.liveCount ?? 0;
+  /** How many fetches wait on each channel, whatever is being done for them. */
+  liveCounts(): ReadonlyMap<string, number> {
+    const counts = new Map([...this.#queues].map(([channel, { liveCount }]) => [channel, liveCount]));
+    for (const [{ channels }, queues] of this.#live) {
+      if (queues === null)
+        for (const channel of channels) counts.set(channel, (counts.get(channel) ?? 0) + 1);
+    }
+    return counts;
   }
 
   /** At most `count` idle fetches of `channel`, oldest first, moved to `due`. */

@@ -52,6 +52,18 @@ test('a fetch that found nothing has its old place again', () => {
   assert.deepEqual(waiting.wake('a', 1), [first]);
 });
 
+test('Q1: a fetch that is idle for the first time goes before those that came later, and stood in no queue until then', () => {
+  const waiting = new WaitingFetches<Entry>();
+  const [first, gone, last] = [entry(1, ['a', 'b'], 'due'), entry(2, ['a']), entry(3, ['a'])];
+  for (const fetch of [first, gone, last]) waiting.add(fetch);
+  assert.equal(waiting.queueCount, 1);
+  waiting.move(gone, 'answered');
+  assert.deepEqual(waiting.wake('a', 1), [last]);
+  waiting.move(last, 'idle');
+  waiting.move(first, 'idle');
+  assert.deepEqual(waiting.wake('a', 9), [first, last]);
+});
+
 test('ten thousand waits that come and go on a quiet channel leave nothing behind', () => {
   const waiting = new WaitingFetches<Entry>();
   const stays = entry(0, ['a']);
@@ -81,7 +93,7 @@ test('counts and wakes agree with a plain list, whatever happens', () => {
       for (const [index, { kind, pick, channels }] of steps.entries()) {
         const chosen = model[pick % Math.max(model.length, 1)];
         if (kind === 'add') {
-          const added = entry(index, channels);
+          const added = entry(index, channels, pick % 2 === 0 ? 'idle' : 'due');
           waiting.add(added);
           model.push(added);
         } else if (kind === 'wake') {
@@ -91,12 +103,13 @@ test('counts and wakes agree with a plain list, whatever happens', () => {
         } else if (chosen !== undefined) {
           waiting.move(chosen, kind);
         }
-        for (const channel of ['a', 'b', 'c'])
+        const live = model.filter(({ state }) => state !== 'answered');
+        for (const channel of ['a', 'b', 'c']) {
           assert.equal(waiting.idleCount(channel), idleOn(channel).length);
-        assert.deepEqual(
-          [...waiting.live()],
-          model.filter(({ state }) => state !== 'answered'),
-        );
+          const liveOn = live.filter((fetch) => fetch.channels.includes(channel));
+          assert.equal(waiting.liveCounts().get(channel) ?? 0, liveOn.length);
+        }
+        assert.deepEqual([...waiting.live()], live);
       }
     }),
   );
