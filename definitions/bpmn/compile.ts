@@ -28,6 +28,7 @@ import { readScopeVariables } from './read-data.ts';
 import { readNode } from './read-nodes.ts';
 import { Report } from './report.ts';
 import { eventSubProcessesOf, scopeStartOf } from './scope-start.ts';
+import { withSharedParts } from './shared-parts.ts';
 
 export interface BpmnResult {
   /** Empty when any finding is an error. */
@@ -140,7 +141,7 @@ function compileProcess(context: ReadContext, process: XmlElement): ProcessDefin
   for (const draft of graph.nodes.values()) {
     const node = readNode(context, draft, graph);
     if (node !== null) {
-      nodes.set(node.id, deepFreeze(inSharedShape(node)));
+      nodes.set(node.id, deepFreeze(withSharedParts(node)));
     }
   }
   checkGraph(context, process, graph, nodes);
@@ -175,9 +176,4 @@ function readFlows(context: ReadContext, graph: GraphDraft): ReadonlyMap<string,
     );
   }
   return flows;
-}
-
-/** Spreads have given each node a hidden class of its own (CONTRIBUTING.md), and V8's caches do not hold thousands. */
-function inSharedShape(node: FlowNode): FlowNode {
-  return Object.fromEntries(Object.entries(node)) as unknown as FlowNode;
 }

@@ -6,6 +6,7 @@ import type { XmlAttribute, XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import type { Report } from './report.ts';
+import { sharedExpression } from './shared-parts.ts';
 
 const FEEL_LANGUAGE =
   /^(?:feel|(?:text|application)\/(?:x-)?feel|https?:\/\/www\.omg\.org\/spec\/(?:DMN\/\d{8}\/)?FEEL\/?)$/i;
@@ -141,7 +142,7 @@ export class Expressions {
       return known;
     }
     try {
-      const compiled = compileExpression(text);
+      const compiled = sharedExpression(text);
       this.#compiled.set(text, compiled);
       return compiled;
     } catch (error) {
@@ -171,7 +172,7 @@ function isVariable({ names }: CompiledExpression, name: string): boolean {
 
 function compiledName(name: string): CompiledExpression | null {
   try {
-    return compileExpression(name);
+    return sharedExpression(name);
   } catch (error) {
     if (error instanceof FeelSyntaxError) {
       return null;

@@ -40,7 +40,10 @@ export interface ScopeFacts {
   readonly declared: readonly string[];
 }
 
-const NO_SCOPE: ScopeFacts = { start: [], handlers: [], declared: [] };
+/** One for all graphs, as the models have theirs (`definitions/bpmn/shared-parts.ts`). */
+const NONE: readonly never[] = [];
+
+const NO_SCOPE: ScopeFacts = { start: NONE, handlers: NONE, declared: NONE };
 
 export class Graph {
   readonly process: ProcessDefinition;
@@ -62,7 +65,9 @@ export class Graph {
     this.#scopes = new Map(
       nodes.flatMap((node) => (node.kind === 'subProcess' ? [[node.id, scopeFactsOf(process, node)]] : [])),
     );
-    this.transientVariables = [...process.variables.values()].filter((v) => v.isTransient).map((v) => v.name);
+    this.transientVariables = orNone(
+      [...process.variables.values()].filter((v) => v.isTransient).map((v) => v.name),
+    );
     for (const node of nodes) {
       if (node.kind !== 'intermediateThrowEvent') continue;
       for (const result of node.results) {
@@ -120,12 +125,16 @@ export function graphOf(process: ProcessDefinition): Graph {
   return graph;
 }
 
+function orNone<Item>(items: readonly Item[]): readonly Item[] {
+  return items.length === 0 ? NONE : items;
+}
+
 function factsOf(process: ProcessDefinition, node: FlowNode): NodeFacts {
   const boundaries = isActivity(node) ? node.boundaryEventIds.map((id) => boundaryOf(process, id)) : [];
   return {
     node,
-    outgoing: node.outgoing.map((id) => flowOf(process, id)),
-    boundaries,
+    outgoing: orNone(node.outgoing.map((id) => flowOf(process, id))),
+    boundaries: orNone(boundaries),
     compensationHandlerId: handlerIdOf(boundaries),
     isParted: isActivity(node) && handlerIdOf(boundaries) === null && isPartable(process, node),
   };
@@ -167,8 +176,8 @@ function reachesInside({ kind }: CatchDefinition): boolean {
 function scopeFactsOf(process: ProcessDefinition, scope: ProcessDefinition | SubProcess): ScopeFacts {
   return {
     start: scope.start,
-    handlers: scope.eventSubProcessIds.map((id) => eventHandlerOf(process, id)),
-    declared: [...scope.variables.keys()],
+    handlers: orNone(scope.eventSubProcessIds.map((id) => eventHandlerOf(process, id))),
+    declared: orNone([...scope.variables.keys()]),
   };
 }
 

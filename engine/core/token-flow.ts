@@ -52,8 +52,8 @@ export function terminateScope(step: Step, scope: LiveScope): void {
 }
 
 /** The inside of an ad hoc sub-process lives until it is told to end. BPMN 2.0.2 §13.3.5. */
-export function isAdHoc({ kind, graph, elementId }: LiveScope): boolean {
-  if (kind !== undefined && kind !== 'restored') return false;
+export function isAdHoc({ owner, kind, graph, elementId }: LiveScope): boolean {
+  if (owner === null || (kind !== undefined && kind !== 'restored')) return false;
   const node = graph.process.nodes.get(elementId);
   return node?.kind === 'subProcess' && node.variant.kind === 'adHoc';
 }

@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  MAX_EXPRESSIONS,
+  sharedExpression,
+  withSharedParts,
+} from '../../../definitions/bpmn/shared-parts.ts';
+import type { ActivityData } from '../../../definitions/model.ts';
+import { nodeIn } from './model-of.ts';
+
+const task = (channel: string) =>
+  nodeIn(
+    'serviceTask',
+    `<serviceTask id="n" implementation="channel:${channel}">
+      <extensionElements><q:param name="total" expression="order.total" /></extensionElements>
+    </serviceTask>`,
+  );
+
+test('the tasks of two files have one expression, one empty list and one absence of data', () => {
+  const [one, other] = [task('score'), task('bill')];
+  assert.equal(one.params[0]?.expression.text, 'order.total');
+  assert.equal(one.params[0]?.expression, other.params[0]?.expression);
+  assert.equal(one.headers, other.aliases);
+  assert.equal(one.data, other.data);
+});
+
+test('P1: a node with shared parts equals the node', () => {
+  const node = task('score');
+  const from = { kind: 'expression', expression: sharedExpression('1') } as const;
+  const mapping = { from, to: { kind: 'variable', path: ['a'] }, place: node.place } as const;
+  const differences: readonly Partial<ActivityData>[] = [
+    {},
+    { isClosed: true },
+    { locals: ['a'] },
+    { inputs: [mapping] },
+    { outputs: [mapping] },
+  ];
+  for (const difference of differences) {
+    const given = { ...node, data: { ...node.data, ...difference } };
+    assert.deepEqual(withSharedParts(given), given);
+  }
+});
+
+test('P2: an expression is not kept when it is long, nor for ever', () => {
+  const long = `"${'a'.repeat(200)}"`;
+  assert.notEqual(sharedExpression(long), sharedExpression(long));
+  const first = sharedExpression('first');
+  for (let index = 0; index < MAX_EXPRESSIONS; index += 1) sharedExpression(`other + ${index}`);
+  assert.notEqual(sharedExpression('first'), first);
+});
