@@ -62,6 +62,7 @@ class Side {
   /** The peer that stands in the place of a build. */
   readonly #queue: string | null;
   #engine: MeasuredEngine | null = null;
+  #orderCount = 0;
 
   constructor(name: string, peer: string, workers: number, postmaster: number | null) {
     const [checkout = '', ...words] = name.split(' ');
@@ -93,7 +94,16 @@ class Side {
     });
   }
 
+  /** Its workers stand still afterwards: their idle fetches would cost the next side, and those of many channels the most. */
   async load(ms: number): Promise<Spent> {
+    process.kill(this.#driver.pid, 'SIGCONT');
+    const spent = await this.#load(ms);
+    this.#orderCount = (await this.#driver.ask({ kind: 'count' })).recorded;
+    process.kill(this.#driver.pid, 'SIGSTOP');
+    return spent;
+  }
+
+  async #load(ms: number): Promise<Spent> {
     const driver = this.#driver;
     if (this.#workers === 1) return this.#spent(() => driver.ask({ kind: 'oneAtATime', seconds: ms / 1000 }));
     const [senders, maxOpen] = [numberOf(this.#settings, 'senders'), numberOf(this.#settings, 'maxOpen')];
@@ -111,11 +121,10 @@ class Side {
   /** Such as `0.04 batches`. */
   async countsOfAnOrder(): Promise<readonly string[]> {
     if (this.#engine === null) return [];
-    const { recorded } = await this.#driver.ask({ kind: 'count' });
     const samples = [...(await readMetrics(this.#engine.url))];
     return Object.entries(COUNTERS).map(([what, metric]) => {
       const total = samples.reduce((sum, [name, count]) => sum + (name.startsWith(metric) ? count : 0), 0);
-      return `${(total / recorded).toFixed(3)} ${what}`;
+      return `${(total / this.#orderCount).toFixed(3)} ${what}`;
     });
   }
 
