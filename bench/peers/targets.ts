@@ -13,7 +13,7 @@ interface Target {
 type Figure = (peer: string, key: string) => number | null;
 
 /** Engines and queues that people use, and not the limits. */
-const REAL_PEERS = ['pg-boss', 'graphile-worker', 'dbos', 'restate'];
+const REAL_PEERS = ['pg-boss', 'graphile-worker', 'graphile-defaults', 'dbos', 'restate'];
 
 const targets: readonly Target[] = [
   {
