@@ -4,6 +4,7 @@
  */
 import { closeSync, openSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { devNull } from 'node:os';
 
 const require = createRequire(import.meta.url);
 
@@ -20,7 +21,7 @@ export function onFirstUse<Exports>(name: string): () => Exports {
   let exports: Exports | undefined;
   const load = (): Exports => {
     // Fails before Node can: it takes a package.json that it could not open as absent, for as long as the process lives.
-    closeSync(openSync(new URL(import.meta.url), 'r'));
+    closeSync(openSync(devNull, 'r'));
     return commonJs(name) as Exports;
   };
   return () => (exports ??= load());

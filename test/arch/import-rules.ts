@@ -38,7 +38,7 @@ const codecPackages = ['ajv', 'fast-xml-parser', 'saxes', 'yaml'];
 const developmentOnly = ['test', 'bench', 'docs'];
 
 export const importRules: Readonly<Record<string, ZoneRule>> = {
-  config: { ours: [], packages: ['yaml', 'luxon', 'zod', 'node:fs', 'node:module', 'node:path'] },
+  config: { ours: [], packages: ['yaml', 'luxon', 'zod', 'node:fs', 'node:module', 'node:os', 'node:path'] },
   definitions: {
     ours: [errors, ...textFunctions, loadPackage],
     // A package is read from a folder or an archive, its schemas compiled, its bytes hashed.
