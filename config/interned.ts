@@ -1,5 +1,5 @@
 /** Longer texts are no names. */
-const MAX_NAME_LENGTH = 128;
+export const MAX_NAME_LENGTH = 128;
 
 /**
  * An equal text; of a name, the runtime's one copy, as it has of every property's name. What a parser gives is a window

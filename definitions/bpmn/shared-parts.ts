@@ -3,30 +3,29 @@
  * when its turn comes, and each object of its own that the turn touches costs a wait for memory.
  *
  * P1 What is shared equals what it stands for and is frozen with its model: nothing but speed and memory depends on it.
- * P2 Memory is bounded: when `MAX_EXPRESSIONS` are kept, all are forgotten.
+ * P2 Memory is bounded: when `MAX_SHARED_EXPRESSIONS` are kept, all are forgotten.
  */
-import { interned } from '../../config/interned.ts';
+import { interned, MAX_NAME_LENGTH } from '../../config/interned.ts';
 import { compileExpression, type CompiledExpression } from '../feel.ts';
 import type { ActivityData, FlowNode } from '../model.ts';
 
-/** Guesses: what comes again in other files is short, such as a name or a comparison. */
-export const MAX_EXPRESSIONS = 2_048;
-const MAX_EXPRESSION_LENGTH = 128;
+/** A guess. */
+export const MAX_SHARED_EXPRESSIONS = 2_048;
 
 const NONE: readonly never[] = [];
 const NO_DATA: ActivityData = { locals: NONE, inputs: NONE, outputs: NONE, isClosed: false };
 
 const expressions = new Map<string, CompiledExpression>();
 
-/** As `compileExpression`. */
+/** As `compileExpression`. Shared are those as short as a name: they come again in other files, and `interned` copies them. */
 export function sharedExpression(text: string): CompiledExpression {
-  if (text.length > MAX_EXPRESSION_LENGTH) return compileExpression(text);
+  if (text.length > MAX_NAME_LENGTH) return compileExpression(text);
   const known = expressions.get(text);
   if (known !== undefined) return known;
   // The text that was given may be a window on its whole file, which it would keep alive.
   const copy = interned(text);
   const compiled = compileExpression(copy);
-  if (expressions.size === MAX_EXPRESSIONS) expressions.clear();
+  if (expressions.size === MAX_SHARED_EXPRESSIONS) expressions.clear();
   expressions.set(copy, compiled);
   return compiled;
 }

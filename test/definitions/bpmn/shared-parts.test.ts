@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  MAX_EXPRESSIONS,
+  MAX_SHARED_EXPRESSIONS,
   sharedExpression,
   withSharedParts,
 } from '../../../definitions/bpmn/shared-parts.ts';
@@ -45,6 +45,6 @@ test('P2: an expression is not kept when it is long, nor for ever', () => {
   const long = `"${'a'.repeat(200)}"`;
   assert.notEqual(sharedExpression(long), sharedExpression(long));
   const first = sharedExpression('first');
-  for (let index = 0; index < MAX_EXPRESSIONS; index += 1) sharedExpression(`other + ${index}`);
+  for (let index = 0; index < MAX_SHARED_EXPRESSIONS; index += 1) sharedExpression(`other + ${index}`);
   assert.notEqual(sharedExpression('first'), first);
 });
