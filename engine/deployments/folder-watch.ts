@@ -6,6 +6,8 @@
  * F2 Files that are being copied are left alone until two looks in a row see them the same.
  * F3 A package with faults is reported once for each state of its files; the others go on, also when one
  *    cannot even be read.
+ * F4 What fails through no fault of the package ends the look, so that no newer version overtakes it, and is tried again by the
+ *    next: while the database is away, and otherwise `MAX_TRIES` times. Then it is reported as in F3.
  */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -34,7 +36,14 @@ interface SeenPackage {
   handled: string | null;
   /** What was last deployed from here, or was known when it was first seen. */
   deploymentId: string | null;
+  /** Nothing has been made of its files yet: they may be those of before a restart. */
+  isFirstSight: boolean;
+  /** Tries in a row that F4 counts. */
+  failedCount: number;
 }
+
+/** A guess. */
+export const MAX_TRIES = 5;
 
 export class FolderWatch implements Service {
   readonly #options: FolderWatchOptions;
@@ -83,7 +92,13 @@ export class FolderWatch implements Service {
     const due: string[] = [];
     for (const name of names) {
       const signature = await folderSignature(join(this.#options.dir, name));
-      const seen = this.#seen.get(name) ?? { signature: '', handled: null, deploymentId: null };
+      const seen = this.#seen.get(name) ?? {
+        signature: '',
+        handled: null,
+        deploymentId: null,
+        isFirstSight: true,
+        failedCount: 0,
+      };
       const isStable = isFirst || seen.signature === signature;
       seen.signature = signature;
       this.#seen.set(name, seen);
@@ -91,37 +106,45 @@ export class FolderWatch implements Service {
     }
     for (const name of this.#seen.keys()) if (!names.includes(name)) this.#seen.delete(name);
     // Older versions first, so that the newest is deployed last and stays the active one.
-    for (const name of due.sort(compareVersions)) await this.#deploy(name);
+    for (const name of due.sort(compareVersions)) await this.#handle(name);
   }
 
-  async #deploy(name: string): Promise<void> {
+  async #handle(name: string): Promise<void> {
     const seen = this.#seen.get(name);
     if (seen === undefined) return;
-    const isFirstSight = seen.handled === null;
-    seen.handled = seen.signature;
     try {
-      const files = await readPackageFolder(join(this.#options.dir, name));
-      const id = packageIdOf(files, name);
-      if (id !== null && (id === seen.deploymentId || (isFirstSight && (await this.#options.isKnown(id))))) {
-        seen.deploymentId = id;
-        return;
-      }
-      const { deploymentId } = await this.#options.deployer.deploy(files, name);
-      seen.deploymentId = deploymentId;
+      await this.#deploy(name, seen);
+      seen.isFirstSight = false;
     } catch (error) {
-      if (!(error instanceof EngineError)) throw error;
-      if (error.code === 'SUTRA.PERSISTENCE_UNAVAILABLE') {
-        seen.handled = isFirstSight ? null : '';
-        throw error;
-      }
+      const refusal = error instanceof EngineError ? error : null;
+      if (refusal?.code === 'SUTRA.PERSISTENCE_UNAVAILABLE') throw error;
+      if (!isFaultOfPackage(error)) {
+        seen.failedCount += 1;
+        if (seen.failedCount < MAX_TRIES) throw error;
+      } else if (refusal?.code !== 'SUTRA.PACKAGE.FOLDER_UNREADABLE') seen.isFirstSight = false;
       this.#options.log.error('deployment-refused', {
         package: name,
-        code: error.code,
-        message: error.message,
-        findings: error.attributes['findings'],
+        code: refusal?.code ?? 'SUTRA.INTERNAL',
+        message: error instanceof Error ? error.message : String(error),
+        findings: refusal?.attributes['findings'],
       });
     }
+    seen.handled = seen.signature;
+    seen.failedCount = 0;
   }
+
+  async #deploy(name: string, seen: SeenPackage): Promise<void> {
+    const { dir, isKnown, deployer } = this.#options;
+    const files = await readPackageFolder(join(dir, name));
+    const id = packageIdOf(files, name);
+    const isStored = id !== null && (id === seen.deploymentId || (seen.isFirstSight && (await isKnown(id))));
+    seen.deploymentId = isStored ? id : (await deployer.deploy(files, name)).deploymentId;
+  }
+}
+
+/** Not a want of file descriptors, nor anything that nobody foresaw. */
+function isFaultOfPackage(error: unknown): boolean {
+  return error instanceof EngineError && !['EMFILE', 'ENFILE'].includes(reasonOf(error.cause));
 }
 
 /** Sub-folders, and links to folders: a mounted volume often consists of them. */

@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { MAX_TRIES } from '../../engine/deployments/folder-watch.ts';
+import type { Database } from '../../engine/store/database.ts';
 import { testDatabases, type TestDatabase } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { becomes, fastPolling, orderPackage, sendOrder, statesByVersion } from './states.ts';
@@ -23,12 +25,14 @@ for (const target of testDatabases()) {
   describe(`the watched folder on ${target.name}`, () => {
     let dir = '';
     let store: TestDatabase;
+    let database: Database;
     let engine: TestEngine;
     let log = collectingLog();
     const boot = async (): Promise<void> => {
       log = collectingLog();
+      database = await store.open();
       engine = await TestEngine.start({
-        database: await store.open(),
+        database,
         env: { ...fastPolling, SUTRA_DEPLOYMENTS_DIR: dir },
         log,
       });
@@ -101,6 +105,36 @@ for (const target of testDatabases()) {
       assert.equal(refusals('dangling'), 1);
     });
 
+    /** The first `count` tries to store a deployment of `module` fail. @returns how many tries there have been */
+    const failToStore = async (module: string, count: number): Promise<() => Promise<number>> => {
+      const tries = `tries_${module}`;
+      await database.knex.raw(`CREATE SEQUENCE ${tries}`);
+      await database.knex.raw(`CREATE FUNCTION fail_${module}() RETURNS trigger LANGUAGE plpgsql AS $$
+        BEGIN IF nextval('${tries}') <= ${count} THEN RAISE 'unforeseen'; END IF; RETURN NEW; END $$`);
+      await database.knex.raw(`CREATE TRIGGER fail_${module} BEFORE INSERT ON deployment FOR EACH ROW
+        WHEN (NEW.module = '${module}') EXECUTE FUNCTION fail_${module}()`);
+      return async () => Number(await database.knex(tries).pluck('last_value'));
+    };
+
+    it('tries a package again that failed through no fault of its own', async () => {
+      await failToStore('unlucky', MAX_TRIES - 1);
+      await writePackage(join(dir, '.unlucky'), moduleOf('unlucky'));
+      await rename(join(dir, '.unlucky'), join(dir, 'unlucky'));
+      await becomes(() => statesByVersion(engine, 'unlucky'), { '1.0.0': 'active' });
+      assert.equal(refusals('unlucky'), 0);
+    });
+
+    it('gives such a package up at last, and goes on with those behind it', async () => {
+      const tries = await failToStore('blocked', 1_000_000);
+      await writePackage(join(dir, '.blocked'), moduleOf('blocked'));
+      await rename(join(dir, '.blocked'), join(dir, 'blocked'));
+      await looked();
+      assert.equal(refusals('blocked'), 1);
+      await looked();
+      assert.equal(await tries(), MAX_TRIES);
+      await rm(join(dir, 'blocked'), { recursive: true });
+    });
+
     it('leaves a package alone that is still being copied', async () => {
       const folder = join(dir, 'copied');
       const files = moduleOf('copied');
@@ -150,6 +184,18 @@ for (const target of testDatabases()) {
       assert.deepEqual(await statesByVersion(engine), wanted);
     });
 
+    it('makes no older version active that could not be read at a restart', async () => {
+      const dangling = join(dir, 'test--main--1.10.0', 'not-mounted-yet');
+      await engine.stop();
+      await symlink(join(dir, 'nowhere'), dangling);
+      await boot();
+      assert.equal(refusals('test--main--1.10.0'), 1);
+      await rm(dangling);
+      await looked();
+      await looked();
+      assert.deepEqual(await statesByVersion(engine), { '1.9.0': 'active', '1.10.0': 'draining' });
+    });
+
     it('keeps what was deployed from a folder that goes away', async () => {
       await rm(join(dir, 'appears'), { recursive: true });
       await looked();
@@ -158,8 +204,8 @@ for (const target of testDatabases()) {
 
     it('must be there at boot', async () => {
       const missing = join(dir, 'missing');
-      const database = await target.open();
-      await assert.rejects(TestEngine.start({ database, env: { SUTRA_DEPLOYMENTS_DIR: missing } }), {
+      const other = await target.open();
+      await assert.rejects(TestEngine.start({ database: other, env: { SUTRA_DEPLOYMENTS_DIR: missing } }), {
         code: 'SUTRA.DEPLOYMENT.DIR_UNREADABLE',
         message: /missing.*ENOENT/,
       });
