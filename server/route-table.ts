@@ -3,6 +3,7 @@
  * the others are Express's, and this table only knows which methods their paths take.
  */
 import { InvariantError } from '../engine/core/invariant-error.ts';
+import { getOrAdd } from '../engine/primitives/get-or-add.ts';
 import type { Route } from './route.ts';
 
 export interface RouteMatch {
@@ -84,14 +85,6 @@ export class RouteTable {
     const suffixes = getOrAdd(this.#parametric, prefix, () => new Map<string, HotPath>());
     return getOrAdd(suffixes, suffix, () => ({ methods: new Map(), parameter: first[1] ?? null }));
   }
-}
-
-function getOrAdd<Key, Value>(map: Map<Key, Value>, key: Key, make: () => Value): Value {
-  const known = map.get(key);
-  if (known !== undefined) return known;
-  const made = make();
-  map.set(key, made);
-  return made;
 }
 
 function patternOf(path: string): RegExp {

@@ -14,6 +14,7 @@ import {
 } from '../../definitions/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/package-model.ts';
 import { takesMessageType } from '../core/correlation.ts';
+import { getOrAdd } from '../primitives/get-or-add.ts';
 
 export interface LiveDeployment {
   readonly id: string;
@@ -93,7 +94,8 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
   const table = new Map<string, Map<string, Map<string, ChannelRoute>>>();
   for (const draft of drafts.values()) {
     const { tenant, module } = draft.deployment.model.identity;
-    mapAt(mapAt(table, tenant), module).set(draft.channel.name, {
+    const modules = getOrAdd(table, tenant, () => new Map());
+    getOrAdd(modules, module, () => new Map()).set(draft.channel.name, {
       tenant,
       module,
       channel: draft.channel,
@@ -105,12 +107,6 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
     });
   }
   return table;
-}
-
-function mapAt<Value>(maps: Map<string, Map<string, Value>>, key: string): Map<string, Value> {
-  const map = maps.get(key) ?? new Map<string, Value>();
-  maps.set(key, map);
-  return map;
 }
 
 function addProcess(
