@@ -5,7 +5,7 @@
  */
 import { evaluate as evaluateFeelin } from 'feelin';
 import { compileExpression, TurnBudget } from '../definitions/feel.ts';
-import type { Context } from '../definitions/value.ts';
+import type { Context } from '../definitions/values/value.ts';
 
 const rounds = Number(process.env['SUTRA_TEST_BENCH_ROUNDS'] ?? 5);
 /** Of processor time, for each measurement. */

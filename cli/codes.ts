@@ -1,5 +1,5 @@
 /** The codes of faults that only the command line meets. */
-import type { CodeTable } from '../config/engine-error.ts';
+import type { CodeTable } from '../base/engine-error.ts';
 
 export const cliCodes = {
   'SUTRA.CLI.ENGINE_UNREACHABLE': {

@@ -2,10 +2,10 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { Command } from 'commander';
-import { EngineError, type Finding } from '../config/engine-error.ts';
-import { quoteText } from '../config/quote-text.ts';
+import { EngineError, type Finding } from '../base/engine-error.ts';
+import { quoteText } from '../base/quote-text.ts';
 import { bpmnToFlows, flowToBpmn } from '../definitions/flows/convert/convert.ts';
-import { formatFindings } from '../definitions/lint-format.ts';
+import { formatFindings } from '../definitions/lint/format.ts';
 import type { CliCode } from './codes.ts';
 import { layoutBpmn } from './layout-bpmn.ts';
 

@@ -7,10 +7,10 @@
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { EngineError } from '../config/engine-error.ts';
-import { quoteText } from '../config/quote-text.ts';
-import { identityOfFolderName } from '../definitions/identity.ts';
-import { compilePackage } from '../definitions/package.ts';
+import { EngineError } from '../base/engine-error.ts';
+import { quoteText } from '../base/quote-text.ts';
+import { identityOfFolderName } from '../definitions/package/identity.ts';
+import { compilePackage } from '../definitions/package/package.ts';
 import type { CliCode } from './codes.ts';
 
 export interface CreateOptions {

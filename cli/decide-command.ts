@@ -1,10 +1,10 @@
 import { Command, Option } from 'commander';
-import type { Finding } from '../config/engine-error.ts';
+import type { Finding } from '../base/engine-error.ts';
 import { compileDecisions, type Decision, type DecisionProblem } from '../definitions/dmn/decisions.ts';
 import { FeelEvaluationError, TurnBudget, TurnBudgetError } from '../definitions/feel.ts';
 import type { FeelValue } from '../definitions/feel/runtime.ts';
-import { formatFindings } from '../definitions/lint-format.ts';
-import { ownProperty, type Context } from '../definitions/value.ts';
+import { formatFindings } from '../definitions/lint/format.ts';
+import { ownProperty, type Context } from '../definitions/values/value.ts';
 import { readDecisionFiles, readInputFile } from './decision-files.ts';
 import { findDecision, readInputs, refuseUnknownInputs } from './decision-input.ts';
 import { formatJson, toJsonValue } from './decision-output.ts';

@@ -1,11 +1,11 @@
 /** A decision model on disk, with the models beside it that it imports. */
 import { readdir, readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { EngineError } from '../config/engine-error.ts';
-import { quoteText } from '../config/quote-text.ts';
+import { EngineError } from '../base/engine-error.ts';
+import { quoteText } from '../base/quote-text.ts';
 import type { DmnModel } from '../definitions/dmn/model.ts';
 import { readDmn } from '../definitions/dmn/read-dmn.ts';
-import type { PackageFile } from '../definitions/package-model.ts';
+import type { PackageFile } from '../definitions/model/package-model.ts';
 import type { CliCode } from './codes.ts';
 
 /**

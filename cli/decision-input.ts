@@ -1,10 +1,10 @@
 /** What a decision is evaluated with, as the command line has it: one JSON object. */
-import { EngineError } from '../config/engine-error.ts';
-import { quoteText } from '../config/quote-text.ts';
+import { EngineError } from '../base/engine-error.ts';
+import { nearestName } from '../base/nearest-name.ts';
+import { quoteText } from '../base/quote-text.ts';
 import type { Decision } from '../definitions/dmn/decisions.ts';
-import { parseExactJson } from '../definitions/exact-json.ts';
-import { nearestName } from '../definitions/nearest-name.ts';
-import { isContext, type Context, type Value } from '../definitions/value.ts';
+import { parseExactJson } from '../definitions/values/exact-json.ts';
+import { isContext, type Context, type Value } from '../definitions/values/value.ts';
 import type { CliCode } from './codes.ts';
 
 /** Names that a message lists. */

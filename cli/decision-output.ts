@@ -4,9 +4,9 @@ import { writeValue } from '../definitions/feel/builtins/write-value.ts';
 import { Evaluation } from '../definitions/feel/compile/evaluation.ts';
 import { FeelFunction, FeelRange, type FeelValue } from '../definitions/feel/runtime.ts';
 import { isFeelContext, isList } from '../definitions/feel/value-kind.ts';
-import { toPlainJson } from '../definitions/plain-json.ts';
-import { tooDeep } from '../definitions/value-codec.ts';
-import { MAX_VALUE_DEPTH, type Value } from '../definitions/value.ts';
+import { toPlainJson } from '../definitions/values/plain-json.ts';
+import { tooDeep } from '../definitions/values/value-codec.ts';
+import { MAX_VALUE_DEPTH, type Value } from '../definitions/values/value.ts';
 
 /**
  * The value as one that JSON has a form for: ranges and functions are strings, their FEEL text.

@@ -1,9 +1,9 @@
 import { basename, resolve } from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
-import { EngineError, type Finding } from '../config/engine-error.ts';
+import { EngineError, type Finding } from '../base/engine-error.ts';
 import { processSecrets } from '../config/load.ts';
-import { formatFindings } from '../definitions/lint-format.ts';
-import { readPackageFolder } from '../definitions/package-folder.ts';
+import { formatFindings } from '../definitions/lint/format.ts';
+import { readPackageFolder } from '../definitions/package/folder.ts';
 import type { CliCode } from './codes.ts';
 
 interface DeployAnswer {

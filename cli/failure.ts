@@ -1,4 +1,4 @@
-import { EngineError } from '../config/engine-error.ts';
+import { EngineError } from '../base/engine-error.ts';
 
 /**
  * Says what went wrong on standard error and sets the exit code: 2 for what the user can correct (a coded

@@ -1,10 +1,10 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
-import type { Finding } from '../config/engine-error.ts';
+import type { Finding } from '../base/engine-error.ts';
 import { loadSettings } from '../config/load.ts';
-import { findingCodes } from '../definitions/finding-codes.ts';
-import { countFindings, formatFindings, formatFindingsJson } from '../definitions/lint-format.ts';
-import type { LintOptions as PackageLintOptions } from '../definitions/lint.ts';
-import { formatFindingsSarif } from '../definitions/lint-sarif.ts';
+import { findingCodes } from '../definitions/lint/finding-codes.ts';
+import { countFindings, formatFindings, formatFindingsJson } from '../definitions/lint/format.ts';
+import type { LintOptions as PackageLintOptions } from '../definitions/lint/lint.ts';
+import { formatFindingsSarif } from '../definitions/lint/sarif.ts';
 import { cliCodes } from './codes.ts';
 import { lintTargets } from './lint-targets.ts';
 import { packageVersion } from './version.ts';

@@ -7,10 +7,10 @@
  */
 import { stat } from 'node:fs/promises';
 import { join, sep } from 'node:path';
-import { EngineError, type Finding } from '../config/engine-error.ts';
-import { quoteText } from '../config/quote-text.ts';
-import { lintedFiles, lintFile } from '../definitions/lint-file.ts';
-import { lintPackage, type LintOptions } from '../definitions/lint.ts';
+import { EngineError, type Finding } from '../base/engine-error.ts';
+import { quoteText } from '../base/quote-text.ts';
+import { lintedFiles, lintFile } from '../definitions/lint/file.ts';
+import { lintPackage, type LintOptions } from '../definitions/lint/lint.ts';
 import type { CliCode } from './codes.ts';
 import { readDecisionFiles, readInputFile } from './decision-files.ts';
 

@@ -5,8 +5,8 @@
  * O2 A failed one says for each mismatch where it is expected, what was expected and what was found, and the path
  *    that was taken.
  */
-import type { Finding } from '../config/engine-error.ts';
-import type { Mismatch, ScenarioResult } from '../server/scenarios/run-scenarios.ts';
+import type { Finding } from '../base/engine-error.ts';
+import type { Mismatch, ScenarioResult } from '../server/simulator/run-scenarios.ts';
 
 export function formatResult(result: ScenarioResult): string {
   const { name, file, durationMs, mismatches } = result;

@@ -1,16 +1,16 @@
 import { relative, resolve, sep } from 'node:path';
 import { Command, Option } from 'commander';
-import { EngineError, type Finding } from '../config/engine-error.ts';
+import { EngineError, type Finding } from '../base/engine-error.ts';
+import { quoteText } from '../base/quote-text.ts';
 import { loadSettings } from '../config/load.ts';
-import { quoteText } from '../config/quote-text.ts';
-import { findingCodes } from '../definitions/finding-codes.ts';
-import { formatFindings } from '../definitions/lint-format.ts';
-import { folderNameOf, readPackageFolder } from '../definitions/package-folder.ts';
-import type { PackageFile } from '../definitions/package-model.ts';
-import { compilePackage } from '../definitions/package.ts';
+import { findingCodes } from '../definitions/lint/finding-codes.ts';
+import { formatFindings } from '../definitions/lint/format.ts';
+import type { PackageFile } from '../definitions/model/package-model.ts';
+import { folderNameOf, readPackageFolder } from '../definitions/package/folder.ts';
+import { compilePackage } from '../definitions/package/package.ts';
 import { scenarioCodes, type ScenarioCode } from '../definitions/scenarios/codes.ts';
 import { isScenarioFile, readScenarios } from '../definitions/scenarios/read-scenario.ts';
-import type { ScenarioResult } from '../server/scenarios/run-scenarios.ts';
+import type { ScenarioResult } from '../server/simulator/run-scenarios.ts';
 import { formatResult, formatResultsJson, formatSummary } from './scenario-output.ts';
 
 interface SimulateOptions {
@@ -53,7 +53,7 @@ async function simulate(
   const results: ScenarioResult[] = [];
   if (reading.scenarios.length > 0) {
     // Only here: a faulty file need not wait for a whole engine to load.
-    const { runScenarios } = await import('../server/scenarios/run-scenarios.ts');
+    const { runScenarios } = await import('../server/simulator/run-scenarios.ts');
     for await (const result of runScenarios({
       scenarios: reading.scenarios,
       files,

@@ -1,5 +1,5 @@
 /** The codes of faults in the configuration. They are seen at boot, before anything is served. */
-import type { CodeTable } from './engine-error.ts';
+import type { CodeTable } from '../base/engine-error.ts';
 
 export const configCodes = {
   'SUTRA.CONFIG.INVALID': {

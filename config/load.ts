@@ -9,18 +9,18 @@
  */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { EngineError } from '../base/engine-error.ts';
+import type { Finding, Place } from '../base/engine-error.ts';
+import { nearest } from '../base/nearest.ts';
+import { quoteText } from '../base/quote-text.ts';
 import type { configCodes } from './codes.ts';
-import { EngineError } from './engine-error.ts';
-import type { Finding, Place } from './engine-error.ts';
-import { nearest } from './nearest.ts';
 import { parseValue } from './parse-value.ts';
-import { quoteText } from './quote-text.ts';
 import { contradictions, environmentName, isSettingKey, settingKeys, settingRows } from './schema.ts';
 import type { SettingKey, SettingRow, SettingValues } from './schema.ts';
 import { secretSource } from './secrets.ts';
 import type { SecretSource } from './secrets.ts';
-import { toSettings } from './to-settings.ts';
 import type { Settings } from './settings.ts';
+import { toSettings } from './to-settings.ts';
 import { readSettingsFile } from './yaml-file.ts';
 import type { FileSetting } from './yaml-file.ts';
 

@@ -1,6 +1,6 @@
 /** From the text of a setting, wherever it was written, to its value; or the reason why not. */
-import { formatDuration, parseDuration } from './iso8601.ts';
-import { quoteText } from './quote-text.ts';
+import { formatDuration, parseDuration } from '../base/iso8601.ts';
+import { quoteText } from '../base/quote-text.ts';
 import type { SettingRow } from './schema.ts';
 
 /** `shown` is the canonical text, with any password hidden. */

@@ -6,7 +6,7 @@
  * C2 A value outside its bounds stops the boot; nothing is clamped.
  * C3 What can be judged only over several keys is a row of `contradictions`, with its reason.
  */
-import { formatDuration } from './iso8601.ts';
+import { formatDuration } from '../base/iso8601.ts';
 
 interface RowBase {
   /** As one would write it. Null: unset unless configured. */

@@ -6,7 +6,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { quoteText } from './quote-text.ts';
+import { quoteText } from '../base/quote-text.ts';
 
 export type SecretResult =
   | { readonly ok: true; readonly secret: string }

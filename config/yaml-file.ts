@@ -10,8 +10,8 @@
  */
 import { Composer, isAlias, isMap, isScalar, LineCounter, Parser } from 'yaml';
 import type { CST, Document, ParsedNode, YAMLError } from 'yaml';
-import type { Finding, Place } from './engine-error.ts';
-import { quoteText } from './quote-text.ts';
+import type { Finding, Place } from '../base/engine-error.ts';
+import { quoteText } from '../base/quote-text.ts';
 
 /** One value of the file. `text` is null where the key has nothing after its colon. */
 export interface FileSetting {

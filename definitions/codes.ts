@@ -1,5 +1,5 @@
 /** The error codes of `definitions`: what can be wrong with an expression, a payload or a package. */
-import type { CodeTable } from '../config/engine-error.ts';
+import type { CodeTable } from '../base/engine-error.ts';
 
 /** What is wrong in a package: the deployment is refused whole, and nothing changes. */
 const refused = { httpStatus: 422, retry: 'after-change' } as const;

@@ -1,3 +1,4 @@
+import { nearestName } from '../base/nearest-name.ts';
 /**
  * FEEL, as the rest of the engine uses it: expressions that are compiled once and evaluated over variables.
  *
@@ -17,8 +18,7 @@ import { FeelSyntaxError } from './feel/errors.ts';
 import { parseExpression } from './feel/parse-expression.ts';
 import { RegularExpressions } from './feel/regular-expression.ts';
 import { toVariableValue } from './feel/result.ts';
-import { nearestName } from './nearest-name.ts';
-import type { Value } from './value.ts';
+import type { Value } from './values/value.ts';
 
 export { defaultCostLimits, TurnBudget, TurnBudgetError, type CostLimits } from './feel/budget.ts';
 export { FeelEvaluationError, FeelSyntaxError } from './feel/errors.ts';

@@ -1,6 +1,6 @@
 /** Whether a failed function is a failed attempt of its call (`q:retry`), for those who run functions. */
-import type { PackageModel } from '../definitions/package-model.ts';
-import type { ServerCode } from './codes.ts';
+import type { PackageModel } from '../definitions/model/package-model.ts';
+import type { ServerCode } from './api/errors/codes.ts';
 
 /** Of an error that has no code of its own. */
 export const FUNCTION_FAILED: ServerCode = 'SUTRA.REGISTERED.FAILED';

@@ -6,11 +6,11 @@
  */
 import type * as Express from 'express';
 import type { Request, Response, Router } from 'express';
-import { onFirstUse } from '../config/load-package.ts';
-import { EngineError } from '../config/engine-error.ts';
-import type { Exchange } from './exchange.ts';
-import { expressPath, type RouteTable } from './route-table.ts';
-import { runRoute, type RouteRunner } from './run-route.ts';
+import { EngineError } from '../base/engine-error.ts';
+import { onFirstUse } from '../base/load-package.ts';
+import type { Exchange } from './api/http/exchange.ts';
+import { expressPath, type RouteTable } from './api/http/router.ts';
+import { runRoute, type RouteRunner } from './api/http/run-route.ts';
 
 const express = onFirstUse<typeof Express>('express');
 

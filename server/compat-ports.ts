@@ -1,8 +1,8 @@
+import { toPlainJson } from '../definitions/values/plain-json.ts';
 /** What the facades of other systems may do, from what the server is made of. */
-import type { CompatPorts, CompatPull } from '../channels/pull/compat/ports.ts';
-import { toPlainJson } from '../definitions/plain-json.ts';
+import type { CompatPorts, CompatPull } from './api/camunda/shared/ports.ts';
+import type { ServerDeps } from './api/rest/services.ts';
 import { readInstanceStates } from './instance-reading.ts';
-import type { ServerDeps } from './operations.ts';
 
 export function compatPorts(deps: ServerDeps, pull: CompatPull): CompatPorts {
   const { database, settings, starts, instances, deployments, inbound, log, metrics } = deps;

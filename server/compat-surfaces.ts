@@ -1,10 +1,10 @@
+import type { CompatPull } from './api/camunda/shared/ports.ts';
 /** The facades that the operator has switched on, on top of what every other route is made of. */
-import { createCamunda7Surface } from '../channels/pull/compat/camunda7/index.ts';
-import { createCamunda8Surface } from '../channels/pull/compat/camunda8/index.ts';
-import type { CompatPull } from '../channels/pull/compat/ports.ts';
-import type { CompatSurface } from '../channels/pull/compat/surface.ts';
+import { createCamunda7Surface } from './api/camunda/v7/index.ts';
+import { createCamunda8Surface } from './api/camunda/v8/index.ts';
+import type { CompatSurface } from './api/http/protocol.ts';
+import type { ServerDeps } from './api/rest/services.ts';
 import { compatPorts } from './compat-ports.ts';
-import type { ServerDeps } from './operations.ts';
 
 export function compatSurfaces(deps: ServerDeps, pull: CompatPull): readonly CompatSurface[] {
   const { camunda7, camunda8 } = deps.settings.compat;

@@ -1,9 +1,9 @@
+import { adminAccess } from './api/http/access.ts';
+import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';
 /** The HTTP server of an engine, from its parts. */
-import type { CompatSurface } from '../channels/pull/compat/surface.ts';
-import { adminAccess } from './admin-access.ts';
-import { allRoutes } from './all-routes.ts';
-import { HttpServer, type HttpTimeouts } from './http-server.ts';
-import type { ServerDeps } from './operations.ts';
+import type { CompatSurface } from './api/http/protocol.ts';
+import { allRoutes } from './api/rest/all-routes.ts';
+import type { ServerDeps } from './api/rest/services.ts';
 
 /** Not started yet. `timeouts` shortens what a test would otherwise wait for. */
 export function createHttpServer(

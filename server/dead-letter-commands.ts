@@ -1,10 +1,10 @@
 /** A person's two decisions about a dead letter. */
-import { EngineError } from '../config/engine-error.ts';
+import { EngineError } from '../base/engine-error.ts';
 import type { DeadLetters } from '../engine/intake/dead-letters.ts';
-import type { Log, Meter } from '../engine/observe.ts';
-import type { Database } from '../engine/store/database.ts';
 import { deleteDeadLetters, resolveDeadLetterIncidents } from '../engine/store/dead-letters.ts';
-import type { DeadLetterCommands } from './operations.ts';
+import type { Database } from '../engine/store/driver/database.ts';
+import type { Log, Meter } from '../engine/telemetry/observe.ts';
+import type { DeadLetterCommands } from './api/rest/services.ts';
 
 export interface DeadLetterCommandOptions {
   readonly database: Database;

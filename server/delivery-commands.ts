@@ -1,11 +1,11 @@
 /** A person's two decisions about a poisoned delivery, with the refusals that say why there is none to make. */
-import { EngineError } from '../config/engine-error.ts';
-import type { Log } from '../engine/observe.ts';
-import type { Database } from '../engine/store/database.ts';
-import { readDeliveryState } from '../engine/store/operate-deliveries.ts';
-import { discardDelivery, requeueDelivery } from '../engine/store/outbox-repair.ts';
-import type { ServerCode } from './codes.ts';
-import type { DeliveryCommands } from './operations.ts';
+import { EngineError } from '../base/engine-error.ts';
+import type { Database } from '../engine/store/driver/database.ts';
+import { discardDelivery, requeueDelivery } from '../engine/store/outbox/repair.ts';
+import { readDeliveryState } from '../engine/store/queries/deliveries.ts';
+import type { Log } from '../engine/telemetry/observe.ts';
+import type { ServerCode } from './api/errors/codes.ts';
+import type { DeliveryCommands } from './api/rest/services.ts';
 
 export interface DeliveryCommandOptions {
   readonly database: Database;

@@ -5,14 +5,14 @@
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
 import { deploymentsDoorbell } from '../engine/deployments/deployer.ts';
-import type { Log } from '../engine/observe.ts';
-import type { Database } from '../engine/store/database.ts';
-import { EMBEDDED_NOTICE } from '../engine/store/embedded-database.ts';
+import type { Database } from '../engine/store/driver/database.ts';
+import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { migrate } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
+import { createLog } from '../engine/telemetry/log.ts';
+import type { Log } from '../engine/telemetry/observe.ts';
 import { assemble, type Parts } from './assemble.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
-import { createLog } from './log.ts';
 import type { RegisteredFunction } from './registered-worker.ts';
 
 export interface EngineOptions {

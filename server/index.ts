@@ -1,5 +1,5 @@
 /** The public face for embedding programs. */
-export { EngineError, type Finding, type Place } from '../config/engine-error.ts';
+export { EngineError, type Finding, type Place } from '../base/engine-error.ts';
 export { ConfigError, loadSettings, type LoadedSettings, type LoadOptions } from '../config/load.ts';
 export type { Settings } from '../config/settings.ts';
 export { startEngine, type EngineOptions, type RunningEngine } from './engine.ts';

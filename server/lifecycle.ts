@@ -6,7 +6,7 @@
  * L1 A step that fails or is late does not keep the later ones from running.
  * L2 After the limit the process may exit: `shutdown` resolves with the names of the steps that were not done.
  */
-import type { Log } from '../engine/observe.ts';
+import type { Log } from '../engine/telemetry/observe.ts';
 
 export interface ShutdownStep {
   readonly name: string;

@@ -9,14 +9,14 @@
  *    failure but an outcome, and kept likewise.
  * W3 A fetch that fails is tried again with a growing delay; `stop` waits for the functions under way.
  */
-import { EngineError } from '../config/engine-error.ts';
+import { EngineError } from '../base/engine-error.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
-import type { CallFailurePort } from '../engine/intake/ports.ts';
-import type { Log } from '../engine/observe.ts';
-import type { Service } from '../engine/transport.ts';
-import { codeRegistry } from './code-registry.ts';
+import type { Service } from '../engine/ports/service.ts';
+import type { Log } from '../engine/telemetry/observe.ts';
+import type { CallFailurePort } from '../engine/turns/ports.ts';
+import { codeRegistry } from './api/errors/code-registry.ts';
+import type { PullOperations } from './api/rest/services.ts';
 import { FUNCTION_FAILED, hasRetry } from './call-retry.ts';
-import type { PullOperations } from './operations.ts';
 import { bpmnErrorFields } from './thrown-bpmn-error.ts';
 
 export interface RegisteredTask {

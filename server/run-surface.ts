@@ -1,10 +1,10 @@
+import type { Log } from '../engine/telemetry/observe.ts';
+import { problemOf } from './api/errors/problem.ts';
+import type { Answer, Exchange } from './api/http/exchange.ts';
 /** Runs one request of a facade of another system: the same limits as any route, the answer in the facade's own shape. */
-import type { CompatSurface, SurfaceAnswer, SurfaceRequest } from '../channels/pull/compat/surface.ts';
-import type { Log } from '../engine/observe.ts';
-import type { Answer, Exchange } from './exchange.ts';
-import { problemOf } from './problem.ts';
-import { ClientGoneError } from './read-body.ts';
-import { decodeComponent, parseQueryString, type RouteRunner } from './run-route.ts';
+import type { CompatSurface, SurfaceAnswer, SurfaceRequest } from './api/http/protocol.ts';
+import { ClientGoneError } from './api/http/read-body.ts';
+import { decodeComponent, parseQueryString, type RouteRunner } from './api/http/run-route.ts';
 
 export interface SurfaceRunner extends RouteRunner {
   readonly surfaces: readonly CompatSurface[];

@@ -1,10 +1,10 @@
+import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 /** Starts and signals from outside: what the request means among all that is deployed, then the work itself. */
 import { conditionalStartsOf, processToStart, tenantOf } from '../engine/deployments/start-points.ts';
-import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { ProcessStarts } from '../engine/intake/process-starts.ts';
-import { throwSignal } from '../engine/signals/throw-signal.ts';
-import type { Database } from '../engine/store/database.ts';
-import type { StartCommands } from './operations.ts';
+import { throwSignal } from '../engine/intake/throw-signal.ts';
+import type { Database } from '../engine/store/driver/database.ts';
+import type { StartCommands } from './api/rest/services.ts';
 
 export interface StartCommandOptions {
   readonly database: Database;

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { basename, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { parseArgs } from 'node:util';
-import { parseDuration } from '../config/iso8601.ts';
+import { parseDuration } from '../base/iso8601.ts';
 import { runCompiled } from './support/compiled-copy.ts';
 import { hasCorpus } from './support/corpus.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
@@ -53,7 +53,7 @@ const DEMANDING: readonly string[] = [
 const ALONE: readonly string[] = [
   ...DEMANDING,
   'test/fuzz/',
-  'test/store/embedded-database',
+  'test/store/embedded/database',
   'test/e2e/cli',
   'test/e2e/work-command',
   'test/e2e/example-workers',

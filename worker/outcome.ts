@@ -1,8 +1,8 @@
 /** What a handler's end means, before the engine has been told: a result, a failure, or a BPMN error. */
 import { resultFields, type Stringify } from './body.ts';
 import { BpmnError, messageOf, NonRetryableError, RetryableError, type Failure } from './errors.ts';
-import type { Handler, Task, TaskContext } from './task.ts';
 import { pathsOf, type StandardSchemaV1 } from './standard-schema.ts';
+import type { Handler, Task, TaskContext } from './task.ts';
 
 /** A call of the surface that ends the task's attempt. */
 export type Report =

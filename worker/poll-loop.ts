@@ -19,8 +19,8 @@
  */
 import { Backoff, type BackoffOptions } from './backoff.ts';
 import { messageOf } from './errors.ts';
-import { sleep } from './timing.ts';
 import type { Wish } from './slots.ts';
+import { sleep } from './timing.ts';
 
 export type LoopState = 'idle' | 'polling' | 'backing-off' | 'stopped';
 

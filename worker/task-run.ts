@@ -1,3 +1,5 @@
+import type { BackoffOptions } from './backoff.ts';
+import { parseDuration } from './duration.ts';
 /**
  * One attempt at one task: its handler runs while its lock is kept, then the engine is told how it ended.
  *
@@ -10,8 +12,6 @@
  */
 import type { EngineClient, RefusedReply, Reply } from './engine-client.ts';
 import { describe } from './engine-client.ts';
-import type { BackoffOptions } from './backoff.ts';
-import { parseDuration } from './duration.ts';
 import {
   CallError,
   DeadlineError,

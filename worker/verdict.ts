@@ -1,6 +1,6 @@
+import { describe, type RefusedReply, type UnansweredReply } from './engine-client.ts';
 /** What the engine's refusals mean for a task that is being worked on. */
 import { CallError, LockLostError, WithdrawnError, type AbortReason } from './errors.ts';
-import { describe, type RefusedReply, type UnansweredReply } from './engine-client.ts';
 
 const LOST: Readonly<Record<string, string>> = {
   'SUTRA.EXTERNAL_TASK.LOCK_LOST': 'the lock ran out or was released',

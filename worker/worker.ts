@@ -1,3 +1,4 @@
+import { Emitter, type Listener } from './emitter.ts';
 /**
  * A worker: fetches tasks of its channels, runs their handlers, and tells the engine how they ended.
  *
@@ -9,16 +10,15 @@
  * I5 `stop` always resolves, within the drain time, the grace and one call's time; then no timer and no call is left.
  */
 import { EngineClient } from './engine-client.ts';
-import { Emitter, type Listener } from './emitter.ts';
 import { DrainError, LockLostError, messageOf, type AbortReason } from './errors.ts';
 import { TaskFetcher, type FetchedTask } from './fetch-tasks.ts';
-import { HttpCaller } from './http-call.ts';
 import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';
+import { HttpCaller } from './http-call.ts';
 import { readOptions, type Settings, type WorkerOptions } from './options.ts';
 import { PollLoop, type Poll, type PollOutcome } from './poll-loop.ts';
 import { Slots } from './slots.ts';
-import type { LockReference, Task } from './task.ts';
 import { TaskRun, type RunEnd } from './task-run.ts';
+import type { LockReference, Task } from './task.ts';
 import { monotonicNow, sleep, startTimer } from './timing.ts';
 import { Watchdog } from './watchdog.ts';
 

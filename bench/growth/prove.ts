@@ -1,8 +1,8 @@
 /** That what was seeded is what the engine itself would have written: it goes on with it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { MeasuredEngine } from '../engine-process.ts';
-import { BACKLOG, BACKLOG_WIDTH, MEASURED, WAITING } from './packages.ts';
 import { HttpClient } from '../http-client.ts';
+import { BACKLOG, BACKLOG_WIDTH, MEASURED, WAITING } from './packages.ts';
 
 interface Task {
   readonly id: string;

@@ -6,12 +6,12 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../engine-process.ts';
+import { readServer } from '../peers/database.ts';
 import { measureChannels } from './channels.ts';
 import { measureChurn } from './churn.ts';
 import { readOptions, usage, type GrowthOptions, type GrowthPart } from './options.ts';
 import { releaseAll } from './resources.ts';
 import { measureRows } from './rows.ts';
-import { readServer } from '../peers/database.ts';
 
 type Measure = (server: string, options: GrowthOptions) => Promise<unknown>;
 

@@ -8,8 +8,8 @@
  */
 import type pg from 'pg';
 import { withClient, type MeasuredEngine, type OwnDatabase } from '../engine-process.ts';
-import { BACKLOG, BACKLOG_WIDTH, SMALL, WAITING } from './packages.ts';
 import { HttpClient } from '../http-client.ts';
+import { BACKLOG, BACKLOG_WIDTH, SMALL, WAITING } from './packages.ts';
 
 export interface SeedSizes {
   readonly tasks: number;

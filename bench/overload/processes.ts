@@ -1,9 +1,9 @@
 /** The load's processes, seen from `overload.ts`: what they have counted so far, and how they ended. */
 import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
+import { root } from '../engine-process.ts';
 import type { ArrivalCounts, ArrivalMessage, ArrivalOptions } from './arrivals.ts';
 import type { OverloadWorkerOptions, WorkerCounts, WorkerMessage } from './workers.ts';
-import { root } from '../engine-process.ts';
 
 export type ArrivalsDone = Extract<ArrivalMessage, { kind: 'done' }>;
 export type WorkersDone = Extract<WorkerMessage, { kind: 'done' }>;

@@ -4,7 +4,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openEmbeddedDatabase } from '../../engine/store/embedded-database.ts';
+import { openEmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import {
   createDatabase,
   root,

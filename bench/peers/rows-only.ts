@@ -6,15 +6,15 @@
  * A process of its own; the first argument is its database.
  */
 import type { ServerResponse } from 'node:http';
-import { hashToken, newToken } from '../../channels/pull/claim-plan.ts';
-import { newId } from '../../engine/primitives/new-id.ts';
-import type { TaskForCompletion } from '../../engine/store/external-tasks-settle.ts';
-import { insertTasks } from '../../engine/store/external-tasks.ts';
+import { newId } from '../../base/new-id.ts';
+import { hashToken, newToken } from '../../channels/pull/dispatch/claim-plan.ts';
+import type { OutgoingRow } from '../../engine/ports/transport.ts';
+import { openPgDatabase } from '../../engine/store/driver/pg-database.ts';
+import { confirmCalls, type KnownCall } from '../../engine/store/instances/confirm.ts';
+import { writeTurns, type InstanceWrite } from '../../engine/store/instances/writes.ts';
 import { migrate } from '../../engine/store/migrate.ts';
-import { openPgDatabase } from '../../engine/store/pg-database.ts';
-import { confirmCalls, type KnownCall } from '../../engine/store/turn-confirm.ts';
-import { writeTurns, type InstanceWrite } from '../../engine/store/turn-writes.ts';
-import type { OutgoingRow } from '../../engine/transport.ts';
+import type { TaskForCompletion } from '../../engine/store/tasks/settle.ts';
+import { insertTasks } from '../../engine/store/tasks/tasks.ts';
 import { answer, giveUp, serve } from './bare-server.ts';
 
 const TEXT = JSON.stringify(['x'.repeat(700)]);

@@ -8,10 +8,10 @@ import { parseArgs } from 'node:util';
 import { delayCommits, root, runCommand } from '../engine-process.ts';
 import { withCleanup, type Cleanup } from '../support/cleanup.ts';
 import { startLoggedEngine, type LoggedEngine } from '../support/counted-engine.ts';
-import { runLoad, type Turn } from './load.ts';
-import { measurePickUps } from './pick-up.ts';
 import { median, quantile, Report, requireServer, spreadOf, wholeNumber } from '../support/report.ts';
 import { warmUp } from '../waiting/orders.ts';
+import { runLoad, type Turn } from './load.ts';
+import { measurePickUps } from './pick-up.ts';
 
 const usage = `npm run bench:replicas -- [options]
 

@@ -1,5 +1,5 @@
 /** Which channel a path or a delivery belongs to, computed once for each set of live deployments. */
-import type { ChannelEndpoint } from '../../engine/transport.ts';
+import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
 import { resolveCredentials, type Credentials, type ResolveSecret } from './credentials.ts';
 
 export type PathBinding =

@@ -1,5 +1,5 @@
 /** Codes of the HTTP channel. */
-import type { CodeTable } from '../../config/engine-error.ts';
+import type { CodeTable } from '../../base/engine-error.ts';
 
 export const httpChannelCodes = {
   'SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED': {

@@ -1,8 +1,8 @@
 /** How a sender proves to an inbound channel who it is, and how an outbound channel does to its peer. */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
-import { EngineError } from '../../config/engine-error.ts';
-import type { ChannelEndpoint } from '../../engine/transport.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
 
 /** The secret behind `env:NAME` or `secret:NAME`. Null, or a throw: there is none. */
 export type ResolveSecret = (reference: string) => string | null;

@@ -1,6 +1,6 @@
+import type { ChannelEndpoint, InboundPort, Transport } from '../../engine/ports/transport.ts';
 /** The HTTP transport: requests on bound paths come in, deliveries to bound URLs go out. */
-import type { Log, Meter } from '../../engine/observe.ts';
-import type { ChannelEndpoint, InboundPort, Transport } from '../../engine/transport.ts';
+import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { ResolveSecret } from './credentials.ts';
 import { resolveCredentials } from './credentials.ts';
 import { BoundHttpIntake, type HttpIntake } from './intake.ts';

@@ -8,14 +8,14 @@
  * H3 A channel whose secret cannot be resolved lets nobody in.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { EngineError } from '../../config/engine-error.ts';
-import type { Meter } from '../../engine/observe.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import type {
   ChannelEndpoint,
   InboundOutcome,
   InboundPort,
   InstanceOutcome,
-} from '../../engine/transport.ts';
+} from '../../engine/ports/transport.ts';
+import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindPaths, type PathBinding } from './bindings.ts';
 import { checkCredentials, type ResolveSecret } from './credentials.ts';
 import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';

@@ -1,3 +1,4 @@
+import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
 /**
  * The outbound half of the HTTP channel: one POST a delivery.
  *
@@ -6,8 +7,7 @@
  * K2 No redirect is followed: a peer cannot send the engine, with its credentials, elsewhere.
  * K3 No text that leaves here (errors, log lines) holds a URL, a header value or a body.
  */
-import type { Meter } from '../../engine/observe.ts';
-import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/transport.ts';
+import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindPeers, peerKey, type Peer } from './bindings.ts';
 import type { ResolveSecret } from './credentials.ts';
 import { answerHeaders, HeaderUnsendableError, outboundHeaders } from './headers.ts';

@@ -2,7 +2,7 @@
  * The loopback transport: what is sent on a `local` channel comes in on the same channel of the same engine.
  * The relay does the work; each delivery becomes a turn that deletes its outbox row in its own commit.
  */
-import type { Transport } from '../../engine/transport.ts';
+import type { Transport } from '../../engine/ports/transport.ts';
 
 export function createLocalTransport(): Transport {
   return {

@@ -1,5 +1,5 @@
 /** The error codes of the pull surface. Source: protocol §3, "Verdicts". */
-import type { CodeTable } from '../../config/engine-error.ts';
+import type { CodeTable } from '../../base/engine-error.ts';
 
 export const pullCodes = {
   'SUTRA.EXTERNAL_TASK.REQUEST_INVALID': {

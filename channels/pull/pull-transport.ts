@@ -3,13 +3,14 @@
  * parked as tasks by the relay; workers fetch, complete and fail them through the operations.
  */
 import type { Settings } from '../../config/settings.ts';
-import type { Log, Meter } from '../../engine/observe.ts';
-import type { Database } from '../../engine/store/database.ts';
-import { parkTasks } from '../../engine/store/external-tasks.ts';
-import type { TaskCompletionPort, Transport } from '../../engine/transport.ts';
-import { FetchDesk } from './fetch-desk.ts';
-import { HandOff } from './hand-off.ts';
-import { PullOperations, type PullOperationsOptions } from './operations.ts';
+import type { TaskCompletionPort } from '../../engine/ports/task-completion.ts';
+import type { Transport } from '../../engine/ports/transport.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { parkTasks } from '../../engine/store/tasks/tasks.ts';
+import type { Log, Meter } from '../../engine/telemetry/observe.ts';
+import { PullOperations, type PullOperationsOptions } from '../../server/api/rest/tasks/handlers.ts';
+import { FetchDesk } from './dispatch/dispatcher.ts';
+import { HandOff } from './dispatch/hand-off.ts';
 
 export interface PullTransportOptions {
   readonly database: Database;

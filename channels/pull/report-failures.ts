@@ -5,16 +5,16 @@
  * R2 Many cost one statement, and one more when some are refused. Only a task that a turn has locked at that very
  *    moment is then asked for by itself.
  */
-import { EngineError } from '../../config/engine-error.ts';
-import type { Database } from '../../engine/store/database.ts';
-import { explainRefusals } from '../../engine/store/external-tasks.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import {
   reportFailure,
   reportFailures,
   type TaskFailed,
   type TaskFailure,
-} from '../../engine/store/external-tasks-failure.ts';
-import { taskRefusal, type TaskVerdict } from '../../engine/store/external-tasks-verdict.ts';
+} from '../../engine/store/tasks/failure.ts';
+import { explainRefusals } from '../../engine/store/tasks/tasks.ts';
+import { taskRefusal, type TaskVerdict } from '../../engine/store/tasks/verdict.ts';
 import { underLock } from './under-lock.ts';
 
 type Outcome = PromiseSettledResult<TaskFailed>;

@@ -1,7 +1,7 @@
 /** What there is to do on each channel, and who waits for it. */
-import type { Database } from '../../engine/store/database.ts';
-import { countOpenTasks, countTerminalTasks } from '../../engine/store/external-tasks-topics.ts';
-import type { FetchDesk } from './fetch-desk.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { countOpenTasks, countTerminalTasks } from '../../engine/store/tasks/topics.ts';
+import type { FetchDesk } from './dispatch/dispatcher.ts';
 
 export interface Topic {
   readonly channel: string;

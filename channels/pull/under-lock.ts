@@ -1,7 +1,7 @@
 /** What is done under a worker's lock, or refused with the verdict why not. */
-import type { Database } from '../../engine/store/database.ts';
-import { explainRefusal, type TaskClaimant } from '../../engine/store/external-tasks.ts';
-import { taskRefusal } from '../../engine/store/external-tasks-verdict.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { explainRefusal, type TaskClaimant } from '../../engine/store/tasks/tasks.ts';
+import { taskRefusal } from '../../engine/store/tasks/verdict.ts';
 
 /**
  * Twice, because between a failed attempt and the question why, the same worker may have locked the task

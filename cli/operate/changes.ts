@@ -1,3 +1,4 @@
+import { EngineError } from '../../base/engine-error.ts';
 /**
  * One change to many things of an engine, some at once.
  *
@@ -6,7 +7,6 @@
  *    waited for, and their results are kept.
  */
 import { cliCodes } from '../codes.ts';
-import { EngineError } from '../../config/engine-error.ts';
 import { Refusal } from './client.ts';
 import { rowsOf, textOf, type Row } from './row.ts';
 import { onOneLine } from './table.ts';

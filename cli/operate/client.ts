@@ -6,9 +6,9 @@
  *    no engine answered. Nothing else leaves here.
  * C3 Only a request that the engine has certainly not taken is sent again by itself: one it had no capacity for.
  */
-import { EngineError } from '../../config/engine-error.ts';
-import { parseExactJson } from '../../definitions/exact-json.ts';
-import { toPlainJson } from '../../definitions/plain-json.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { parseExactJson } from '../../definitions/values/exact-json.ts';
+import { toPlainJson } from '../../definitions/values/plain-json.ts';
 import type { CliCode } from '../codes.ts';
 import { isRow, rowOf, textOf, type Row } from './row.ts';
 

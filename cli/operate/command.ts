@@ -6,7 +6,7 @@
  * X2 Standard output has the result alone, with `--json` exactly one JSON document; all else is on standard error.
  */
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { EngineError } from '../../config/engine-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import { processSecrets } from '../../config/load.ts';
 import { cliCodes, type CliCode } from '../codes.ts';
 import { formatJson } from '../decision-output.ts';

@@ -1,8 +1,8 @@
 /** `sutra migrate`: lets instances go on with another deployment, or says for each whether it can. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { changeCommand } from './change-commands.ts';
-import { instanceColumns } from './columns.ts';
 import type { EngineClient } from './client.ts';
+import { instanceColumns } from './columns.ts';
 import { failedInstanceFilters, type Filter } from './filters.ts';
 import { formatMigrations } from './migrate-view.ts';
 import { instanceList } from './pages.ts';

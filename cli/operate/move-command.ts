@@ -1,6 +1,6 @@
 /** `sutra move`: puts a token of an instance somewhere else, or says what that would do. */
 import { InvalidArgumentError, type Command } from 'commander';
-import { parseExactJson } from '../../definitions/exact-json.ts';
+import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import {
   count,
   EXIT_REFUSED,
@@ -13,8 +13,8 @@ import {
   uuid,
   type OperateOptions,
 } from './command.ts';
-import { isRow, rowOf, textOf, type Row } from './row.ts';
 import { formatMovePreview } from './move-view.ts';
+import { isRow, rowOf, textOf, type Row } from './row.ts';
 
 interface MoveOptions extends OperateOptions {
   readonly from: string;

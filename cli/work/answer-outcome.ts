@@ -1,5 +1,5 @@
 /** What the answer of an endpoint means for its task. `docs/work-command.md` has the table. */
-import { parseExactJson } from '../../definitions/exact-json.ts';
+import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { failed, type Failed, type Outcome } from './outcome.ts';
 import type { EndpointAnswer } from './post-task.ts';
 import { isErrorCode, isObject } from './report.ts';

@@ -1,8 +1,8 @@
 /** `--exec`: a command for each task. */
 import { execFile } from 'node:child_process';
-import { EngineError } from '../../config/engine-error.ts';
-import { formatDuration } from '../../config/iso8601.ts';
-import { quoteText } from '../../config/quote-text.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { formatDuration } from '../../base/iso8601.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import type { CliCode } from '../codes.ts';
 import { outcomeOf, type LastReports, type OutputKind } from './command-outcome.ts';
 import { LatestProgress } from './latest-progress.ts';

@@ -1,6 +1,6 @@
 /** `--header 'Authorization: Bearer env:NAME'`: what the engine, or a proxy before it, wants to see of each call. */
 import { InvalidArgumentError } from 'commander';
-import { EngineError } from '../../config/engine-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import type { SecretSource } from '../../config/secrets.ts';
 import type { CliCode } from '../codes.ts';
 

@@ -1,5 +1,5 @@
 /** `--http`: a POST to an endpoint for each task. */
-import { formatDuration } from '../../config/iso8601.ts';
+import { formatDuration } from '../../base/iso8601.ts';
 import { outcomeOfAnswer } from './answer-outcome.ts';
 import { failed, type Outcome } from './outcome.ts';
 import { MAX_HEADERS_BYTES, postTask } from './post-task.ts';

@@ -1,3 +1,4 @@
+import { formatDuration } from '../../base/iso8601.ts';
 /** The handler of every channel: the client's task in, the program's outcome out. */
 import {
   BpmnError,
@@ -8,7 +9,6 @@ import {
   type Task,
   type TaskContext,
 } from '../../worker/index.ts';
-import { formatDuration } from '../../config/iso8601.ts';
 import type { Outcome } from './outcome.ts';
 import type { RunTask } from './run-task.ts';
 import type { TaskInput } from './task-input.ts';

@@ -8,9 +8,9 @@
  * A descriptor of its own, because nothing but a report is ever written there: no line of standard output or of standard
  * error can be taken for one.
  */
-import { parseDuration } from '../../config/iso8601.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import { parseExactJsonText } from '../../definitions/exact-json.ts';
+import { parseDuration } from '../../base/iso8601.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { parseExactJsonText } from '../../definitions/values/exact-json.ts';
 
 export type Report =
   | { readonly kind: 'progress'; readonly value: unknown }

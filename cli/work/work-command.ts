@@ -2,10 +2,10 @@
  * `sutra work <channel...>`: any program as a worker. Here is its command line; `work.ts` runs it.
  */
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { parseDuration } from '../../config/iso8601.ts';
+import { parseDuration } from '../../base/iso8601.ts';
 import { processEnvironment, processSecrets } from '../../config/load.ts';
-import { count, httpUrl } from '../operate/command.ts';
 import { reportFailure } from '../failure.ts';
+import { count, httpUrl } from '../operate/command.ts';
 import { outputKinds, type OutputKind } from './command-outcome.ts';
 import { checkCommand, commandTask } from './command-task.ts';
 import { credentialVariables, readHeader, resolveHeaders, type HeaderOption } from './credentials.ts';

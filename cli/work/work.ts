@@ -1,3 +1,4 @@
+import { formatDuration } from '../../base/iso8601.ts';
 /**
  * Runs the worker of `sutra work`: between the client, which knows locks and tasks, and a program, which knows neither.
  *
@@ -5,7 +6,6 @@
  * W2 After the first signal nothing is fetched; the promise resolves when nothing is left running.
  */
 import { Worker } from '../../worker/index.ts';
-import { formatDuration } from '../../config/iso8601.ts';
 import { parseWithBodyBytes } from './body-bytes.ts';
 import { HandledTasks } from './handled-tasks.ts';
 import { killAllGroups } from './process-group.ts';

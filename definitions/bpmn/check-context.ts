@@ -1,5 +1,5 @@
 /** What the checks of the flow graph share. */
-import type { FlowNode } from '../model.ts';
+import type { FlowNode } from '../model/model.ts';
 import type { XmlElement } from '../xml/document.ts';
 import type { BpmnCode } from './codes.ts';
 import type { GraphDraft } from './graph.ts';

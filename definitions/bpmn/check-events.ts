@@ -1,5 +1,5 @@
 /** Checks events: what sequence flows may join them, and which of them exclude each other. BPMN 2.0.2 §10.5. */
-import type { CatchDefinition } from '../model.ts';
+import type { CatchDefinition } from '../model/model.ts';
 import { shown } from '../xml/shown.ts';
 import { type CheckContext, report } from './check-context.ts';
 import type { BpmnCode } from './codes.ts';

@@ -5,15 +5,15 @@
  * check-events.ts.
  * Source: BPMN 2.0.2 §10.2 (activities), §10.5 (events), §10.6 (gateways), §13 (execution).
  */
-import type { FlowNode } from '../model.ts';
+import type { FlowNode } from '../model/model.ts';
 import { findAttribute, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { type CheckContext, report } from './check-context.ts';
 import { checkEventNode, checkLinks, duplicateCatches } from './check-events.ts';
 import { checkProcessStart, checkSubProcess } from './check-scopes.ts';
 import { type FlowDraft, type GraphDraft, type NodeDraft, SUB_PROCESS_KINDS } from './graph.ts';
-import { eventKindsOf, label, type ReadContext } from './read-context.ts';
 import { warnUnreachable } from './reachability.ts';
+import { eventKindsOf, label, type ReadContext } from './read-context.ts';
 
 /** Every flow with a condition and no default: the others need one. BPMN 2.0.2 §10.6.2, §10.6.3, §10.6.5. */
 const BRANCHING = new Set(['exclusiveGateway', 'inclusiveGateway', 'complexGateway']);

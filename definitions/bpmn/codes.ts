@@ -1,5 +1,5 @@
 /** Error codes of BPMN files and the q: vocabulary. All are found at deploy time. */
-import type { CodeRow, CodeTable } from '../../config/engine-error.ts';
+import type { CodeRow, CodeTable } from '../../base/engine-error.ts';
 
 /** Every row: the package is refused whole, and nothing that runs is touched. */
 function row(meaning: string, remedy: string): CodeRow {

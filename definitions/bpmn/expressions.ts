@@ -1,5 +1,5 @@
 /** FEEL in a BPMN file: compiled, or reported where in the file it is wrong. */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import { roleOf, type ExpressionRole, type ModelExpression } from '../expression-check/expression-use.ts';
 import { compileExpression, type CompiledExpression, FeelSyntaxError } from '../feel.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from '../xml/document.ts';

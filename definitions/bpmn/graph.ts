@@ -6,8 +6,8 @@
  * G3 Nothing is reported twice: booleans are read here without a word, and with one by the node's reader.
  */
 import { attributeOf, findAttribute, type XmlElement } from '../xml/document.ts';
-import { shown } from '../xml/shown.ts';
 import { readBoolean } from '../xml/schema-values.ts';
+import { shown } from '../xml/shown.ts';
 import { ACTIVITIES, bpmnElements, FLOW_NODES, SUB_PROCESSES } from './elements.ts';
 import { associationsOf, type Links, linksOf } from './graph-joins.ts';
 import { BPMN_NAMESPACE } from './namespaces.ts';

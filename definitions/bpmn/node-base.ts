@@ -1,6 +1,6 @@
 /** What every flow node, and every activity, of the model has in common. */
-import type { Place } from '../../config/engine-error.ts';
-import type { ActivityData, LoopDefinition } from '../model.ts';
+import type { Place } from '../../base/engine-error.ts';
+import type { ActivityData, LoopDefinition } from '../model/model.ts';
 
 export interface NodeBase {
   readonly id: string;

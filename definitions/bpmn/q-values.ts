@@ -1,5 +1,5 @@
 /** Whether the text of a q attribute is of its kind. */
-import { parseDuration } from '../../config/iso8601.ts';
+import { parseDuration } from '../../base/iso8601.ts';
 import { shown } from '../xml/shown.ts';
 import type { QAttributeKind } from './q-elements.ts';
 

@@ -7,17 +7,17 @@ import type {
   SendTask,
   ServiceTask,
   UserTask,
-} from '../model.ts';
+} from '../model/model.ts';
 import type { XmlAttribute, XmlElement } from '../xml/document.ts';
 import { findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { isFeelLanguage } from './expressions.ts';
 import type { NodeDraft } from './graph.ts';
+import type { ActivityBase } from './node-base.ts';
 import { otherEngineHint } from './other-engines.ts';
 import { channelNameFault } from './q-values.ts';
 import { booleanOf, bpmnChildren, label, qChildren, type ReadContext, resolveRoot } from './read-context.ts';
 import { DECISION_PREFIX, readDecision } from './read-decision.ts';
-import type { ActivityBase } from './node-base.ts';
 import {
   readAliases,
   readHeaders,

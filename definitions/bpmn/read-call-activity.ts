@@ -1,8 +1,8 @@
 /** Call activities: which process they run, and what goes in and out. BPMN 2.0.2 §10.3.6, §13.3.5. */
-import type { CallActivity, CallResultDefinition, DispatchDefinition } from '../model.ts';
+import type { CallActivity, CallResultDefinition, DispatchDefinition } from '../model/model.ts';
 import { attributeOf, findAttribute, type XmlAttribute, type XmlElement } from '../xml/document.ts';
-import { shown } from '../xml/shown.ts';
 import { isXmlName, MAX_ID_LENGTH } from '../xml/schema-values.ts';
+import { shown } from '../xml/shown.ts';
 import { REPORTED } from './expressions.ts';
 import type { NodeDraft } from './graph.ts';
 import { Q_NAMESPACE } from './namespaces.ts';

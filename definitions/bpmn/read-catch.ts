@@ -4,7 +4,7 @@
  * Which definitions may stand where: elements.ts by the kind of event, and here by its place.
  * Source: BPMN 2.0.2 §10.5.2-10.5.5, tables 10.84-10.93.
  */
-import type { CatchDefinition } from '../model.ts';
+import type { CatchDefinition } from '../model/model.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';

@@ -1,10 +1,10 @@
 /** What every reader of a file shares, and the small questions they ask of elements. */
-import type { Place } from '../../config/engine-error.ts';
-import type { DecisionDirectory } from '../decision-directory.ts';
+import type { Place } from '../../base/engine-error.ts';
+import type { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
-import { shown } from '../xml/shown.ts';
 import { collapsed, readBoolean } from '../xml/schema-values.ts';
+import { shown } from '../xml/shown.ts';
 import type { StructureCheck } from './check-structure.ts';
 import { isEventDefinition } from './elements.ts';
 import type { Expressions } from './expressions.ts';

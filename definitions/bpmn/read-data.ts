@@ -5,7 +5,7 @@
  * Data inputs, data outputs and properties of a task belong to the task; data objects and properties of a
  * process or sub-process to that scope. Source: BPMN 2.0.2 §10.4.1 (item-aware elements).
  */
-import type { ActivityData, DataMapping, VariableDeclaration } from '../model.ts';
+import type { ActivityData, DataMapping, VariableDeclaration } from '../model/model.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { type DataIndex, dataIndexOf, type DataItem, isMadeUp } from './data-index.ts';
 import { associationsOf, type Direction, readAssociation, variableNameOf } from './read-associations.ts';

@@ -5,14 +5,14 @@ import type {
   IntermediateCatchEvent,
   IntermediateThrowEvent,
   StartEvent,
-} from '../model.ts';
+} from '../model/model.ts';
 import { attributeOf } from '../xml/document.ts';
 import type { BpmnCode } from './codes.ts';
 import type { GraphDraft, NodeDraft } from './graph.ts';
+import type { NodeBase } from './node-base.ts';
 import { readTriggers, type Triggers } from './read-catch.ts';
 import { booleanOf, label, type ReadContext, withoutPrefix } from './read-context.ts';
 import { readEventOutputs } from './read-data.ts';
-import type { NodeBase } from './node-base.ts';
 import { readAliases, readReply, rejectQ } from './read-q.ts';
 import { readResults } from './read-throw.ts';
 

@@ -1,5 +1,5 @@
 /** Gateways to the model. */
-import type { ComplexGateway, EventBasedGateway } from '../model.ts';
+import type { ComplexGateway, EventBasedGateway } from '../model/model.ts';
 import { attributeOf } from '../xml/document.ts';
 import type { NodeDraft } from './graph.ts';
 import type { NodeBase } from './node-base.ts';

@@ -5,7 +5,7 @@
  * shorter as `q:loop`. `loopDataInputRef` and `loopDataOutputRef` may name a variable where BPMN wants an id.
  */
 import type { CompiledExpression } from '../feel.ts';
-import type { LoopDefinition, MultiInstanceLoop, StandardLoop } from '../model.ts';
+import type { LoopDefinition, MultiInstanceLoop, StandardLoop } from '../model/model.ts';
 import { attributeOf, findAttribute, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { type DataIndex, dataIndexOf } from './data-index.ts';
@@ -13,6 +13,7 @@ import { REPORTED } from './expressions.ts';
 import { BPMN_NAMESPACE } from './namespaces.ts';
 import { otherEngineHint } from './other-engines.ts';
 import { isVariableName } from './q-values.ts';
+import { associationsOf, readAssignmentParts, requireVariable } from './read-associations.ts';
 import {
   bpmnChildren,
   booleanOf,
@@ -23,7 +24,6 @@ import {
   qChild,
   type ReadContext,
 } from './read-context.ts';
-import { associationsOf, readAssignmentParts, requireVariable } from './read-associations.ts';
 
 const LOOPS: ReadonlySet<string> = new Set([
   'standardLoopCharacteristics',

@@ -1,7 +1,8 @@
 /** Every kind of flow node to its reader: a table, so that a kind without a reader does not compile. */
-import type { FlowNode, FlowNodeKind } from '../model.ts';
+import type { FlowNode, FlowNodeKind } from '../model/model.ts';
 import { attributeOf } from '../xml/document.ts';
 import { type GraphDraft, type NodeDraft, SUB_PROCESS_KINDS } from './graph.ts';
+import type { ActivityBase, NodeBase } from './node-base.ts';
 import {
   readPassThroughTask,
   readReceiveTask,
@@ -24,7 +25,6 @@ import { readComplexGateway, readEventBasedGateway } from './read-gateways.ts';
 import { readLoop } from './read-loop.ts';
 import { readAudit } from './read-q.ts';
 import { readSubProcess } from './read-sub-process.ts';
-import type { ActivityBase, NodeBase } from './node-base.ts';
 
 /** What every flow node has in common, and the graph for what only that shows. */
 interface NodeSource {

@@ -1,5 +1,5 @@
 /** Reads q: elements whose form was checked (`check-q.ts`) into the model. */
-import { parseDuration } from '../../config/iso8601.ts';
+import { parseDuration } from '../../base/iso8601.ts';
 import type {
   AliasDefinition,
   ErrorCondition,
@@ -9,7 +9,7 @@ import type {
   SendDefinition,
   SourceDefinition,
   VariableDeclaration,
-} from '../model.ts';
+} from '../model/model.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';

@@ -4,8 +4,8 @@
  * What contradicts itself is refused here; what contradicts the channel of the call, where all channels are known
  * (cross-check.ts).
  */
-import { parseDuration } from '../../config/iso8601.ts';
-import type { RetryDefinition } from '../model.ts';
+import { parseDuration } from '../../base/iso8601.ts';
+import type { RetryDefinition } from '../model/model.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { label, qChild, type ReadContext } from './read-context.ts';
 

@@ -1,5 +1,5 @@
 /** `q:store` on a data store reference: one record of a data store. BPMN 2.0.2 §10.4.1, data store. */
-import type { StoreReference } from '../model.ts';
+import type { StoreReference } from '../model/model.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { REPORTED } from './expressions.ts';
 import { MAX_NAME_LENGTH } from './q-values.ts';

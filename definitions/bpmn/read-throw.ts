@@ -4,14 +4,14 @@
  * Source: BPMN 2.0.2 §10.5.3-10.5.5, tables 10.88-10.93.
  */
 import type { CompiledExpression } from '../feel.ts';
-import type { ThrowDefinition } from '../model.ts';
+import type { ThrowDefinition } from '../model/model.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { isExecutedEvent } from './elements.ts';
 import { codeOf, requireLinkName, signalNameOf } from './event-references.ts';
-import { ACTIVITY_KINDS, type GraphDraft, type NodeDraft, SUB_PROCESS_KINDS } from './graph.ts';
 import { linkKey } from './graph-joins.ts';
+import { ACTIVITY_KINDS, type GraphDraft, type NodeDraft, SUB_PROCESS_KINDS } from './graph.ts';
 import {
   booleanOf,
   eventDefinitionsOf,

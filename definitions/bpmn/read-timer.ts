@@ -1,13 +1,13 @@
 /** Timers: a duration, a date or a cycle, written down or as FEEL. */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import {
   type Iso8601Fault,
   parseDuration,
   parseInstant,
   parseRepeatingInterval,
-} from '../../config/iso8601.ts';
+} from '../../base/iso8601.ts';
 import type { CompiledExpression } from '../feel.ts';
-import type { TimerDefinition } from '../model.ts';
+import type { TimerDefinition } from '../model/model.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { bpmnChildren, label, placeOf, type ReadContext } from './read-context.ts';
 

@@ -1,6 +1,6 @@
-/** Collects the findings of one BPMN file, each with its place. */
-import { FileReport } from '../file-report.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
+/** Collects the findings of one BPMN file, each with its place. */
+import { FileReport } from '../xml/file-report.ts';
 import type { BpmnCode } from './codes.ts';
 import { FLOW_NODES } from './elements.ts';
 import { BPMN_NAMESPACE } from './namespaces.ts';

@@ -5,9 +5,9 @@
  * P1 What is shared equals what it stands for and is frozen with its model: nothing but speed and memory depends on it.
  * P2 Memory is bounded: when `MAX_SHARED_EXPRESSIONS` are kept, all are forgotten.
  */
-import { interned, MAX_NAME_LENGTH } from '../../config/interned.ts';
+import { interned, MAX_NAME_LENGTH } from '../../base/interned.ts';
 import { compileExpression, type CompiledExpression } from '../feel.ts';
-import type { ActivityData, FlowNode } from '../model.ts';
+import type { ActivityData, FlowNode } from '../model/model.ts';
 
 /** A guess. */
 export const MAX_SHARED_EXPRESSIONS = 2_048;

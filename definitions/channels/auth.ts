@@ -2,8 +2,8 @@
  * `auth:` of a channel: how it proves who calls. Secrets are references; nothing under `auth` is ever
  * repeated in a message.
  */
-import type { ChannelAuth } from '../package-model.ts';
-import type { YamlEntry } from '../yaml-reader.ts';
+import type { ChannelAuth } from '../model/package-model.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 
 const authKeys = ['kind', 'reference', 'name'] as const;
 const authKinds = ['bearer', 'basic', 'api-key'] as const satisfies readonly ChannelAuth['kind'][];

@@ -8,8 +8,8 @@
  * | pull      | `pull://tenant/module/version/name`   | the same                           |
  * | local     | `local://tenant/module/version/name`  | the same                           |
  */
-import { quoteText } from '../../config/quote-text.ts';
-import type { ChannelDirection, PackageIdentity } from '../package-model.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { ChannelDirection, PackageIdentity } from '../model/package-model.ts';
 
 export const transports = ['http', 'pull', 'local'] as const;
 export type TransportName = (typeof transports)[number];

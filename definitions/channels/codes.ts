@@ -1,5 +1,5 @@
 /** The error codes of `channels.yaml`. A deployment with one of them is refused whole. */
-import type { CodeTable } from '../../config/engine-error.ts';
+import type { CodeTable } from '../../base/engine-error.ts';
 
 const refused = { httpStatus: 422, retry: 'after-change' } as const;
 

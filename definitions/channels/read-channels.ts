@@ -6,16 +6,16 @@
  *    a model that names it is not reported as well. A result with error findings is never deployed.
  * H3 No message shows what stands under `auth`, nor a URL.
  */
-import type { Finding, Place } from '../../config/engine-error.ts';
-import { nearest } from '../../config/nearest.ts';
-import { quoteText } from '../../config/quote-text.ts';
+import type { Finding, Place } from '../../base/engine-error.ts';
+import { nearest } from '../../base/nearest.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import type { ChannelExpression } from '../expression-check/expression-use.ts';
 import { messageNames } from '../expression-check/payload-types.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { checkExpression } from '../feel/check/check-expression.ts';
 import { anyType } from '../feel/check/static-type.ts';
-import type { ChannelDefinition, Codec, PackageFile, PackageIdentity } from '../package-model.ts';
-import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml-reader.ts';
+import type { ChannelDefinition, Codec, PackageFile, PackageIdentity } from '../model/package-model.ts';
+import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { readAuth } from './auth.ts';
 import { resolveBind, transports, type TransportName } from './bind.ts';
 import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';

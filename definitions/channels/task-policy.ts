@@ -2,13 +2,13 @@
  * `task:` of a pull channel: what holds for its parked tasks. A value over the operator's ceiling refuses
  * the deployment; nothing is lowered silently.
  */
-import { formatDuration, parseDuration } from '../../config/iso8601.ts';
-import { quoteText } from '../../config/quote-text.ts';
+import { formatDuration, parseDuration } from '../../base/iso8601.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { constantOf } from '../lint-checks/constant-values.ts';
-import type { TaskPolicy } from '../package-model.ts';
-import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityFault } from '../task-priority.ts';
-import type { YamlEntry } from '../yaml-reader.ts';
+import type { TaskPolicy } from '../model/package-model.ts';
+import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityFault } from '../model/task-priority.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 
 /** The operator's ceilings, from the settings `sutra.external-task.max-*`. */
 export interface TaskCeilings {

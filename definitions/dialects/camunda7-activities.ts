@@ -3,6 +3,7 @@ import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { isVariableName } from '../bpmn/q-values.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
+import { filled, joined, trimmed, type Written, writtenAttribute, writtenText } from '../xml/source-text.ts';
 import { feelOfHolder } from './camunda7-values.ts';
 import { type DialectContext, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
@@ -17,7 +18,6 @@ import {
   type VariableMapping,
 } from './task-drafts.ts';
 import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from './vendor-settings.ts';
-import { filled, joined, trimmed, type Written, writtenAttribute, writtenText } from '../written.ts';
 
 /** `camunda:inputOutput` of an activity, and of an event that has become one. */
 export function mapInputOutput(context: DialectContext, draft: ElementDraft): void {

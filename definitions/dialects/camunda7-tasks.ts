@@ -3,6 +3,15 @@ import { isEventDefinition } from '../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
+import {
+  filled,
+  joined,
+  stringLiteral,
+  trimmed,
+  type Written,
+  writtenAttribute,
+  writtenText,
+} from '../xml/source-text.ts';
 import { callMapping } from './camunda7-activities.ts';
 import { feelOfHolder } from './camunda7-values.ts';
 import { type DialectContext, labelOf, made, refuse } from './dialect-context.ts';
@@ -18,17 +27,8 @@ import {
   type VariableMapping,
 } from './task-drafts.ts';
 import { bindUnbound, channelOfCode } from './unbound-work.ts';
-import { addPriority } from './work-priority.ts';
 import { camundaAttribute, camundaElements, ownAttribute } from './vendor-settings.ts';
-import {
-  filled,
-  joined,
-  stringLiteral,
-  trimmed,
-  type Written,
-  writtenAttribute,
-  writtenText,
-} from '../written.ts';
+import { addPriority } from './work-priority.ts';
 
 /** Service, send and business rule tasks, and what an event with a message definition does. True: it is bound now. */
 export function bindCamundaWork(context: DialectContext, draft: ElementDraft): boolean {

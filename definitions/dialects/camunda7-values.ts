@@ -1,9 +1,9 @@
 /** Values of Camunda 7's mappings as FEEL: texts, expressions, lists and maps. */
 import type { XmlElement } from '../xml/document.ts';
+import { joined, stringLiteral, trimmed, type Written, writtenText } from '../xml/source-text.ts';
 import { type DialectContext, labelOf, made, refuse } from './dialect-context.ts';
 import { feelOfValue } from './juel-written.ts';
 import { ownAttribute } from './vendor-settings.ts';
-import { joined, stringLiteral, trimmed, type Written, writtenText } from '../written.ts';
 
 /** What an `inputParameter`, `outputParameter` or `entry` holds; null when it was reported. */
 export function feelOfHolder(context: DialectContext, holder: XmlElement): Written | null {

@@ -1,5 +1,5 @@
 /** Error codes of what other vendors write into BPMN files. All are found at deploy time. */
-import type { CodeRow, CodeTable } from '../../config/engine-error.ts';
+import type { CodeRow, CodeTable } from '../../base/engine-error.ts';
 
 function row(meaning: string, remedy: string): CodeRow {
   return { httpStatus: 422, retry: 'after-change', meaning, remedy: `Nothing was deployed. ${remedy}` };

@@ -1,13 +1,13 @@
 /** What every translator of one file shares. */
-import type { Place } from '../../config/engine-error.ts';
-import type { Report } from '../bpmn/report.ts';
+import type { Place } from '../../base/engine-error.ts';
+import type { ElementMaker } from '../bpmn/element-maker.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
+import type { Report } from '../bpmn/report.ts';
 import type { XmlDocument, XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
+import { madeFor, type Written } from '../xml/source-text.ts';
 import type { AddedErrors } from './added-errors.ts';
 import type { DialectCode } from './codes.ts';
-import type { ElementMaker } from '../element-maker.ts';
-import { madeFor, type Written } from '../written.ts';
 
 /** What becomes of a task whose work is code of another engine, or not given at all. */
 export type UnboundTasks = 'refuse' | 'external-task';

@@ -1,3 +1,4 @@
+import type { ElementMaker } from '../bpmn/element-maker.ts';
 /**
  * A BPMN element while it is translated.
  *
@@ -5,9 +6,8 @@
  * E2 A changed element keeps its name and offset as written; what it is now is its `localName`.
  */
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
-import type { ElementMaker } from '../element-maker.ts';
 import { attributeOf, findAttribute, type XmlAttribute, type XmlElement } from '../xml/document.ts';
-import type { Written } from '../written.ts';
+import type { Written } from '../xml/source-text.ts';
 
 export class ElementDraft {
   readonly base: XmlElement;

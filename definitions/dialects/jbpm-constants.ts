@@ -5,11 +5,11 @@
  */
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
+import { part, trimmed, type Written, writtenText } from '../xml/source-text.ts';
 import type { DialectContext } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { feelOfValue } from './juel-written.ts';
 import { isJuelExpression } from './translate-expression.ts';
-import { part, trimmed, type Written, writtenText } from '../written.ts';
 
 /** What its modelers declare. */
 export const JBPM_NAMESPACE = 'http://www.jboss.org/drools';

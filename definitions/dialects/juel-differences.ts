@@ -1,5 +1,5 @@
 /** Where a translated JUEL text gives something else than in its own engine, because only the data tells. */
-import type { Context, Value } from '../value.ts';
+import type { Context, Value } from '../values/value.ts';
 
 export interface JuelDifference {
   /** What differs, as a sentence about the source. */

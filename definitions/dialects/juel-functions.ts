@@ -1,7 +1,7 @@
 /** Functions that the engines of the source bring: the few that FEEL has too, and what to do in place of the others. */
 import { shown } from '../xml/shown.ts';
-import { atLeast, called, type FeelText, levels, written } from './juel-feel-text.ts';
 import { JuelFault } from './juel-fault.ts';
+import { atLeast, called, type FeelText, levels, written } from './juel-feel-text.ts';
 import { binaryOperators, emptiness, equal } from './juel-operators.ts';
 import { type Replacements, variable } from './juel-paths.ts';
 

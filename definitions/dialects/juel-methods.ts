@@ -7,8 +7,8 @@
  *    properties; the caller says what stands for it (juel-paths.ts, Replacements), or whether it is there at all.
  */
 import { shown } from '../xml/shown.ts';
-import { asValue, called, type FeelText, levels, withOperands, written } from './juel-feel-text.ts';
 import { JuelFault } from './juel-fault.ts';
+import { asValue, called, type FeelText, levels, withOperands, written } from './juel-feel-text.ts';
 import { emptiness, equal } from './juel-operators.ts';
 import { element, property, type Replacements, variable } from './juel-paths.ts';
 

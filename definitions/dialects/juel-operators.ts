@@ -1,3 +1,4 @@
+import { JuelFault } from './juel-fault.ts';
 /**
  * JUEL's operators in FEEL.
  *
@@ -10,7 +11,6 @@
  * Source: JSR 245, Expression Language 2.2, 1.7 to 1.12 and 1.18.
  */
 import { asValue, atLeast, called, levels, withOperands, written, type FeelText } from './juel-feel-text.ts';
-import { JuelFault } from './juel-fault.ts';
 import type { JuelBinaryOperator } from './juel-tree.ts';
 
 type Binary = (left: FeelText, right: FeelText, offset: number) => FeelText;

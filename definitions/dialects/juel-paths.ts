@@ -6,6 +6,7 @@
  * P3 An index that is a text at run time is the name of a property, as in JUEL.
  */
 import { shown } from '../xml/shown.ts';
+import { JuelFault } from './juel-fault.ts';
 import {
   atLeast,
   called,
@@ -17,7 +18,6 @@ import {
   withOperands,
   written,
 } from './juel-feel-text.ts';
-import { JuelFault } from './juel-fault.ts';
 
 /** What the engines of this dialect count for a loop. */
 const counters: ReadonlySet<string> = new Set([

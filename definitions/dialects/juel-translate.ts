@@ -9,8 +9,8 @@
  * Source: JSR 245, Expression Language 2.2, and JUEL 2.2 where that says nothing: methods, escapes, null properties.
  */
 import { compileExpression, FeelSyntaxError } from '../feel.ts';
-import { asValue, called, type FeelText, quoted, written } from './juel-feel-text.ts';
 import { JuelFault, type JuelRefusalReason } from './juel-fault.ts';
+import { asValue, called, type FeelText, quoted, written } from './juel-feel-text.ts';
 import { functionCall } from './juel-functions.ts';
 import { methodCall } from './juel-methods.ts';
 import { binaryOperators, conditional, unaryOperators } from './juel-operators.ts';

@@ -1,8 +1,8 @@
 /** Expressions in JUEL, as texts with places. */
 import { shown } from '../xml/shown.ts';
+import { rewritten, stringLiteral, type Written } from '../xml/source-text.ts';
 import type { DialectContext } from './dialect-context.ts';
 import { translateJuel } from './juel-translate.ts';
-import { rewritten, stringLiteral, type Written } from '../written.ts';
 
 const JUEL = /[$#]\{/;
 

@@ -5,10 +5,10 @@
  * The message brings the key in a header, or else in its payload; the rest of its payload becomes variables.
  */
 import { attributeOf, type XmlElement } from '../xml/document.ts';
+import { type Written, writtenAttribute } from '../xml/source-text.ts';
 import { type DialectContext, made, wishFor } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { ownAttribute, zeebeElement } from './vendor-settings.ts';
-import { type Written, writtenAttribute } from '../written.ts';
 import { feelOfZeebe } from './zeebe-nodes.ts';
 
 /** The variable that holds the business key, and the alias by which an instance is found. */

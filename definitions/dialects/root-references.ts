@@ -1,3 +1,4 @@
+import { writtenAttribute } from '../xml/source-text.ts';
 /**
  * Camunda 7 and its forks take a reference for the code itself when the file has no error of that id.
  *
@@ -6,7 +7,6 @@
  */
 import type { DialectContext } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
-import { writtenAttribute } from '../written.ts';
 
 /** Lets an `errorEventDefinition` whose reference is a code refer to an error with that code, which is added. */
 export function declareError(context: DialectContext, draft: ElementDraft): void {

@@ -1,12 +1,12 @@
+import { isEventDefinition } from '../bpmn/elements.ts';
 /** What a translator makes of a task: a call, a script, data of its own. */
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
-import { isEventDefinition } from '../bpmn/elements.ts';
 import { isVariableName } from '../bpmn/q-values.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
+import { joined, type Written } from '../xml/source-text.ts';
 import { type DialectContext, labelOf, made, refuse, wishFor } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
-import { joined, type Written } from '../written.ts';
 
 /** What a task of another kind, or an event, has and a task of the kind that it becomes has not. */
 const OTHER_ATTRIBUTES = ['messageRef', 'operationRef', 'scriptFormat', 'instantiate'];

@@ -1,8 +1,8 @@
 /** Expressions of BPMN that are written in JUEL. */
 import type { XmlElement } from '../xml/document.ts';
+import { writtenText } from '../xml/source-text.ts';
 import { type DialectContext, made } from './dialect-context.ts';
 import { feelOfJuel } from './juel-written.ts';
-import { writtenText } from '../written.ts';
 
 const EXPRESSIONS: ReadonlySet<string> = new Set([
   'conditionExpression',

@@ -2,6 +2,7 @@
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
+import { writtenAttribute } from '../xml/source-text.ts';
 import { hasCallMapping, mapCall, mapInputOutput, mapLoop, translateCalled } from './camunda7-activities.ts';
 import { bindCamundaWork, bindScript, hasEventDefinition, isBound } from './camunda7-tasks.ts';
 import { type DialectContext, labelOf, made } from './dialect-context.ts';
@@ -12,7 +13,6 @@ import { declareError } from './root-references.ts';
 import { becomeTask } from './task-drafts.ts';
 import { bindUnbound } from './unbound-work.ts';
 import { camundaAttribute, zeebeElement } from './vendor-settings.ts';
-import { writtenAttribute } from '../written.ts';
 import {
   addOutputElement,
   bindZeebeWork,

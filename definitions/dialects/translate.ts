@@ -4,9 +4,10 @@
  * D1 What has no meaning of its own here stays as it is; what would change what runs is translated or refused.
  * D2 Every place in the result is one in the author's file.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
+import type { Finding } from '../../base/engine-error.ts';
 import { isDocumentation } from '../bpmn/check-structure.ts';
+import { ElementMaker } from '../bpmn/element-maker.ts';
+import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { Report } from '../bpmn/report.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { Origins, TranslatedDocument } from '../xml/translated-document.ts';
@@ -20,7 +21,6 @@ import {
   made,
   type UnboundTasks,
 } from './dialect-context.ts';
-import { ElementMaker } from '../element-maker.ts';
 import { ElementDraft } from './element-draft.ts';
 import { isMadeForCamunda7, isMadeForJbpm } from './made-for.ts';
 import { translateExpression } from './translate-expression.ts';

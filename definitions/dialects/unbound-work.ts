@@ -2,10 +2,10 @@
  * Tasks whose work is code of another engine, or is not given: refused, or external tasks when package.yaml says so.
  */
 import { shown } from '../xml/shown.ts';
+import { type Written, part, trimmed } from '../xml/source-text.ts';
 import { type DialectContext, labelOf, made } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { makeCall, silence } from './task-drafts.ts';
-import { type Written, part, trimmed } from '../written.ts';
 
 /** What the work of a task is in the author's file. */
 export interface UnboundWork {

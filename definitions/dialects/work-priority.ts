@@ -2,9 +2,9 @@
  * The priority that a vendor's file gives the tasks of a call: the header `priority` of the task, which is what the
  * channel's own priority is read from (channels/wished-channels.ts).
  */
-import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY } from '../task-priority.ts';
+import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY } from '../model/task-priority.ts';
 import { shown } from '../xml/shown.ts';
-import { joined, stringLiteral, trimmed, type Written } from '../written.ts';
+import { joined, stringLiteral, trimmed, type Written } from '../xml/source-text.ts';
 import { type DialectContext, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 

@@ -1,9 +1,10 @@
+import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 /** Zeebe: jobs, data, calls, loops and scripts. */
 import { isVariableName } from '../bpmn/q-values.ts';
-import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { compileExpression, TurnBudget } from '../feel.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
+import { filled, joined, part, stringLiteral, trimmed, type Written } from '../xml/source-text.ts';
 import { type DialectContext, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import {
@@ -19,7 +20,6 @@ import {
   type VariableMapping,
 } from './task-drafts.ts';
 import { ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
-import { filled, joined, part, stringLiteral, trimmed, type Written } from '../written.ts';
 import { addPriority } from './work-priority.ts';
 
 /** FEEL after `=`, else a text. */

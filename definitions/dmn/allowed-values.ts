@@ -1,5 +1,5 @@
 /** Allowed values and type constraints: unary tests of a value, which sees nothing but itself. */
-import type { Finding, Place } from '../../config/engine-error.ts';
+import type { Finding, Place } from '../../base/engine-error.ts';
 import type { UnaryTests } from '../feel/ast.ts';
 import { builtins } from '../feel/builtins/index.ts';
 import { SyntaxFault } from '../feel/check-text.ts';

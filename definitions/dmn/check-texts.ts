@@ -4,7 +4,7 @@
  * C1 All of it is a warning: by the standard an expression that can have no value is null, and a model with one is a model.
  * C2 Unknown names are reported where texts are read (compile-text.ts), and not here.
  */
-import type { Finding } from '../../config/engine-error.ts';
+import type { Finding } from '../../base/engine-error.ts';
 import type { Expression, UnaryTests } from '../feel/ast.ts';
 import { checkExpression, checkUnaryTests, type FeelFinding } from '../feel/check/check-expression.ts';
 import type { CheckScope, KnownTypes } from '../feel/check/scope.ts';

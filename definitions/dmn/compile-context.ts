@@ -1,5 +1,5 @@
 /** Boxed contexts, lists and relations. Source: DMN 1.5, 7.3.5 to 7.3.7. */
-import { quoteText } from '../../config/quote-text.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { evaluateAll, type Code } from '../feel/compile/evaluation.ts';
 import { buildContext, type EntryCode } from '../feel/compile/literals.ts';
 import { NameScope } from '../feel/compile/scope.ts';

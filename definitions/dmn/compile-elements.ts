@@ -8,7 +8,7 @@
  *
  * Source: DMN 1.5, 10.4 (execution semantics of decision services and decisions).
  */
-import { quoteText } from '../../config/quote-text.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { TypedFunction, type FunctionType } from '../feel/compile/conformance.ts';
 import { Evaluation, Frame, Variables } from '../feel/compile/evaluation.ts';
 import { callBody } from '../feel/compile/functions.ts';
@@ -20,9 +20,9 @@ import { faulty, typed } from './compile-typed.ts';
 import { typesOf, valueIn, visibleBy } from './decision-scope.ts';
 import type { Compute, Environment } from './environment.ts';
 import { TypeFault } from './item-conformance.ts';
-import { readInput } from './read-input.ts';
 import { anyItem, functionItem, type ItemType } from './item-types.ts';
 import type { BoxedFunction } from './model.ts';
+import { readInput } from './read-input.ts';
 import type { DecisionNode, Element, Link, Links } from './requirement-graph.ts';
 
 /** What a decision takes of the stack besides its logic: the look-up that asks for it. */

@@ -1,5 +1,5 @@
 /** Boxed function definitions and invocations. Source: DMN 1.5, 7.3.3 (invocations), 7.3.8 (functions). */
-import { quoteText } from '../../config/quote-text.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { CallArguments } from '../feel/compile/arguments.ts';
 import { anyType, type FunctionType } from '../feel/compile/conformance.ts';
 import { evaluateAll } from '../feel/compile/evaluation.ts';

@@ -1,5 +1,5 @@
 /** The types of the decision models of a package, each with those of the models that it imports. */
-import type { Finding } from '../../config/engine-error.ts';
+import type { Finding } from '../../base/engine-error.ts';
 import type { TypeLookup } from '../feel/compile/scope.ts';
 import { shown } from '../xml/shown.ts';
 import { ItemDefinitions } from './item-definitions.ts';

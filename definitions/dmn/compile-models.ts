@@ -1,6 +1,6 @@
 /** All models of a package, element by element. */
-import type { Finding } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { builtins } from '../feel/builtins/index.ts';
 import type { DmnCode } from './codes.ts';
 import { compileBoxed } from './compile-boxed.ts';
@@ -11,10 +11,10 @@ import {
   type CompiledElement,
   type Known,
 } from './compile-elements.ts';
+import { compileItemTypes } from './compile-item-types.ts';
 import type { Compilation, ReadText } from './compile-scope.ts';
 import { compileService } from './compile-service.ts';
 import { InputCollector } from './decision-inputs.ts';
-import { compileItemTypes } from './compile-item-types.ts';
 import { anyItem } from './item-types.ts';
 import type { DmnModel } from './model.ts';
 import { modelsByNamespace, RequirementGraph, type Element } from './requirement-graph.ts';

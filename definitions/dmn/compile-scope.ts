@@ -5,7 +5,7 @@
  *
  * Source: DMN 1.5, 10.4.2.
  */
-import type { Finding, Place } from '../../config/engine-error.ts';
+import type { Finding, Place } from '../../base/engine-error.ts';
 import type { Expression, UnaryTests } from '../feel/ast.ts';
 import type { Code } from '../feel/compile/evaluation.ts';
 import { compileTree } from '../feel/compile/expression.ts';

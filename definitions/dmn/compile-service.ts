@@ -8,7 +8,7 @@
  *
  * Source: DMN 1.5, 6.3.10 and 10.4; for S2 the standard's conformance tests (0085).
  */
-import { quoteText } from '../../config/quote-text.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import type { FunctionType } from '../feel/compile/conformance.ts';
 import type { Evaluation } from '../feel/compile/evaluation.ts';
 import type { FeelValue } from '../feel/runtime.ts';

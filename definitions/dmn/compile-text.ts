@@ -1,3 +1,5 @@
+import { nearestName } from '../../base/nearest-name.ts';
+import { quoteText } from '../../base/quote-text.ts';
 /**
  * FEEL texts of a model: expressions and unary tests, each with its place.
  *
@@ -12,9 +14,7 @@ import type { Code, PlacedText } from '../feel/compile/evaluation.ts';
 import { freeNamesOf } from '../feel/compile/free-names.ts';
 import type { Test } from '../feel/compile/tests.ts';
 import { compileUnaryTests } from '../feel/compile/unary-tests.ts';
-import { nearestName } from '../nearest-name.ts';
 import { parseExpression, parseUnaryTests } from '../feel/parse-expression.ts';
-import { quoteText } from '../../config/quote-text.ts';
 import type { BoxedScope, Compiled } from './compile-scope.ts';
 import { fail } from './decision-run.ts';
 import { inferredType } from './inferred-type.ts';

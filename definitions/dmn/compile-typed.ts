@@ -1,5 +1,5 @@
 /** Values that are declared to be of a type. */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import type { Evaluation } from '../feel/compile/evaluation.ts';
 import type { FeelValue } from '../feel/runtime.ts';
 import type { Compiled } from './compile-scope.ts';

@@ -1,7 +1,7 @@
 /** What decisions need from outside, also through others. */
 import type { FeelType } from '../feel/compile/conformance.ts';
-import type { Element, Link } from './requirement-graph.ts';
 import type { ItemType } from './item-types.ts';
+import type { Element, Link } from './requirement-graph.ts';
 
 export interface NeededInput {
   readonly name: string;

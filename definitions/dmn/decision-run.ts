@@ -4,7 +4,7 @@
  * R1 What is evaluated only to see what it would be says nothing.
  * R2 At most MAX_PROBLEMS of each severity are kept; of a table of thousands of rules each may have the same to say.
  */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import type { Meter } from '../feel/budget.ts';
 import { Evaluation, type PlacedText } from '../feel/compile/evaluation.ts';
 import type { DmnCode } from './codes.ts';

@@ -3,8 +3,8 @@
  *
  * O1 An output that is not of its type, or none of the values listed for it, is null, and that is an error.
  */
-import type { Place } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
+import type { Place } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import type { Code, Frame } from '../feel/compile/evaluation.ts';
 import { buildContext, type EntryCode } from '../feel/compile/literals.ts';
 import type { Test } from '../feel/compile/tests.ts';

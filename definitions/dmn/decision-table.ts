@@ -7,17 +7,17 @@
  *
  * Source: DMN 1.5, 8.2 (decision tables), 8.3 (their metamodel), 10.3.2.11 (their semantics).
  */
-import type { Place } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
+import type { Place } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import type { Frame } from '../feel/compile/evaluation.ts';
 import type { FeelValue } from '../feel/runtime.ts';
 import type { BoxedScope, Compiled } from './compile-scope.ts';
 import { compileTestText, compileText, type CompiledTests } from './compile-text.ts';
 import { typed } from './compile-typed.ts';
+import { fail } from './decision-run.ts';
 import { compileCell, type Cell } from './decision-table-cells.ts';
 import { createMatcher, type Matcher } from './decision-table-matching.ts';
 import { compileOutputs, type Outputs } from './decision-table-outputs.ts';
-import { fail } from './decision-run.ts';
 import { policyOf, type Hit, type Policy } from './hit-policies.ts';
 import { namesOnly } from './inferred-type.ts';
 import { anyItem, listItem, type ItemType } from './item-types.ts';

@@ -9,22 +9,22 @@
  *
  * Source: OMG DMN 1.5, 10.4 (execution semantics).
  */
-import type { Finding, Place } from '../../config/engine-error.ts';
+import type { Finding, Place } from '../../base/engine-error.ts';
 import { Meter, type TurnBudget } from '../feel/budget.ts';
 import type { FeelType } from '../feel/compile/conformance.ts';
 import type { FeelValue } from '../feel/runtime.ts';
 import type { PackageFile } from '../package-file.ts';
 import { checkTexts } from './check-texts.ts';
-import { compileModels, type CompiledModels } from './compile-models.ts';
 import type { Callable } from './compile-elements.ts';
+import { compileModels, type CompiledModels } from './compile-models.ts';
 import { faulty } from './compile-typed.ts';
-import { DecisionRun, type DecisionProblem } from './decision-run.ts';
 import type { NeededInput } from './decision-inputs.ts';
+import { DecisionRun, type DecisionProblem } from './decision-run.ts';
 import { Environment, type InputLookup } from './environment.ts';
 import { TypeFault } from './item-conformance.ts';
-import { readInput } from './read-input.ts';
 import type { DmnModel } from './model.ts';
 import { readDmn } from './read-dmn.ts';
+import { readInput } from './read-input.ts';
 import type { Element } from './requirement-graph.ts';
 
 export type { DecisionProblem } from './decision-run.ts';

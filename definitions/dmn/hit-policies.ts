@@ -9,7 +9,7 @@
  *
  * Source: DMN 1.5, 8.2.10; for H3, where the standard is silent of lists, what other engines do.
  */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import { builtins } from '../feel/builtins/index.ts';
 import type { Frame } from '../feel/compile/evaluation.ts';
 import { equalValues } from '../feel/equality.ts';

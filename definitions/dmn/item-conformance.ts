@@ -13,7 +13,7 @@ import type { TestProgram } from '../feel/compile/program.ts';
 import { describe } from '../feel/compile/warnings.ts';
 import type { FeelValue } from '../feel/runtime.ts';
 import { isFeelContext, isList, propertyOf } from '../feel/value-kind.ts';
-import { Temporal } from '../value.ts';
+import { Temporal } from '../values/value.ts';
 import { shown } from '../xml/shown.ts';
 import type { ItemType } from './item-types.ts';
 

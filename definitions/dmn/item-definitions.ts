@@ -7,7 +7,7 @@
  *    stand for `Any`.
  * B3 What is wrong is reported once, where it is written. A type that is not known is `Any`.
  */
-import type { Finding } from '../../config/engine-error.ts';
+import type { Finding } from '../../base/engine-error.ts';
 import { anyType, type FeelType } from '../feel/compile/conformance.ts';
 import type { TestProgram } from '../feel/compile/program.ts';
 import type { TypeLookup } from '../feel/compile/scope.ts';

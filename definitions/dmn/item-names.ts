@@ -1,3 +1,4 @@
+import { feelItems, type ItemType } from './item-types.ts';
 /**
  * What the type names of decision models stand for.
  *
@@ -8,7 +9,6 @@
  */
 import type { DmnModel, ItemDefinition, TypeReference } from './model.ts';
 import { isFeel } from './namespaces.ts';
-import { feelItems, type ItemType } from './item-types.ts';
 
 export type FoundType =
   | { readonly kind: 'feel'; readonly item: ItemType }

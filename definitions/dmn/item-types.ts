@@ -1,3 +1,4 @@
+import type { Finding } from '../../base/engine-error.ts';
 /**
  * The types of decision models: those of FEEL, narrowed by allowed values.
  *
@@ -9,7 +10,6 @@ import { anyType, namedTypes, type FeelType } from '../feel/compile/conformance.
 import type { TestProgram } from '../feel/compile/program.ts';
 import type { TypeLookup } from '../feel/compile/scope.ts';
 import type { KnownNames } from '../feel/parse-names.ts';
-import type { Finding } from '../../config/engine-error.ts';
 import type { TypeReference } from './model.ts';
 
 export interface ItemType {

@@ -5,7 +5,7 @@
  * M2 References are kept as they are written; nothing here says that what they name exists.
  * Source: OMG DMN 1.5, 6.3 (requirements), 7.3 (boxed expressions), 8.3 (decision tables).
  */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 
 /** A FEEL text. Not blank. */
 export interface SourceText {

@@ -1,5 +1,5 @@
 /** What every reader of a DMN file shares, and the small questions they ask of elements. */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import type { XmlAttribute, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { readBoolean } from '../xml/schema-values.ts';

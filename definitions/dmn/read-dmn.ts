@@ -1,3 +1,4 @@
+import { deepFreeze } from '../../base/deep-freeze.ts';
 /**
  * DMN XML to a decision model with the exact place of everything in it.
  *
@@ -7,10 +8,10 @@
  *    not be run.
  * R4 What is read holds nothing that would be ignored (check-structure.ts); what cannot be executed is an error.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import { deepFreeze } from '../deep-freeze.ts';
+import type { Finding } from '../../base/engine-error.ts';
 import type { XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
+import { comparePlaces } from '../xml/file-report.ts';
 import { readXml } from '../xml/read-xml.ts';
 import { shown } from '../xml/shown.ts';
 import { checkStructure } from './check-structure.ts';
@@ -21,7 +22,6 @@ import { readDecision, readInputData, readKnowledgeModel, readService } from './
 import { readItems } from './read-items.ts';
 import { References } from './read-references.ts';
 import { Report } from './report.ts';
-import { comparePlaces } from '../file-report.ts';
 
 export interface DmnResult {
   /** Null when the file is no DMN, or has more expressions than are compiled (R3). */

@@ -11,7 +11,7 @@ import type { Evaluation } from '../feel/compile/evaluation.ts';
 import type { FeelContext, FeelValue } from '../feel/runtime.ts';
 import { dateFrom, dateTimeFrom, durationFrom, timeFrom } from '../feel/temporal/functions.ts';
 import { isFeelContext, isList, propertyOf } from '../feel/value-kind.ts';
-import type { Temporal, TemporalKind } from '../value.ts';
+import type { Temporal, TemporalKind } from '../values/value.ts';
 import { conform, type TypeFault } from './item-conformance.ts';
 import type { ItemType } from './item-types.ts';
 

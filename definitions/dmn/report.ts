@@ -1,6 +1,6 @@
-/** Collects the findings of one DMN file, each with its place. */
-import { FileReport } from '../file-report.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
+/** Collects the findings of one DMN file, each with its place. */
+import { FileReport } from '../xml/file-report.ts';
 import type { DmnCode } from './codes.ts';
 import { isDmnNamespace } from './namespaces.ts';
 

@@ -6,8 +6,8 @@
  *    they are functions, and may end.
  * Source: DMN 1.5, 6.3 (requirements); 6.3.11 (no cycles).
  */
-import type { Finding, Place } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
+import type { Finding, Place } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import type { DmnCode } from './codes.ts';
 import type {
   DecisionElement,

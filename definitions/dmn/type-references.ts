@@ -1,6 +1,6 @@
 /** What type references stand for, or why for nothing. */
-import type { Finding, Place } from '../../config/engine-error.ts';
-import { nearestName } from '../nearest-name.ts';
+import type { Finding, Place } from '../../base/engine-error.ts';
+import { nearestName } from '../../base/nearest-name.ts';
 import { shown } from '../xml/shown.ts';
 import type { DmnCode } from './codes.ts';
 import type { FoundType, TypeNames } from './item-names.ts';

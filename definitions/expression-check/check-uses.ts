@@ -1,10 +1,10 @@
 /** The static checks of all expressions of a package (feel/check/check-expression.ts). */
-import type { Finding, Place } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
+import type { Finding, Place } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { checkExpression } from '../feel/check/check-expression.ts';
 import { anyType } from '../feel/check/static-type.ts';
-import type { ProcessDefinition } from '../model.ts';
-import type { PackageModel } from '../package-model.ts';
+import type { ProcessDefinition } from '../model/model.ts';
+import type { PackageModel } from '../model/package-model.ts';
 import { CheckedProcess } from './checked-process.ts';
 import { expectations, type ChannelExpression, type ModelExpression } from './expression-use.ts';
 import { messageNames, PayloadTypes } from './payload-types.ts';

@@ -7,7 +7,7 @@
  *    what rests on the types of variables. Where variables of any name can be made, names say nothing.
  * U3 What is wrong whatever the variables are is an error everywhere.
  */
-import type { Finding } from '../../config/engine-error.ts';
+import type { Finding } from '../../base/engine-error.ts';
 import { checkExpression, type CheckScope, type FeelFinding } from '../feel/check/check-expression.ts';
 import type { KnownTypes } from '../feel/check/scope.ts';
 import { anyType, simple, unionOf, type StaticType } from '../feel/check/static-type.ts';
@@ -17,7 +17,7 @@ import {
   type MessageTrigger,
   type ProcessDefinition,
   type SourceDefinition,
-} from '../model.ts';
+} from '../model/model.ts';
 import { expectations, type ExpressionRole, type ModelExpression } from './expression-use.ts';
 import { messageNames, type PayloadTypes } from './payload-types.ts';
 import { variablesOf, type ProcessVariables } from './process-variables.ts';

@@ -4,7 +4,7 @@
  * A compiled expression is shared by all that have the same text, so it has no place. These are kept beside the model
  * while a package is compiled, and not after that.
  */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { Expectation } from '../feel/check/check-expression.ts';
 

@@ -1,8 +1,8 @@
 /** What is known of messages: the types of their payloads, by the schemas of their channels, and the names that they have. */
 import { openContext, anyType, type StaticType } from '../feel/check/static-type.ts';
-import type { SourceDefinition } from '../model.ts';
-import type { PackageModel } from '../package-model.ts';
-import { payloadTypeOf } from '../schema-types.ts';
+import type { SourceDefinition } from '../model/model.ts';
+import type { PackageModel } from '../model/package-model.ts';
+import { payloadTypeOf } from './schema-types.ts';
 
 /** Each schema is read once, for however many places. */
 export class PayloadTypes {

@@ -24,7 +24,7 @@ import {
   type ProcessDefinition,
   type ScriptTask,
   type ServiceTask,
-} from '../model.ts';
+} from '../model/model.ts';
 import type { PayloadTypes } from './payload-types.ts';
 
 export interface ProcessVariables {

@@ -1,3 +1,4 @@
+import { equals, isFeelNumber } from '../values/number.ts';
 /**
  * `=` and `is` of FEEL values.
  *
@@ -8,8 +9,7 @@
  *
  * Source: DMN 1.5, 10.3.2.15, table 53 (`=`); 10.3.2.2 and table 77 (`is`).
  */
-import { Temporal } from '../value.ts';
-import { equals, isFeelNumber } from './number.ts';
+import { Temporal } from '../values/value.ts';
 import { FeelFunction, FeelRange, type FeelContext, type FeelValue, type Run } from './runtime.ts';
 import { temporalUnits } from './temporal-units.ts';
 import { equalTemporals, isSameTemporal } from './temporal/compare.ts';

@@ -1,3 +1,4 @@
+import { compare, isFeelNumber } from '../values/number.ts';
 /**
  * `<` and `>` of FEEL values.
  *
@@ -6,8 +7,7 @@
  *
  * Source: DMN 1.5, 10.3.2.13, table 54.
  */
-import { Temporal } from '../value.ts';
-import { compare, isFeelNumber } from './number.ts';
+import { Temporal } from '../values/value.ts';
 import type { FeelValue, Run } from './runtime.ts';
 import { temporalUnits } from './temporal-units.ts';
 import { compareTemporals, type Order } from './temporal/compare.ts';

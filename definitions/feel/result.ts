@@ -1,3 +1,4 @@
+import { isFeelNumber } from '../values/number.ts';
 /**
  * What an expression gives, as a value that a variable can hold.
  *
@@ -5,10 +6,9 @@
  * R2 A range and a function are no values. What is in a result is looked at once for each time that it is there, and
  *    paid for.
  */
-import { Temporal, type Value } from '../value.ts';
+import { Temporal, type Value } from '../values/value.ts';
 import { characterUnits, type Meter } from './budget.ts';
 import { FeelEvaluationError } from './errors.ts';
-import { isFeelNumber } from './number.ts';
 import { FeelFunction, FeelRange, type FeelContext, type FeelValue } from './runtime.ts';
 import { isList } from './value-kind.ts';
 

@@ -4,9 +4,9 @@
  * C1 It never throws for bad input; every fault is a finding with its place in the YAML file.
  * C2 Faults of the notation come first: only a flow that could be read as a whole is compiled.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import { type BpmnOptions, type BpmnResult, compileDocument } from '../bpmn/compile.ts';
-import { DecisionDirectory } from '../decision-directory.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import { type BpmnOptions, type BpmnResult, compileDocument } from '../compile-bpmn.ts';
+import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { PackageFile } from '../package-file.ts';
 import { buildDocument } from './build/document.ts';
 import type { Flow } from './flow.ts';

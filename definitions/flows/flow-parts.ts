@@ -1,5 +1,5 @@
 /** The lists of steps inside a step, whatever they are for. */
-import type { Written } from '../written.ts';
+import type { Written } from '../xml/source-text.ts';
 import type { Step, Steps } from './flow.ts';
 
 export interface FlowPart {

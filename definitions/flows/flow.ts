@@ -1,3 +1,4 @@
+import type { Written } from '../xml/source-text.ts';
 /**
  * A flow: a process as a list of steps that is read from top to bottom (docs/flows.md).
  *
@@ -8,7 +9,6 @@
  * F3 Expressions are FEEL texts here, with or without `=`; they are compiled as those of BPMN files are.
  */
 import type { PlaceSource } from '../xml/translated-document.ts';
-import type { Written } from '../written.ts';
 
 export interface Flow {
   /** The id of the process. */

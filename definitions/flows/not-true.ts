@@ -1,6 +1,6 @@
 /** BPMN repeats while a condition holds, a flow until one does: each is the other turned round. */
 import { compileExpression, FeelSyntaxError } from '../feel.ts';
-import { joined, part, trimmed, type Written } from '../written.ts';
+import { joined, part, trimmed, type Written } from '../xml/source-text.ts';
 
 /** What is true unless `expression` is: what is not known to be true goes on. */
 export function notTrue(expression: Written): Written {

@@ -5,8 +5,8 @@
  *    inserted elsewhere. The one exception is a bare `end`, at which nothing ever waits: it is counted.
  * D2 Steps that come to the same id are refused, on the later one; no number is made up for it.
  */
-import type { Place } from '../../config/engine-error.ts';
-import type { Written } from '../written.ts';
+import type { Place } from '../../base/engine-error.ts';
+import type { Written } from '../xml/source-text.ts';
 import type { PlaceSource } from '../xml/translated-document.ts';
 import type { Handler, Start, Step, Trigger, WaitFirstStep } from './flow.ts';
 

@@ -6,7 +6,7 @@
  * H2 Errors come out of an activity by `q:throw`, from who works on it, and from inside it; escalations from inside
  *    alone. What fails otherwise fails the instance.
  */
-import type { Finding } from '../../config/engine-error.ts';
+import type { Finding } from '../../base/engine-error.ts';
 import {
   isActivity,
   type Activity,
@@ -14,7 +14,7 @@ import {
   type CatchDefinition,
   type FlowNode,
   type ProcessDefinition,
-} from '../model.ts';
+} from '../model/model.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { mayWait } from './waiting-nodes.ts';
 

@@ -4,11 +4,11 @@
  * What is over a ceiling of task policies is refused already (channels/task-policy.ts). Without the operator's
  * settings only what the package itself says is compared.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import { formatDuration } from '../../config/iso8601.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import type { FlowNode, ServiceTask } from '../model.ts';
-import type { ChannelDefinition, PackageModel } from '../package-model.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import { formatDuration } from '../../base/iso8601.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { FlowNode, ServiceTask } from '../model/model.ts';
+import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
 import { labelOf, warning, type LintCheck, type OperatorLimits } from './lint-check.ts';
 
 export const checkBudgets: LintCheck = (model, { operator }) => [

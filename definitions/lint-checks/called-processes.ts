@@ -1,6 +1,6 @@
 /** Which processes of a package take part in one instance, as far as the package shows it. */
-import type { CallActivity, ProcessDefinition } from '../model.ts';
-import type { PackageModel } from '../package-model.ts';
+import type { CallActivity, ProcessDefinition } from '../model/model.ts';
+import type { PackageModel } from '../model/package-model.ts';
 
 /**
  * The process, those that it calls, those that call it, and so on. Null: one of them may call a process that the

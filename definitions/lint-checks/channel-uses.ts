@@ -5,8 +5,8 @@ import {
   type ProcessDefinition,
   type SendDefinition,
   type SourceDefinition,
-} from '../model.ts';
-import type { PackageModel } from '../package-model.ts';
+} from '../model/model.ts';
+import type { PackageModel } from '../model/package-model.ts';
 import { constantOf } from './constant-values.ts';
 
 export interface ChannelUses {

@@ -1,5 +1,5 @@
 /** The codes of what lint finds in a package that compiles. All are warnings: nothing is refused for them. */
-import type { CodeRow, CodeTable } from '../../config/engine-error.ts';
+import type { CodeRow, CodeTable } from '../../base/engine-error.ts';
 
 /** Every row: lint alone says it, and a deployment takes the package all the same. */
 function row(meaning: string, remedy: string): CodeRow {

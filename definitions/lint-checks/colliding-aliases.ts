@@ -6,11 +6,11 @@
  * A2 A unique value is held by one instance of the module, whatever its process; so the same name in two processes
  *    means two kinds of things. Within one process it is one kind, however the process starts.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
-import { constantOf } from './constant-values.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { isActivity, type FlowNode, type ProcessDefinition } from '../model/model.ts';
 import { familyOf } from './called-processes.ts';
+import { constantOf } from './constant-values.ts';
 import { labelOf, warning, type LintCheck } from './lint-check.ts';
 import { registeredAliasesOf, type RegisteredAlias } from './registered-aliases.ts';
 import { writesOf } from './variable-writes.ts';

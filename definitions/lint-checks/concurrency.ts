@@ -11,7 +11,7 @@
  *
  * Source: the concurrency relation of Kovalyov and Esparza for free-choice nets, of which K3 needs only one half.
  */
-import type { FlowNode } from '../model.ts';
+import type { FlowNode } from '../model/model.ts';
 import { boundariesOf, flowsOf, linkTargetsOf, type ScopeGraph } from './scope-graph.ts';
 
 /** The relation takes room and time in the square of the places: so many take about half a second. */

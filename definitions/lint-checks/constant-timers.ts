@@ -1,9 +1,9 @@
+import type { Finding } from '../../base/engine-error.ts';
 /** Timers whose expression always gives the same value, and one that is no ISO-8601 time of their kind. */
-import { parseDuration, parseInstant, parseRepeatingInterval } from '../../config/iso8601.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import type { Finding } from '../../config/engine-error.ts';
-import type { FlowNode, TimerDefinition } from '../model.ts';
-import { Temporal, type Value } from '../value.ts';
+import { parseDuration, parseInstant, parseRepeatingInterval } from '../../base/iso8601.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { FlowNode, TimerDefinition } from '../model/model.ts';
+import { Temporal, type Value } from '../values/value.ts';
 import { constantOf } from './constant-values.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 

@@ -1,7 +1,7 @@
+import { TurnBudget, type CompiledExpression, type VariableLookup } from '../feel.ts';
 /** Expressions that give the same value whenever and wherever they are evaluated. */
 import { childExpressions, type Expression } from '../feel/ast.ts';
-import { TurnBudget, type CompiledExpression, type VariableLookup } from '../feel.ts';
-import type { Value } from '../value.ts';
+import type { Value } from '../values/value.ts';
 
 /** Built-in functions whose value is another at another time. */
 const changing: ReadonlySet<string> = new Set(['now', 'today', 'random number']);

@@ -5,8 +5,8 @@
  *    BPMN 2.0.2 §10.3 (sequence flow connections), §10.5.3.
  * N2 A boundary event without a flow is one everywhere; BPMN does not allow it. §10.5.4.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import type { FlowNode } from '../model.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import type { FlowNode } from '../model/model.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import {
   reachableFrom,

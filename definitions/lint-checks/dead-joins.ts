@@ -5,9 +5,9 @@
  *    them never have one together.
  * J2 What is dead only because another join is dead is not reported beside it, unless there are very many.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import type { ParallelGateway } from '../model.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { ParallelGateway } from '../model/model.ts';
 import { Concurrency } from './concurrency.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { scopesOf, type ScopeGraph } from './scope-graph.ts';

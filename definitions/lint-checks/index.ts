@@ -4,9 +4,9 @@
  * L1 A check says only what it is sure of: a correct model has no findings.
  * L2 All are warnings, and each says what to do. A deployment neither runs these checks nor logs what they find.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import type { ProcessDefinition } from '../model.ts';
-import type { PackageModel } from '../package-model.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import type { ProcessDefinition } from '../model/model.ts';
+import type { PackageModel } from '../model/package-model.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
 import { checkAliases } from './colliding-aliases.ts';

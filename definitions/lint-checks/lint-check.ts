@@ -1,8 +1,8 @@
 /** What every check of this folder is: a function of the compiled package that says only what it is sure of. */
-import type { Finding, Place } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import type { FlowNode, ProcessDefinition } from '../model.ts';
-import type { PackageModel } from '../package-model.ts';
+import type { Finding, Place } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { FlowNode, ProcessDefinition } from '../model/model.ts';
+import type { PackageModel } from '../model/package-model.ts';
 import type { LintCode } from './codes.ts';
 
 /** What the operator of the engine that the package is meant for has set. */

@@ -9,12 +9,13 @@
  * W3 An alias has a value at a wait when its expression gives one, or when the instance has registered one before
  *    under that name.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { PayloadTypes } from '../expression-check/payload-types.ts';
 import { variablesOf } from '../expression-check/process-variables.ts';
-import type { AliasDefinition, ProcessDefinition } from '../model.ts';
-import type { PackageModel } from '../package-model.ts';
+import type { AliasDefinition, ProcessDefinition } from '../model/model.ts';
+import type { PackageModel } from '../model/package-model.ts';
+import { familyOf } from './called-processes.ts';
 import {
   channelUsesOf,
   messageWaitsOf,
@@ -22,7 +23,6 @@ import {
   type ChannelUses,
   type MessageWait,
 } from './channel-uses.ts';
-import { familyOf } from './called-processes.ts';
 import { valueOfNothing } from './constant-values.ts';
 import { labelOf, warning, type LintCheck } from './lint-check.ts';
 import { registeredAliasesOf } from './registered-aliases.ts';

@@ -1,11 +1,11 @@
+import type { Finding } from '../../base/engine-error.ts';
 /**
  * Flow nodes that fail when no condition of their outgoing flows holds.
  *
  * One whose conditions leave nothing out needs no default (exhaustive-conditions.ts). BPMN 2.0.2 §10.6.2, §13.3.1.
  */
-import { quoteText } from '../../config/quote-text.ts';
-import type { Finding } from '../../config/engine-error.ts';
-import type { FlowNode, ProcessDefinition } from '../model.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { FlowNode, ProcessDefinition } from '../model/model.ts';
 import { isExhaustive } from './exhaustive-conditions.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf } from './scope-graph.ts';

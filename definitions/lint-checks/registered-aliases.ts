@@ -5,7 +5,7 @@ import {
   type AliasDefinition,
   type FlowNode,
   type ProcessDefinition,
-} from '../model.ts';
+} from '../model/model.ts';
 
 export interface RegisteredAlias {
   readonly node: FlowNode;

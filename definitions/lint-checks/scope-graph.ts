@@ -5,7 +5,7 @@
  * G2 A boundary event follows its activity, a catching link event what throws to it.
  * G3 Compensation activities and event sub-processes have no place in it: no flow leads to them or from them.
  */
-import { isActivity, type FlowNode, type ProcessDefinition, type SequenceFlow } from '../model.ts';
+import { isActivity, type FlowNode, type ProcessDefinition, type SequenceFlow } from '../model/model.ts';
 
 export interface ScopeGraph {
   readonly process: ProcessDefinition;

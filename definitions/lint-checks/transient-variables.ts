@@ -4,9 +4,9 @@
  * Reported only when no turn that reads it can have written it before (turn-graph.ts, T3). A name that is local
  * anywhere is left alone: it may be another variable.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { isActivity, type FlowNode, type ProcessDefinition } from '../model/model.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf } from './scope-graph.ts';
 import { done, entering, TurnGraph, type Moment, type TurnStart } from './turn-graph.ts';

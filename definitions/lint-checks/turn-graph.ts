@@ -13,7 +13,7 @@ import {
   type FlowNode,
   type ProcessDefinition,
   type SubProcess,
-} from '../model.ts';
+} from '../model/model.ts';
 import { flowsOf, linkTargetsOf } from './scope-graph.ts';
 import { mayWait } from './waiting-nodes.ts';
 

@@ -8,8 +8,8 @@
  * B3 A race is meant: where something behind the gateway ends the scope, or may be seen by an event that does,
  *    the later branch is given up.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import type { ConditionalGateway, FlowNode, ProcessDefinition, SubProcess } from '../model.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import type { ConditionalGateway, FlowNode, ProcessDefinition, SubProcess } from '../model/model.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf, reachableFrom, scopesOf, successorsOf, thatReach, type ScopeGraph } from './scope-graph.ts';
 

@@ -3,7 +3,7 @@
  *
  * Where the data say to which channel is sent, any channel that takes messages out may be meant.
  */
-import { quoteText } from '../../config/quote-text.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { channelUsesOf } from './channel-uses.ts';
 import { warning, type LintCheck } from './lint-check.ts';
 

@@ -5,9 +5,14 @@
  *    message or an answer must go somewhere.
  * U2 A variable that may be passed on with all the others, seen by a person, or taken by a process that calls, is read.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import { isActivity, type FlowNode, type ProcessDefinition, type VariableDeclaration } from '../model.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import {
+  isActivity,
+  type FlowNode,
+  type ProcessDefinition,
+  type VariableDeclaration,
+} from '../model/model.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { namesReadIn, readsAll } from './variable-reads.ts';
 import { localsOf, writesOf } from './variable-writes.ts';

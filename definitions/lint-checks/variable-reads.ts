@@ -5,7 +5,7 @@
  *    variables, or shows them to somebody, is whole.
  */
 import type { CompiledExpression } from '../feel.ts';
-import { isActivity, type FlowNode, type ProcessDefinition } from '../model.ts';
+import { isActivity, type FlowNode, type ProcessDefinition } from '../model/model.ts';
 import { sendsOf } from './channel-uses.ts';
 
 /** All expressions in a part of a model. */

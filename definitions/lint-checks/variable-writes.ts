@@ -12,7 +12,7 @@ import {
   type CatchDefinition,
   type DataMapping,
   type FlowNode,
-} from '../model.ts';
+} from '../model/model.ts';
 
 export interface Writes {
   /** Before the node's own work: data inputs, and what a loop counts. */

@@ -1,5 +1,5 @@
 /** Where a token can come to rest, so that the turn ends. */
-import type { FlowNode } from '../model.ts';
+import type { FlowNode } from '../model/model.ts';
 
 /** Whether a token may wait at the node: for somebody, for a time, for other tokens or for what is inside. */
 export function mayWait(node: FlowNode): boolean {

@@ -1,9 +1,9 @@
 /** Holds a scenario against the package: what it does not have, or what a channel is not, cannot happen in it. */
-import type { Place } from '../../config/engine-error.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import { nearestName } from '../nearest-name.ts';
-import type { ProcessDefinition } from '../model.ts';
-import type { PackageModel } from '../package-model.ts';
+import type { Place } from '../../base/engine-error.ts';
+import { nearestName } from '../../base/nearest-name.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { ProcessDefinition } from '../model/model.ts';
+import type { PackageModel } from '../model/package-model.ts';
 import type { ScenarioCode } from './codes.ts';
 import type { Answer, Expected, InstanceExpectations, Scenario, ScenarioStep } from './scenario.ts';
 

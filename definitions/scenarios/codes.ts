@@ -1,5 +1,5 @@
 /** The codes of scenario files, and of what a scenario finds when it runs. */
-import type { CodeTable } from '../../config/engine-error.ts';
+import type { CodeTable } from '../../base/engine-error.ts';
 
 const refused = { httpStatus: 422, retry: 'after-change' } as const;
 

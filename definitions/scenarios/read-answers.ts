@@ -1,9 +1,9 @@
-/** `workers:`, what is answered on each channel: one answer for all, or a list that is used up in order. */
-import { parseDuration } from '../../config/iso8601.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import type { CompiledExpression } from '../feel.ts';
-import type { YamlEntry } from '../yaml-reader.ts';
 import { isSeq } from 'yaml';
+/** `workers:`, what is answered on each channel: one answer for all, or a list that is used up in order. */
+import { parseDuration } from '../../base/iso8601.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { CompiledExpression } from '../feel.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
 import { refuseTogether } from './read-steps.ts';
 import type { Answer, AnswerOutcome, AnswerResult, BpmnErrorOutcome, ChannelAnswers } from './scenario.ts';

@@ -1,7 +1,7 @@
 /** `expect:`, what must be true in the end. */
-import type { Place } from '../../config/engine-error.ts';
-import type { Value } from '../value.ts';
-import type { YamlEntry } from '../yaml-reader.ts';
+import type { Place } from '../../base/engine-error.ts';
+import type { Value } from '../values/value.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
 import { refuseTogether, requireText } from './read-steps.ts';
 import {

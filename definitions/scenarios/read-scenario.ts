@@ -4,12 +4,12 @@
  * S1 Every fault of a file is found, with line and column; a file with one yields no scenario.
  * S2 A name that the package does not have is a fault of the scenario, found before anything runs.
  */
-import type { Finding } from '../../config/engine-error.ts';
-import { parseInstant } from '../../config/iso8601.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import { SCENARIOS_FOLDER } from '../identity.ts';
-import type { PackageFile, PackageModel } from '../package-model.ts';
-import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml-reader.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import { parseInstant } from '../../base/iso8601.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { PackageFile, PackageModel } from '../model/package-model.ts';
+import { SCENARIOS_FOLDER } from '../package/identity.ts';
+import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { checkNames } from './check-names.ts';
 import type { ScenarioCode } from './codes.ts';
 import { readAnswers } from './read-answers.ts';

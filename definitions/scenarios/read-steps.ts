@@ -1,7 +1,7 @@
 /** What comes in, and how time passes: `start`, `signal` and `send` at the top, then `later` in order. */
-import { parseDuration } from '../../config/iso8601.ts';
-import { quoteText } from '../../config/quote-text.ts';
-import type { YamlEntry } from '../yaml-reader.ts';
+import { parseDuration } from '../../base/iso8601.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { YamlEntry } from '../yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
 import type { AfterStep, CompleteStep, ScenarioStep, SendStep, SignalStep, StartStep } from './scenario.ts';
 import { contextOf, entriesOf, textsOf, valueOf } from './yaml-values.ts';

@@ -1,7 +1,7 @@
 /** A scenario as it was written: what comes in, what workers answer, what must be true in the end. */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../feel.ts';
-import type { Context, Value } from '../value.ts';
+import type { Context, Value } from '../values/value.ts';
 
 export interface Scenario {
   /** The path inside the package. */

@@ -6,10 +6,10 @@
  */
 import { isMap, isScalar, isSeq } from 'yaml';
 import type { ParsedNode, Scalar } from 'yaml';
-import { quoteText } from '../../config/quote-text.ts';
-import { parseExactJsonText } from '../exact-json.ts';
-import { isContext, type Context, type Value } from '../value.ts';
-import { YamlEntry, type YamlFile } from '../yaml-reader.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { parseExactJsonText } from '../values/exact-json.ts';
+import { isContext, type Context, type Value } from '../values/value.ts';
+import { YamlEntry, type YamlFile } from '../yaml/reader.ts';
 
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
 

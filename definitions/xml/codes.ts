@@ -1,5 +1,5 @@
 /** Error codes of the XML layer. All of them are found at deploy time; nothing was changed or started. */
-import type { CodeTable } from '../../config/engine-error.ts';
+import type { CodeTable } from '../../base/engine-error.ts';
 
 const refused = { httpStatus: 422, retry: 'after-change' } as const;
 

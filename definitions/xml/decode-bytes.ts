@@ -4,10 +4,10 @@
  * B1 A file decodes exactly or is refused: no replacement characters, no guessed encodings.
  * B2 The text has no byte order mark and every line ends in `\n`, as XML 1.0 §2.11 prescribes.
  */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
+import type { XmlCode } from './codes.ts';
 import { LineIndex } from './line-index.ts';
 import { shown } from './shown.ts';
-import type { XmlCode } from './codes.ts';
 
 export interface XmlFault {
   readonly code: XmlCode;

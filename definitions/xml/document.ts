@@ -1,7 +1,7 @@
 /**
  * An XML document as a tree with namespaces resolved, and the exact place of everything in it.
  */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import { decodeAttribute, decodeText, rawIndex } from './entities.ts';
 import type { LineIndex } from './line-index.ts';
 

@@ -3,7 +3,7 @@
  *
  * M1 Every element and attribute has an origin. What has none is said to be at the beginning of the file.
  */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from './document.ts';
 import type { Origins } from './translated-document.ts';
 

@@ -6,9 +6,9 @@
  * X3 Prefixes carry no meaning: every name is a namespace and a local name.
  */
 import type * as FastXml from 'fast-xml-parser';
-import type { Finding } from '../../config/engine-error.ts';
-import { interned } from '../../config/interned.ts';
-import { commonJs } from '../../config/load-package.ts';
+import type { Finding } from '../../base/engine-error.ts';
+import { interned } from '../../base/interned.ts';
+import { commonJs } from '../../base/load-package.ts';
 import type { PackageFile } from '../package-file.ts';
 import { xmlBounds } from './bounds.ts';
 import { decodeXmlBytes, type XmlFault } from './decode-bytes.ts';

@@ -4,7 +4,7 @@
  * T1 A part without an origin of its own is one of the base document, or a copy that keeps the base's name and offset.
  * T2 Every place is one of the base: nobody is told of an element that is not in the file.
  */
-import type { Place } from '../../config/engine-error.ts';
+import type { Place } from '../../base/engine-error.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from './document.ts';
 
 /** Where something stands in the author's file. */

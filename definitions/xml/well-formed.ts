@@ -7,12 +7,12 @@
  * W3 The bounds hold before any tree is built, so a hostile file costs one linear scan.
  */
 import type * as Saxes from 'saxes';
-import { commonJs } from '../../config/load-package.ts';
+import { commonJs } from '../../base/load-package.ts';
 import { xmlBounds } from './bounds.ts';
-import { shown } from './shown.ts';
 import type { XmlCode } from './codes.ts';
-import type { LineIndex } from './line-index.ts';
 import type { XmlFault } from './decode-bytes.ts';
+import type { LineIndex } from './line-index.ts';
+import { shown } from './shown.ts';
 
 const { SaxesParser } = commonJs('saxes') as typeof Saxes;
 

@@ -1,3 +1,4 @@
+import { assertNever, InvariantError } from '../../base/invariant-error.ts';
 /**
  * The pure core: one stimulus for one instance, from quiescent point to quiescent point.
  *
@@ -7,7 +8,7 @@
  *    What throws (InvariantError) is a bug, or a snapshot that does not belong to the process.
  * A4 Which parts were given changes nothing but whether the answer is `incomplete`.
  */
-import type { ProcessDefinition } from '../../definitions/model.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   cancel,
   completeAdHoc,
@@ -22,16 +23,15 @@ import {
   setVariables,
   signalInstance,
 } from './apply-stimulus.ts';
-import type { AdvanceResult } from './effect.ts';
-import { ElementFailure } from './element-failure.ts';
-import { NeedsParts, NeedsRecord } from './incomplete.ts';
-import { assertNever, InvariantError } from './invariant-error.ts';
-import type { Snapshot } from './snapshot.ts';
-import { migrate } from './migrate.ts';
+import { migrate } from './migration/migrate.ts';
 import { moveTokens } from './move.ts';
 import { startInstance } from './start.ts';
-import { Step } from './step.ts';
-import type { AdvanceContext, Stimulus } from './stimulus.ts';
+import type { AdvanceResult } from './state/effect.ts';
+import { ElementFailure } from './state/element-failure.ts';
+import { NeedsParts, NeedsRecord } from './state/incomplete.ts';
+import type { Snapshot } from './state/snapshot.ts';
+import { Step } from './state/step.ts';
+import type { AdvanceContext, Stimulus } from './state/stimulus.ts';
 
 /**
  * Applies the stimulus to the instance and runs it until it waits or has ended.

@@ -1,28 +1,28 @@
+import { InvariantError } from '../../base/invariant-error.ts';
 /**
  * What each stimulus does to an instance that exists. Each function first asks whether it fits the
  * snapshot, and only then begins to change anything: a refusal has touched nothing.
  */
-import type { FlowNode } from '../../definitions/model.ts';
-import type { Context } from '../../definitions/value.ts';
-import { adHocAt } from './ad-hoc.ts';
-import { auditMessage, auditText, auditVariables, messageFacts } from './audit.ts';
-import { throwBpmnError } from './bpmn-error.ts';
-import { failAttempt, isOfDeadAttempt } from './call-attempts.ts';
-import { failTerminalCall, startAttempt, timeOutCall } from './call.ts';
-import type { CoreCode } from './codes.ts';
-import { findCall, findWait, isSpentKey } from './correlation.ts';
-import type { AdvanceResult } from './effect.ts';
+import type { FlowNode } from '../../definitions/model/model.ts';
+import type { Context } from '../../definitions/values/value.ts';
+import { auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
+import { findCall, findWait, isSpentKey } from './data/correlation.ts';
+import { assignAll } from './data/scope-variables.ts';
 import { attempt, runToQuiescence } from './execute.ts';
-import { removeTokensOf } from './interrupt.ts';
-import { InvariantError } from './invariant-error.ts';
-import type { LiveScope, LiveToken } from './live-state.ts';
-import { messageOccurs, personDecides, timerOccurs } from './occurrences.ts';
-import { assignAll } from './scope-variables.ts';
-import { receiveSignal } from './signals.ts';
-import type { CallAttempt, Snapshot, Wait } from './snapshot.ts';
-import type { Step } from './step.ts';
-import type { Stimulus } from './stimulus.ts';
-import { endScope } from './token-flow.ts';
+import { adHocAt } from './semantics/ad-hoc.ts';
+import { throwBpmnError } from './semantics/bpmn-error.ts';
+import { failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
+import { failTerminalCall, startAttempt, timeOutCall } from './semantics/call.ts';
+import { removeTokensOf } from './semantics/interrupt.ts';
+import { messageOccurs, personDecides, timerOccurs } from './semantics/occurrences.ts';
+import { receiveSignal } from './semantics/signals.ts';
+import { endScope } from './semantics/token-flow.ts';
+import type { CoreCode } from './state/codes.ts';
+import type { AdvanceResult } from './state/effect.ts';
+import type { LiveScope, LiveToken } from './state/live-state.ts';
+import type { CallAttempt, Snapshot, Wait } from './state/snapshot.ts';
+import type { Step } from './state/step.ts';
+import type { Stimulus } from './state/stimulus.ts';
 
 export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { readonly kind: Kind }>;
 

@@ -8,24 +8,24 @@
  *    retried or cancelled.
  * E4 Conditions are looked at, and joins that wait for what can still come are asked, only at rest.
  */
-import { isActivity, type FlowNode } from '../../definitions/model.ts';
-import { leavesAdHoc } from './ad-hoc.ts';
+import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import type { Behaviour, Entered } from './behaviour/behaviour.ts';
 import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
-import type { CoreCode } from './codes.ts';
-import { keepActivity } from './compensation-records.ts';
-import { ConditionWatch } from './conditions.ts';
-import { giveOutputs, setOutputs, takeInputs } from './data-mappings.ts';
-import { ElementFailure } from './element-failure.ts';
-import { armBoundaryEvents } from './event-waits.ts';
-import { removeInside } from './interrupt.ts';
-import { fireJoin } from './joins.ts';
-import { isRun, type LiveToken } from './live-state.ts';
-import { beginRuns, endRun } from './loops.ts';
-import { hasFrames } from './loop-facts.ts';
-import type { Step } from './step.ts';
-import { endToken } from './token-flow.ts';
+import { giveOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
+import { leavesAdHoc } from './semantics/ad-hoc.ts';
+import { keepActivity } from './semantics/compensation-records.ts';
+import { ConditionWatch } from './semantics/conditions.ts';
+import { armBoundaryEvents } from './semantics/event-waits.ts';
+import { removeInside } from './semantics/interrupt.ts';
+import { fireJoin } from './semantics/joins.ts';
+import { beginRuns, endRun } from './semantics/loops.ts';
+import { endToken } from './semantics/token-flow.ts';
+import type { CoreCode } from './state/codes.ts';
+import { ElementFailure } from './state/element-failure.ts';
+import { isRun, type LiveToken } from './state/live-state.ts';
+import { hasFrames } from './state/loop-facts.ts';
+import type { Step } from './state/step.ts';
 
 /** Flow nodes that a turn may execute. A guess: far above a sensible model, and some tens of milliseconds. */
 export const STEP_LIMIT = 10_000;

@@ -6,16 +6,16 @@
  * V3 A token stays in its scope, and begins at the target as if it had come over a sequence flow.
  * V4 The instance is failed afterwards if and only if something in it still is.
  */
-import { isActivity, type FlowNode } from '../../definitions/model.ts';
-import { auditVariables } from './audit.ts';
+import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
-import type { CoreCode } from './codes.ts';
-import type { AdvanceResult } from './effect.ts';
-import { removeInside } from './interrupt.ts';
-import { isRun, removeJoining, type LiveScope, type LiveToken } from './live-state.ts';
-import { assignAll } from './scope-variables.ts';
-import type { Step } from './step.ts';
-import type { Move, Stimulus } from './stimulus.ts';
+import { auditVariables } from './data/audit.ts';
+import { assignAll } from './data/scope-variables.ts';
+import { removeInside } from './semantics/interrupt.ts';
+import type { CoreCode } from './state/codes.ts';
+import type { AdvanceResult } from './state/effect.ts';
+import { isRun, removeJoining, type LiveScope, type LiveToken } from './state/live-state.ts';
+import type { Step } from './state/step.ts';
+import type { Move, Stimulus } from './state/stimulus.ts';
 
 interface Planned {
   readonly token: LiveToken;

@@ -1,19 +1,24 @@
+import { InvariantError } from '../../base/invariant-error.ts';
 /** The first turn of an instance: its root scope, its variables, and where its tokens begin. */
-import type { CatchDefinition, FlowNode, ProcessDefinition, StartEvent } from '../../definitions/model.ts';
-import { isContext, mergeContext, setProperty, type Context } from '../../definitions/value.ts';
-import { evaluateAliases, registerAliases } from './aliases.ts';
-import { auditMessage, messageFacts } from './audit.ts';
+import type {
+  CatchDefinition,
+  FlowNode,
+  ProcessDefinition,
+  StartEvent,
+} from '../../definitions/model/model.ts';
+import { isContext, mergeContext, setProperty, type Context } from '../../definitions/values/value.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
-import { sourceOf } from './correlation.ts';
-import type { AdvanceResult } from './effect.ts';
-import { ElementFailure } from './element-failure.ts';
-import { armEventSubProcesses } from './event-waits.ts';
-import { InvariantError } from './invariant-error.ts';
-import type { LiveToken } from './live-state.ts';
-import { takePayload } from './occurrences.ts';
-import type { Snapshot } from './snapshot.ts';
-import { Step } from './step.ts';
-import type { AdvanceContext } from './stimulus.ts';
+import { evaluateAliases, registerAliases } from './data/aliases.ts';
+import { auditMessage, messageFacts } from './data/audit.ts';
+import { sourceOf } from './data/correlation.ts';
+import { armEventSubProcesses } from './semantics/event-waits.ts';
+import { takePayload } from './semantics/occurrences.ts';
+import type { AdvanceResult } from './state/effect.ts';
+import { ElementFailure } from './state/element-failure.ts';
+import type { LiveToken } from './state/live-state.ts';
+import type { Snapshot } from './state/snapshot.ts';
+import { Step } from './state/step.ts';
+import type { AdvanceContext } from './state/stimulus.ts';
 
 /**
  * Creates the root scope with its variables and a token where the instance starts.

@@ -1,4 +1,4 @@
-import type { CodeTable } from '../../config/engine-error.ts';
+import type { CodeTable } from '../../base/engine-error.ts';
 
 export const deploymentCodes = {
   'SUTRA.DEPLOYMENT.INVALID': {

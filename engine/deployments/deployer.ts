@@ -6,13 +6,13 @@
  *    active.
  * Y3 At most one deployment of a (tenant, module) is active; the others drain.
  */
-import { EngineError, type Finding } from '../../config/engine-error.ts';
-import type { ProcessDefinition } from '../../definitions/model.ts';
-import type { PackageFile, PackageModel } from '../../definitions/package-model.ts';
-import { compilePackage, type TaskCeilings } from '../../definitions/package.ts';
-import type { Log } from '../observe.ts';
-import type { Database } from '../store/database.ts';
+import { EngineError, type Finding } from '../../base/engine-error.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import { compilePackage, type TaskCeilings } from '../../definitions/package/package.ts';
 import { activateDeployment, drainDeployment, insertDeployment } from '../store/deployments.ts';
+import type { Database } from '../store/driver/database.ts';
+import type { Log } from '../telemetry/observe.ts';
 import type { DeploymentRegistry } from './registry.ts';
 import { startTriggersOf } from './start-points.ts';
 

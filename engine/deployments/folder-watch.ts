@@ -11,12 +11,12 @@
  */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { EngineError } from '../../config/engine-error.ts';
-import { packageIdOf } from '../../definitions/package.ts';
-import { readPackageFolder } from '../../definitions/package-folder.ts';
-import { packageLimits } from '../../definitions/package-layout.ts';
-import type { Log } from '../observe.ts';
-import type { Service } from '../transport.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { readPackageFolder } from '../../definitions/package/folder.ts';
+import { packageLimits } from '../../definitions/package/layout.ts';
+import { packageIdOf } from '../../definitions/package/package.ts';
+import type { Service } from '../ports/service.ts';
+import type { Log } from '../telemetry/observe.ts';
 import type { DeploymentCode } from './codes.ts';
 import type { Deployer } from './deployer.ts';
 import { compareVersions } from './version-order.ts';

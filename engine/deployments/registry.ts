@@ -9,18 +9,19 @@
  *    while whether something of it is there all the same, and has it drain again.
  */
 import { performance } from 'node:perf_hooks';
-import { EngineError } from '../../config/engine-error.ts';
-import type { PackageModel } from '../../definitions/package-model.ts';
-import { compilePackage } from '../../definitions/package.ts';
-import type { Log } from '../observe.ts';
-import type { Database } from '../store/database.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { compilePackage } from '../../definitions/package/package.ts';
+import type { Service } from '../ports/service.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
 import {
   listLiveDeployments,
   readDeploymentFiles,
   reopenDeployments,
   retireDeployments,
 } from '../store/deployments.ts';
-import type { Service, StatementRunner } from '../transport.ts';
+import type { Database } from '../store/driver/database.ts';
+import type { Log } from '../telemetry/observe.ts';
 import { buildRoutingTable, type ChannelRoute, type LiveDeployment, type RoutingTable } from './routing.ts';
 
 export interface RegistryOptions {
@@ -41,7 +42,7 @@ const maxRetiredModels = 64;
 /**
  * For how long after a retirement late starts are looked for, in one statement a poll. Turns that were routed
  * before this replica heard of it commit within seconds, or within the time that a statement may take; this is
- * above both. What comes later still is found by the sweep of `engine/clock/retention.ts`.
+ * above both. What comes later still is found by the sweep of `engine/scheduler/retention.ts`.
  */
 const lateStartsMs = 60_000;
 

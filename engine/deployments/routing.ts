@@ -1,3 +1,4 @@
+import { getOrAdd } from '../../base/get-or-add.ts';
 /**
  * Where messages of each channel go: computed once whenever the set of live deployments changes.
  *
@@ -11,10 +12,9 @@ import {
   type FlowNode,
   type ProcessDefinition,
   type SourceDefinition,
-} from '../../definitions/model.ts';
-import type { ChannelDefinition, PackageModel } from '../../definitions/package-model.ts';
-import { takesMessageType } from '../core/correlation.ts';
-import { getOrAdd } from '../primitives/get-or-add.ts';
+} from '../../definitions/model/model.ts';
+import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
+import { takesMessageType } from '../core/data/correlation.ts';
 
 export interface LiveDeployment {
   readonly id: string;

@@ -2,10 +2,10 @@
  * What starts instances beside messages: timers, signals, conditions, and a process's id. Pure functions over
  * what is deployed. BPMN 2.0.2 §13.2.
  */
-import { EngineError } from '../../config/engine-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../../definitions/feel.ts';
-import { startPointsOf, type CatchDefinition, type StartPoint } from '../../definitions/model.ts';
-import type { PackageModel } from '../../definitions/package-model.ts';
+import { startPointsOf, type CatchDefinition, type StartPoint } from '../../definitions/model/model.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { StartTriggersAt } from '../store/deployments.ts';
 import type { LiveDeployment } from './routing.ts';
 import { firstTimes } from './start-timer-times.ts';

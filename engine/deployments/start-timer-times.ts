@@ -4,13 +4,13 @@
  * T1 What is written in the model was checked when it was compiled; only an expression can be wrong here.
  * T2 Times that have passed while no engine ran come once, and all of them count.
  */
-import { EngineError } from '../../config/engine-error.ts';
-import { parseDuration, parseInstant, parseRepeatingInterval } from '../../config/iso8601.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { parseDuration, parseInstant, parseRepeatingInterval } from '../../base/iso8601.ts';
 import { TurnBudget, type CompiledExpression } from '../../definitions/feel.ts';
-import type { RepeatingInterval, TimerDefinition } from '../../definitions/model.ts';
-import { Temporal, type Value } from '../../definitions/value.ts';
-import { kindOf } from '../core/evaluate.ts';
-import type { StartTimerTimes } from '../store/start-timers.ts';
+import type { RepeatingInterval, TimerDefinition } from '../../definitions/model/model.ts';
+import { Temporal, type Value } from '../../definitions/values/value.ts';
+import { kindOf } from '../core/data/evaluate.ts';
+import type { StartTimerTimes } from '../store/triggers/start-timers.ts';
 
 /** The last millisecond of the year 9999: later ones have no four-digit ISO form. */
 const LAST_DUE_AT_MS = 253_402_300_799_999;

@@ -2,18 +2,18 @@
  * Where a worker's result goes, decided under the task's lock: to the call that waits for it, or, for a
  * task that came from a send, wherever a message on that channel goes. Source: protocol §3, §8.
  */
-import { EngineError } from '../../config/engine-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { InvariantError } from '../../base/invariant-error.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
-import { InvariantError } from '../core/invariant-error.ts';
+import { decodeVariables, type DecodedChannel } from '../codec/codec.ts';
+import { decodeMessage } from '../codec/decode.ts';
+import { withKey } from '../codec/dedup.ts';
+import type { PayloadValidator } from '../codec/validate.ts';
+import type { CompletionPlan, PlanCompletion } from '../commit/triage.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
-import { decodeVariables, type DecodedChannel } from './codec.ts';
-import type { TaskForCompletion } from '../store/external-tasks-settle.ts';
-import type { CallBpmnError, InstanceTarget } from './turn.ts';
-import type { CompletionPlan, PlanCompletion } from './turn-sorting.ts';
-import { decodeMessage } from './decode.ts';
-import { withKey } from './dedup.ts';
-import { planMessage, startsOf } from './route.ts';
-import type { PayloadValidator } from './validate.ts';
+import type { TaskForCompletion } from '../store/tasks/settle.ts';
+import { planMessage, startsOf } from '../turns/message-targets.ts';
+import type { CallBpmnError, InstanceTarget } from '../turns/turn.ts';
 
 export function planCompletion(
   deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel'>,

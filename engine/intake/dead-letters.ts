@@ -6,23 +6,23 @@
  * K2 A letter goes in the commit of the turn that it became; two replays of it at once are one turn and one `NOT_FOUND`.
  * K3 A replay that is refused for good leaves the letter with that reason; one that may succeed later changes nothing.
  */
-import { EngineError } from '../../config/engine-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
-import { parseWithValues } from '../../definitions/value-codec.ts';
-import type { Value } from '../../definitions/value.ts';
+import { parseWithValues } from '../../definitions/values/value-codec.ts';
+import type { Value } from '../../definitions/values/value.ts';
+import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import { sameStart } from '../deployments/start-points.ts';
-import type { Log, Meter } from '../observe.ts';
-import type { Database } from '../store/database.ts';
+import type { InboundDelivery } from '../ports/transport.ts';
 import { insertDeadLetters, refuseDeadLetter } from '../store/dead-letters.ts';
-import { readDeadLetter, type DeadLetterRow } from '../store/operate-dead-letters.ts';
-import type { InboundDelivery } from '../transport.ts';
-import { isMessageForGood, keyOfRefused, messageLetter, reasonOf } from './dead-letter.ts';
+import type { Database } from '../store/driver/database.ts';
+import { readDeadLetter, type DeadLetterRow } from '../store/queries/dead-letters.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+import { isMessageForGood, keyOfRefused, messageLetter, reasonOf } from '../turns/dead-letter.ts';
+import { busyError } from '../turns/turn-answers.ts';
+import type { SubmitTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 import { DeadLetterReport } from './dead-letter-report.ts';
-import type { LetterCounts } from './dead-letter-settlements.ts';
 import { startOf, startTarget } from './process-starts.ts';
-import { busyError } from './turn-answers.ts';
-import type { SubmitTurn, TurnAnswer, TurnRequest } from './turn.ts';
 
 export interface DeadLettersOptions {
   readonly database: Database;

@@ -2,12 +2,12 @@
  * Commands to one instance, each a turn. All resolve once committed, with what the instance became.
  * @throws EngineError SUTRA.INSTANCE.NOT_FOUND, SUTRA.INTAKE.INSTANCE_BUSY, or the core's refusal, from each.
  */
-import { EngineError } from '../../config/engine-error.ts';
-import type { Context } from '../../definitions/value.ts';
-import type { Move, Stimulus } from '../core/stimulus.ts';
-import { busyError, instanceTarget } from './turn-answers.ts';
-import { previewOf, type TurnPreview } from './turn-preview.ts';
-import type { InstanceAfterTurn, SubmitTurn, TurnAnswer, TurnRequest } from './turn.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { Context } from '../../definitions/values/value.ts';
+import type { Move, Stimulus } from '../core/state/stimulus.ts';
+import { busyError, instanceTarget } from '../turns/turn-answers.ts';
+import { previewOf, type TurnPreview } from '../turns/turn-preview.ts';
+import type { InstanceAfterTurn, SubmitTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 
 export class InstanceCommands {
   readonly #submit: SubmitTurn;

@@ -1,3 +1,5 @@
+import type { Service } from '../ports/service.ts';
+import type { InstanceOutcome } from '../ports/transport.ts';
 /**
  * Requests that are held until their instance replies, ends or fails.
  *
@@ -6,12 +8,11 @@
  * H3 A watch ends: by its outcome, by its hold time, by its client's leaving, or by `stop`. After `stop`
  *    none begins: the turns that are still to commit must not hold their requests.
  */
-import type { Database } from '../store/database.ts';
-import { readInstanceStates, type InstanceState } from '../store/turn-instances.ts';
-import type { Log } from '../observe.ts';
-import type { InstanceOutcome, Service } from '../transport.ts';
-import type { StoredReply } from '../store/turn-inbox.ts';
-import type { InstanceAfterTurn } from './turn.ts';
+import type { Database } from '../store/driver/database.ts';
+import type { StoredReply } from '../store/instances/inbox.ts';
+import { readInstanceStates, type InstanceState } from '../store/instances/instances.ts';
+import type { Log } from '../telemetry/observe.ts';
+import type { InstanceAfterTurn } from '../turns/turn.ts';
 
 /** A reply on another replica is seen this late at most; one statement a poll, none when idle. */
 const pollMs = 250;

@@ -6,49 +6,58 @@
  * N2 A refused message leaves nothing behind but a dead letter, if its channel keeps them; a duplicate runs nothing
  *    and is answered as the first was.
  */
-import { EngineError } from '../../config/engine-error.ts';
-import { TurnBudget } from '../../definitions/feel.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
+import { TurnBudget } from '../../definitions/feel.ts';
+import { decodeMessage } from '../codec/decode.ts';
+import { dedupKeyOf, withKey } from '../codec/dedup.ts';
+import { PayloadValidator } from '../codec/validate.ts';
+import { runBatch } from '../commit/batch.ts';
+import { LargeValues } from '../commit/read/large-values.ts';
+import { RememberedRows } from '../commit/read/row-cache.ts';
+import { outboxRows } from '../commit/write/outbox-row.ts';
+import type { DirectSinks } from '../commit/write/outgoing.ts';
+import type { Written } from '../commit/write/write.ts';
+import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
-import type { Log, Meter } from '../observe.ts';
-import type { Database } from '../store/database.ts';
-import { readInboxReply, type InboxKey } from '../store/turn-inbox.ts';
-import { readInstanceStates } from '../store/turn-instances.ts';
+import type { Service } from '../ports/service.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
 import type {
-  AddressedInboundPort,
-  Delivery,
   HandedTask,
-  InboundDelivery,
-  InboundOutcome,
-  InstanceOutcome,
-  Service,
-  StatementRunner,
   TaskBpmnError,
   TaskCompleted,
   TaskCompletion,
   TaskCompletionPort,
-} from '../transport.ts';
-import type { InboundMessage } from '../core/stimulus.ts';
-import { runBatch } from './batch.ts';
-import type { Written } from './batch-write.ts';
+} from '../ports/task-completion.ts';
+import type {
+  AddressedInboundPort,
+  Delivery,
+  InboundDelivery,
+  InboundOutcome,
+  InstanceOutcome,
+} from '../ports/transport.ts';
+import type { Database } from '../store/driver/database.ts';
+import { readInboxReply, type InboxKey } from '../store/instances/inbox.ts';
+import { readInstanceStates } from '../store/instances/instances.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+import { planMessage, startsOf } from '../turns/message-targets.ts';
+import type { CallFailurePort, LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
+import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
+import { TurnQueue } from '../turns/turn-queue.ts';
+import type {
+  CallFailure,
+  SubmitTurn,
+  Target,
+  TaskSettlement,
+  TurnAnswer,
+  TurnRequest,
+} from '../turns/turn.ts';
 import { planCompletion } from './completion-plan.ts';
-import { decodeMessage } from './decode.ts';
 import { DeadLetters } from './dead-letters.ts';
-import { dedupKeyOf, withKey } from './dedup.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watch.ts';
-import { outboxRows } from './outbox-row.ts';
-import type { DirectSinks } from './outgoing.ts';
-import { LargeValues } from './large-values.ts';
-import type { CallFailurePort, LoopbackPort, SettledTurn, TimerPort } from './ports.ts';
 import { ProcessStarts } from './process-starts.ts';
-import { RememberedRows } from './remembered-rows.ts';
-import { planMessage, startsOf } from './route.ts';
-import { busyError, instanceTarget, settledTurn } from './turn-answers.ts';
-import { TurnQueue } from './turn-queue.ts';
-import type { CallFailure, SubmitTurn, Target, TaskSettlement, TurnAnswer, TurnRequest } from './turn.ts';
-import { PayloadValidator } from './validate.ts';
 
 export interface IntakeOptions {
   readonly database: Database;

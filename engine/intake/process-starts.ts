@@ -1,19 +1,19 @@
+import { newId } from '../../base/new-id.ts';
 /**
  * Starts that no message of a channel brings, each a turn: by a process's id, by conditions, by a due start timer,
  * and by a signal, which is also delivered here to those who wait. BPMN 2.0.2 §13.2.
  */
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
-import { parseWithValues } from '../../definitions/value-codec.ts';
-import { ownProperty, type Context, type Value } from '../../definitions/value.ts';
-import type { Stimulus } from '../core/stimulus.ts';
+import { parseWithValues } from '../../definitions/values/value-codec.ts';
+import { ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
+import type { Stimulus } from '../core/state/stimulus.ts';
 import type { ConditionalStart, ProcessAddress } from '../deployments/start-points.ts';
-import { newId } from '../primitives/new-id.ts';
-import type { DueSignal } from '../store/signals.ts';
-import type { DueStartTimer } from '../store/start-timers.ts';
-import type { InboxKey } from '../store/turn-inbox.ts';
-import type { SettledSignal, SettledTurn, SignalPort, StartTimerPort } from './ports.ts';
-import { busyError, instanceTarget, settledTurn } from './turn-answers.ts';
-import type { StartTarget, SubmitTurn, Target, TurnAnswer } from './turn.ts';
+import type { InboxKey } from '../store/instances/inbox.ts';
+import type { DueSignal } from '../store/triggers/signals.ts';
+import type { DueStartTimer } from '../store/triggers/start-timers.ts';
+import type { SettledSignal, SettledTurn, SignalPort, StartTimerPort } from '../turns/ports.ts';
+import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
+import type { StartTarget, SubmitTurn, Target, TurnAnswer } from '../turns/turn.ts';
 
 /** Refusals of a signal that say that the instance does not wait for it any more. */
 const notWaitingCodes: ReadonlySet<string> = new Set([

@@ -1,5 +1,5 @@
 /** Why a delivery was poisoned when no other part of the engine refused it. Recorded, never thrown. */
-import type { CodeTable } from '../../config/engine-error.ts';
+import type { CodeTable } from '../../base/engine-error.ts';
 
 export const relayCodes = {
   'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED': {

@@ -7,12 +7,12 @@
  */
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { EngineError } from '../../config/engine-error.ts';
-import type { Delivery, DeliveryResult } from '../transport.ts';
-import { backoffDelayMs } from './backoff.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { Delivery, DeliveryResult } from '../ports/transport.ts';
+import { backoffDelayMs } from '../scheduler/backoff.ts';
+import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import type { RelayCode } from './codes.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
-import { errorLabel, refusalKind } from './refusal.ts';
 
 /** Between two tries. A guess: a busy instance is free within milliseconds, a database is not. */
 const SETTLE_BACKOFF = { baseDelayMs: 50, maxDelayMs: 2_000, jitter: true } as const;

@@ -1,7 +1,7 @@
 /** One dial of a network sink, bounded whatever the sink does. */
 import { setTimeout, clearTimeout } from 'node:timers';
-import type { Delivery, DeliveryResult, NetworkSink } from '../transport.ts';
-import { errorLabel } from './refusal.ts';
+import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.ts';
+import { errorLabel } from '../scheduler/refusal.ts';
 
 /** What a sink gets to notice that its signal was aborted, before it is given up on. */
 const ABANDON_AFTER_MS = 1_000;

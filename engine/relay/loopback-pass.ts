@@ -7,12 +7,12 @@
  *    it are not held up.
  * K3 When the engine itself has no room, the pass ends: what is left comes later, and no attempt is counted.
  */
-import { EngineError } from '../../config/engine-error.ts';
-import { peekDeliveries } from '../store/outbox-delivery.ts';
-import type { Delivery } from '../transport.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { Delivery } from '../ports/transport.ts';
+import { SetAside } from '../scheduler/cooldown.ts';
+import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
+import { peekDeliveries } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
-import { errorLabel, refusalKind } from './refusal.ts';
-import { SetAside } from './set-aside.ts';
 
 /** Rows in one batch. A guess: it bounds the bodies in memory, and fills a turn batch. */
 const BATCH_SIZE = 100;

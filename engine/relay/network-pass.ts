@@ -18,12 +18,12 @@ import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { setTimeout, clearTimeout } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { channelKey, claimDeliveries } from '../store/outbox-delivery.ts';
-import type { Delivery, DeliveryResult, NetworkSink } from '../transport.ts';
+import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.ts';
+import { channelKey, claimDeliveries } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { withoutReservedHeaders } from './delivery-pass.ts';
-import { dial } from './dial.ts';
 import { settleDial } from './dial-settlement.ts';
+import { dial } from './dial.ts';
 
 /** All are guesses; the bodies of `maxDials` rows are in memory at once. */
 export interface DialLimits {

@@ -1,5 +1,5 @@
 /** Which pass delivers to a sink: one for each kind of sink. */
-import type { Sink } from '../transport.ts';
+import type { Sink } from '../ports/transport.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { LoopbackPass } from './loopback-pass.ts';
 import { NetworkPass, type DialLimits } from './network-pass.ts';

@@ -13,17 +13,19 @@
  * L5 After `stop` no statement, dial or timer of the relay is left.
  */
 import type { Settings } from '../../config/settings.ts';
-import type { LoopbackPort } from '../intake/ports.ts';
-import type { Log, Meter } from '../observe.ts';
-import { nextOutboxDue } from '../store/outbox-delivery.ts';
-import type { Service, Sink, StatementRunner, Transport } from '../transport.ts';
-import { backoffDelayMs } from './backoff.ts';
+import type { Service } from '../ports/service.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { Sink, Transport } from '../ports/transport.ts';
+import { backoffDelayMs } from '../scheduler/backoff.ts';
+import { errorLabel } from '../scheduler/refusal.ts';
+import { WakeLoop } from '../scheduler/wake-loop.ts';
+import { nextOutboxDue } from '../store/outbox/delivery.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+import type { LoopbackPort } from '../turns/ports.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { defaultDialLimits, type DialLimits } from './network-pass.ts';
 import { passOf } from './pass-of.ts';
-import { errorLabel } from './refusal.ts';
 import { Settlement } from './settlement.ts';
-import { WakeLoop } from './wake-loop.ts';
 
 /** When rows are due but a pass found none: others hold them. The cap is reached after a few looks. */
 const HELD_ROWS_BACKOFF = { baseDelayMs: 50, maxDelayMs: 1_000, jitter: true } as const;

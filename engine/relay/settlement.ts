@@ -1,3 +1,4 @@
+import { newId } from '../../base/new-id.ts';
 /**
  * What becomes of the outbox rows that the relay took: deleted, put off, or poisoned. Used by every way of
  * delivery; the statements of many deliveries are written together.
@@ -9,17 +10,17 @@
  * E3 The request of a call with `q:retry` is not poisoned: its instance is told, and the row goes in that turn.
  */
 import type { Settings } from '../../config/settings.ts';
-import type { LoopbackPort } from '../intake/ports.ts';
-import { newId } from '../primitives/new-id.ts';
-import type { Log, Meter } from '../observe.ts';
-import { deleteOutboxRows } from '../store/outbox.ts';
-import type { Poisoning, Reschedule } from '../store/outbox-delivery.ts';
-import { poisonDeliveries, rescheduleDeliveries } from '../store/outbox-delivery.ts';
-import type { Delivery, StatementRunner } from '../transport.ts';
-import { backoffDelayMs } from './backoff.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { Delivery } from '../ports/transport.ts';
+import { backoffDelayMs } from '../scheduler/backoff.ts';
+import { isOutage } from '../scheduler/refusal.ts';
+import type { Poisoning, Reschedule } from '../store/outbox/delivery.ts';
+import { poisonDeliveries, rescheduleDeliveries } from '../store/outbox/delivery.ts';
+import { deleteOutboxRows } from '../store/outbox/outbox.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+import type { LoopbackPort } from '../turns/ports.ts';
 import { Batcher } from './batcher.ts';
 import type { RelayCode } from './codes.ts';
-import { isOutage } from './refusal.ts';
 
 const ATTEMPTS_EXHAUSTED: RelayCode = 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED';
 

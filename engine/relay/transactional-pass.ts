@@ -1,3 +1,5 @@
+import type { TransactionalSink } from '../ports/transport.ts';
+import { errorLabel, isOutage } from '../scheduler/refusal.ts';
 /**
  * Moves rows through a transactional sink. Each `move` is one statement, and so its own transaction: a
  * delivery is never in both places nor in neither.
@@ -5,10 +7,8 @@
  * X1 A row that makes the statement fail holds up no other: the batch shrinks to one row, and the row that
  *    fails alone is put off by the ordinary backoff.
  */
-import { peekDeliveries } from '../store/outbox-delivery.ts';
-import type { TransactionalSink } from '../transport.ts';
+import { peekDeliveries } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
-import { errorLabel, isOutage } from './refusal.ts';
 
 /** Rows in one move. A guess: large enough to share a commit, small enough to hold no lock for long. */
 const BATCH_SIZE = 500;

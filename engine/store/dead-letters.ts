@@ -6,7 +6,7 @@
  * L3 What is written of a letter raises its `attempts`: whoever has read it and locks it by both knows that it is
  *    still what was read.
  */
-import type { StatementRunner } from '../transport.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
 
 export const DEAD_LETTER_KINDS = ['message', 'signal', 'timer'] as const;
 export type DeadLetterKind = (typeof DEAD_LETTER_KINDS)[number];

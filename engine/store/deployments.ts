@@ -4,17 +4,17 @@
  * At most one deployment of a (tenant, module) is active: the index `deployment_active` is the last word. What
  * an active one starts by itself, on a timer or a signal, is armed and disarmed in the same commits.
  */
-import { EngineError } from '../../config/engine-error.ts';
-import type { StatementRunner } from '../transport.ts';
-import type { StoreCode } from './codes.ts';
-import type { Connection, Database, Statement } from './database.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { StoreCode } from './driver/codes.ts';
+import type { Connection, Database, Statement } from './driver/database.ts';
 import {
   disarmModule,
   insertSignalStarts,
   insertStartTimers,
   type SignalStartRow,
   type StartTimerRow,
-} from './start-timers.ts';
+} from './triggers/start-timers.ts';
 
 export interface DeploymentFile {
   readonly path: string;

@@ -11,10 +11,10 @@
  */
 import { createHash } from 'node:crypto';
 import type { Knex } from 'knex';
-import { EngineError } from '../../config/engine-error.ts';
-import type { StoreCode } from './codes.ts';
-import { asStoreError } from './connection-errors.ts';
-import type { Database } from './database.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { StoreCode } from './driver/codes.ts';
+import { asStoreError } from './driver/connection-errors.ts';
+import type { Database } from './driver/database.ts';
 import * as initial from './migrations/0001-initial.ts';
 import * as partsRecordsCalls from './migrations/0002-parts-records-calls.ts';
 import * as signalsAndStarts from './migrations/0003-signals-and-starts.ts';

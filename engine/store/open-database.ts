@@ -1,8 +1,8 @@
 /** Chooses the database: a PostgreSQL server when there is a URL for one, else the embedded one. */
-import type { Log } from '../observe.ts';
-import type { Database } from './database.ts';
-import { openEmbeddedDatabase } from './embedded-database.ts';
-import { openPgDatabase } from './pg-database.ts';
+import type { Log } from '../telemetry/observe.ts';
+import type { Database } from './driver/database.ts';
+import { openPgDatabase } from './driver/pg-database.ts';
+import { openEmbeddedDatabase } from './embedded/database.ts';
 
 /** The value of `sutra.data-dir` that keeps the embedded database in memory. */
 const IN_MEMORY = 'memory:';

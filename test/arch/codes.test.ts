@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import ts from '@typescript/typescript6';
-import { readCodeTables } from '../../docs/code-tables.ts';
-import { findStalePages } from '../../docs/generate.ts';
+import { CODE_TABLE_PATH, readCodeTables } from '../../tools/docs/code-tables.ts';
+import { findStalePages } from '../../tools/docs/generate.ts';
 import { readSources, visitNodes } from './source-files.ts';
 import type { Sources } from './source-files.ts';
 
 const CODE = /^SUTRA(?:\.[A-Z][A-Z0-9]*(?:_[A-Z0-9]+)*){1,3}$/;
 /** What looks like a code, well-formed or not; setting keys and the like are lower case. */
 const CODE_LIKE = /^SUTRA\./;
-const PRODUCT = /^(?:config|definitions|engine|channels|server|cli|worker|console)\//;
+const PRODUCT = /^(?:base|config|definitions|engine|channels|server|cli|worker|console)\//;
 
 interface CodeUse {
   readonly code: string;
@@ -21,7 +21,7 @@ interface CodeUse {
 function findCodeUses(sources: Sources): CodeUse[] {
   const uses: CodeUse[] = [];
   for (const [path, text] of sources) {
-    if (PRODUCT.test(path) && !path.endsWith('/codes.ts') && text.includes('SUTRA.')) {
+    if (PRODUCT.test(path) && !CODE_TABLE_PATH.test(path) && text.includes('SUTRA.')) {
       visitNodes(path, text, (node, line) => {
         const isText = ts.isStringLiteralLike(node) || ts.isTemplateHead(node);
         if (isText && CODE_LIKE.test(node.text)) {

@@ -37,12 +37,7 @@ function faultOfOwn({ from, target }: Import): string | null {
   if (targetRule.importedBy !== undefined && !targetRule.importedBy.includes(String(zone))) {
     return `${String(targetZone)} is imported only by ${targetRule.importedBy.join(', ')}`;
   }
-  // The error class is everyone's, except the pure core's.
-  const isErrors =
-    target === 'config/engine-error.ts' && zone !== 'engine/core' && !from.startsWith('engine/observe');
-  const isAllowed = isErrors
-    ? rule.ours.length > 0
-    : rule.ours.some((own) => own === '*' || isWithin(target, own));
+  const isAllowed = rule.ours.some((own) => own === '*' || isWithin(target, own));
   return isAllowed ? null : `${String(zone)} may not`;
 }
 

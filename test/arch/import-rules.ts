@@ -14,110 +14,79 @@ export interface ZoneRule {
   readonly isPlanned?: true;
 }
 
-/** The error class and its tables: the one thing that everyone but the pure core may import. */
-const errors = 'config/engine-error.ts';
-/** Functions over text that know nothing of settings. */
-const textFunctions = [
-  'config/interned.ts',
-  'config/iso8601.ts',
-  'config/nearest.ts',
-  'config/quote-text.ts',
-];
-const loadPackage = 'config/load-package.ts';
-const enginePart = [
+/** What every part of the engine above the store builds on. */
+const foundation = [
+  'base',
+  'config',
+  'definitions',
+  'engine/ports',
+  'engine/telemetry',
   'engine/core',
   'engine/store',
-  'definitions',
-  'config',
-  'engine/transport.ts',
-  'engine/observe.ts',
-  'engine/primitives',
 ];
-/** What decoding and validating messages takes. */
-const codecPackages = ['ajv', 'fast-xml-parser', 'saxes', 'yaml'];
-const developmentOnly = ['test', 'bench', 'docs'];
+const transport = ['base', 'config', 'engine/ports', 'engine/telemetry/observe.ts'];
+/** What an API needs of the product. It does not see the composition root, which hands it its services. */
+const api = ['base', 'config', 'definitions', 'engine', 'channels', 'server/api/errors'];
+const developmentOnly = ['test', 'bench', 'tools'];
 
+/** From the bottom up: a zone imports only zones that come before it. */
 export const importRules: Readonly<Record<string, ZoneRule>> = {
-  config: { ours: [], packages: ['yaml', 'luxon', 'zod', 'node:fs', 'node:module', 'node:os', 'node:path'] },
+  base: { ours: [], packages: ['luxon', 'uuid', 'node:crypto', 'node:fs', 'node:module', 'node:os'] },
+  config: { ours: ['base'], packages: ['yaml', 'node:fs', 'node:path'] },
   definitions: {
-    ours: [errors, ...textFunctions, loadPackage],
+    ours: ['base'],
     // A package is read from a folder or an archive, its schemas compiled, its bytes hashed.
     packages: [
-      ...[
-        'fast-xml-parser',
-        'saxes',
-        'yaml',
-        'lezer-feel',
-        'decimal.js',
-        're2js',
-        'luxon',
-        'fflate',
-        'ajv',
-        'ajv-formats',
-      ],
-      ...['node:crypto', 'node:fs', 'node:path', 'node:zlib'],
+      ...['fast-xml-parser', 'saxes', 'yaml', 'lezer-feel', 'decimal.js', 're2js', 'luxon'],
+      ...['fflate', 'ajv', 'ajv-formats', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
     ],
   },
-  'engine/core': { ours: ['definitions'], packages: [] },
-  'engine/transport.ts': { ours: [], packages: [] },
-  'engine/observe.ts': { ours: [], packages: [] },
-  'engine/primitives': { ours: [], packages: ['uuid', 'node:crypto'] },
+  'engine/ports': { ours: [], packages: [] },
+  'engine/telemetry': { ours: ['base'], packages: ['pino', 'prom-client', 'node:'] },
+  'engine/core': { ours: ['base/invariant-error.ts', 'definitions'], packages: [] },
   'engine/store': {
-    ours: ['engine/core', 'engine/transport.ts', 'engine/observe.ts', errors],
+    ours: ['base', 'engine/ports', 'engine/telemetry/observe.ts', 'engine/core'],
     packages: ['knex', 'pg', '@electric-sql/pglite', 'node:'],
   },
-  'engine/deployments': { ours: enginePart, packages: ['node:'] },
-  'engine/intake': { ours: [...enginePart, 'engine/deployments'], packages: ['node:', ...codecPackages] },
-  'engine/relay': {
-    ours: [...enginePart, 'engine/intake/ports.ts', 'engine/intake/codes.ts'],
+  'engine/codec': { ours: ['base', 'definitions', 'engine/ports', 'engine/core'], packages: ['ajv', 'yaml'] },
+  'engine/deployments': { ours: foundation, packages: ['node:'] },
+  'engine/turns': { ours: [...foundation, 'engine/codec', 'engine/deployments'], packages: ['node:'] },
+  // The scheduler and the relay submit turns through a port; they do not see the queue or the commit.
+  'engine/scheduler': {
+    ours: [...foundation, 'engine/turns/ports.ts', 'engine/turns/codes.ts'],
     packages: ['node:'],
   },
-  // The clock turns in the same loop as the relay, over timers instead of outbox rows.
-  'engine/clock': { ours: [...enginePart, 'engine/intake/ports.ts', 'engine/relay'], packages: ['node:'] },
-  // As the clock, over signals on their way.
-  'engine/signals': {
-    ours: [...enginePart, 'engine/intake/ports.ts', 'engine/relay', 'engine/clock'],
+  'engine/commit': {
+    ours: [...foundation, 'engine/codec', 'engine/deployments', 'engine/turns'],
     packages: ['node:'],
   },
-  'channels/http': {
-    ours: ['engine/transport.ts', 'engine/observe.ts', 'config'],
-    packages: ['express', 'node:'],
-  },
-  'channels/local': { ours: ['engine/transport.ts', 'engine/observe.ts', 'config'], packages: ['node:'] },
-  'channels/pull': {
-    ours: ['engine/transport.ts', 'engine/observe.ts', 'engine/primitives', 'engine/store', 'config'],
-    packages: ['express', 'node:'],
-  },
-  // Other systems' names for the same work: they read and write values, and name what the engine can do as ports.
-  'channels/pull/compat': {
-    ours: [
-      'channels/pull',
-      'definitions',
-      'engine/transport.ts',
-      'engine/observe.ts',
-      'engine/primitives',
-      'engine/store',
-      'config',
-    ],
+  'engine/relay': { ours: [...foundation, 'engine/turns/ports.ts', 'engine/scheduler'], packages: ['node:'] },
+  'engine/intake': {
+    ours: [...foundation, 'engine/codec', 'engine/deployments', 'engine/turns', 'engine/commit'],
     packages: ['node:'],
   },
-  server: {
-    ours: ['config', 'definitions', 'engine', 'channels'],
-    packages: ['express', 'pino', 'prom-client', 'uuid', 'node:'],
-  },
+  'channels/http': { ours: transport, packages: ['node:'] },
+  'channels/local': { ours: transport, packages: ['node:'] },
+  'channels/pull': { ours: [...transport, 'engine/store', 'server/api/rest'], packages: ['node:'] },
+  'server/api/errors': { ours: api, packages: ['node:'] },
+  'server/api/http': { ours: [...api, 'server'], packages: ['express', 'zod', 'node:'] },
+  'server/api/camunda': { ours: [...api, 'server/api/http', 'server/api/rest'], packages: ['zod', 'node:'] },
+  'server/api/rest': { ours: [...api, 'server/api/http'], packages: ['zod', 'node:'] },
+  server: { ours: [...api, 'server/api'], packages: ['express', 'node:'] },
+  'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   worker: { ours: [], packages: [] },
   console: { ours: [], packages: [], importedBy: ['server'], isPlanned: true },
   cli: {
-    ours: ['server', 'definitions', 'worker', 'config'],
+    ours: ['base', 'config', 'definitions', 'server', 'worker'],
     packages: ['commander', 'bpmn-auto-layout', 'node:'],
-    importedBy: ['test'],
+    importedBy: ['test', 'tools'],
   },
   examples: {
     ours: ['server/index.ts', 'worker/index.ts'],
     packages: ['node:'],
     importedBy: ['test', 'bench'],
   },
-  docs: { ours: ['*'], packages: ['node:'], importedBy: ['test'] },
+  tools: { ours: ['*'], packages: ['node:'], importedBy: ['test'] },
   test: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },
   bench: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },
 };

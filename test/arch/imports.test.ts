@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { dirname } from 'node:path/posix';
 import { describe, test } from 'node:test';
 import { findCycles, findForbiddenImports, zoneOf } from './import-check.ts';
 import { importRules } from './import-rules.ts';
@@ -23,6 +24,16 @@ describe('the sources keep the rules', () => {
 
   test('only config/load.ts reads the environment', () => {
     assert.deepEqual(findEnvironmentReads(sources), []);
+  });
+
+  test('no folder of the engine, the server or the channels has more than 28 files', () => {
+    const folders = [...sources.keys()]
+      .filter((path) => /^(?:engine|server|channels)\//.test(path))
+      .map(dirname);
+    const heaps = new Set(
+      folders.filter((folder) => folders.filter((other) => other === folder).length > 28),
+    );
+    assert.deepEqual([...heaps], []);
   });
 
   test('every file is named for what it holds', () => {
@@ -61,18 +72,18 @@ describe('seeded violations are reported', () => {
     ['config/a.ts', "import { x } from 'express';"],
     ['config/a.ts', "import { x } from 'node:http';"],
     ['definitions/a.ts', "import { x } from '../config/load.ts';"],
-    ['engine/core/a.ts', "import { x } from '../../config/engine-error.ts';"],
+    ['engine/core/a.ts', "import { x } from '../../base/engine-error.ts';"],
     ['engine/core/a.ts', "import type { X } from '../store/x.ts';"],
     ['engine/core/a.ts', "import { createHash } from 'node:crypto';"],
     ['engine/core/a.ts', "import { v7 } from 'uuid';"],
     ['engine/core/a.ts', "type X = import('../store/x.ts').X;"],
-    ['engine/transport.ts', "import type { X } from '../config/engine-error.ts';"],
-    ['engine/observe.ts', "import type { X } from './transport.ts';"],
+    ['engine/ports/transport.ts', "import type { X } from '../../base/engine-error.ts';"],
+    ['engine/telemetry/observe.ts', "import type { X } from '../ports/transport.ts';"],
     ['engine/store/a.ts', "import { x } from '../intake/x.ts';"],
-    ['engine/store/a.ts', "import { x } from '../../definitions/model.ts';"],
+    ['engine/store/a.ts', "import { x } from '../../definitions/model/model.ts';"],
     ['engine/intake/a.ts', "import { x } from '../relay/x.ts';"],
     ['engine/intake/a.ts', "import { x } from '../../channels/pull/x.ts';"],
-    ['engine/relay/a.ts', "import { x } from '../intake/turn-queue.ts';"],
+    ['engine/relay/a.ts', "import { x } from '../turns/turn-queue.ts';"],
     ['engine/deployments/a.ts', "export { x } from '../intake/x.ts';"],
     ['channels/http/a.ts', "import { x } from '../../engine/store/x.ts';"],
     ['channels/http/a.ts', "import { x } from '../pull/x.ts';"],
@@ -80,6 +91,11 @@ describe('seeded violations are reported', () => {
     ['channels/http/a.ts', "import { x } from '../../server/x.ts';"],
     ['server/a.ts', "import { x } from '../cli/x.ts';"],
     ['server/a.ts', "import { x } from '../test/x.ts';"],
+    ['base/a.ts', "import { x } from '../config/load.ts';"],
+    ['engine/turns/a.ts', "import { x } from '../commit/batch.ts';"],
+    ['engine/commit/a.ts', "import { x } from '../intake/intake.ts';"],
+    ['server/api/rest/a.ts', "import { x } from '../../engine.ts';"],
+    ['server/a.ts', "import { x } from './simulator/x.ts';"],
     ['server/a.ts', "import pg from 'pg';"],
     ['cli/a.ts', "import { x } from '../engine/store/x.ts';"],
     ['examples/a.ts', "import { x } from '../server/engine.ts';"],
@@ -94,7 +110,7 @@ describe('seeded violations are reported', () => {
   }
 
   const allowed: readonly (readonly [string, string])[] = [
-    ['engine/store/a.ts', "import { x } from '../../config/engine-error.ts';"],
+    ['engine/store/a.ts', "import { x } from '../../base/engine-error.ts';"],
     ['engine/core/behaviour/a.ts', "import { x } from '../snapshot.ts';"],
     ['server/a.ts', "import { x } from '../channels/pull/x.ts';"],
     ['test/store/a.ts', "import { x } from '../../engine/store/x.ts'; import fc from 'fast-check';"],

@@ -92,7 +92,7 @@ function isDeclaration(node: ts.Node): node is NamedDeclaration {
 }
 
 /** Programs and pages about the product, not the product: they may read the environment. */
-const ENVIRONMENT_READERS = /^(?:config\/load\.ts$|test\/|bench\/|examples\/|docs\/)/;
+const ENVIRONMENT_READERS = /^(?:config\/load\.ts$|test\/|bench\/|examples\/|tools\/)/;
 
 /** One sentence for each read of the process's environment outside the one module that may. */
 export function findEnvironmentReads(sources: Sources): string[] {

@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { createPackage, type Notation } from '../../cli/create-package.ts';
-import { lintPackage } from '../../definitions/lint.ts';
-import { readPackageFolder } from '../../definitions/package-folder.ts';
-import { compilePackage } from '../../definitions/package.ts';
-import type { PackageModel } from '../../definitions/package-model.ts';
+import { lintPackage } from '../../definitions/lint/lint.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { readPackageFolder } from '../../definitions/package/folder.ts';
+import { compilePackage } from '../../definitions/package/package.ts';
 
 const models = { flow: 'flows/orders.yaml', bpmn: 'bpmn/orders.bpmn' } as const;
 const notations: readonly Notation[] = ['flow', 'bpmn'];

@@ -4,7 +4,7 @@ import { findDecision, readInputs, refuseUnknownInputs } from '../../cli/decisio
 import type { Decision } from '../../definitions/dmn/decisions.ts';
 import { anyType } from '../../definitions/feel/compile/conformance.ts';
 import { toText } from '../../definitions/feel/number-text.ts';
-import { isFeelNumber } from '../../definitions/feel/number.ts';
+import { isFeelNumber } from '../../definitions/values/number.ts';
 
 function decision(name: string, id: string | null, ...inputs: readonly string[]): Decision {
   return {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { EngineError } from '../../base/engine-error.ts';
 import {
   changeEach,
   changeSummary,
@@ -17,7 +18,6 @@ import {
   taskFilters,
 } from '../../cli/operate/filters.ts';
 import { formatMigrations } from '../../cli/operate/migrate-view.ts';
-import { EngineError } from '../../config/engine-error.ts';
 
 const idsOf = (number: number): string[] =>
   Array.from({ length: number }, (_, index) => `id-${String(index)}`);

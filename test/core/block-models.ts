@@ -5,7 +5,7 @@
  * that follow from the blocks alone: no token is lost and none comes from nothing.
  */
 import assert from 'node:assert/strict';
-import type { ProcessDefinition } from '../../definitions/model.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   adHoc,
   boundary,

@@ -1,6 +1,7 @@
 /** Call activities: which process runs, with what, and what comes back. BPMN 2.0.2 §10.3.6, §13.3.5. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   call,
   callActivity,
@@ -13,7 +14,6 @@ import {
   type CallActivityOptions,
 } from '../support/model-builder.ts';
 import { processModel, type NodeSpec } from '../support/process-model.ts';
-import type { ProcessDefinition } from '../../definitions/model.ts';
 import { DEPLOYMENT_ID, directory, Instance } from './instance.ts';
 import { begin, done, scenario, written } from './scenario.ts';
 

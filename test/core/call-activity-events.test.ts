@@ -1,6 +1,7 @@
 /** What goes in and out of a called process: errors, signals, messages, time. BPMN 2.0.2 §10.3.6, §13.3.5. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   boundary,
   call,
@@ -21,7 +22,6 @@ import {
 } from '../support/model-builder.ts';
 import { conditional, error, escalation, message, signal, throws, timerMs } from '../support/model-parts.ts';
 import { processModel, type NodeSpec } from '../support/process-model.ts';
-import type { ProcessDefinition } from '../../definitions/model.ts';
 import { Instance } from './instance.ts';
 import { answered, begin, delivered, done, fired, scenario, signalled, written } from './scenario.ts';
 

@@ -1,7 +1,7 @@
-/** `q:retry`: what a failed attempt of a call leads to (engine/core/call-attempts.ts, R1 to R4). */
+/** `q:retry`: what a failed attempt of a call leads to (engine/core/semantics/call-attempts.ts, R1 to R4). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { RetryDefinition } from '../../definitions/model.ts';
+import type { RetryDefinition } from '../../definitions/model/model.ts';
 import {
   boundary,
   call,

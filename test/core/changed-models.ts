@@ -7,7 +7,7 @@ import {
   type BoundaryEvent,
   type FlowNode,
   type ProcessDefinition,
-} from '../../definitions/model.ts';
+} from '../../definitions/model/model.ts';
 import { boundary, call, userTask } from '../support/model-builder.ts';
 import { each, message, signal, timerMs } from '../support/model-parts.ts';
 import { deepFreeze } from '../support/process-model.ts';

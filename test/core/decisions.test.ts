@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import type { ProcessDefinition } from '../../definitions/model.ts';
-import { Temporal, type Context } from '../../definitions/value.ts';
-import { decodeSnapshot, encodeSnapshot } from '../../engine/core/snapshot-codec.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import { Temporal, type Context } from '../../definitions/values/value.ts';
+import { decodeSnapshot, encodeSnapshot } from '../../engine/core/state/snapshot-codec.ts';
 import { decisionsOf, inputData, literal, service, table } from '../support/decisions.ts';
 import {
   boundary,

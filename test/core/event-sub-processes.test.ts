@@ -1,7 +1,7 @@
 /** Event sub-processes: what starts them, what they end, what they catch. BPMN 2.0.2 §10.3.5, §13.5.4. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { CatchDefinition } from '../../definitions/model.ts';
+import type { CatchDefinition } from '../../definitions/model/model.ts';
 import {
   call,
   catchEvent,

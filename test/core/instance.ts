@@ -5,17 +5,17 @@
  * engine would give. Both must do the same.
  */
 import assert from 'node:assert/strict';
-import type { ProcessDefinition } from '../../definitions/model.ts';
-import type { Context, Value } from '../../definitions/value.ts';
-import type { Effect, HistoryEffect, SendEffect } from '../../engine/core/effect.ts';
-import type { AliasValue, Scope, Snapshot, Token, Wait } from '../../engine/core/snapshot.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import type { Context, Value } from '../../definitions/values/value.ts';
+import type { Effect, HistoryEffect, SendEffect } from '../../engine/core/state/effect.ts';
+import type { AliasValue, Scope, Snapshot, Token, Wait } from '../../engine/core/state/snapshot.ts';
 import type {
   AdvanceContext,
   CallDirectory,
   ChannelDirectory,
   InboundMessage,
   Stimulus,
-} from '../../engine/core/stimulus.ts';
+} from '../../engine/core/state/stimulus.ts';
 import { checkInvariants, contentsOf } from './invariants.ts';
 import {
   RecordStore,

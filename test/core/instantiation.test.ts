@@ -1,7 +1,7 @@
 /** Where an instance begins: start events, receive tasks and gateways that instantiate. BPMN 2.0.2 §10.6.6, §13.2. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { aliasKeyText } from '../../engine/core/aliases.ts';
+import { aliasKeyText } from '../../engine/core/data/aliases.ts';
 import {
   catchEvent,
   end,

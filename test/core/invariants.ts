@@ -1,7 +1,12 @@
-/** What holds of every snapshot at a quiescent point, whatever the model. S1 to S6: `engine/core/snapshot.ts`. */
+/** What holds of every snapshot at a quiescent point, whatever the model. S1 to S6: `engine/core/state/snapshot.ts`. */
 import assert from 'node:assert/strict';
-import { decodePart, decodeSnapshot, encodePart, encodeSnapshot } from '../../engine/core/snapshot-codec.ts';
-import type { Scope, Snapshot, Token, Wait } from '../../engine/core/snapshot.ts';
+import {
+  decodePart,
+  decodeSnapshot,
+  encodePart,
+  encodeSnapshot,
+} from '../../engine/core/state/snapshot-codec.ts';
+import type { Scope, Snapshot, Token, Wait } from '../../engine/core/state/snapshot.ts';
 
 interface Contents {
   readonly scopes: readonly Scope[];

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Decimal128 } from '../../definitions/feel/number.ts';
-import { isContext, type Value } from '../../definitions/value.ts';
-import { aliasText } from '../../engine/core/aliases.ts';
-import { kindOf } from '../../engine/core/evaluate.ts';
-import { equalValues } from '../../engine/core/value-equality.ts';
-import { MAX_VALUE_SIZE, sizeOf } from '../../engine/core/value-size.ts';
+import { Decimal128 } from '../../definitions/values/number.ts';
+import { isContext, type Value } from '../../definitions/values/value.ts';
+import { aliasText } from '../../engine/core/data/aliases.ts';
+import { kindOf } from '../../engine/core/data/evaluate.ts';
+import { equalValues } from '../../engine/core/data/value-equality.ts';
+import { MAX_VALUE_SIZE, sizeOf } from '../../engine/core/data/value-size.ts';
 
 const long = (): Value => new Decimal128('12345678901234567890.12');
 const other = new Decimal128('12345678901234567890.13');

@@ -1,9 +1,9 @@
 /** Which wait takes a message: channel, implicit key, aliases, message type. Protocol §8. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Value } from '../../definitions/value.ts';
-import { aliasText, MAX_ALIAS_LENGTH } from '../../engine/core/aliases.ts';
-import { matchesPattern } from '../../engine/core/correlation.ts';
+import type { Value } from '../../definitions/values/value.ts';
+import { aliasText, MAX_ALIAS_LENGTH } from '../../engine/core/data/aliases.ts';
+import { matchesPattern } from '../../engine/core/data/correlation.ts';
 import {
   call,
   catchEvent,

@@ -1,7 +1,7 @@
 /** What has completed and can be undone, or is being undone, when an instance is migrated. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ProcessDefinition } from '../../definitions/model.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   boundary,
   eventSubProcess,

@@ -1,7 +1,7 @@
 /** Events around a token that is migrated: kept, withdrawn, and armed. M3, N1 to N3. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ProcessDefinition } from '../../definitions/model.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   adHoc,
   boundary,

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { Effect } from '../../engine/core/effect.ts';
-import { encodePart, encodeSnapshot } from '../../engine/core/snapshot-codec.ts';
-import type { Snapshot } from '../../engine/core/snapshot.ts';
-import type { Stimulus } from '../../engine/core/stimulus.ts';
+import type { Effect } from '../../engine/core/state/effect.ts';
+import { encodePart, encodeSnapshot } from '../../engine/core/state/snapshot-codec.ts';
+import type { Snapshot } from '../../engine/core/state/snapshot.ts';
+import type { Stimulus } from '../../engine/core/state/stimulus.ts';
 import { blockModel } from './block-models.ts';
 import { changed, changesOfModels, elementIds, namesOf, renamedAll } from './changed-models.ts';
 import { DEPLOYMENT_ID } from './instance.ts';

@@ -1,7 +1,7 @@
 /** What is in the way of a migration: each reason, in a sentence a person can act on. M1, M2. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { ProcessDefinition } from '../../definitions/model.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   adHoc,
   boundary,

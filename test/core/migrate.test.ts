@@ -1,9 +1,9 @@
 /** Instances that go on in another version of their process: tokens, calls, joins, what has failed, what is called. M1 to M6. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ProcessDefinition, RetryDefinition } from '../../definitions/model.ts';
-import type { Effect } from '../../engine/core/effect.ts';
-import type { Wait } from '../../engine/core/snapshot.ts';
+import type { ProcessDefinition, RetryDefinition } from '../../definitions/model/model.ts';
+import type { Effect } from '../../engine/core/state/effect.ts';
+import type { Wait } from '../../engine/core/state/snapshot.ts';
 import {
   adHoc,
   boundary,
@@ -27,10 +27,10 @@ import {
 } from '../support/model-builder.ts';
 import { conditional, each, error, standardLoop, timerMs } from '../support/model-parts.ts';
 import { processModel, type NodeSpec } from '../support/process-model.ts';
-import { checkInvariants } from './invariants.ts';
 import { DEPLOYMENT_ID, directory, INSTANCE_ID, START_MS, type Instance } from './instance.ts';
-import { advancePurely } from './pure-advance.ts';
+import { checkInvariants } from './invariants.ts';
 import { between, line, migrated, migration, NEXT_ID, textsAgainst, type Elements } from './migration.ts';
+import { advancePurely } from './pure-advance.ts';
 
 const next = userTask('next');
 const TERMINAL = error('SUTRA.EXTERNAL_TASK.TERMINAL');

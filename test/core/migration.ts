@@ -1,8 +1,8 @@
 /** Instances that are migrated from one version of their process to the next. */
 import assert from 'node:assert/strict';
-import type { ProcessDefinition } from '../../definitions/model.ts';
-import type { RefusalReason } from '../../engine/core/effect.ts';
-import type { Stimulus } from '../../engine/core/stimulus.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import type { RefusalReason } from '../../engine/core/state/effect.ts';
+import type { Stimulus } from '../../engine/core/state/stimulus.ts';
 import { start } from '../support/model-builder.ts';
 import { processModel, type NodeSpec } from '../support/process-model.ts';
 import { DEPLOYMENT_ID, directory, Instance, type InstanceOptions } from './instance.ts';

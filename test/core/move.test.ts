@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { deadJoins } from '../../engine/core/dead-joins.ts';
-import type { Move } from '../../engine/core/stimulus.ts';
-import type { Context } from '../../definitions/value.ts';
+import type { Context } from '../../definitions/values/value.ts';
+import { deadJoins } from '../../engine/core/semantics/dead-joins.ts';
+import type { Move } from '../../engine/core/state/stimulus.ts';
 import {
   boundary,
   call,

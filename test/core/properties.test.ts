@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { Snapshot } from '../../engine/core/snapshot.ts';
+import type { Snapshot } from '../../engine/core/state/snapshot.ts';
 import { blockModel } from './block-models.ts';
 import { checkInvariants, contentsOf } from './invariants.ts';
 import { blocks } from './random-blocks.ts';

@@ -1,6 +1,6 @@
 /** Random graphs of nodes: they may be stuck, fail or never end, but must not break the core. */
 import fc from 'fast-check';
-import type { ProcessDefinition } from '../../definitions/model.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   boundary,
   call,

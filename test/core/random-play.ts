@@ -1,9 +1,9 @@
 /** Plays random stimuli against a process, and plays them again in other ways. */
 import assert from 'node:assert/strict';
-import type { ProcessDefinition } from '../../definitions/model.ts';
-import type { Effect } from '../../engine/core/effect.ts';
-import type { Snapshot, Wait } from '../../engine/core/snapshot.ts';
-import type { AdvanceContext, Stimulus } from '../../engine/core/stimulus.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import type { Effect } from '../../engine/core/state/effect.ts';
+import type { Snapshot, Wait } from '../../engine/core/state/snapshot.ts';
+import type { AdvanceContext, Stimulus } from '../../engine/core/state/stimulus.ts';
 import { conditionVariable, REPEATABLE } from './block-leaves.ts';
 import { DEPLOYMENT_ID, directory, idOf, inbound, INSTANCE_ID, START_MS } from './instance.ts';
 import { checkInvariants, contentsOf } from './invariants.ts';

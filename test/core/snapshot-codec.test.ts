@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { Decimal128 } from '../../definitions/feel/number.ts';
-import type { Context, Value } from '../../definitions/value.ts';
-import { Temporal } from '../../definitions/value.ts';
+import { Decimal128 } from '../../definitions/values/number.ts';
+import type { Context, Value } from '../../definitions/values/value.ts';
+import { Temporal } from '../../definitions/values/value.ts';
 import {
   decodeSnapshot,
   encodeSnapshot,
   LARGE_VALUE_LENGTH,
   type ValueKeeper,
-} from '../../engine/core/snapshot-codec.ts';
-import type { Snapshot } from '../../engine/core/snapshot.ts';
+} from '../../engine/core/state/snapshot-codec.ts';
+import type { Snapshot } from '../../engine/core/state/snapshot.ts';
 import { start, userTask } from '../support/model-builder.ts';
 import { processModel } from '../support/process-model.ts';
 import { Instance } from './instance.ts';

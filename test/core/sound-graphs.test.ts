@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import type { Snapshot, Wait } from '../../engine/core/snapshot.ts';
-import type { Stimulus } from '../../engine/core/stimulus.ts';
+import type { Snapshot, Wait } from '../../engine/core/state/snapshot.ts';
+import type { Stimulus } from '../../engine/core/state/stimulus.ts';
 import { idOf, inbound } from './instance.ts';
 import { checkInvariants, contentsOf } from './invariants.ts';
 import { Play } from './random-play.ts';

@@ -7,7 +7,7 @@
  * Source: W. van der Aalst, "Verification of Workflow Nets" (1997), refinement; the check is ours.
  */
 import fc from 'fast-check';
-import type { ProcessDefinition } from '../../definitions/model.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   boundary,
   callActivity,

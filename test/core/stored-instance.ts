@@ -6,12 +6,17 @@
  * record; what `advance` asks for beyond that, it is given at the next attempt.
  */
 import assert from 'node:assert/strict';
-import type { ProcessDefinition } from '../../definitions/model.ts';
-import type { Value } from '../../definitions/value.ts';
-import type { AdvanceResult, Effect, RecordKey } from '../../engine/core/effect.ts';
-import { decodePart, decodeSnapshot, encodePart, encodeSnapshot } from '../../engine/core/snapshot-codec.ts';
-import type { Part, Snapshot } from '../../engine/core/snapshot.ts';
-import type { AdvanceContext, RecordReader, Stimulus } from '../../engine/core/stimulus.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import type { Value } from '../../definitions/values/value.ts';
+import type { AdvanceResult, Effect, RecordKey } from '../../engine/core/state/effect.ts';
+import {
+  decodePart,
+  decodeSnapshot,
+  encodePart,
+  encodeSnapshot,
+} from '../../engine/core/state/snapshot-codec.ts';
+import type { Part, Snapshot } from '../../engine/core/state/snapshot.ts';
+import type { AdvanceContext, RecordReader, Stimulus } from '../../engine/core/state/stimulus.ts';
 import { advancePurely } from './pure-advance.ts';
 
 export type Outcome = Exclude<AdvanceResult, { readonly kind: 'incomplete' }>;

@@ -1,9 +1,9 @@
-/** The priority that a channel gives the task of a call or a send (engine/core/task-priority.ts). */
+/** The priority that a channel gives the task of a call or a send (engine/core/data/task-priority.ts). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { compileExpression } from '../../definitions/feel.ts';
-import type { Context } from '../../definitions/value.ts';
+import type { Context } from '../../definitions/values/value.ts';
 import { call, registered, sendTask, start, subProcess, userTask } from '../support/model-builder.ts';
 import { processModel, type NodeSpec } from '../support/process-model.ts';
 import { Instance, START_MS } from './instance.ts';

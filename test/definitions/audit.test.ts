@@ -1,11 +1,11 @@
 /** Which elements are audited, and which names of a package are sensitive. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compilePackage } from '../../definitions/package.ts';
-import type { PackageModel } from '../../definitions/package-model.ts';
-import { onlyProcess } from './bpmn/model-of.ts';
-import { definitions, extensions } from './bpmn/marked-file.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { compilePackage } from '../../definitions/package/package.ts';
 import { flows, packageFiles, start } from '../support/packages.ts';
+import { definitions, extensions } from './bpmn/marked-file.ts';
+import { onlyProcess } from './bpmn/model-of.ts';
 
 const audit = (payload: boolean): string => `<q:audit payload="${payload}"/>`;
 

@@ -10,7 +10,7 @@ import {
 } from '../../definitions/feel.ts';
 import { defaultCostLimits } from '../../definitions/feel.ts';
 import { builtins } from '../../definitions/feel/builtins/index.ts';
-import { Temporal, type Context, type Value } from '../../definitions/value.ts';
+import { Temporal, type Context, type Value } from '../../definitions/values/value.ts';
 
 const MAX_ITERATIONS = defaultCostLimits.iterations;
 const NOW_MS = Date.UTC(2026, 2, 1, 10, 30);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { messageTypesOverlap } from '../../definitions/message-types.ts';
+import { messageTypesOverlap } from '../../definitions/model/message-types.ts';
 
 type MessageType = Parameters<typeof messageTypesOverlap>[0];
 const any: MessageType = { kind: 'any' };

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import fc from 'fast-check';
-import { describe as words, type StaticType } from '../../definitions/feel/check/static-type.ts';
+import { payloadTypeOf, typeOfSchema } from '../../definitions/expression-check/schema-types.ts';
 import { checkExpression } from '../../definitions/feel/check/check-expression.ts';
+import { describe as words, type StaticType } from '../../definitions/feel/check/static-type.ts';
 import { parseExpression } from '../../definitions/feel/parse-expression.ts';
 import type { FeelValue } from '../../definitions/feel/runtime.ts';
-import { payloadTypeOf, typeOfSchema } from '../../definitions/schema-types.ts';
 import { isOf } from './feel/check-types.ts';
 
 /** `{a: number, b: [string], …}`: `…` others may be there, `?` they are unlikely. Lists in brackets. */

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { MAX_TRIES } from '../../engine/deployments/folder-watch.ts';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases, type TestDatabase } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { becomes, fastPolling, orderPackage, sendOrder, statesByVersion } from './states.ts';

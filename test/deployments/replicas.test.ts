@@ -1,7 +1,7 @@
 /** Only on PostgreSQL: the embedded database has one engine. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { compilePackage } from '../../definitions/package.ts';
+import { compilePackage } from '../../definitions/package/package.ts';
 import { insertDeployment } from '../../engine/store/deployments.ts';
 import { postgresqlOnly, type TestDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';

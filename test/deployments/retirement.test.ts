@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, it } from 'node:test';
-import { compilePackage } from '../../definitions/package.ts';
+import { compilePackage } from '../../definitions/package/package.ts';
 import { DeploymentRegistry } from '../../engine/deployments/registry.ts';
-import type { Database } from '../../engine/store/database.ts';
 import { insertDeployment } from '../../engine/store/deployments.ts';
-import { readDeployment } from '../../engine/store/operate-deployments.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { readDeployment } from '../../engine/store/queries/deployments.ts';
 import { testDatabases } from '../support/database.ts';
 import { collectingLog } from '../support/engine.ts';
 import { becomes, orderPackage } from './states.ts';

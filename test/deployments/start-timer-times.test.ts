@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { EngineError } from '../../config/engine-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import { compileExpression } from '../../definitions/feel.ts';
-import type { TimerDefinition } from '../../definitions/model.ts';
+import type { TimerDefinition } from '../../definitions/model/model.ts';
 import { firstTimes, timesAfter } from '../../engine/deployments/start-timer-times.ts';
 
 const nowMs = Date.parse('2026-03-01T10:00:00Z');

@@ -1,7 +1,7 @@
 /** Everything that must be refused, over HTTP against a whole engine. The tables are beside this file. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';

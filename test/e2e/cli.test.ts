@@ -7,8 +7,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../support/database.ts';
-import { TestEngine } from '../support/engine.ts';
 import { freePort } from '../support/engine-process.ts';
+import { TestEngine } from '../support/engine.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { runScript, sutra } from './command.ts';
 

@@ -4,7 +4,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { accessSync, constants, existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { readPackageFolder } from '../../definitions/package-folder.ts';
+import { readPackageFolder } from '../../definitions/package/folder.ts';
 import { anyDatabase, type TestDatabase } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { recordEvidence } from '../support/evidence.ts';

@@ -1,8 +1,8 @@
 /** The example in both notations, run to each of its ends over HTTP. */
 import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
 import { after, before, describe, it } from 'node:test';
-import { readPackageFolder } from '../../definitions/package-folder.ts';
+import { fileURLToPath } from 'node:url';
+import { readPackageFolder } from '../../definitions/package/folder.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 

@@ -1,11 +1,11 @@
 /** The operators' commands against a running engine: what they print where, and with which code they end. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Database } from '../../engine/store/database.ts';
-import { deliveryId, seedIncident, seedOutbox } from '../store/operate-seed.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { deliveryId, seedIncident, seedOutbox } from '../store/queries/seed.ts';
 import { testDatabases } from '../support/database.ts';
-import type { TestEngine } from '../support/engine.ts';
 import { freePort } from '../support/engine-process.ts';
+import type { TestEngine } from '../support/engine.ts';
 import { sutra, type CommandResult } from './command.ts';
 import { ADMIN_KEY, failedOrder, order, startOperated, terminalTask } from './operate-stock.ts';
 

@@ -1,6 +1,6 @@
 /** An engine in which something of each kind waits for a person. */
 import assert from 'node:assert/strict';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { TestEngine, type Answer } from '../support/engine.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
 

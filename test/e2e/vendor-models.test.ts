@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
+import { corpus, hasCorpus } from '../support/corpus.ts';
 import { testDatabases, type TestDatabase } from '../support/database.ts';
 import { type InstanceAnswer, TestEngine } from '../support/engine.ts';
-import { corpus, hasCorpus } from '../support/corpus.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { camunda7Models, type VendorModel, zeebeModels } from './vendor-models.ts';
 

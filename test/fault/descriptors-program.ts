@@ -4,8 +4,8 @@
  */
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
-import { readPackageArchive } from '../../definitions/archive.ts';
-import { readSchemas } from '../../definitions/schemas.ts';
+import { readPackageArchive } from '../../definitions/package/archive.ts';
+import { readSchemas } from '../../definitions/package/schemas.ts';
 
 const archive = Buffer.from(process.argv[2] ?? '', 'base64');
 const file = { path: 'schemas/order/default.json', content: Buffer.from('{"format":"email"}') };

@@ -9,10 +9,10 @@ import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { pause } from '../support/fault-load.ts';
 import { killCount } from '../support/kill-count.ts';
 import { auditRows, auditStories, settled } from '../support/retry-audit.ts';
-import { RetryLoad } from '../support/retry-load.ts';
 import { RetryLoadClient } from '../support/retry-load-client.ts';
 import { retryPackage } from '../support/retry-load-package.ts';
 import { RetryLoadPeer } from '../support/retry-load-peer.ts';
+import { RetryLoad } from '../support/retry-load.ts';
 
 /** The embedded database takes some seconds to recover and start; then it lives for so long, more or less. */
 const kills = { embedded: { usual: 3, lifeMs: 2_000 }, postgresql: { usual: 12, lifeMs: 700 } } as const;

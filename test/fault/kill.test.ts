@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { postgresqlOnly } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
-import { FaultLoad, faultPackage, pause } from '../support/fault-load.ts';
 import { allEnded, audit } from '../support/fault-audit.ts';
+import { FaultLoad, faultPackage, pause } from '../support/fault-load.ts';
 
 const leastKills = 30;
 const leastOrders = 3_000;

@@ -5,8 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
 import { postgresqlOnly } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
-import { FaultLoad, faultPackage, pause } from '../support/fault-load.ts';
 import { allEnded, audit } from '../support/fault-audit.ts';
+import { FaultLoad, faultPackage, pause } from '../support/fault-load.ts';
 
 /** Passes bytes to the server, until it is cut: then it drops what is open and refuses what comes. */
 class CuttableProxy {

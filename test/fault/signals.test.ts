@@ -4,14 +4,14 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseWithValues } from '../../definitions/value-codec.ts';
-import type { Snapshot } from '../../engine/core/snapshot.ts';
-import type { Database } from '../../engine/store/database.ts';
-import { isSignalDue } from '../../engine/store/signals.ts';
+import { parseWithValues } from '../../definitions/values/value-codec.ts';
+import type { Snapshot } from '../../engine/core/state/snapshot.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { isSignalDue } from '../../engine/store/triggers/signals.ts';
+import { signalPackage } from '../scheduler/signal-package.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { pause } from '../support/fault-load.ts';
-import { signalPackage } from '../signals/signal-package.ts';
 
 const killCount = 4;
 const throwsPerKill = 6;

@@ -3,8 +3,8 @@
  * has one outcome; who was told that his result was taken finds it there; and nothing is left.
  */
 import assert from 'node:assert/strict';
-import { decodeSnapshot } from '../../engine/core/snapshot-codec.ts';
-import type { Database } from '../../engine/store/database.ts';
+import { decodeSnapshot } from '../../engine/core/state/snapshot-codec.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { pause } from '../support/fault-load.ts';
 import type { Run, WorkerLedger } from './worker-ledger.ts';
 import type { OrderKind } from './worker-package.ts';

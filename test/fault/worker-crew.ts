@@ -1,7 +1,7 @@
 /** Workers as processes on one channel, with one ledger of what they and the senders of orders were told. */
 import assert from 'node:assert/strict';
-import type { RetryLoadClient } from '../support/retry-load-client.ts';
 import { pause } from '../support/fault-load.ts';
+import type { RetryLoadClient } from '../support/retry-load-client.ts';
 import { WorkerLedger } from './worker-ledger.ts';
 import { channelOf, ordersPathOf, type Order } from './worker-package.ts';
 import { WorkerProcess } from './worker-process.ts';

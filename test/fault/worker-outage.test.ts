@@ -1,8 +1,8 @@
 /** The engine is killed, restarted, and loses its connections to the database, while a worker of the SDK is at work. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { Worker, type Task } from '../../worker/index.ts';
-import type { Database } from '../../engine/store/database.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { pause } from '../support/fault-load.ts';
 import { FaultProxy } from '../support/fault-proxy.ts';

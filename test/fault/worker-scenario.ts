@@ -13,8 +13,8 @@ import {
   type TaskContext,
 } from '../../worker/index.ts';
 import { pause } from '../support/fault-load.ts';
-import { FaultProxy, callKinds, type CallKind } from '../support/fault-proxy.ts';
 import type { FaultName } from '../support/fault-proxy-faults.ts';
+import { FaultProxy, callKinds, type CallKind } from '../support/fault-proxy.ts';
 import type { RetryLoadClient } from '../support/retry-load-client.ts';
 import { followWorker, WorkerLedger } from './worker-ledger.ts';
 import {

@@ -1,6 +1,6 @@
 /** What the workers of a test file work with: an engine with a process and a channel for each scenario, its database. */
 import assert from 'node:assert/strict';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import type { OpenOptions, TestDatabase, TestTarget } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { RetryLoadClient } from '../support/retry-load-client.ts';

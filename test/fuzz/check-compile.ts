@@ -1,11 +1,11 @@
+import type { Finding } from '../../base/engine-error.ts';
 /**
- * What holds for every file, whatever its bytes: the compiler's promises (definitions/bpmn/compile.ts, P1 to
- * P4, definitions/model.ts, M1).
+ * What holds for every file, whatever its bytes: the compiler's promises (definitions/compile-bpmn.ts, P1 to
+ * P4, definitions/model/model.ts, M1).
  */
-import { compileBpmn } from '../../definitions/bpmn/compile.ts';
-import type { ProcessDefinition } from '../../definitions/model.ts';
-import { codeRegistry } from '../../server/code-registry.ts';
-import type { Finding } from '../../config/engine-error.ts';
+import { compileBpmn } from '../../definitions/compile-bpmn.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import type { CallWatch } from './call-watch.ts';
 import { FuzzFailure } from './fuzz-failure.ts';
 

@@ -1,12 +1,12 @@
 /** All that is checked of one input, and what it was found to be. Runs in a process of its own (`child.ts`). */
-import { compileBpmn } from '../../definitions/bpmn/compile.ts';
+import { compileBpmn } from '../../definitions/compile-bpmn.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import { CallWatch } from './call-watch.ts';
-import type { ProcessDefinition } from '../../definitions/model.ts';
 import { checkCompile } from './check-compile.ts';
 import { failureOf, type Failure } from './fuzz-failure.ts';
-import { playModels, type Play } from './play-model.ts';
 import type { Judgement } from './judgement.ts';
 import { modelMutations } from './model-mutations.ts';
+import { playModels, type Play } from './play-model.ts';
 import { Random } from './random.ts';
 
 export interface Verdict extends Judgement {

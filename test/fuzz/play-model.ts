@@ -1,24 +1,29 @@
+import { deepFreeze } from '../../base/deep-freeze.ts';
 /**
  * Executes a model that compiled, a little: starts an instance and lets some things happen to it.
  *
  * Nothing here says what the model should do. It checks what holds for every model and every stimulus
  * (engine/core/advance.ts, A1 to A3): no throw, nothing given is changed, the same again gives the same
- * bytes, and an instance has ended if and only if nothing of it is left. And of migrations (engine/core/migrate.ts, M1,
+ * bytes, and an instance has ended if and only if nothing of it is left. And of migrations (engine/core/migration/migrate.ts, M1,
  * M4): to an equal model nothing changes but the deployment; one that is refused says why.
  */
-import type { ProcessDefinition } from '../../definitions/model.ts';
-import type { Value } from '../../definitions/value.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import type { Value } from '../../definitions/values/value.ts';
 import { advance } from '../../engine/core/advance.ts';
-import type { AdvanceResult, RecordKey } from '../../engine/core/effect.ts';
-import { decodePart, decodeSnapshot, encodePart, encodeSnapshot } from '../../engine/core/snapshot-codec.ts';
-import type { Snapshot } from '../../engine/core/snapshot.ts';
-import type { AdvanceContext, Stimulus } from '../../engine/core/stimulus.ts';
-import { deepFreeze } from '../../definitions/deep-freeze.ts';
+import type { AdvanceResult, RecordKey } from '../../engine/core/state/effect.ts';
+import {
+  decodePart,
+  decodeSnapshot,
+  encodePart,
+  encodeSnapshot,
+} from '../../engine/core/state/snapshot-codec.ts';
+import type { Snapshot } from '../../engine/core/state/snapshot.ts';
+import type { AdvanceContext, Stimulus } from '../../engine/core/state/stimulus.ts';
 import type { CallWatch } from './call-watch.ts';
 import { FuzzFailure } from './fuzz-failure.ts';
+import { randomValue } from './random-values.ts';
 import type { Random } from './random.ts';
 import { randomMigration, randomMove, type Versions } from './repairs.ts';
-import { randomValue } from './random-values.ts';
 import { startsOf } from './starts.ts';
 import { stimulusFor, strayStimulus, waitsOf } from './stimuli.ts';
 
@@ -279,7 +284,7 @@ function reloaded(snapshot: Snapshot): Snapshot {
   return { ...main, parts: snapshot.parts.map((part) => decodePart(encodePart(part))) };
 }
 
-/** S1 and S4 of engine/core/snapshot.ts. */
+/** S1 and S4 of engine/core/state/snapshot.ts. */
 function checkSnapshot(snapshot: Snapshot): void {
   const { status, tokens, parts = [] } = snapshot;
   const isEnded = status === 'completed' || status === 'terminated';

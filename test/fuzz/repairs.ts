@@ -1,9 +1,9 @@
 /** What operators do to an instance: move its tokens, and let it go on with the model of another deployment. */
-import type { ProcessDefinition } from '../../definitions/model.ts';
-import type { Snapshot, Token } from '../../engine/core/snapshot.ts';
-import type { Move, Stimulus } from '../../engine/core/stimulus.ts';
-import type { Random } from './random.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import type { Snapshot, Token } from '../../engine/core/state/snapshot.ts';
+import type { Move, Stimulus } from '../../engine/core/state/stimulus.ts';
 import { randomContext } from './random-values.ts';
+import type { Random } from './random.ts';
 
 /** Processes by their deployment. */
 export type Versions = ReadonlyMap<string, readonly ProcessDefinition[]>;

@@ -6,8 +6,8 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FeelVerdict } from './feel/check-feel.ts';
-import { FEEL_CHILD } from './feel/feel-limits.ts';
 import { decodeFeelInput } from './feel/feel-input.ts';
+import { FEEL_CHILD } from './feel/feel-limits.ts';
 import { builtFeelRegressions, feelRegressionRow, readFeelRegressions } from './feel/feel-regressions.ts';
 import { loadFeelSources } from './feel/feel-sources.ts';
 import { FeelTally } from './feel/feel-tally.ts';

@@ -1,3 +1,5 @@
+import type { Verdict } from './check-input.ts';
+import { FuzzChild, type ChildOptions, type Outcome } from './fuzz-child.ts';
 /**
  * Checks many inputs in child processes and judges what became of each.
  *
@@ -9,8 +11,6 @@
  *    or by what the inputs before it left behind.
  */
 import type { Failure } from './fuzz-failure.ts';
-import { FuzzChild, type ChildOptions, type Outcome } from './fuzz-child.ts';
-import type { Verdict } from './check-input.ts';
 import type { Judgement } from './judgement.ts';
 import type { Done, Task } from './protocol.ts';
 

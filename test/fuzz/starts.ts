@@ -1,8 +1,12 @@
 /** How an instance of a process can begin: one stimulus for each way. */
-import { startPointsOf, type CatchDefinition, type ProcessDefinition } from '../../definitions/model.ts';
-import type { Stimulus } from '../../engine/core/stimulus.ts';
-import type { Random } from './random.ts';
+import {
+  startPointsOf,
+  type CatchDefinition,
+  type ProcessDefinition,
+} from '../../definitions/model/model.ts';
+import type { Stimulus } from '../../engine/core/state/stimulus.ts';
 import { randomContext, randomValue } from './random-values.ts';
+import type { Random } from './random.ts';
 import { randomMessage } from './stimuli.ts';
 
 type Start = Extract<Stimulus, { readonly kind: 'start' }>;

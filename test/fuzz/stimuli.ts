@@ -2,10 +2,10 @@
  * What can happen to an instance: for each kind of wait a stimulus that satisfies it, and stimuli that fit
  * nothing. A kind of wait that this file does not know gets none, and the run reports that it was not driven.
  */
-import type { AliasValue, Snapshot, Wait } from '../../engine/core/snapshot.ts';
-import type { InboundMessage, Stimulus } from '../../engine/core/stimulus.ts';
-import type { Random } from './random.ts';
+import type { AliasValue, Snapshot, Wait } from '../../engine/core/state/snapshot.ts';
+import type { InboundMessage, Stimulus } from '../../engine/core/state/stimulus.ts';
 import { randomContext, randomValue } from './random-values.ts';
+import type { Random } from './random.ts';
 
 export function randomMessage(random: Random): InboundMessage {
   return {

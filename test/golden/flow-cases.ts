@@ -1,5 +1,5 @@
 /** Golden cases of variables, calls, messages, time and gateways. See `cases.ts`. */
-import { Temporal } from '../../definitions/value.ts';
+import { Temporal } from '../../definitions/values/value.ts';
 import { inbound } from '../core/instance.ts';
 import {
   boundary,

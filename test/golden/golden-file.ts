@@ -8,11 +8,16 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { parseWithValues, stringifyWithValues } from '../../definitions/value-codec.ts';
-import type { Context, Value } from '../../definitions/value.ts';
-import { decodePart, decodeSnapshot, encodePart, encodeSnapshot } from '../../engine/core/snapshot-codec.ts';
-import type { Snapshot } from '../../engine/core/snapshot.ts';
-import type { Stimulus } from '../../engine/core/stimulus.ts';
+import { parseWithValues, stringifyWithValues } from '../../definitions/values/value-codec.ts';
+import type { Context, Value } from '../../definitions/values/value.ts';
+import {
+  decodePart,
+  decodeSnapshot,
+  encodePart,
+  encodeSnapshot,
+} from '../../engine/core/state/snapshot-codec.ts';
+import type { Snapshot } from '../../engine/core/state/snapshot.ts';
+import type { Stimulus } from '../../engine/core/state/stimulus.ts';
 import { Instance } from '../core/instance.ts';
 import { cases } from './cases.ts';
 import type { GoldenCase } from './golden-case.ts';

@@ -1,7 +1,7 @@
 /** Starts by signals and timers that are refused: nobody else hears of them. Through a whole engine. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine, type Answer } from '../support/engine.ts';
 import { flows, packageFiles } from '../support/packages.ts';

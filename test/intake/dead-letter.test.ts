@@ -1,10 +1,10 @@
 /** Which refusals are for good, and how often it is said that there is no room. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { EngineError } from '../../config/engine-error.ts';
-import { isMessageForGood, reasonOf } from '../../engine/intake/dead-letter.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import { DeadLetterReport } from '../../engine/intake/dead-letter-report.ts';
-import { silentMeter } from '../../engine/observe.ts';
+import { silentMeter } from '../../engine/telemetry/observe.ts';
+import { isMessageForGood, reasonOf } from '../../engine/turns/dead-letter.ts';
 import { collectingLog } from '../support/engine.ts';
 
 describe('a refusal of a message is for good', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { deadLettersExist } from '../../engine/store/dead-letters.ts';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases } from '../support/database.ts';
 import { collectingLog, TestEngine, type Answer } from '../support/engine.ts';
 import { flows, packageFiles, start } from '../support/packages.ts';

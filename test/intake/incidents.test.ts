@@ -1,7 +1,7 @@
 /** Where each sort of incident is raised, it knows its process; the summary counts what the list shows. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';

@@ -1,7 +1,7 @@
 /** A migration and a completion of the same instance at the same moment: whichever comes first, both end well. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine, type Answer, type TaskAnswer } from '../support/engine.ts';
 import { call, flows, packageFiles } from '../support/packages.ts';

@@ -1,6 +1,6 @@
 /** What the tables hold, for tests that look behind the routes. */
 import assert from 'node:assert/strict';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 
 type StoredRow = Readonly<Record<string, unknown>>;
 

@@ -2,26 +2,26 @@
 import { randomUUID } from 'node:crypto';
 import { after, before } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { EngineError } from '../../config/engine-error.ts';
-import type { LoopbackPort, SettledTurn } from '../../engine/intake/ports.ts';
-import { silentLog, silentMeter } from '../../engine/observe.ts';
-import type { DialLimits } from '../../engine/relay/network-pass.ts';
-import { defaultDialLimits } from '../../engine/relay/network-pass.ts';
-import { Relay } from '../../engine/relay/relay.ts';
-import type { RelayOptions } from '../../engine/relay/relay.ts';
-import type { Database } from '../../engine/store/database.ts';
-import { deleteOutboxRows, insertOutboxRows } from '../../engine/store/outbox.ts';
-import type { OutboxRow } from '../../engine/store/outbox.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { StatementRunner } from '../../engine/ports/statement-runner.ts';
 import type {
   Delivery,
   DeliveryResult,
   NetworkSink,
   Sink,
-  StatementRunner,
   Parking,
   TransactionalSink,
   Transport,
-} from '../../engine/transport.ts';
+} from '../../engine/ports/transport.ts';
+import type { DialLimits } from '../../engine/relay/network-pass.ts';
+import { defaultDialLimits } from '../../engine/relay/network-pass.ts';
+import { Relay } from '../../engine/relay/relay.ts';
+import type { RelayOptions } from '../../engine/relay/relay.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { deleteOutboxRows, insertOutboxRows } from '../../engine/store/outbox/outbox.ts';
+import type { OutboxRow } from '../../engine/store/outbox/outbox.ts';
+import { silentLog, silentMeter } from '../../engine/telemetry/observe.ts';
+import type { LoopbackPort, SettledTurn } from '../../engine/turns/ports.ts';
 
 /** The timers of the relay and of the clock do not keep the process alive; a file that awaits them must. */
 export function keepProcessAlive(): void {

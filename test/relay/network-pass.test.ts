@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, test } from 'node:test';
-import { EngineError } from '../../config/engine-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
 import type { Relay } from '../../engine/relay/relay.ts';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases } from '../support/database.ts';
 import type { RelayParts } from './fixtures.ts';
 import {

@@ -2,21 +2,21 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { Writable } from 'node:stream';
-import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import addFormats from 'ajv-formats';
+import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
+import { EngineError } from '../../base/engine-error.ts';
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import type { Settings } from '../../config/settings.ts';
-import { EngineError } from '../../config/engine-error.ts';
 import { defaultCostLimits } from '../../definitions/feel.ts';
-import { silentLog } from '../../engine/observe.ts';
-import type { Database } from '../../engine/store/database.ts';
-import { allRoutes } from '../../server/all-routes.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { createMetrics } from '../../engine/telemetry/metrics.ts';
+import { silentLog } from '../../engine/telemetry/observe.ts';
+import type { HttpServer, HttpTimeouts } from '../../server/api/http/http-server.ts';
+import { openApiDocument } from '../../server/api/http/openapi.ts';
+import type { Route } from '../../server/api/http/route.ts';
+import { allRoutes } from '../../server/api/rest/all-routes.ts';
+import type { ServerDeps } from '../../server/api/rest/services.ts';
 import { createHttpServer } from '../../server/create-http-server.ts';
-import type { HttpServer, HttpTimeouts } from '../../server/http-server.ts';
-import { createMetrics } from '../../server/metrics.ts';
-import { openApiDocument } from '../../server/openapi.ts';
-import type { ServerDeps } from '../../server/operations.ts';
-import type { Route } from '../../server/route.ts';
 
 export const testSettings: Settings = {
   http: { port: 0, host: '127.0.0.1', maxHoldMs: 1_000 },

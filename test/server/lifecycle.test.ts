@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { EventEmitter } from 'node:events';
 import { describe, it } from 'node:test';
-import { silentLog } from '../../engine/observe.ts';
+import { silentLog } from '../../engine/telemetry/observe.ts';
 import { Lifecycle, shutdownOnSignals, type ShutdownStep } from '../../server/lifecycle.ts';
 import { signalled } from './fixture.ts';
 

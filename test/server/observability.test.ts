@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { describe, it } from 'node:test';
-import { EngineError } from '../../config/engine-error.ts';
-import { silentLog } from '../../engine/observe.ts';
-import { createLog } from '../../server/log.ts';
-import { metricTable, type MetricRow } from '../../server/metric-table.ts';
-import { createMetrics } from '../../server/metrics.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { createLog } from '../../engine/telemetry/log.ts';
+import { metricTable, type MetricRow } from '../../engine/telemetry/metric-table.ts';
+import { createMetrics } from '../../engine/telemetry/metrics.ts';
+import { silentLog } from '../../engine/telemetry/observe.ts';
 import { memoryStream, startTestServer } from './fixture.ts';
 
 const strict = (): ReturnType<typeof createMetrics> =>

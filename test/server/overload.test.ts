@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases, type TestDatabase } from '../support/database.ts';
 import { TestEngine, type Answer } from '../support/engine.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';

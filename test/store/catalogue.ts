@@ -1,5 +1,5 @@
 /** The schema of a database as text: tables, columns, constraints, indexes and storage settings. */
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 
 const OURS = `n.nspname = 'public'`;
 

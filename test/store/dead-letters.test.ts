@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import type { Database, Statement } from '../../engine/store/database.ts';
 import {
   DEAD_LETTERS_EXIST,
   DELETE_DEAD_LETTERS,
@@ -14,8 +13,9 @@ import {
   RESOLVE_DEAD_LETTER_INCIDENTS,
   type DeadLetterWrite,
 } from '../../engine/store/dead-letters.ts';
-import { READ_DEAD_LETTER } from '../../engine/store/operate-dead-letters.ts';
-import { PURGE_DEAD_LETTERS, purgeDeadLetters } from '../../engine/store/purge.ts';
+import type { Database, Statement } from '../../engine/store/driver/database.ts';
+import { PURGE_DEAD_LETTERS, purgeDeadLetters } from '../../engine/store/maintenance/purge.ts';
+import { READ_DEAD_LETTER } from '../../engine/store/queries/dead-letters.ts';
 import { testDatabases } from '../support/database.ts';
 import { planOf, seededRows } from './plan-of.ts';
 

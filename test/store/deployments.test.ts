@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
-import type { Database } from '../../engine/store/database.ts';
 import {
   activateDeployment,
   drainDeployment,
@@ -12,8 +11,9 @@ import {
   reopenDeployments,
   retireDeployments,
 } from '../../engine/store/deployments.ts';
-import { deleteCalls, insertCalls } from '../../engine/store/instance-calls.ts';
-import { readDeploymentLoad } from '../../engine/store/operate-deployments.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { deleteCalls, insertCalls } from '../../engine/store/instances/calls.ts';
+import { readDeploymentLoad } from '../../engine/store/queries/deployments.ts';
 import { testDatabases } from '../support/database.ts';
 
 const file = (path: string, text: string) => ({ path, content: Buffer.from(text) });

@@ -5,8 +5,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import type { Database, Statement } from '../../engine/store/database.ts';
-import { LOCK_OUTBOX_ROWS } from '../../engine/store/outbox.ts';
+import type { Database, Statement } from '../../engine/store/driver/database.ts';
+import { LOCK_OUTBOX_ROWS } from '../../engine/store/outbox/outbox.ts';
 import { testDatabases } from '../support/database.ts';
 import { findStatements } from './store-statements.ts';
 

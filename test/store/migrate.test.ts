@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import type { Migration } from '../../engine/store/migrate.ts';
 import { checksumOf, migrate, migrations } from '../../engine/store/migrate.ts';
 import type { TestDatabase } from '../support/database.ts';

@@ -1,4 +1,4 @@
-import type { Connection, Statement } from '../../engine/store/database.ts';
+import type { Connection, Statement } from '../../engine/store/driver/database.ts';
 import type { TestTarget } from '../support/database.ts';
 
 /** The plan of a statement as it is prepared. `values` as SQL: `('a', 1)`, or nothing when it takes none. */

@@ -15,7 +15,7 @@ const COPY = join(PROJECT, '.cache/compiled');
 const COMPILER = join(PROJECT, 'node_modules/typescript/bin/tsc');
 const BUILD = [
   [COMPILER, '-p', 'tsconfig.build.json'],
-  ['bundle.js'],
+  ['tools/bundle.js'],
   [COMPILER, '-p', 'tsconfig.test.json'],
 ];
 const LEFT_OUT: readonly string[] = ['.git', '.cache', 'dist', 'node_modules'];

@@ -1,8 +1,8 @@
 /** A whole engine in the test's own process, spoken to over HTTP only. */
 import assert from 'node:assert/strict';
 import { loadSettings } from '../../config/load.ts';
-import type { Log } from '../../engine/observe.ts';
-import type { Database } from '../../engine/store/database.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import type { Log } from '../../engine/telemetry/observe.ts';
 import { startEngine, type RunningEngine } from '../../server/engine.ts';
 import type { RegisteredFunction } from '../../server/registered-worker.ts';
 

@@ -1,7 +1,7 @@
 /** After the faults: does the database hold exactly what the clients were told? */
 import assert from 'node:assert/strict';
-import type { Database } from '../../engine/store/database.ts';
-import { decodeSnapshot } from '../../engine/core/snapshot-codec.ts';
+import { decodeSnapshot } from '../../engine/core/state/snapshot-codec.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
 import { pause, type FaultLoad } from './fault-load.ts';
 
 async function count(database: Database, what: string): Promise<number> {

@@ -2,9 +2,8 @@
 import assert from 'node:assert/strict';
 import { createServer, type Server } from 'node:http';
 import { connect, createServer as createListener, type AddressInfo, type Socket } from 'node:net';
-import { after, before, describe, it } from 'node:test';
 import { text } from 'node:stream/consumers';
-import { callKindOf, FaultProxy } from './fault-proxy.ts';
+import { after, before, describe, it } from 'node:test';
 import {
   DELAY_MS,
   endlessFaultNames,
@@ -12,6 +11,7 @@ import {
   resetSocket,
   type FaultName,
 } from './fault-proxy-faults.ts';
+import { callKindOf, FaultProxy } from './fault-proxy.ts';
 
 const FETCH = '/sutra/external-tasks/fetch-and-lock';
 const ANSWER = JSON.stringify({ status: 'COMPLETED', outcome: 'ACCEPTED' });

@@ -1,3 +1,4 @@
+import { once, setMaxListeners } from 'node:events';
 /**
  * A proxy between a worker and a server, over real connections, that can be told to do with calls what networks and
  * the machines in them do. Without a fault it passes everything on, and a caller's disconnection too.
@@ -19,7 +20,6 @@ import {
   type Server as Listener,
   type Socket,
 } from 'node:net';
-import { once, setMaxListeners } from 'node:events';
 import { pause } from './fault-load.ts';
 import {
   faults,

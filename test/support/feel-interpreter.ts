@@ -15,7 +15,6 @@ import { argumentValues, childExpressions } from '../../definitions/feel/ast.ts'
 import { add, divide, multiply, negate, subtract } from '../../definitions/feel/number-arithmetic.ts';
 import { power } from '../../definitions/feel/number-functions.ts';
 import { fromText } from '../../definitions/feel/number-text.ts';
-import { compare, equals, isFeelNumber } from '../../definitions/feel/number.ts';
 import {
   FeelFunction,
   FeelRange,
@@ -27,7 +26,8 @@ import * as temporals from '../../definitions/feel/temporal/arithmetic.ts';
 import { compareTemporals } from '../../definitions/feel/temporal/compare.ts';
 import { dateTimeOf, temporalFromText, timeFrom } from '../../definitions/feel/temporal/functions.ts';
 import { temporalProperty } from '../../definitions/feel/temporal/properties.ts';
-import { Temporal } from '../../definitions/value.ts';
+import { compare, equals, isFeelNumber } from '../../definitions/values/number.ts';
+import { Temporal } from '../../definitions/values/value.ts';
 
 export interface Environment {
   /** Undefined: nothing has the name. */

@@ -26,8 +26,8 @@ import type {
   TryStep,
   WaitFirstStep,
 } from '../../definitions/flows/flow.ts';
+import type { Written } from '../../definitions/xml/source-text.ts';
 import type { PlaceSource } from '../../definitions/xml/translated-document.ts';
-import type { Written } from '../../definitions/written.ts';
 
 export const FLOW_FILE = 'flows/test.yaml';
 

@@ -8,8 +8,8 @@ import { cp, mkdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { lockDirectory } from '../../engine/store/directory-lock.ts';
-import { openEmbeddedDatabase } from '../../engine/store/embedded-database.ts';
+import { openEmbeddedDatabase } from '../../engine/store/embedded/database.ts';
+import { lockDirectory } from '../../engine/store/embedded/directory-lock.ts';
 import { checksumOf, migrate, migrations } from '../../engine/store/migrate.ts';
 
 const cacheDirectory = fileURLToPath(new URL('../../.cache/test-database/', import.meta.url));

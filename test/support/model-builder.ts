@@ -15,7 +15,7 @@ import type {
   SourceDefinition,
   SubProcess,
   ThrowDefinition,
-} from '../../definitions/model.ts';
+} from '../../definitions/model/model.ts';
 import {
   activityData,
   aliases,

@@ -13,7 +13,7 @@ import type {
   SourceDefinition,
   StoreReference,
   ThrowDefinition,
-} from '../../definitions/model.ts';
+} from '../../definitions/model/model.ts';
 
 export const place = { file: 'test.bpmn', line: 1, column: 1 };
 

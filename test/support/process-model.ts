@@ -18,7 +18,7 @@ import {
   type SequenceFlow,
   type SubProcess,
   type VariableDeclaration,
-} from '../../definitions/model.ts';
+} from '../../definitions/model/model.ts';
 import { place } from './model-parts.ts';
 
 /** A node before it is put into a process; the children of a sub-process with it. */

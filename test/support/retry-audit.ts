@@ -6,9 +6,9 @@ import assert from 'node:assert/strict';
 import type { TestDatabase } from './database.ts';
 import { pause } from './fault-load.ts';
 import { readStory, type Entry, type Story } from './retry-audit-story.ts';
-import type { RetryLoad } from './retry-load.ts';
 import type { RetryLoadClient } from './retry-load-client.ts';
 import type { RetryLoadPeer } from './retry-load-peer.ts';
+import type { RetryLoad } from './retry-load.ts';
 
 interface Instance {
   readonly id: string;

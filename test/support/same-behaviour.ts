@@ -2,7 +2,7 @@
  * What a process does, without what a conversion may change: the ids of gateways, starts, ends and sequence flows,
  * gateways that paths only pass, and where plain ends stand. For tests of one process in two notations.
  */
-import type { FlowNode, ProcessDefinition } from '../../definitions/model.ts';
+import type { FlowNode, ProcessDefinition } from '../../definitions/model/model.ts';
 import { saidBy } from './same-process.ts';
 
 /** Nodes in the order in which paths come to them. */

@@ -1,5 +1,5 @@
 /** What a process model says, without where it was written: for tests of one model in two notations. */
-import type { ProcessDefinition } from '../../definitions/model.ts';
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 
 /** Plain data: places are left out, expressions are their texts, maps are sorted by key. */
 export function saidBy(process: ProcessDefinition): unknown {

@@ -1,4 +1,4 @@
-import type { TurnWrites } from '../../engine/store/turn-writes.ts';
+import type { TurnWrites } from '../../engine/store/instances/writes.ts';
 
 /** To be spread under what a test writes. */
 export const noWrites: TurnWrites = {

@@ -8,8 +8,8 @@ import {
   TaskResult,
   type Handler,
 } from '../../worker/index.ts';
-import { answer, handOut, refuse, task, usual, type PeerAct, type PeerCall } from './scripted-peer.ts';
 import { done, inTurn, scene, silent, untilAborted, type Options } from './scene.ts';
+import { answer, handOut, refuse, task, usual, type PeerAct, type PeerCall } from './scripted-peer.ts';
 
 const failing: Handler = () => {
   throw new RetryableError('no luck', { details: '' });

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Worker } from '../../worker/index.ts';
-import { answer, handOut, refuse, type ScriptedPeer, task, usual, type PeerAct } from './scripted-peer.ts';
 import { done, inTurn, scene, silent, untilAborted, type Options } from './scene.ts';
+import { answer, handOut, refuse, type ScriptedPeer, task, usual, type PeerAct } from './scripted-peer.ts';
 import { nextEvent, pause } from './watching.ts';
 
 describe('a slot', () => {

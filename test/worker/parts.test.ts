@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { parseDuration as enginesParse } from '../../config/iso8601.ts';
+import { parseDuration as enginesParse } from '../../base/iso8601.ts';
 import { stopOnSignals, Worker, WorkerOptionsError } from '../../worker/index.ts';
 import {
   Backoff,

@@ -8,8 +8,8 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import type { Worker } from '../../worker/index.ts';
-import { answer, task, type PeerAct, type ScriptedPeer } from './scripted-peer.ts';
 import { done, scene, type Options } from './scene.ts';
+import { answer, task, type PeerAct, type ScriptedPeer } from './scripted-peer.ts';
 import { nextEvent } from './watching.ts';
 
 const STOOD_STILL = 'stood still';

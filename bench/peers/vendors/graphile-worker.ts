@@ -1,3 +1,4 @@
+import { makeWorkerUtils, run, Logger, type Runner, type WorkerUtils } from 'graphile-worker';
 /**
  * graphile-worker. A unit: `addJob` (one call of a function, one commit), a fetch (one UPDATE over SKIP LOCKED; with a
  * local queue, for a batch), the task, the deletion of the row (one commit; with `completeJobBatchDelay`, for a batch).
@@ -6,7 +7,6 @@
  * recorded, so the connections of its pool are watched for the deletions.
  */
 import pg from 'pg';
-import { makeWorkerUtils, run, Logger, type Runner, type WorkerUtils } from 'graphile-worker';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
 import { numberOf } from '../settings.ts';
 import { order } from '../unit.ts';

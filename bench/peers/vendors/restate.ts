@@ -6,8 +6,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Http2Server } from 'node:http2';
-import type { AddressInfo } from 'node:net';
 import { createServer } from 'node:http2';
+import type { AddressInfo } from 'node:net';
 import * as restate from '@restatedev/restate-sdk';
 import * as clients from '@restatedev/restate-sdk-clients';
 import { HttpClient } from '../../http-client.ts';

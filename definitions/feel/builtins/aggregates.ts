@@ -1,3 +1,4 @@
+import { compare, isFeelNumber, type FeelNumber } from '../../values/number.ts';
 /**
  * List functions that make one value of many: of a list, or of their arguments.
  *
@@ -5,7 +6,6 @@
  */
 import { add, divide, multiply, subtract } from '../number-arithmetic.ts';
 import { squareRoot } from '../number-functions.ts';
-import { compare, isFeelNumber, type FeelNumber } from '../number.ts';
 import { compareValues } from '../order.ts';
 import type { FeelValue, Run } from '../runtime.ts';
 import { payForNumber, payForSorting } from './cost.ts';

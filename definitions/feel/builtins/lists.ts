@@ -1,3 +1,4 @@
+import type { FeelNumber } from '../../values/number.ts';
 /**
  * List functions: what is in a list, and lists made of lists.
  *
@@ -7,7 +8,6 @@
  * Source: DMN 1.5, 10.3.4.4, table 75.
  */
 import { equalValues } from '../equality.ts';
-import type { FeelNumber } from '../number.ts';
 import type { FeelFunction, FeelValue, Run } from '../runtime.ts';
 import { isList } from '../value-kind.ts';
 import { callbackOf } from './call-function.ts';

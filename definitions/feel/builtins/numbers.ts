@@ -1,13 +1,13 @@
+import { compare, type FeelNumber } from '../../values/number.ts';
 /**
  * Numeric functions. There are no random numbers: a turn that is repeated must have the same results.
  *
  * Source: DMN 1.5, 10.3.4.5, table 76.
  */
-import { Temporal } from '../../value.ts';
+import { Temporal } from '../../values/value.ts';
 import { absolute } from '../number-arithmetic.ts';
 import { exponential, isEven, isOdd, logarithm, modulo, squareRoot } from '../number-functions.ts';
 import { round, type RoundingMode } from '../number-rounding.ts';
-import { compare, type FeelNumber } from '../number.ts';
 import type { FeelValue, Run } from '../runtime.ts';
 import { absoluteDuration } from '../temporal/arithmetic.ts';
 import { payForNumber } from './cost.ts';

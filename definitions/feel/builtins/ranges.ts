@@ -7,10 +7,10 @@
  *
  * Source: DMN 1.5, 10.3.4.7, table 78.
  */
-import { isFeelNumber } from '../number.ts';
+import { isFeelNumber } from '../../values/number.ts';
+import { Temporal } from '../../values/value.ts';
 import { compareValues, type Order } from '../order.ts';
 import { FeelRange, type FeelValue, type Run, type Signature } from '../runtime.ts';
-import { Temporal } from '../../value.ts';
 import { isList } from '../value-kind.ts';
 import { custom, signatureOf, type Builtin } from './define.ts';
 import { described, either, number, range, refuse, temporal, text } from './parameter.ts';

@@ -1,3 +1,4 @@
+import { isFeelNumber } from '../../values/number.ts';
 /**
  * Values as keys of a map, so that finding equal ones takes one look and not as many as there are.
  *
@@ -6,8 +7,7 @@
  * K2 No key is the beginning of another: what has a variable length is preceded by it, or ends with a sign of its own.
  * K3 A key is paid for as it is made. What two lists share counts twice, as in all that is copied.
  */
-import { Temporal } from '../../value.ts';
-import { isFeelNumber } from '../number.ts';
+import { Temporal } from '../../values/value.ts';
 import { FeelRange, type FeelContext, type FeelFunction, type FeelValue, type Run } from '../runtime.ts';
 import { temporalUnits } from '../temporal-units.ts';
 import { pointOf, timeOffset } from '../temporal/date-time.ts';

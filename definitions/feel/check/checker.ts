@@ -1,3 +1,4 @@
+import { nearestName } from '../../../base/nearest-name.ts';
 /**
  * A walk over an expression's tree that finds out the types of its nodes, and what can never be right.
  *
@@ -7,7 +8,6 @@
  */
 import type { Expression, Identifier, Span } from '../ast.ts';
 import type { TypeLookup } from '../compile/scope.ts';
-import { nearestName } from '../../nearest-name.ts';
 import type { FeelCode, FeelFinding, Severity } from './findings.ts';
 import { ScopeNames, type Names } from './names.ts';
 import type { CheckScope } from './scope.ts';

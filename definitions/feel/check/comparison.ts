@@ -1,7 +1,7 @@
+import { compare, isFeelNumber } from '../../values/number.ts';
 /** `=`, `!=`, `<`, `<=`, `>`, `>=`, `between` and ranges: which kinds compare (compile/comparison.ts). */
 import type { Between, Comparison, EqualityTest, Expression, RangeLiteral, Span } from '../ast.ts';
 import { constantOf } from '../compile/constants.ts';
-import { compare, isFeelNumber } from '../number.ts';
 import type { ValueKind } from '../value-kind.ts';
 import type { Checker } from './checker.ts';
 import { anyType, describe, kindsOf, simple, unionOf, type StaticType } from './static-type.ts';

@@ -1,3 +1,4 @@
+import { isFeelNumber, isInteger } from '../../values/number.ts';
 /** `and`, `or`, `if`, filters, and what must be true or false (compile/logic.ts, compile/filter.ts). */
 import {
   childExpressions,
@@ -8,7 +9,6 @@ import {
   type If,
 } from '../ast.ts';
 import { constantOf } from '../compile/constants.ts';
-import { isFeelNumber, isInteger } from '../number.ts';
 import type { Checker } from './checker.ts';
 import { isValue } from './comparison.ts';
 import { ElementNames } from './names.ts';

@@ -1,3 +1,5 @@
+import { isFeelNumber, isInteger, toDecimal, type FeelNumber } from '../../values/number.ts';
+import { Temporal } from '../../values/value.ts';
 /**
  * `+`, `-`, `*`, `/`, `**` and negation, of numbers, strings, dates, times and durations.
  *
@@ -7,10 +9,8 @@
  * Source: DMN 1.5, 10.3.2.15, tables 56 to 60 and 62.
  */
 import type { Arithmetic, ArithmeticOperator, Negation } from '../ast.ts';
-import { Temporal } from '../../value.ts';
 import { add, divide, multiply, negate, subtract } from '../number-arithmetic.ts';
 import { power } from '../number-functions.ts';
-import { isFeelNumber, isInteger, toDecimal, type FeelNumber } from '../number.ts';
 import type { FeelValue } from '../runtime.ts';
 import {
   addTemporals,

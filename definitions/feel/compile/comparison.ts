@@ -1,3 +1,4 @@
+import { Temporal } from '../../values/value.ts';
 /**
  * `=`, `!=`, `<`, `<=`, `>`, `>=` and `between`.
  *
@@ -16,7 +17,6 @@ import type {
   OrderOperator,
   Span,
 } from '../ast.ts';
-import { Temporal } from '../../value.ts';
 import { equalValues } from '../equality.ts';
 import { compareValues, type Order } from '../order.ts';
 import type { FeelValue } from '../runtime.ts';

@@ -1,3 +1,4 @@
+import { Temporal } from '../../values/value.ts';
 /**
  * What iterations go through.
  *
@@ -8,7 +9,6 @@
  * Source: DMN 1.5, 10.3.2.14, and the standard's conformance tests (0084): no letters, times or durations.
  */
 import type { Expression, IterationRange, Span } from '../ast.ts';
-import { Temporal } from '../../value.ts';
 import { FeelRange, type FeelValue } from '../runtime.ts';
 import { fieldsOf, temporalOf } from '../temporal/fields.ts';
 import { isList } from '../value-kind.ts';

@@ -6,7 +6,7 @@
  * V3 Calls inside each other are counted by the height of what they run, so that no recursion exhausts the stack.
  * V4 Whoever evaluates another text sets `text`, and sets it back: a place is always one in it.
  */
-import type { Place } from '../../../config/engine-error.ts';
+import type { Place } from '../../../base/engine-error.ts';
 import type { Span } from '../ast.ts';
 import type { Meter } from '../budget.ts';
 import { FeelEvaluationError } from '../errors.ts';

@@ -1,3 +1,4 @@
+import { isFeelNumber } from '../../values/number.ts';
 /**
  * Filters: `list[condition]` and `list[index]`.
  *
@@ -10,7 +11,6 @@
  * Source: DMN 1.5, 10.3.2.5; 10.3.2.15, table 68.
  */
 import type { Expression, Filter, Span } from '../ast.ts';
-import { isFeelNumber } from '../number.ts';
 import type { FeelValue } from '../runtime.ts';
 import { isList } from '../value-kind.ts';
 import { constantOf } from './constants.ts';

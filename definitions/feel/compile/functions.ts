@@ -6,10 +6,6 @@
  */
 import type { FunctionDefinition, InstanceOf, Span } from '../ast.ts';
 import type { FeelValue } from '../runtime.ts';
-import { heightOf, unitsOf } from './cost.ts';
-import { Evaluation, Frame, type Code, type Variables } from './evaluation.ts';
-import { typeOfDefinition, readType } from './read-types.ts';
-import { FunctionScope, type Scope } from './scope.ts';
 import {
   anyType,
   coerced,
@@ -18,6 +14,10 @@ import {
   type FeelType,
   type FunctionType,
 } from './conformance.ts';
+import { heightOf, unitsOf } from './cost.ts';
+import { Evaluation, Frame, type Code, type Variables } from './evaluation.ts';
+import { typeOfDefinition, readType } from './read-types.ts';
+import { FunctionScope, type Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
 interface Parameter {

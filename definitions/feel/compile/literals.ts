@@ -1,5 +1,5 @@
 /** Literals, lists, contexts and ranges. */
-import { setProperty } from '../../value.ts';
+import { setProperty } from '../../values/value.ts';
 import type { ContextLiteral, Expression, ListLiteral, RangeLiteral } from '../ast.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../runtime.ts';
 import { kindOf, type ValueKind } from '../value-kind.ts';

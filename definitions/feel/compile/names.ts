@@ -1,6 +1,6 @@
+import { Temporal } from '../../values/value.ts';
 /** Names that stand for a value, and paths. */
 import type { InputValue, NameReference, Path } from '../ast.ts';
-import { Temporal } from '../../value.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../runtime.ts';
 import { temporalProperty } from '../temporal/properties.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';

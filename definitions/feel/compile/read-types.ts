@@ -1,9 +1,9 @@
+import { Temporal } from '../../values/value.ts';
 /** Types as they are written, and the types of what expressions give, as far as the text tells. */
 import type { Arithmetic, Expression, FunctionDefinition, TypeExpression } from '../ast.ts';
-import { Temporal } from '../../value.ts';
+import { anyType, namedTypes, type FeelType, type FunctionType } from './conformance.ts';
 import { constantOf } from './constants.ts';
 import type { TypeLookup } from './scope.ts';
-import { anyType, namedTypes, type FeelType, type FunctionType } from './conformance.ts';
 
 /** Null: it names a type that there is not. */
 export function readType(node: TypeExpression, lookup: TypeLookup): FeelType | null {

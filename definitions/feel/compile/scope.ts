@@ -11,8 +11,8 @@
 import type { Expression, Span } from '../ast.ts';
 import type { FeelFunction, FeelValue } from '../runtime.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
-import type { Code, Frame } from './evaluation.ts';
 import type { FeelType } from './conformance.ts';
+import type { Code, Frame } from './evaluation.ts';
 
 /** What a name of a type stands for, by the names that dots divide. Null: there is none. */
 export type TypeLookup = (path: readonly string[]) => FeelType | null;

@@ -1,3 +1,4 @@
+import type { FeelNumber } from '../../values/number.ts';
 /**
  * FEEL's functions that make dates, times and durations, and those that say what day a date is.
  *
@@ -7,9 +8,8 @@
  * Source: DMN 1.5, 10.3.4.1 (conversion), 10.3.4.9 (temporal functions), 10.3.4.12 (`now`, `today`); and the
  * standard's conformance tests where it is silent: a date's time is midnight of UTC.
  */
-import type { Temporal } from '../../value.ts';
+import type { Temporal } from '../../values/value.ts';
 import { toText } from '../number-text.ts';
-import type { FeelNumber } from '../number.ts';
 import * as calendar from './calendar.ts';
 import { dateTimeAtInstant, dateTimeAtLocal, pointOf } from './date-time.ts';
 import { fieldsOf, temporalOf } from './fields.ts';

@@ -1,3 +1,4 @@
+import type { FeelNumber } from '../../values/number.ts';
 /**
  * What `value.name` gives for dates, times and durations.
  *
@@ -5,9 +6,8 @@
  *
  * Source: DMN 1.5, tables 65 and 66.
  */
-import type { Temporal, TemporalKind } from '../../value.ts';
+import type { Temporal, TemporalKind } from '../../values/value.ts';
 import { fromText } from '../number-text.ts';
-import type { FeelNumber } from '../number.ts';
 import { civilDate, weekday } from './calendar.ts';
 import { timeOffset } from './date-time.ts';
 import { fieldsOf, temporalOf } from './fields.ts';

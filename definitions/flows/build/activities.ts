@@ -1,6 +1,6 @@
-/** Steps that are one activity of BPMN. */
-import { joined, type Written } from '../../written.ts';
 import type { XmlElement } from '../../xml/document.ts';
+/** Steps that are one activity of BPMN. */
+import { joined, type Written } from '../../xml/source-text.ts';
 import { made } from './context.ts';
 import { nodeOf, through, type StepBuilder } from './site.ts';
 import { aliasesOf, headersOf, outputOf, paramsOf, retryOf, sourceOf } from './vocabulary.ts';

@@ -6,8 +6,8 @@
  *    inclusive gateway, which waits only for what can still come; a parallel one would wait for ever.
  */
 import { catching } from './events.ts';
-import { joined, nodeOf, type Outcome, type StepBuilder } from './site.ts';
 import { buildAny } from './parts.ts';
+import { joined, nodeOf, type Outcome, type StepBuilder } from './site.ts';
 
 export const buildChoose: StepBuilder<'choose'> = (site, step, from) => {
   const way = site.scope.add(nodeOf(step, 'exclusiveGateway'), [from]);

@@ -1,8 +1,8 @@
 /** What the builders of one document share. */
-import type { Finding } from '../../../config/engine-error.ts';
-import type { ElementMaker } from '../../element-maker.ts';
+import type { Finding } from '../../../base/engine-error.ts';
+import type { ElementMaker } from '../../bpmn/element-maker.ts';
+import type { Written } from '../../xml/source-text.ts';
 import type { PlaceSource } from '../../xml/translated-document.ts';
-import type { Written } from '../../written.ts';
 import type { BuiltIds } from './ids.ts';
 import type { BuiltRoots } from './roots.ts';
 

@@ -7,11 +7,12 @@
  * D2 The same flow makes the same document, ids included.
  * D3 It is whole: what leads nowhere gets an end, and a step that nothing leads to is reported.
  */
-import type { Finding } from '../../../config/engine-error.ts';
-import { ElementMaker } from '../../element-maker.ts';
+import type { Finding } from '../../../base/engine-error.ts';
+import { ElementMaker } from '../../bpmn/element-maker.ts';
 import type { XmlDocument, XmlElement } from '../../xml/document.ts';
 import { MadeDocument } from '../../xml/made-document.ts';
 import { Origins } from '../../xml/translated-document.ts';
+import type { Flow, Start } from '../flow.ts';
 import { made, type BuildContext } from './context.ts';
 import { catching } from './events.ts';
 import { BuiltIds } from './ids.ts';
@@ -20,7 +21,6 @@ import type { Path } from './scope.ts';
 import { joined, nodeOf, type Outcome, type Site } from './site.ts';
 import { openSite } from './steps.ts';
 import { aliasesOf, auditOf, variablesOf } from './vocabulary.ts';
-import type { Flow, Start } from '../flow.ts';
 
 /** Adds to `findings` what is wrong with how the steps follow each other; the document is there all the same. */
 export function buildDocument(flow: Flow, findings: Finding[]): XmlDocument {

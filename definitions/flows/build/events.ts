@@ -1,12 +1,12 @@
 /** Steps that are one event of BPMN. */
 import type { XmlElement } from '../../xml/document.ts';
-import type { Written } from '../../written.ts';
+import type { Written } from '../../xml/source-text.ts';
+import type { PlaceSource } from '../../xml/translated-document.ts';
+import type { FlowMessage, FlowReply, Trigger } from '../flow.ts';
 import { made } from './context.ts';
 import { nodeOf, through, type NodeExtras, type Outcome, type Site, type StepBuilder } from './site.ts';
 import { triggerOf } from './triggers.ts';
 import { replyOf, sendOf } from './vocabulary.ts';
-import type { FlowMessage, FlowReply, Trigger } from '../flow.ts';
-import type { PlaceSource } from '../../xml/translated-document.ts';
 
 const THROW = 'intermediateThrowEvent';
 

@@ -5,12 +5,12 @@
  *    step has that id, that is reported, and nothing is renamed in silence.
  * I2 What nobody names (a sequence flow, an error beside the process) takes the next id that is free.
  */
-import type { Finding } from '../../../config/engine-error.ts';
+import type { Finding } from '../../../base/engine-error.ts';
 import { MAX_ID_LENGTH } from '../../xml/schema-values.ts';
 import { shown } from '../../xml/shown.ts';
-import type { Written } from '../../written.ts';
-import type { Flow, Steps } from '../flow.ts';
+import type { Written } from '../../xml/source-text.ts';
 import { partsOf } from '../flow-parts.ts';
+import type { Flow, Steps } from '../flow.ts';
 
 /** Room for a number behind the id. */
 const MAX_BASE_LENGTH = MAX_ID_LENGTH - 10;

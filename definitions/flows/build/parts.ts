@@ -1,10 +1,10 @@
 /** Steps that are a sub-process of BPMN: a scope of its own, that is through when nothing in it goes on. */
 import type { XmlElement } from '../../xml/document.ts';
-import { flag, made } from './context.ts';
-import { addedNode, insideOf, nodeOf, through, type Outcome, type Site, type StepBuilder } from './site.ts';
-import type { Path } from './scope.ts';
 import type { ParallelStep, RepeatStep } from '../flow.ts';
 import { isFeel, notTrue } from '../not-true.ts';
+import { flag, made } from './context.ts';
+import type { Path } from './scope.ts';
+import { addedNode, insideOf, nodeOf, through, type Outcome, type Site, type StepBuilder } from './site.ts';
 
 /** The first branch that is through ends the others. */
 export function buildAny(site: Site, step: ParallelStep, from: Path): Outcome {

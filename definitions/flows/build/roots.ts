@@ -1,7 +1,7 @@
 /** Errors, escalations and signals, which BPMN keeps beside the process: one for each code or name. */
-import type { ElementMaker } from '../../element-maker.ts';
+import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import type { XmlElement } from '../../xml/document.ts';
-import type { Written } from '../../written.ts';
+import type { Written } from '../../xml/source-text.ts';
 import type { BuiltIds } from './ids.ts';
 
 type RootKind = 'error' | 'escalation' | 'signal';

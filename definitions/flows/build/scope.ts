@@ -1,3 +1,5 @@
+import type { XmlElement } from '../../xml/document.ts';
+import type { Written } from '../../xml/source-text.ts';
 /**
  * One scope of the document that is built: a process or a sub-process.
  *
@@ -7,11 +9,9 @@
  *    a gateway asks its conditions in that order.
  */
 import type { PlaceSource } from '../../xml/translated-document.ts';
-import type { XmlElement } from '../../xml/document.ts';
 import type { Audit } from '../flow.ts';
 import { made, type BuildContext } from './context.ts';
 import { auditOf } from './vocabulary.ts';
-import type { Written } from '../../written.ts';
 
 /** A way out of a flow node that leads to whatever comes next. */
 export interface Path {

@@ -1,10 +1,10 @@
+import type { XmlElement } from '../../xml/document.ts';
+import type { Written } from '../../xml/source-text.ts';
 /** Where steps are built, what building one gives, and how paths come together. */
 import type { PlaceSource } from '../../xml/translated-document.ts';
-import type { XmlElement } from '../../xml/document.ts';
-import type { Written } from '../../written.ts';
+import type { Audit, Step, Steps, Verb } from '../flow.ts';
 import { made, type BuildContext } from './context.ts';
 import type { NodeParts, Path, ScopeDraft } from './scope.ts';
-import type { Audit, Step, Steps, Verb } from '../flow.ts';
 
 export interface Outcome {
   /** What leads to the next step; null: every path has ended. */

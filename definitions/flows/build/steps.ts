@@ -1,5 +1,6 @@
 /** Lists of steps, and the table from verb to builder: a verb without a row does not compile. */
 import { shown } from '../../xml/shown.ts';
+import type { Step, Steps, Verb } from '../flow.ts';
 import { buildCall, buildDecide, buildFlow, buildSet } from './activities.ts';
 import { buildChoose, buildParallel, buildWaitFirst } from './branches.ts';
 import type { BuildContext } from './context.ts';
@@ -17,7 +18,6 @@ import { buildForEach, buildRepeat } from './parts.ts';
 import { ScopeDraft, type Path } from './scope.ts';
 import type { Outcome, Site, StepBuilder, StepOf } from './site.ts';
 import { buildTry } from './try.ts';
-import type { Step, Steps, Verb } from '../flow.ts';
 
 const builders: { readonly [V in Verb]: StepBuilder<V> } = {
   call: buildCall,

@@ -1,8 +1,8 @@
 /** What events wait for, as event definitions and what belongs to them. */
 import type { XmlElement } from '../../xml/document.ts';
+import type { FlowTimer, Trigger } from '../flow.ts';
 import { made, type BuildContext } from './context.ts';
 import { aliasesOf, outputOf, sourceOf } from './vocabulary.ts';
-import type { FlowTimer, Trigger } from '../flow.ts';
 
 export interface TriggerParts {
   /** Of the event. */

@@ -5,11 +5,11 @@
  * T2 A handler that does not interrupt is beside the step: it ends by itself, and nothing waits for it.
  */
 import type { XmlElement } from '../../xml/document.ts';
+import type { Handler, TryStep } from '../flow.ts';
 import { made } from './context.ts';
 import { addedNode, insideOf, joined, nodeOf, type Outcome, type Site, type StepBuilder } from './site.ts';
 import { timerOf } from './triggers.ts';
 import { caughtOf } from './vocabulary.ts';
-import type { Handler, TryStep } from '../flow.ts';
 
 export const buildTry: StepBuilder<'try'> = (site, step, from) => {
   const children = insideOf(site, step, step.steps);

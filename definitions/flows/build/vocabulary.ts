@@ -1,9 +1,8 @@
 /** Pieces of steps as elements of the q: vocabulary. */
-import type { ElementMaker } from '../../element-maker.ts';
-import type { PlaceSource } from '../../xml/translated-document.ts';
+import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import type { XmlElement } from '../../xml/document.ts';
-import type { Written } from '../../written.ts';
-import { flag, made } from './context.ts';
+import type { Written } from '../../xml/source-text.ts';
+import type { PlaceSource } from '../../xml/translated-document.ts';
 import type {
   Audit,
   FlowAlias,
@@ -14,6 +13,7 @@ import type {
   FlowVariable,
   Pair,
 } from '../flow.ts';
+import { flag, made } from './context.ts';
 
 export function variablesOf(make: ElementMaker, variables: readonly FlowVariable[]): readonly XmlElement[] {
   const [first] = variables;

@@ -4,21 +4,21 @@
  * C1 Only what is without fault is converted, and what comes out is without fault: it was read back.
  * C2 Decisions are not in the file; that their names are right is a matter of the package.
  */
-import type { Finding } from '../../../config/engine-error.ts';
-import { compileDocument } from '../../bpmn/compile.ts';
-import { DecisionDirectory } from '../../decision-directory.ts';
+import type { Finding } from '../../../base/engine-error.ts';
+import { readBpmnXml } from '../../bpmn/read-bpmn-xml.ts';
+import { compileDocument } from '../../compile-bpmn.ts';
 import { translateDialects, type TranslateOptions } from '../../dialects/translate.ts';
+import { DecisionDirectory } from '../../dmn/decision-directory.ts';
+import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
 import type { PackageFile } from '../../package-file.ts';
 import type { XmlElement } from '../../xml/document.ts';
-import { readBpmnXml } from '../../bpmn/read-bpmn-xml.ts';
-import { PRIORITY_OF_HEADER } from '../../task-priority.ts';
 import { shown } from '../../xml/shown.ts';
 import { buildDocument } from '../build/document.ts';
 import { compileFlowTree } from '../compile-flow.ts';
 import type { Flow } from '../flow.ts';
-import { readBpmn } from './read-bpmn.ts';
 import { readFlow } from '../read/read-flow.ts';
 import type { FlowCode } from '../read/value.ts';
+import { readBpmn } from './read-bpmn.ts';
 import { writeBpmn } from './write-bpmn.ts';
 import { writeYaml } from './write-yaml.ts';
 

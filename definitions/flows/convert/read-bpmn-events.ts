@@ -1,10 +1,10 @@
+import { parseDuration, parseInstant, parseRepeatingInterval } from '../../../base/iso8601.ts';
+import { isEventDefinition } from '../../bpmn/elements.ts';
 /** Events of a BPMN process to what flows wait for, throw, and end with. */
 import type { NodeDraft } from '../../bpmn/graph.ts';
-import { isEventDefinition } from '../../bpmn/elements.ts';
 import { eventKind, findEventDefinitions, label, qChild, withoutPrefix } from '../../bpmn/read-context.ts';
-import { joined, trimmed, type Written } from '../../written.ts';
-import { parseDuration, parseInstant, parseRepeatingInterval } from '../../../config/iso8601.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
+import { joined, trimmed, type Written } from '../../xml/source-text.ts';
 import type { FlowTimer, Handler, Start, Step, Trigger } from '../flow.ts';
 import {
   readFlowAliases,

@@ -1,7 +1,7 @@
 /** Loop characteristics of sub-processes to `for-each` and `repeat`. */
 import { bpmnChildren, label, qChild } from '../../bpmn/read-context.ts';
-import { part, trimmed, type Written } from '../../written.ts';
 import type { XmlElement } from '../../xml/document.ts';
+import { part, trimmed, type Written } from '../../xml/source-text.ts';
 import type { ForEachStep, RepeatStep } from '../flow.ts';
 import { isFeel, notTrue } from '../not-true.ts';
 import { SAID } from './read-bpmn-q.ts';

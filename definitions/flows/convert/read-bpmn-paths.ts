@@ -5,7 +5,7 @@
  */
 import type { FlowDraft, NodeDraft } from '../../bpmn/graph.ts';
 import { label } from '../../bpmn/read-context.ts';
-import { madeFor } from '../../written.ts';
+import { madeFor } from '../../xml/source-text.ts';
 import type { EndStep, Step, Steps } from '../flow.ts';
 import { refuseCycles } from './read-bpmn-cycles.ts';
 import { readSubProcess } from './read-bpmn-handlers.ts';

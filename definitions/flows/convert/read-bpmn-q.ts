@@ -1,8 +1,8 @@
 /** Elements of the q: vocabulary to the options of steps. Their form was checked with the file. */
 import { Q_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { qChildren } from '../../bpmn/read-context.ts';
-import type { Written } from '../../written.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
+import type { Written } from '../../xml/source-text.ts';
 import type { FlowAlias, FlowMessage, FlowReply, FlowRetry, FlowSource, Pair } from '../flow.ts';
 import { attribute, type BpmnSource, required } from './read-bpmn-source.ts';
 

@@ -1,11 +1,11 @@
 /** What the readers of a BPMN process share, and the small things they ask of elements. */
-import type { Place } from '../../../config/engine-error.ts';
+import type { Place } from '../../../base/engine-error.ts';
 import type { GraphDraft, NodeDraft } from '../../bpmn/graph.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { bpmnChildren, label, qChild, type ReadContext } from '../../bpmn/read-context.ts';
 import type { Report } from '../../bpmn/report.ts';
-import { filled, madeFor, type Written, writtenAttribute, writtenText } from '../../written.ts';
 import { findAttribute, type XmlElement } from '../../xml/document.ts';
+import { filled, madeFor, type Written, writtenAttribute, writtenText } from '../../xml/source-text.ts';
 import type { Audit } from '../flow.ts';
 import type { FlowCode } from '../read/value.ts';
 

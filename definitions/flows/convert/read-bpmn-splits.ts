@@ -1,7 +1,7 @@
 /** Gateways that split: the step that each is, with the ways behind it as its parts. */
 import type { FlowDraft, NodeDraft } from '../../bpmn/graph.ts';
-import { filled, type Written } from '../../written.ts';
 import { attributeOf } from '../../xml/document.ts';
+import { filled, type Written } from '../../xml/source-text.ts';
 import type { Step, Steps, TryStep } from '../flow.ts';
 import type { HandlerHead } from './read-bpmn-events.ts';
 import { attribute, type BpmnSource, childText, headOf } from './read-bpmn-source.ts';

@@ -1,11 +1,11 @@
 /** Tasks and call activities of a BPMN process to steps. */
 import type { NodeDraft } from '../../bpmn/graph.ts';
-import { bpmnChildren, label, qChild, qChildren, withoutPrefix } from '../../bpmn/read-context.ts';
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
+import { bpmnChildren, label, qChild, qChildren, withoutPrefix } from '../../bpmn/read-context.ts';
 import { DECISION_PREFIX } from '../../bpmn/read-decision.ts';
-import { part, trimmed } from '../../written.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
+import { part, trimmed } from '../../xml/source-text.ts';
 import type { Pair, Step } from '../flow.ts';
 import {
   readFlowAliases,

@@ -7,21 +7,21 @@
  *    ends of parts) gets the ids that the flow makes, which is noted.
  * C3 The file was compiled before: its own faults are not this reader's.
  */
-import type { Finding } from '../../../config/engine-error.ts';
+import type { Finding } from '../../../base/engine-error.ts';
 import { isDocumentation, StructureCheck } from '../../bpmn/check-structure.ts';
 import { Expressions } from '../../bpmn/expressions.ts';
 import { buildGraph } from '../../bpmn/graph.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { bpmnChildren, qChildren, type ReadContext } from '../../bpmn/read-context.ts';
 import { Report } from '../../bpmn/report.ts';
-import { DecisionDirectory } from '../../decision-directory.ts';
-import { filled } from '../../written.ts';
+import { DecisionDirectory } from '../../dmn/decision-directory.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../xml/document.ts';
+import { filled } from '../../xml/source-text.ts';
 import type { Flow, FlowVariable } from '../flow.ts';
+import type { FlowCode } from '../read/value.ts';
 import { noteChanges } from './read-bpmn-notes.ts';
 import { readProcessSteps } from './read-bpmn-scope.ts';
 import { attribute, auditIn, type BpmnSource, required } from './read-bpmn-source.ts';
-import type { FlowCode } from '../read/value.ts';
 
 export interface BpmnReading {
   /** One for each executable process that could be said. */

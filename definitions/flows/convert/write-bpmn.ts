@@ -1,3 +1,4 @@
+import { FLOW_NODES, isEventDefinition } from '../../bpmn/elements.ts';
 /**
  * A tree of BPMN elements as the text of a BPMN 2.0 file.
  *
@@ -9,7 +10,6 @@
  * Source: BPMN 2.0.2, XML schema `Semantic.xsd`.
  */
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../bpmn/namespaces.ts';
-import { FLOW_NODES, isEventDefinition } from '../../bpmn/elements.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 
 const XSI_NAMESPACE = 'http://www.w3.org/2001/XMLSchema-instance';

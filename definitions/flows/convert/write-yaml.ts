@@ -5,7 +5,7 @@
  * Y2 Nothing is written that goes without saying: an id that is derived anyhow, an option with its default.
  */
 import { stringify } from 'yaml';
-import type { Written } from '../../written.ts';
+import type { Written } from '../../xml/source-text.ts';
 import type {
   EndStep,
   Audit,

@@ -4,7 +4,7 @@
  * R1 A key is read by its field and by nothing else: what has no field is refused, with the nearest.
  * R2 All faults of a form are noted before it reads as null.
  */
-import type { Written } from '../../written.ts';
+import type { Written } from '../../xml/source-text.ts';
 import type { Pair } from '../flow.ts';
 import { expression, NamedSchema, type Kind, type Schema, type StepsReader } from './kinds.ts';
 import type { FlowMapping, FlowValue } from './value.ts';

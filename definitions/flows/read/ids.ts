@@ -1,10 +1,9 @@
 /** Gives the steps of a flow that was read their ids, and notes those that two of them would have. */
 import { MAX_ID_LENGTH } from '../../xml/schema-values.ts';
 import { shown } from '../../xml/shown.ts';
-import type { Written } from '../../written.ts';
-import type { YamlFile } from '../../yaml-reader.ts';
+import type { Written } from '../../xml/source-text.ts';
+import type { YamlFile } from '../../yaml/reader.ts';
 import type { Flow, Handler, Step, Steps } from '../flow.ts';
-import { isOpen } from './reach.ts';
 import {
   bareEndIds,
   derivedAlternativeId,
@@ -13,6 +12,7 @@ import {
   derivedStartId,
   PendingId,
 } from '../step-ids.ts';
+import { isOpen } from './reach.ts';
 
 /** Sets every pending id of `flow`. */
 export function assignIds(flow: Flow, file: YamlFile): void {

@@ -2,14 +2,14 @@
  * Kinds of values in a flow. Each knows how it is read and what an editor may know of it (docs/flow.schema.json), so
  * that the two cannot differ.
  */
-import { parseDuration, parseInstant, parseRepeatingInterval } from '../../../config/iso8601.ts';
-import { compileExpression, FeelSyntaxError } from '../../feel.ts';
+import { parseDuration, parseInstant, parseRepeatingInterval } from '../../../base/iso8601.ts';
 import type { QAttributeKind } from '../../bpmn/q-elements.ts';
 import { isVariableName, valueFault } from '../../bpmn/q-values.ts';
-import type { Written } from '../../written.ts';
+import { compileExpression, FeelSyntaxError } from '../../feel.ts';
 import { isXmlName } from '../../xml/schema-values.ts';
 import { shown } from '../../xml/shown.ts';
-import { indexOf } from '../../yaml-reader.ts';
+import type { Written } from '../../xml/source-text.ts';
+import { indexOf } from '../../yaml/reader.ts';
 import type { Start, Steps } from '../flow.ts';
 import type { FlowValue } from './value.ts';
 

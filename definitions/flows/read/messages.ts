@@ -1,5 +1,5 @@
 /** Messages in a flow: where they come from, under which keys, what is sent and what is answered. */
-import { joined, type Written } from '../../written.ts';
+import { joined, type Written } from '../../xml/source-text.ts';
 import type { FlowAlias, FlowMessage, FlowReply, FlowRetry, FlowSource } from '../flow.ts';
 import {
   entriesOf,

@@ -1,5 +1,5 @@
 /** Verbs with steps inside: choose, parallel, for-each and repeat. */
-import type { Written } from '../../written.ts';
+import type { Written } from '../../xml/source-text.ts';
 import type { PlaceSource } from '../../xml/translated-document.ts';
 import type { Branch, ChooseStep, ParallelStep, RepeatStep, Steps } from '../flow.ts';
 import { entriesOf, form, formSchema, list, mapped, onePair, optional, readForm, required } from './forms.ts';

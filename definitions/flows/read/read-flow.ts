@@ -5,19 +5,19 @@
  *    value has no form in which the rest could be read.
  * R2 Whatever the file holds, it is read to an end: nothing is thrown.
  */
-import type { Finding } from '../../../config/engine-error.ts';
-import { quoteText } from '../../../config/quote-text.ts';
+import type { Finding } from '../../../base/engine-error.ts';
+import { quoteText } from '../../../base/quote-text.ts';
 import type { PackageFile } from '../../package-file.ts';
 import { isXmlName } from '../../xml/schema-values.ts';
-import type { Written } from '../../written.ts';
-import { YamlFile, type YamlCodes } from '../../yaml-reader.ts';
+import type { Written } from '../../xml/source-text.ts';
+import { YamlFile, type YamlCodes } from '../../yaml/reader.ts';
 import type { Flow, Start } from '../flow.ts';
-import { assignIds } from './ids.ts';
-import { FlowMapping } from './value.ts';
-import { refuseUnknownTries } from './undone.ts';
-import { readForm } from './forms.ts';
-import { stepsReader } from './steps.ts';
 import { PendingId } from '../step-ids.ts';
+import { readForm } from './forms.ts';
+import { assignIds } from './ids.ts';
+import { stepsReader } from './steps.ts';
+import { refuseUnknownTries } from './undone.ts';
+import { FlowMapping } from './value.ts';
 import { flowForm } from './vocabulary.ts';
 
 export interface FlowReading {

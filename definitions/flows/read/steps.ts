@@ -1,10 +1,10 @@
+import { nearestName } from '../../../base/nearest-name.ts';
 /** Reads lists of steps: which verb each has, and the row of the vocabulary that reads it. */
-import { quoteText } from '../../../config/quote-text.ts';
-import { nearestName } from '../../nearest-name.ts';
+import { quoteText } from '../../../base/quote-text.ts';
 import type { Start, Step, Steps } from '../flow.ts';
+import { PendingId } from '../step-ids.ts';
 import type { StepsReader, TopSteps } from './kinds.ts';
 import type { FlowMapping, FlowValue } from './value.ts';
-import { PendingId } from '../step-ids.ts';
 import { verbRows } from './vocabulary.ts';
 import { readStarts } from './wait-verbs.ts';
 

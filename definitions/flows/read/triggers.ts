@@ -1,7 +1,7 @@
 /** What a flow waits for, and what starts it: a message, a time, a signal, a condition. */
-import { parseDuration } from '../../../config/iso8601.ts';
+import { parseDuration } from '../../../base/iso8601.ts';
 import { shown } from '../../xml/shown.ts';
-import type { Written } from '../../written.ts';
+import type { Written } from '../../xml/source-text.ts';
 import type { FlowTimer, Trigger } from '../flow.ts';
 import { form, mapped, optional, shortOr, type FieldValues } from './forms.ts';
 import { channel, checkExpression, expression, name, named, textOf, timeFaults, type Kind } from './kinds.ts';

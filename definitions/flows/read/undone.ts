@@ -1,8 +1,8 @@
 /** `compensate` names a `try` of the flow that says how it is undone. */
-import { nearestName } from '../../nearest-name.ts';
+import { nearestName } from '../../../base/nearest-name.ts';
 import { shown } from '../../xml/shown.ts';
-import type { Written } from '../../written.ts';
-import type { YamlFile } from '../../yaml-reader.ts';
+import type { Written } from '../../xml/source-text.ts';
+import type { YamlFile } from '../../yaml/reader.ts';
 import { partsOf } from '../flow-parts.ts';
 import type { Flow, Steps } from '../flow.ts';
 

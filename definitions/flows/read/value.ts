@@ -7,12 +7,12 @@
  */
 import { isMap, isScalar, isSeq } from 'yaml';
 import type { ParsedNode, YAMLMap } from 'yaml';
-import type { Place } from '../../../config/engine-error.ts';
-import { quoteText } from '../../../config/quote-text.ts';
-import { nearestName } from '../../nearest-name.ts';
-import { trimmed, type Written } from '../../written.ts';
+import type { Place } from '../../../base/engine-error.ts';
+import { nearestName } from '../../../base/nearest-name.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import { trimmed, type Written } from '../../xml/source-text.ts';
 import type { PlaceSource } from '../../xml/translated-document.ts';
-import type { YamlFile } from '../../yaml-reader.ts';
+import type { YamlFile } from '../../yaml/reader.ts';
 import type { flowsCodes } from '../codes.ts';
 
 export type FlowCode = keyof typeof flowsCodes;

@@ -1,6 +1,8 @@
+import { shown } from '../../xml/shown.ts';
 /** Rows of the vocabulary: a verb, what stands behind it, and its options beside it. */
-import type { Written } from '../../written.ts';
+import type { Written } from '../../xml/source-text.ts';
 import type { Step } from '../flow.ts';
+import { PendingId } from '../step-ids.ts';
 import {
   described,
   formSchema,
@@ -20,9 +22,7 @@ import {
   type Schema,
   type StepsReader,
 } from './kinds.ts';
-import { shown } from '../../xml/shown.ts';
 import type { FlowMapping, FlowValue } from './value.ts';
-import { PendingId } from '../step-ids.ts';
 
 /** What every step has. */
 export type StepBase = Pick<Step, 'id' | 'isIdGiven' | 'name' | 'place' | 'audit'>;

@@ -3,7 +3,7 @@
  *
  * Q1 What is not in it does not exist, and a flow that uses it is refused.
  */
-import type { Written } from '../../written.ts';
+import type { Written } from '../../xml/source-text.ts';
 import type { FlowVariable, Verb } from '../flow.ts';
 import { entriesOf, form, mapped, optional, required, shortOr } from './forms.ts';
 import { flag, id, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';

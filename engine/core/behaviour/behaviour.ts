@@ -1,7 +1,7 @@
 /** What one kind of flow node does with a token. */
-import type { FlowNode } from '../../../definitions/model.ts';
-import type { LiveToken } from '../live-state.ts';
-import type { Step } from '../step.ts';
+import type { FlowNode } from '../../../definitions/model/model.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
 
 /**
  * What became of a token that entered a node. `done`: it completes at once. `waits`: it is parked until a

@@ -1,5 +1,5 @@
 /** The table from kind to behaviour: a kind without a row does not compile. */
-import type { FlowNode, FlowNodeKind } from '../../../definitions/model.ts';
+import type { FlowNode, FlowNodeKind } from '../../../definitions/model/model.ts';
 import type { Behaviour } from './behaviour.ts';
 import { boundaryEvent } from './boundary-event.ts';
 import { businessRuleTask } from './business-rule-task.ts';

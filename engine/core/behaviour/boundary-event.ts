@@ -1,5 +1,5 @@
-import type { BoundaryEvent } from '../../../definitions/model.ts';
-import { InvariantError } from '../invariant-error.ts';
+import { InvariantError } from '../../../base/invariant-error.ts';
+import type { BoundaryEvent } from '../../../definitions/model/model.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**

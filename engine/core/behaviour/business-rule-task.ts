@@ -1,6 +1,6 @@
-import type { ServiceTask } from '../../../definitions/model.ts';
-import { takeAnswer } from '../call.ts';
-import { decide } from '../decide.ts';
+import type { ServiceTask } from '../../../definitions/model/model.ts';
+import { decide } from '../data/decide.ts';
+import { takeAnswer } from '../semantics/call.ts';
 import type { Behaviour } from './behaviour.ts';
 import { serviceTask } from './service-task.ts';
 

@@ -1,7 +1,7 @@
-import type { ComplexGateway } from '../../../definitions/model.ts';
-import type { Value } from '../../../definitions/value.ts';
-import { holds } from '../evaluate.ts';
-import { addJoining, keepTaken, takeJoining, type LiveToken } from '../live-state.ts';
+import type { ComplexGateway } from '../../../definitions/model/model.ts';
+import type { Value } from '../../../definitions/values/value.ts';
+import { holds } from '../data/evaluate.ts';
+import { addJoining, keepTaken, takeJoining, type LiveToken } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**

@@ -1,12 +1,12 @@
-import type { EndEvent } from '../../../definitions/model.ts';
-import { throwBpmnError } from '../bpmn-error.ts';
-import { ElementFailure } from '../element-failure.ts';
-import { triggerBoundaryEvent } from '../interrupt.ts';
-import { isRun, type LiveToken } from '../live-state.ts';
-import { sendReply } from '../send.ts';
-import type { Step } from '../step.ts';
-import { throwResults, undo } from '../throw-results.ts';
-import { endToken, terminateScope } from '../token-flow.ts';
+import type { EndEvent } from '../../../definitions/model/model.ts';
+import { throwBpmnError } from '../semantics/bpmn-error.ts';
+import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
+import { sendReply } from '../semantics/send.ts';
+import { throwResults, undo } from '../semantics/throw-results.ts';
+import { endToken, terminateScope } from '../semantics/token-flow.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import { isRun, type LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** Consumes the token, and does its results on the way. BPMN 2.0.2 §13.5.6. */

@@ -1,6 +1,6 @@
-import type { EventBasedGateway } from '../../../definitions/model.ts';
-import { waitForEvent, waitForMessage } from '../event-waits.ts';
-import { InvariantError } from '../invariant-error.ts';
+import { InvariantError } from '../../../base/invariant-error.ts';
+import type { EventBasedGateway } from '../../../definitions/model/model.ts';
+import { waitForEvent, waitForMessage } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** Waits for the first of the events behind it; the others are then no longer waited for. §13.4.4. */

@@ -1,6 +1,6 @@
-import type { ConditionalGateway } from '../../../definitions/model.ts';
-import { firstFlowThatHolds } from '../flow-choice.ts';
-import { takeFlows } from '../token-flow.ts';
+import type { ConditionalGateway } from '../../../definitions/model/model.ts';
+import { firstFlowThatHolds } from '../semantics/flow-choice.ts';
+import { takeFlows } from '../semantics/token-flow.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** Passes each token on over one flow, without joining any. BPMN 2.0.2 §13.4.2. */

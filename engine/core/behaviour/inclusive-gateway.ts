@@ -1,5 +1,5 @@
-import type { ConditionalGateway } from '../../../definitions/model.ts';
-import { addJoining } from '../live-state.ts';
+import type { ConditionalGateway } from '../../../definitions/model/model.ts';
+import { addJoining } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**

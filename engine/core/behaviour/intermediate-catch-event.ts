@@ -1,6 +1,6 @@
-import type { IntermediateCatchEvent } from '../../../definitions/model.ts';
-import { waitForEvent } from '../event-waits.ts';
-import { InvariantError } from '../invariant-error.ts';
+import { InvariantError } from '../../../base/invariant-error.ts';
+import type { IntermediateCatchEvent } from '../../../definitions/model/model.ts';
+import { waitForEvent } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** Waits for its trigger. A link event is reached by those that throw to it. BPMN 2.0.2 §13.5.2. */

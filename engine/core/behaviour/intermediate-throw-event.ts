@@ -1,8 +1,8 @@
-import type { IntermediateThrowEvent } from '../../../definitions/model.ts';
-import { defaultLeave } from './leave.ts';
-import { sendReply } from '../send.ts';
-import { throwResults, undo } from '../throw-results.ts';
+import type { IntermediateThrowEvent } from '../../../definitions/model/model.ts';
+import { sendReply } from '../semantics/send.ts';
+import { throwResults, undo } from '../semantics/throw-results.ts';
 import type { Behaviour } from './behaviour.ts';
+import { defaultLeave } from './leave.ts';
 
 /** Throws and goes on; with compensation, when the handlers are done. BPMN 2.0.2 §13.5.2. */
 export const intermediateThrowEvent: Behaviour<IntermediateThrowEvent> = {

@@ -1,8 +1,8 @@
 /** The way out of a node that says nothing else: every outgoing flow whose condition holds. */
-import { flowsThatHold } from '../flow-choice.ts';
-import type { LiveToken } from '../live-state.ts';
-import type { Step } from '../step.ts';
-import { takeFlows } from '../token-flow.ts';
+import { flowsThatHold } from '../semantics/flow-choice.ts';
+import { takeFlows } from '../semantics/token-flow.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
 
 export function defaultLeave(step: Step, token: LiveToken): void {
   const node = token.scope.graph.node(token.elementId);

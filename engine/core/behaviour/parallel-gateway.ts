@@ -1,6 +1,6 @@
-import type { ParallelGateway } from '../../../definitions/model.ts';
-import { addJoining, takeJoining } from '../live-state.ts';
-import { takeFlows } from '../token-flow.ts';
+import type { ParallelGateway } from '../../../definitions/model/model.ts';
+import { takeFlows } from '../semantics/token-flow.ts';
+import { addJoining, takeJoining } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**

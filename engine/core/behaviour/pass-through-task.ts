@@ -1,5 +1,5 @@
-import type { PassThroughTask } from '../../../definitions/model.ts';
-import { sendReply } from '../send.ts';
+import type { PassThroughTask } from '../../../definitions/model/model.ts';
+import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** Abstract and manual tasks: nothing that the engine could do or wait for. BPMN 2.0.2 §13.3.3. */

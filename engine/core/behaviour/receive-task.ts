@@ -1,6 +1,6 @@
-import type { ReceiveTask } from '../../../definitions/model.ts';
-import { waitForMessage } from '../event-waits.ts';
-import { sendReply } from '../send.ts';
+import type { ReceiveTask } from '../../../definitions/model/model.ts';
+import { waitForMessage } from '../semantics/event-waits.ts';
+import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** Done when its message has come. BPMN 2.0.2 §13.3.3, Receive Task. */

@@ -1,8 +1,8 @@
-import type { ScriptTask } from '../../../definitions/model.ts';
-import { isContext } from '../../../definitions/value.ts';
-import { evaluate } from '../evaluate.ts';
-import { assign, assignAll } from '../scope-variables.ts';
-import { sendReply } from '../send.ts';
+import type { ScriptTask } from '../../../definitions/model/model.ts';
+import { isContext } from '../../../definitions/values/value.ts';
+import { evaluate } from '../data/evaluate.ts';
+import { assign, assignAll } from '../data/scope-variables.ts';
+import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**

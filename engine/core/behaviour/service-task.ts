@@ -1,8 +1,8 @@
-import type { ServiceTask } from '../../../definitions/model.ts';
-import { throwBpmnError } from '../bpmn-error.ts';
-import { callTarget, startCall } from '../call.ts';
-import { holds } from '../evaluate.ts';
-import { sendReply } from '../send.ts';
+import type { ServiceTask } from '../../../definitions/model/model.ts';
+import { holds } from '../data/evaluate.ts';
+import { throwBpmnError } from '../semantics/bpmn-error.ts';
+import { callTarget, startCall } from '../semantics/call.ts';
+import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** Calls a channel or a registered function and waits for the answer, or only maps data. §13.3.3. */

@@ -1,5 +1,5 @@
-import type { StartEvent } from '../../../definitions/model.ts';
-import { armEventSubProcesses } from '../event-waits.ts';
+import type { StartEvent } from '../../../definitions/model/model.ts';
+import { armEventSubProcesses } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**

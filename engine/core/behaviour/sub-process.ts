@@ -1,5 +1,5 @@
-import type { SubProcess } from '../../../definitions/model.ts';
-import { armEventSubProcesses, waitForPerson } from '../event-waits.ts';
+import type { SubProcess } from '../../../definitions/model/model.ts';
+import { armEventSubProcesses, waitForPerson } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**

@@ -1,6 +1,6 @@
-import type { UserTask } from '../../../definitions/model.ts';
-import { waitForMessage, waitForPerson } from '../event-waits.ts';
-import { sendReply } from '../send.ts';
+import type { UserTask } from '../../../definitions/model/model.ts';
+import { waitForMessage, waitForPerson } from '../semantics/event-waits.ts';
+import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** Done when a person completes it, or when a message of its `q:source` comes. BPMN 2.0.2 §13.3.3. */

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { describe, it } from 'node:test';
+import { EngineError } from '../../../base/engine-error.ts';
 import { createHttpTransport } from '../../../channels/http/http-transport.ts';
-import { EngineError } from '../../../config/engine-error.ts';
-import { silentLog, silentMeter } from '../../../engine/observe.ts';
 import type {
   ChannelEndpoint,
   InboundDelivery,
   InboundOutcome,
   InboundPort,
   InstanceOutcome,
-} from '../../../engine/transport.ts';
+} from '../../../engine/ports/transport.ts';
+import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import {
   assertProblem,
   rawExchange,

@@ -3,8 +3,8 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
 import { HttpSink, parseRetryAfter } from '../../../channels/http/sink.ts';
-import { silentMeter } from '../../../engine/observe.ts';
-import type { ChannelEndpoint, Delivery, DeliveryResult } from '../../../engine/transport.ts';
+import type { ChannelEndpoint, Delivery, DeliveryResult } from '../../../engine/ports/transport.ts';
+import { silentMeter } from '../../../engine/telemetry/observe.ts';
 
 interface Received {
   readonly method: string | undefined;

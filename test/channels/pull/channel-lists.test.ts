@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { ChannelLists, MAX_NAMES } from '../../../channels/pull/channel-lists.ts';
+import { ChannelLists, MAX_NAMES } from '../../../channels/pull/dispatch/channel-lists.ts';
 
 const names = fc.array(fc.constantFrom('a', 'b', 'ab', 'a,b'), { minLength: 1, maxLength: 4 });
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { hashToken, planClaim, shareOut } from '../../../channels/pull/claim-plan.ts';
-import { ChannelLists } from '../../../channels/pull/channel-lists.ts';
-import { groupKeyOf, simplifyTerms, type FetchTerms } from '../../../channels/pull/channel-terms.ts';
-import { LiveChannels } from '../../../channels/pull/live-channels.ts';
-import type { WaitingFetch } from '../../../channels/pull/waiting-fetches.ts';
-import type { ChannelTerms, FetchedTask } from '../../../engine/store/external-tasks-fetch.ts';
+import { ChannelLists } from '../../../channels/pull/dispatch/channel-lists.ts';
+import { groupKeyOf, simplifyTerms, type FetchTerms } from '../../../channels/pull/dispatch/channel-terms.ts';
+import { hashToken, planClaim, shareOut } from '../../../channels/pull/dispatch/claim-plan.ts';
+import { LiveChannels } from '../../../channels/pull/dispatch/live-channels.ts';
+import type { WaitingFetch } from '../../../channels/pull/dispatch/waiting-fetches.ts';
+import type { ChannelTerms, FetchedTask } from '../../../engine/store/tasks/fetch.ts';
 
 const lists = new ChannelLists();
 const options = { exceptIds: [], defaultLockDurationMs: 1, maxAttempts: null, maxBodyBytes: 1 };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { EmptyChannels } from '../../../channels/pull/empty-channels.ts';
+import { EmptyChannels } from '../../../channels/pull/dispatch/empty-channels.ts';
 
 /** What happens before the answer comes to a question that was asked at 10; whether the channel is empty at a time. */
 const cases: readonly (readonly [string, (empty: EmptyChannels) => void, atMs: number, isEmpty: boolean])[] =

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test';
-import { hashToken, type LockedTask } from '../../../channels/pull/claim-plan.ts';
-import type { TermsByChannel } from '../../../channels/pull/channel-terms.ts';
-import { FetchDesk } from '../../../channels/pull/fetch-desk.ts';
-import { HandOff } from '../../../channels/pull/hand-off.ts';
-import { silentLog, silentMeter } from '../../../engine/observe.ts';
-import type { Database } from '../../../engine/store/database.ts';
-import type { OutgoingRow } from '../../../engine/transport.ts';
+import type { TermsByChannel } from '../../../channels/pull/dispatch/channel-terms.ts';
+import { hashToken, type LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
+import { FetchDesk } from '../../../channels/pull/dispatch/dispatcher.ts';
+import { HandOff } from '../../../channels/pull/dispatch/hand-off.ts';
+import type { OutgoingRow } from '../../../engine/ports/transport.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
 import { clearTasks, counted, query, seedTasks, type CountedDatabase } from './parked-tasks.ts';
 

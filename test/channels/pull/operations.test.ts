@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { hashToken } from '../../../channels/pull/claim-plan.ts';
+import { EngineError } from '../../../base/engine-error.ts';
 import { pullCodes } from '../../../channels/pull/codes.ts';
+import { hashToken } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { createPullTransport } from '../../../channels/pull/pull-transport.ts';
 import type { PullTransport } from '../../../channels/pull/pull-transport.ts';
-import { EngineError } from '../../../config/engine-error.ts';
-import { silentLog, silentMeter } from '../../../engine/observe.ts';
-import type { Database } from '../../../engine/store/database.ts';
-import type { TaskCompleted, TaskCompletion } from '../../../engine/transport.ts';
+import type { TaskCompleted, TaskCompletion } from '../../../engine/ports/task-completion.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 

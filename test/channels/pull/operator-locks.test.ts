@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, test } from 'node:test';
-import { hashToken } from '../../../channels/pull/claim-plan.ts';
+import { EngineError } from '../../../base/engine-error.ts';
 import { pullCodes } from '../../../channels/pull/codes.ts';
-import { FetchDesk } from '../../../channels/pull/fetch-desk.ts';
-import { LockOperations } from '../../../channels/pull/lock-operations.ts';
-import { EngineError } from '../../../config/engine-error.ts';
-import { silentLog, silentMeter } from '../../../engine/observe.ts';
-import type { Database } from '../../../engine/store/database.ts';
-import { reportFailure } from '../../../engine/store/external-tasks-failure.ts';
-import { testDatabases } from '../../support/database.ts';
+import { hashToken } from '../../../channels/pull/dispatch/claim-plan.ts';
+import { FetchDesk } from '../../../channels/pull/dispatch/dispatcher.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { reportFailure } from '../../../engine/store/tasks/failure.ts';
+import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
+import { LockOperations } from '../../../server/api/rest/tasks/lock-handlers.ts';
 import { testSettings } from '../../server/fixture.ts';
+import { testDatabases } from '../../support/database.ts';
 import { clearTasks, query, seedTasks, type Seed } from './parked-tasks.ts';
 
 const { externalTask: settings } = testSettings;

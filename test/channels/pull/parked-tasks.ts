@@ -1,6 +1,6 @@
 /** Rows for the tests of the pull surface, seeded set-based, and a view on which statements ran. */
 import { randomUUID } from 'node:crypto';
-import type { Database, Statement } from '../../../engine/store/database.ts';
+import type { Database, Statement } from '../../../engine/store/driver/database.ts';
 
 export interface Seed {
   readonly count?: number;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { EngineError } from '../../../base/engine-error.ts';
 import { failMany } from '../../../channels/pull/report-failures.ts';
-import { EngineError } from '../../../config/engine-error.ts';
-import type { Database } from '../../../engine/store/database.ts';
-import type { TaskFailed, TaskFailure } from '../../../engine/store/external-tasks-failure.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import type { TaskFailed, TaskFailure } from '../../../engine/store/tasks/failure.ts';
 import { testDatabases } from '../../support/database.ts';
 import { clearTasks, counted, query, seedTasks, type CountedDatabase } from './parked-tasks.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { describe, test } from 'node:test';
-import { judgeTasks, readTaskList, type ListedTask } from '../../../channels/pull/task-list.ts';
-import { EngineError } from '../../../config/engine-error.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { judgeTasks, readTaskList, type ListedTask } from '../../../server/api/rest/tasks/task-list.ts';
 
 const read = (body: unknown): readonly ListedTask<string>[] =>
   readTaskList(body, {

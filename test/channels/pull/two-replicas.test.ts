@@ -2,17 +2,17 @@
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { after, afterEach, before, describe, test } from 'node:test';
-import type { LockedTask } from '../../../channels/pull/claim-plan.ts';
-import { FetchDesk } from '../../../channels/pull/fetch-desk.ts';
-import type { FetchDemand } from '../../../channels/pull/fetch-desk.ts';
-import { LockOperations } from '../../../channels/pull/lock-operations.ts';
-import { silentLog, silentMeter } from '../../../engine/observe.ts';
-import type { Database } from '../../../engine/store/database.ts';
-import { parkTasks } from '../../../engine/store/external-tasks.ts';
-import { writeTurns } from '../../../engine/store/turn-writes.ts';
+import type { LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
+import { FetchDesk } from '../../../channels/pull/dispatch/dispatcher.ts';
+import type { FetchDemand } from '../../../channels/pull/dispatch/dispatcher.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { writeTurns } from '../../../engine/store/instances/writes.ts';
+import { parkTasks } from '../../../engine/store/tasks/tasks.ts';
+import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
+import { LockOperations } from '../../../server/api/rest/tasks/lock-handlers.ts';
+import { testSettings } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
 import type { TestDatabase } from '../../support/database.ts';
-import { testSettings } from '../../server/fixture.ts';
 import { noWrites } from '../../support/turn-writes.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 

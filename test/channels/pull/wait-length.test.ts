@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { BEAT_MS, CROWD, LONG_WAIT_MS, waitLengthMs } from '../../../channels/pull/wait-length.ts';
+import { BEAT_MS, CROWD, LONG_WAIT_MS, waitLengthMs } from '../../../channels/pull/dispatch/wait-length.ts';
 
 const instant = fc.double({ min: 0, max: 1e10, noNaN: true });
 const longWait = fc.integer({ min: LONG_WAIT_MS, max: 86_400_000 });

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { SPARE_QUEUES, WaitingFetches } from '../../../channels/pull/waiting-fetches.ts';
-import type { FetchState, WaitingFetch } from '../../../channels/pull/waiting-fetches.ts';
+import { SPARE_QUEUES, WaitingFetches } from '../../../channels/pull/dispatch/waiting-fetches.ts';
+import type { FetchState, WaitingFetch } from '../../../channels/pull/dispatch/waiting-fetches.ts';
 
 interface Entry extends WaitingFetch {
   state: FetchState;

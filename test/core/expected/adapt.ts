@@ -1,3 +1,4 @@
+import type { PackageFile } from '../../../definitions/model/package-model.ts';
 /**
  * A file of the corpus as a file of ours: the settings of its source engine become BPMN, q elements and FEEL.
  *
@@ -12,7 +13,6 @@
  */
 import { attributeOf } from '../../../definitions/xml/document.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';
-import type { PackageFile } from '../../../definitions/package-model.ts';
 import { templateToFeel, toFeel } from './expression-text.ts';
 import {
   childOf,

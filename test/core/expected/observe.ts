@@ -1,8 +1,14 @@
 /** What the scenarios look at, read off a snapshot with its parts. */
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
-import type { ProcessDefinition } from '../../../definitions/model.ts';
-import type { Value } from '../../../definitions/value.ts';
-import type { CompensationRecord, Scope, Snapshot, Token, Wait } from '../../../engine/core/snapshot.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import type { Value } from '../../../definitions/values/value.ts';
+import type {
+  CompensationRecord,
+  Scope,
+  Snapshot,
+  Token,
+  Wait,
+} from '../../../engine/core/state/snapshot.ts';
 
 export function waitsOf({ waits, parts = [] }: Snapshot): readonly Wait[] {
   return [...waits, ...parts.flatMap((part) => part.waits)].toSorted((a, b) => a.id - b.id);

@@ -1,10 +1,10 @@
 /** Does what a scenario says and compares what is so with what it expects. */
 import assert from 'node:assert/strict';
-import { parseDuration } from '../../../config/iso8601.ts';
+import { parseDuration } from '../../../base/iso8601.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
-import { startPointsOf } from '../../../definitions/model.ts';
-import type { AdvanceResult } from '../../../engine/core/effect.ts';
-import type { Wait } from '../../../engine/core/snapshot.ts';
+import { startPointsOf } from '../../../definitions/model/model.ts';
+import type { AdvanceResult } from '../../../engine/core/state/effect.ts';
+import type { Wait } from '../../../engine/core/state/snapshot.ts';
 import { ANY_ALIAS, ITERATION_ALIAS } from './adapt.ts';
 import {
   activeIds,

@@ -9,18 +9,18 @@
  */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { compileBpmn } from '../../../definitions/bpmn/compile.ts';
-import { startPointsOf, type ProcessDefinition, type StartPoint } from '../../../definitions/model.ts';
-import type { Context, Value } from '../../../definitions/value.ts';
+import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
+import { startPointsOf, type ProcessDefinition, type StartPoint } from '../../../definitions/model/model.ts';
+import type { Context, Value } from '../../../definitions/values/value.ts';
 import { advance } from '../../../engine/core/advance.ts';
-import type { AdvanceResult, Effect } from '../../../engine/core/effect.ts';
-import type { Snapshot, Wait } from '../../../engine/core/snapshot.ts';
+import type { AdvanceResult, Effect } from '../../../engine/core/state/effect.ts';
+import type { Snapshot, Wait } from '../../../engine/core/state/snapshot.ts';
 import type {
   AdvanceContext,
   CallDirectory,
   InboundMessage,
   Stimulus,
-} from '../../../engine/core/stimulus.ts';
+} from '../../../engine/core/state/stimulus.ts';
 import { deepFreeze } from '../../support/process-model.ts';
 import { checkInvariants } from '../invariants.ts';
 import { adapt, type AdaptedModel } from './adapt.ts';

@@ -1,6 +1,6 @@
+import { definitions, extensions, processWith } from './marked-file.ts';
 /** One row for every way in which data, loops and calls are refused: `▮` marks where each finding must point. */
 import type { RefusalRow } from './refusal-row.ts';
-import { definitions, extensions, processWith } from './marked-file.ts';
 
 type Code = RefusalRow['codes'][number];
 

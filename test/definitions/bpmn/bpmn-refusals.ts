@@ -1,8 +1,8 @@
 /** One row for every way in which a BPMN file is refused: `▮` marks where each finding must point. */
 import type { BpmnCode } from '../../../definitions/bpmn/codes.ts';
 import { graphRefusals } from './graph-refusals.ts';
-import type { RefusalRow } from './refusal-row.ts';
 import { definitions, extensions, processWith } from './marked-file.ts';
+import type { RefusalRow } from './refusal-row.ts';
 
 const send = extensions('<q:send channel="out"/>');
 const called = 'implementation="channel:work"';

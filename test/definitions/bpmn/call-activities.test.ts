@@ -1,7 +1,7 @@
 /** Call activities. BPMN 2.0.2 §10.3.6. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { CallActivity } from '../../../definitions/model.ts';
+import type { CallActivity } from '../../../definitions/model/model.ts';
 import { extensions } from './marked-file.ts';
 import { nodeIn } from './model-of.ts';
 

@@ -10,9 +10,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import type { Finding } from '../../../config/engine-error.ts';
-import { compilePackage } from '../../../definitions/package.ts';
+import type { Finding } from '../../../base/engine-error.ts';
 import type { PackageFile } from '../../../definitions/package-file.ts';
+import { compilePackage } from '../../../definitions/package/package.ts';
 import {
   DEPLOYS,
   percentOf,
@@ -21,9 +21,9 @@ import {
   readPublicModels,
   readRefusals,
   type RefusalClass,
-} from '../../../docs/public-models.ts';
-import { decisionModel, literal } from '../../support/decisions.ts';
+} from '../../../tools/docs/public-models.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
+import { decisionModel, literal } from '../../support/decisions.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 
 const outcomesFile = new URL('corpus-outcomes.tsv', import.meta.url);

@@ -1,7 +1,7 @@
 /** What events wait for and throw. BPMN 2.0.2 §10.5. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { FlowNode } from '../../../definitions/model.ts';
+import type { FlowNode } from '../../../definitions/model/model.ts';
 import { definitions, extensions, processWith } from './marked-file.ts';
 import { nodeIn, nodeOf, onlyProcess } from './model-of.ts';
 

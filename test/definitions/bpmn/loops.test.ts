@@ -1,7 +1,7 @@
 /** Loop characteristics. BPMN 2.0.2 §10.3.8. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { LoopDefinition, MultiInstanceLoop } from '../../../definitions/model.ts';
+import type { LoopDefinition, MultiInstanceLoop } from '../../../definitions/model/model.ts';
 import { extensions, processWith } from './marked-file.ts';
 import { mappingsOf, nodeIn, nodeOf, onlyProcess } from './model-of.ts';
 

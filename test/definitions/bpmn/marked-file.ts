@@ -1,9 +1,9 @@
 /**
  * Writes small BPMN files for tables of tests. `▮` in a text marks where a finding must point.
  */
-import type { Finding } from '../../../config/engine-error.ts';
-import { compileBpmn, type BpmnResult } from '../../../definitions/bpmn/compile.ts';
-import type { PackageFile } from '../../../definitions/package-model.ts';
+import type { Finding } from '../../../base/engine-error.ts';
+import { compileBpmn, type BpmnResult } from '../../../definitions/compile-bpmn.ts';
+import type { PackageFile } from '../../../definitions/model/package-model.ts';
 import { testDecisions } from './test-decisions.ts';
 
 export const MARK = '▮';

@@ -1,7 +1,7 @@
 /** Compiles small BPMN files for tests, and picks what they look at out of the model. */
 import assert from 'node:assert/strict';
-import type { Activity, ProcessDefinition } from '../../../definitions/model.ts';
-import type { FlowNode, FlowNodeKind } from '../../../definitions/model.ts';
+import type { Activity, ProcessDefinition } from '../../../definitions/model/model.ts';
+import type { FlowNode, FlowNodeKind } from '../../../definitions/model/model.ts';
 import { compileText, processWith } from './marked-file.ts';
 
 /** Some types of the model stand for two kinds. */

@@ -1,6 +1,6 @@
+import { definitions, extensions, processWith } from './marked-file.ts';
 /** One row for every way in which q: elements are refused: `▮` marks where each finding must point. */
 import type { RefusalRow } from './refusal-row.ts';
-import { definitions, extensions, processWith } from './marked-file.ts';
 
 /** A channel call with `inside` in its extension elements. */
 const call = (inside: string): string =>

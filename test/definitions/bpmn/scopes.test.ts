@@ -1,7 +1,7 @@
 /** Where processes and sub-processes begin, what their variants mean, and gateways. BPMN 2.0.2 §10.3.5, §10.6, §13. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { startPointsOf } from '../../../definitions/model.ts';
+import { startPointsOf } from '../../../definitions/model/model.ts';
 import { definitions, extensions, processWith } from './marked-file.ts';
 import { nodeIn, nodeOf, onlyProcess } from './model-of.ts';
 

@@ -5,7 +5,7 @@ import {
   sharedExpression,
   withSharedParts,
 } from '../../../definitions/bpmn/shared-parts.ts';
-import type { ActivityData } from '../../../definitions/model.ts';
+import type { ActivityData } from '../../../definitions/model/model.ts';
 import { nodeIn } from './model-of.ts';
 
 const task = (channel: string) =>

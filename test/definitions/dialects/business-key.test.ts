@@ -1,7 +1,7 @@
 /** The business key of Camunda 7: an instance has it as an alias from the start on, whatever it waits for. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { AliasDefinition, StartEvent } from '../../../definitions/model.ts';
+import type { AliasDefinition, StartEvent } from '../../../definitions/model/model.ts';
 import { nodeOf } from '../bpmn/model-of.ts';
 import { node, vendorFile, vendorProcess, zeebeFile } from './vendor-file.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
-import type { Value } from '../../../definitions/value.ts';
+import type { Value } from '../../../definitions/values/value.ts';
 import { mappingsOf, nodeOf } from '../bpmn/model-of.ts';
 import { assertCalls, compileVendor, node, vendorFile, vendorProcess } from './vendor-file.ts';
 

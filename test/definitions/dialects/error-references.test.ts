@@ -1,7 +1,7 @@
 /** An `errorRef` that names no error is the code itself, in files of Camunda 7 and its forks. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { ProcessDefinition } from '../../../definitions/model.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { compileVendor, node, vendorFile, vendorProcess, zeebeFile } from './vendor-file.ts';
 
 const thrown = (reference: string): string =>

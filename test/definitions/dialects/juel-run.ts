@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { type JuelOptions, translateJuel } from '../../../definitions/dialects/juel-translate.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
 import { toText } from '../../../definitions/feel/number-text.ts';
-import { isFeelNumber } from '../../../definitions/feel/number.ts';
-import { type Context, ownProperty, type Value } from '../../../definitions/value.ts';
+import { isFeelNumber } from '../../../definitions/values/number.ts';
+import { type Context, ownProperty, type Value } from '../../../definitions/values/value.ts';
 
 export const NOW_MS = Date.UTC(2026, 2, 1, 10);
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { translateJuel } from '../../../definitions/dialects/juel-translate.ts';
-import { Temporal, type Context, type Value } from '../../../definitions/value.ts';
+import { Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
 import { evaluateFeel, evaluateJuel, feelOf, NOW_MS } from './juel-run.ts';
 
 describe('JUEL texts are written in FEEL', () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { dialectRegistries } from '../../../definitions/dialects/check-names.ts';
 import { findRow } from '../../../definitions/dialects/registry.ts';
-import { modelsPage } from '../../../docs/models-page.ts';
+import { modelsPage } from '../../../tools/docs/models-page.ts';
 
 describe('the registry of extensions', () => {
   for (const registry of dialectRegistries) {

@@ -1,8 +1,8 @@
 /** What the static checks say of decision models: warnings, at their places. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { compiled, faultsOf, it } from './decide.ts';
 import { decisionModel } from '../../support/decisions.ts';
+import { compiled, faultsOf, it } from './decide.ts';
 
 const literal = (text: string): string => `<literalExpression><text>${text}</text></literalExpression>`;
 const table = (input: string, entry: string, output: string): string =>

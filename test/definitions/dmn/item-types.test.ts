@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { Finding } from '../../../config/engine-error.ts';
+import type { Finding } from '../../../base/engine-error.ts';
 import { compileItemTypes } from '../../../definitions/dmn/compile-item-types.ts';
 import type { ItemType } from '../../../definitions/dmn/item-types.ts';
 import type { DmnModel, TypeReference } from '../../../definitions/dmn/model.ts';

@@ -1,6 +1,6 @@
+import type { DmnModel } from '../../../definitions/dmn/model.ts';
 /** Writes small DMN files for tables of tests. */
 import { readDmn, type DmnResult } from '../../../definitions/dmn/read-dmn.ts';
-import type { DmnModel } from '../../../definitions/dmn/model.ts';
 
 /** Of DMN 1.1 to 1.5. */
 export const dmnNamespaces = {

@@ -13,7 +13,7 @@ import {
   durationFrom,
   timeFrom,
 } from '../../../definitions/feel/temporal/functions.ts';
-import type { PackageFile } from '../../../definitions/package-model.ts';
+import type { PackageFile } from '../../../definitions/model/package-model.ts';
 import { attributeOf, type XmlElement } from '../../../definitions/xml/document.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';
 

@@ -6,9 +6,9 @@
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { Evaluation } from '../../../definitions/feel/compile/evaluation.ts';
 import { sameValues } from '../../../definitions/feel/equality.ts';
-import { isFeelNumber, toDecimal, type FeelNumber } from '../../../definitions/feel/number.ts';
 import type { FeelContext, FeelValue } from '../../../definitions/feel/runtime.ts';
 import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
+import { isFeelNumber, toDecimal, type FeelNumber } from '../../../definitions/values/number.ts';
 
 /** Fractions of so many digits are what an engine with doubles has computed. */
 const DIGITS_OF_DOUBLE = 15;

@@ -1,7 +1,7 @@
 /** Packages for tests, in which the places of findings are marked: `«` stands before the character that is named. */
 import assert from 'node:assert/strict';
-import type { Finding } from '../../../config/engine-error.ts';
-import { compilePackage } from '../../../definitions/package.ts';
+import type { Finding } from '../../../base/engine-error.ts';
+import { compilePackage } from '../../../definitions/package/package.ts';
 
 /** What is not given is what most packages have. */
 export interface PackageParts {

@@ -5,7 +5,6 @@ import fc from 'fast-check';
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { builtins } from '../../../definitions/feel/builtins/index.ts';
 import { fromText, toText } from '../../../definitions/feel/number-text.ts';
-import { isFeelNumber, type FeelNumber } from '../../../definitions/feel/number.ts';
 import {
   FeelFunction,
   FeelRange,
@@ -14,7 +13,8 @@ import {
   type Signature,
 } from '../../../definitions/feel/runtime.ts';
 import { isList } from '../../../definitions/feel/value-kind.ts';
-import { Temporal } from '../../../definitions/value.ts';
+import { isFeelNumber, type FeelNumber } from '../../../definitions/values/number.ts';
+import { Temporal } from '../../../definitions/values/value.ts';
 import { anyTemporal, at, NOW_MS } from './temporal-values.ts';
 
 export interface Warned {

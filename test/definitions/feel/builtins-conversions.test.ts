@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { FeelRange, type FeelValue } from '../../../definitions/feel/runtime.ts';
-import { Temporal } from '../../../definitions/value.ts';
+import { Temporal } from '../../../definitions/values/value.ts';
 import {
   anyNumber,
   anyText,

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { builtins, refusedBuiltins } from '../../../definitions/feel/builtins/index.ts';
 import { add, multiply } from '../../../definitions/feel/number-arithmetic.ts';
-import { compare } from '../../../definitions/feel/number.ts';
+import { compare } from '../../../definitions/values/number.ts';
 import {
   anyNumber,
   assertSame,

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Expression } from '../../../definitions/feel/ast.ts';
-import { builtins } from '../../../definitions/feel/builtins/index.ts';
 import { isBuiltinSignature } from '../../../definitions/feel/builtins/define.ts';
+import { builtins } from '../../../definitions/feel/builtins/index.ts';
 import { wrong } from '../../../definitions/feel/builtins/parameter.ts';
-import { checkExpression, type CheckedExpression } from '../../../definitions/feel/check/check-expression.ts';
 import { itemKinds } from '../../../definitions/feel/check/builtin-types.ts';
+import { checkExpression, type CheckedExpression } from '../../../definitions/feel/check/check-expression.ts';
 import { properties } from '../../../definitions/feel/check/paths.ts';
 import { kindsOf, type StaticType } from '../../../definitions/feel/check/static-type.ts';
 import { parseExpression } from '../../../definitions/feel/parse-expression.ts';

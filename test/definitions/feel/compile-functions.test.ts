@@ -1,8 +1,8 @@
 /** Functions: definitions, closures, calls, and types. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FeelEvaluationError } from '../../../definitions/feel/errors.ts';
 import type { FeelType } from '../../../definitions/feel/compile/conformance.ts';
+import { FeelEvaluationError } from '../../../definitions/feel/errors.ts';
 import { run, show, type Given } from './compile-run.ts';
 
 type Rows = readonly (readonly [expression: string, value: string])[];

@@ -4,7 +4,6 @@ import { Evaluation, type Warning } from '../../../definitions/feel/compile/eval
 import { compileProgram, compileTestProgram } from '../../../definitions/feel/compile/program.ts';
 import type { TypeLookup } from '../../../definitions/feel/compile/scope.ts';
 import { toText } from '../../../definitions/feel/number-text.ts';
-import { isFeelNumber } from '../../../definitions/feel/number.ts';
 import { parseExpression, parseUnaryTests } from '../../../definitions/feel/parse-expression.ts';
 import {
   FeelFunction,
@@ -15,7 +14,8 @@ import {
 } from '../../../definitions/feel/runtime.ts';
 import { temporalFromText } from '../../../definitions/feel/temporal/functions.ts';
 import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
-import { Temporal } from '../../../definitions/value.ts';
+import { isFeelNumber } from '../../../definitions/values/number.ts';
+import { Temporal } from '../../../definitions/values/value.ts';
 
 /** 2026-03-01T10:00:00Z */
 export const NOW_MS = 1_772_359_200_000;

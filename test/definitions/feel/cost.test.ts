@@ -11,7 +11,7 @@ import {
   TurnBudgetError,
 } from '../../../definitions/feel.ts';
 import { defaultCostLimits } from '../../../definitions/feel/budget.ts';
-import { Temporal, type Context, type Value } from '../../../definitions/value.ts';
+import { Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
 
 const { evaluationUnits, turnUnits } = defaultCostLimits;
 

@@ -11,8 +11,8 @@ import {
   negate,
   subtract,
 } from '../../../definitions/feel/number-arithmetic.ts';
-import { compare, equals, type FeelNumber } from '../../../definitions/feel/number.ts';
 import { toText } from '../../../definitions/feel/number-text.ts';
+import { compare, equals, type FeelNumber } from '../../../definitions/values/number.ts';
 import {
   assertCanonical,
   exact,

@@ -2,8 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { compare, equals, type FeelNumber } from '../../../definitions/feel/number.ts';
-import { toText } from '../../../definitions/feel/number-text.ts';
 import { absolute, multiply, negate, subtract } from '../../../definitions/feel/number-arithmetic.ts';
 import {
   exponential,
@@ -14,6 +12,8 @@ import {
   power,
   squareRoot,
 } from '../../../definitions/feel/number-functions.ts';
+import { toText } from '../../../definitions/feel/number-text.ts';
+import { compare, equals, type FeelNumber } from '../../../definitions/values/number.ts';
 import {
   assertCanonical,
   exact,

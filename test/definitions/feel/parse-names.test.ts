@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parser } from 'lezer-feel';
 import fc from 'fast-check';
+import { parser } from 'lezer-feel';
 import {
   parseExpression,
   parseUnaryTests,

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parseExpression, parseUnaryTests } from '../../../definitions/feel/parse-expression.ts';
-import { readDmnTexts, type FeelText } from '../../support/dmn-texts.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
+import { readDmnTexts, type FeelText } from '../../support/dmn-texts.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { printExpression, printUnaryTests, withoutSpans } from '../../support/feel-print.ts';
 

@@ -8,7 +8,7 @@ import {
   FeelEvaluationError,
   TurnBudget,
 } from '../../../definitions/feel.ts';
-import type { Context, Value } from '../../../definitions/value.ts';
+import type { Context, Value } from '../../../definitions/values/value.ts';
 
 function evaluate(text: string, scope: Context = {}): Value {
   return compileExpression(text).evaluate((name) => scope[name], new TurnBudget(0));

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
+import { fromText, toText } from '../../../definitions/feel/number-text.ts';
 import {
   absoluteDuration,
   addTemporals,
@@ -18,9 +19,8 @@ import {
 } from '../../../definitions/feel/temporal/compare.ts';
 import { yearsMonthsBetween } from '../../../definitions/feel/temporal/functions.ts';
 import { temporalProperty } from '../../../definitions/feel/temporal/properties.ts';
-import { fromText, toText } from '../../../definitions/feel/number-text.ts';
-import type { FeelNumber } from '../../../definitions/feel/number.ts';
-import type { Temporal } from '../../../definitions/value.ts';
+import type { FeelNumber } from '../../../definitions/values/number.ts';
+import type { Temporal } from '../../../definitions/values/value.ts';
 import {
   anyDate,
   anyDaysTime,

@@ -9,7 +9,7 @@ import {
   isSameTemporal,
   type Order,
 } from '../../../definitions/feel/temporal/compare.ts';
-import { Temporal } from '../../../definitions/value.ts';
+import { Temporal } from '../../../definitions/values/value.ts';
 import {
   anyDate,
   anyDaysTime,

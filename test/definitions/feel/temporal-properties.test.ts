@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { fromText, toText } from '../../../definitions/feel/number-text.ts';
-import { isFeelNumber } from '../../../definitions/feel/number.ts';
 import {
   dateOf,
   dateTimeOf,
@@ -15,7 +14,8 @@ import {
   weekOfYear,
 } from '../../../definitions/feel/temporal/functions.ts';
 import { temporalProperty, type PropertyValue } from '../../../definitions/feel/temporal/properties.ts';
-import { Temporal, type TemporalKind } from '../../../definitions/value.ts';
+import { isFeelNumber } from '../../../definitions/values/number.ts';
+import { Temporal, type TemporalKind } from '../../../definitions/values/value.ts';
 import { anyDaysTime, anyLocalDateTime, anyTemporal, anyYearsMonths, at, NOW_MS } from './temporal-values.ts';
 
 const names: Readonly<Record<TemporalKind, readonly string[]>> = {

@@ -18,7 +18,7 @@ import {
   type Fields,
   type Zone,
 } from '../../../definitions/feel/temporal/shapes.ts';
-import type { Temporal } from '../../../definitions/value.ts';
+import type { Temporal } from '../../../definitions/values/value.ts';
 
 /** 2026-07-01T12:00:00Z */
 export const NOW_MS = 1_782_907_200_000;

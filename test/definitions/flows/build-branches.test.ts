@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileFlowTree } from '../../../definitions/flows/compile-flow.ts';
 import type { Steps } from '../../../definitions/flows/flow.ts';
+import { answered, begin, delivered, fired, signalled } from '../../core/scenario.ts';
 import {
   all,
   any,
@@ -19,7 +20,6 @@ import {
   set,
   waitFirst,
 } from '../../support/flow-builder.ts';
-import { answered, begin, delivered, fired, signalled } from '../../core/scenario.ts';
 import { compiled, flowsOf, nodesOf, stepsRun } from './flow-scenario.ts';
 
 const job = (id: string) => call(id, 'jobs');

@@ -1,9 +1,10 @@
 /** The ids of what is made. I1, I2: see build/ids.ts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { buildDocument } from '../../../definitions/flows/build/document.ts';
 import { compileFlowTree } from '../../../definitions/flows/compile-flow.ts';
 import type { Steps } from '../../../definitions/flows/flow.ts';
-import { buildDocument } from '../../../definitions/flows/build/document.ts';
+import { attributeOf } from '../../../definitions/xml/document.ts';
 import {
   all,
   any,
@@ -22,7 +23,6 @@ import {
   start,
   wait,
 } from '../../support/flow-builder.ts';
-import { attributeOf } from '../../../definitions/xml/document.ts';
 import { compiled } from './flow-scenario.ts';
 
 const job = (id: string) => call(id, 'jobs');

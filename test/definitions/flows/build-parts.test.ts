@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileFlowTree } from '../../../definitions/flows/compile-flow.ts';
 import type { Step } from '../../../definitions/flows/flow.ts';
+import type { Instance } from '../../core/instance.ts';
+import { answered, begin, fired, type Row } from '../../core/scenario.ts';
 import {
   attempt,
   call,
@@ -20,8 +22,6 @@ import {
   set,
   wait,
 } from '../../support/flow-builder.ts';
-import { answered, begin, fired, type Row } from '../../core/scenario.ts';
-import type { Instance } from '../../core/instance.ts';
 import { compiled, flowsOf, nodesOf, stepsRun } from './flow-scenario.ts';
 
 const job = (id: string): Step => call(id, 'jobs');

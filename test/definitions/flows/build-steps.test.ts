@@ -1,6 +1,8 @@
 /** Steps that do one thing, run. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { Instance, inbound } from '../../core/instance.ts';
+import { answered, begin, delivered, fired, play, signalled, written } from '../../core/scenario.ts';
 import {
   all,
   call,
@@ -17,8 +19,6 @@ import {
   start,
   wait,
 } from '../../support/flow-builder.ts';
-import { Instance, inbound } from '../../core/instance.ts';
-import { answered, begin, delivered, fired, play, signalled, written } from '../../core/scenario.ts';
 import { testDecisions } from '../bpmn/test-decisions.ts';
 import { compiled, flowsOf, nodesOf, stepsRun } from './flow-scenario.ts';
 

@@ -1,9 +1,9 @@
 /** Faults of flows that the checks of BPMN find: each with its place in the YAML file. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Finding } from '../../../config/engine-error.ts';
+import type { Finding } from '../../../base/engine-error.ts';
 import { compileFlow } from '../../../definitions/flows/compile-flow.ts';
-import { compilePackage } from '../../../definitions/package.ts';
+import { compilePackage } from '../../../definitions/package/package.ts';
 import { readMarks } from '../bpmn/marked-file.ts';
 import { testDecisions } from '../bpmn/test-decisions.ts';
 

@@ -3,17 +3,17 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { compileBpmn } from '../../../definitions/bpmn/compile.ts';
-import { DecisionDirectory } from '../../../definitions/decision-directory.ts';
+import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
 import { compileFlow } from '../../../definitions/flows/compile-flow.ts';
 import { bpmnToFlows, flowToBpmn } from '../../../definitions/flows/convert/convert.ts';
 import { readBpmn } from '../../../definitions/flows/convert/read-bpmn.ts';
 import type { PackageFile } from '../../../definitions/package-file.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';
+import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 import { behaviourOf } from '../../support/same-behaviour.ts';
 import { saidBy } from '../../support/same-process.ts';
-import { corpus, hasCorpus } from '../../support/corpus.ts';
 
 /** Which decisions there are is not asked. */
 const decisions = new DecisionDirectory([], false);

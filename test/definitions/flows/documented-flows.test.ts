@@ -5,9 +5,9 @@ import { describe, test } from 'node:test';
 import { parse } from 'yaml';
 import { flowsCodes } from '../../../definitions/flows/codes.ts';
 import { compileFlow } from '../../../definitions/flows/compile-flow.ts';
-import { derivedId } from '../../../definitions/flows/step-ids.ts';
 import { flowForm, verbRows } from '../../../definitions/flows/read/vocabulary.ts';
-import { compilePackage } from '../../../definitions/package.ts';
+import { derivedId } from '../../../definitions/flows/step-ids.ts';
+import { compilePackage } from '../../../definitions/package/package.ts';
 import { testDecisions } from '../bpmn/test-decisions.ts';
 import { read, withSteps } from './flow-texts.ts';
 

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileFlowTree, type FlowOptions } from '../../../definitions/flows/compile-flow.ts';
-import { flow, type FlowOptions as TreeOptions } from '../../support/flow-builder.ts';
 import type { Flow, Steps } from '../../../definitions/flows/flow.ts';
-import type { ProcessDefinition } from '../../../definitions/model.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { Instance, type InstanceOptions } from '../../core/instance.ts';
 import { play, type Row } from '../../core/scenario.ts';
+import { flow, type FlowOptions as TreeOptions } from '../../support/flow-builder.ts';
 
 /** The process of a flow that has no finding. */
 export function compiled(tree: Flow, options: FlowOptions = {}): ProcessDefinition {

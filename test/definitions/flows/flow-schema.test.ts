@@ -7,7 +7,7 @@ import { describe, test } from 'node:test';
 import { Ajv } from 'ajv';
 import fc from 'fast-check';
 import { parse } from 'yaml';
-import { flowSchema } from '../../../docs/flow-schema.ts';
+import { flowSchema } from '../../../tools/docs/flow-schema.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 import { read, rightFlows, withSteps } from './flow-texts.ts';
 

@@ -5,7 +5,7 @@ import fc from 'fast-check';
 import { buildDocument } from '../../../definitions/flows/build/document.ts';
 import { compileFlow } from '../../../definitions/flows/compile-flow.ts';
 import { readFlow } from '../../../definitions/flows/read/read-flow.ts';
-import type { FlowNode, ProcessDefinition } from '../../../definitions/model.ts';
+import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { PackageFile } from '../../../definitions/package-file.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../../definitions/xml/document.ts';
 import { playAtRandom } from '../../core/random-play.ts';

@@ -1,6 +1,6 @@
+import { table } from './fault-table.ts';
 /** What is wrong with a flow as a whole, with its verbs, starts, expressions and ids. */
 import { withSteps } from './flow-texts.ts';
-import { table } from './fault-table.ts';
 
 table('the file', [
   ['▮', ['FLOWS.VALUE_INVALID', 'a flow must be a mapping of keys.']],

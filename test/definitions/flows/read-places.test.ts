@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Flow } from '../../../definitions/flows/flow.ts';
-import type { Written } from '../../../definitions/written.ts';
+import type { Written } from '../../../definitions/xml/source-text.ts';
 import { rightFlows, read } from './flow-texts.ts';
 
 function isWritten(value: object): value is Written {

@@ -1,6 +1,6 @@
+import { table } from './fault-table.ts';
 /** What is wrong with the options of verbs. */
 import { withSteps } from './flow-texts.ts';
-import { table } from './fault-table.ts';
 
 table(
   'calls',

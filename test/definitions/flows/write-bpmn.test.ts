@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { buildDocument } from '../../../definitions/flows/build/document.ts';
-import { readFlow } from '../../../definitions/flows/read/read-flow.ts';
 import { writeBpmn } from '../../../definitions/flows/convert/write-bpmn.ts';
+import { readFlow } from '../../../definitions/flows/read/read-flow.ts';
 import { attributeOf, type XmlElement } from '../../../definitions/xml/document.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';
-import { flowTexts } from '../../support/random-flow.ts';
 import { call, flow, set } from '../../support/flow-builder.ts';
+import { flowTexts } from '../../support/random-flow.ts';
 
 function readBack(text: string): XmlElement {
   const { document, findings } = readXml({ path: 'p.bpmn', content: new TextEncoder().encode(text) });

@@ -1,7 +1,7 @@
 /** Boundary events that cannot occur where they are. */
 import { describe, it } from 'node:test';
 import { checkBoundaryHosts } from '../../../definitions/lint-checks/boundary-hosts.ts';
-import type { CatchDefinition } from '../../../definitions/model.ts';
+import type { CatchDefinition } from '../../../definitions/model/model.ts';
 import {
   boundary,
   call,

@@ -2,7 +2,7 @@
 import { describe, it } from 'node:test';
 import { checkBudgets } from '../../../definitions/lint-checks/budgets.ts';
 import type { OperatorLimits } from '../../../definitions/lint-checks/lint-check.ts';
-import type { TaskPolicy } from '../../../definitions/package-model.ts';
+import type { TaskPolicy } from '../../../definitions/model/package-model.ts';
 import { call, start } from '../../support/model-builder.ts';
 import { processModel } from '../../support/process-model.ts';
 import { assertPackage, packageOf } from './lint-outline.ts';

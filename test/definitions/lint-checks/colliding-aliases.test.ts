@@ -1,7 +1,8 @@
 /** Aliases whose values meet. */
 import { describe, it } from 'node:test';
+import { compileExpression } from '../../../definitions/feel.ts';
 import { checkAliases } from '../../../definitions/lint-checks/colliding-aliases.ts';
-import type { AliasDefinition, ProcessDefinition } from '../../../definitions/model.ts';
+import type { AliasDefinition, ProcessDefinition } from '../../../definitions/model/model.ts';
 import {
   boundary,
   callActivity,
@@ -14,7 +15,6 @@ import {
 } from '../../support/model-builder.ts';
 import { aliases, source } from '../../support/model-parts.ts';
 import { processModel } from '../../support/process-model.ts';
-import { compileExpression } from '../../../definitions/feel.ts';
 import { assertPackage, packageOf } from './lint-outline.ts';
 
 type Options = Partial<Pick<AliasDefinition, 'isUnique' | 'isMulti' | 'onConflict'>>;

@@ -7,7 +7,7 @@ import { checkDeadEnds } from '../../../definitions/lint-checks/dead-ends.ts';
 import { checkDeadJoins } from '../../../definitions/lint-checks/dead-joins.ts';
 import { checkTransientVariables } from '../../../definitions/lint-checks/transient-variables.ts';
 import { checkUnjoinedBranches } from '../../../definitions/lint-checks/unjoined-branches.ts';
-import type { CatchDefinition, ProcessDefinition } from '../../../definitions/model.ts';
+import type { CatchDefinition, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { conditionVariable } from '../../core/block-leaves.ts';
 import { blockModel } from '../../core/block-models.ts';
 import { inbound } from '../../core/instance.ts';

@@ -1,6 +1,6 @@
 /** Small processes of gateways and tasks that are joined as chance has it, sensible or not. */
 import fc from 'fast-check';
-import type { ProcessDefinition } from '../../../definitions/model.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { end, exclusive, inclusive, parallel, start, task } from '../../support/model-builder.ts';
 import { processModel, type NodeSpec } from '../../support/process-model.ts';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { lintCodes } from '../../../definitions/lint-checks/codes.ts';
-import { lintFiles } from '../../../definitions/lint.ts';
-import { compilePackage } from '../../../definitions/package.ts';
+import { lintFiles } from '../../../definitions/lint/lint.ts';
+import { compilePackage } from '../../../definitions/package/package.ts';
 import { packageFiles } from '../../support/packages.ts';
 
 const operator = {

@@ -1,7 +1,7 @@
 /** Waits that nothing can end. */
 import { describe, it } from 'node:test';
 import { checkMessageWaits } from '../../../definitions/lint-checks/message-waits.ts';
-import type { PackageModel } from '../../../definitions/package-model.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import {
   boundary,
   call,

@@ -6,14 +6,14 @@
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
 import { describe, it } from 'node:test';
+import { fileURLToPath } from 'node:url';
 import { lintModel } from '../../../definitions/lint-checks/index.ts';
-import { lintFiles, lintPackage } from '../../../definitions/lint.ts';
-import { compilePackage } from '../../../definitions/package.ts';
-import type { PackageModel } from '../../../definitions/package-model.ts';
-import { packageFiles, simpleOrder } from '../../support/packages.ts';
+import { lintFiles, lintPackage } from '../../../definitions/lint/lint.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { compilePackage } from '../../../definitions/package/package.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
+import { packageFiles, simpleOrder } from '../../support/packages.ts';
 
 const root = new URL('../../../', import.meta.url);
 const recorded = new URL('corpus-findings.tsv', import.meta.url);

@@ -2,7 +2,7 @@
  * The token game of BPMN over gateways and tasks, by brute force: every run of a process without sub-processes and events
  * but its start and ends. Every choice may go either way.
  */
-import type { FlowNode, ProcessDefinition } from '../../../definitions/model.ts';
+import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 
 /** Distributions that are looked at; and tokens on one flow, above which a run is left. */
 const MAX_STATES = 3_000;

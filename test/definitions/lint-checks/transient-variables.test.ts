@@ -2,7 +2,7 @@
 import { describe, it } from 'node:test';
 import { compileExpression } from '../../../definitions/feel.ts';
 import { checkTransientVariables } from '../../../definitions/lint-checks/transient-variables.ts';
-import type { ProcessDefinition } from '../../../definitions/model.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import {
   adHoc,
   boundary,

@@ -2,7 +2,7 @@
 import { describe, it } from 'node:test';
 import { checkUnusedChannels } from '../../../definitions/lint-checks/unused-channels.ts';
 import { checkUnusedVariables } from '../../../definitions/lint-checks/unused-variables.ts';
-import type { ProcessDefinition } from '../../../definitions/model.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import {
   call,
   callActivity,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compilePackage, packageIdOf } from '../../../definitions/package.ts';
+import { compilePackage, packageIdOf } from '../../../definitions/package/package.ts';
 import { filesOf, namedTexts } from './scenario-package.ts';
 
 describe('scenarios are not part of what is deployed', () => {

@@ -1,6 +1,6 @@
 /** A package with a bit of everything that a scenario can name. */
-import type { PackageFile, PackageModel } from '../../../definitions/package-model.ts';
-import { compilePackage } from '../../../definitions/package.ts';
+import type { PackageFile, PackageModel } from '../../../definitions/model/package-model.ts';
+import { compilePackage } from '../../../definitions/package/package.ts';
 import { call, flows, packageFiles, start } from '../../support/packages.ts';
 
 export function filesOf(texts: Readonly<Record<string, string>>): PackageFile[] {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { xmlBounds } from '../../../definitions/xml/bounds.ts';
+import { type XmlCode, xmlCodes } from '../../../definitions/xml/codes.ts';
 import {
   attributeOf,
   findAttribute,
   type XmlDocument,
   type XmlElement,
 } from '../../../definitions/xml/document.ts';
-import { xmlBounds } from '../../../definitions/xml/bounds.ts';
-import { type XmlCode, xmlCodes } from '../../../definitions/xml/codes.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';
 import { readBoolean } from '../../../definitions/xml/schema-values.ts';
 

@@ -3,8 +3,8 @@ import { pause } from '../../support/fault-load.ts';
 import { LoadOrders } from '../../support/load-orders.ts';
 import { LoadWorkers, type Task } from '../../support/load-workers.ts';
 import type { RetryLoadClient } from '../../support/retry-load-client.ts';
-import { hasWeight } from './mix-package.ts';
 import type { MixOperators } from './mix-operators.ts';
+import { hasWeight } from './mix-package.ts';
 
 export class MixLoad {
   readonly orders: LoadOrders;

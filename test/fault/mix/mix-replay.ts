@@ -4,8 +4,8 @@
  * is none. Operators may come in at any time, so there is no one story.
  */
 import assert from 'node:assert/strict';
-import { type Entry, TurnReader } from './mix-turn.ts';
 import { hasWeight, NUDGES, PACK_OF, PICK_ATTEMPTS, type Version } from './mix-package.ts';
+import { type Entry, TurnReader } from './mix-turn.ts';
 
 /** Something that is waited for, as operators see it: kind, element, purpose or attempt, due time or key. */
 export type SeenWait = readonly [string, string, string | number, string];

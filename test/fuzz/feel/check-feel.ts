@@ -1,5 +1,6 @@
 /** All that is checked of one input, and what it was found to be. Runs in a process of its own (`feel-child.ts`). */
 import { isDeepStrictEqual } from 'node:util';
+import { deepFreeze } from '../../../base/deep-freeze.ts';
 import {
   defaultCostLimits,
   type CompiledExpression,
@@ -11,9 +12,8 @@ import { Meter } from '../../../definitions/feel/budget.ts';
 import { builtins } from '../../../definitions/feel/builtins/index.ts';
 import { Evaluation } from '../../../definitions/feel/compile/evaluation.ts';
 import { compileTestProgram } from '../../../definitions/feel/compile/program.ts';
-import { deepFreeze } from '../../../definitions/deep-freeze.ts';
-import { decodeValue, encodeValue } from '../../../definitions/value-codec.ts';
-import { ownProperty, type Context, type Value } from '../../../definitions/value.ts';
+import { decodeValue, encodeValue } from '../../../definitions/values/value-codec.ts';
+import { ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { CallWatch } from '../call-watch.ts';
 import { failureOf, FuzzFailure, type Failure } from '../fuzz-failure.ts';
 import type { Judgement } from '../judgement.ts';

@@ -7,7 +7,7 @@ import { compileProgram, compileTestProgram } from '../../../definitions/feel/co
 import { FeelEvaluationError } from '../../../definitions/feel/errors.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
-import type { Context, Value } from '../../../definitions/value.ts';
+import type { Context, Value } from '../../../definitions/values/value.ts';
 import { lookupIn, show } from '../../definitions/feel/compile-run.ts';
 import { environmentOf, type Interpreter } from '../../support/feel-interpreter.ts';
 import { interpreted } from '../../support/interpreted.ts';

@@ -1,9 +1,9 @@
 /** The texts that are mutated: the public corpus of decisions, when it is there, the examples, and the seeds beside this file. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { corpus as corpusFolder, hasCorpus } from '../../support/corpus.ts';
 import { readDmnTexts } from '../../support/dmn-texts.ts';
 import type { Random } from '../random.ts';
-import { corpus as corpusFolder, hasCorpus } from '../../support/corpus.ts';
 
 export interface FeelSources {
   /** Each text once. */

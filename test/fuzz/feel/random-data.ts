@@ -5,7 +5,7 @@
  */
 import { fromText } from '../../../definitions/feel/number-text.ts';
 import { temporalFromText } from '../../../definitions/feel/temporal/functions.ts';
-import type { Context, Value } from '../../../definitions/value.ts';
+import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { Random } from '../random.ts';
 
 /** A text that no expression has: what is said of data must not hold it. */

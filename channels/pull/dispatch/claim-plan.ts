@@ -1,0 +1,218 @@
+/**
+ * Turns the fetches of one moment into one claim, and says whose each claimed task is.
+ *
+ * Fetches of the same channels, under the same terms, are one group. Its slots are dealt turn by turn, oldest fetch
+ * first, up to each one's `maxTasks`: the first task in rank goes to the longest waiting fetch, the second to the next.
+ */
+import { newId } from '../../../base/new-id.ts';
+import { drawRandom } from '../../../base/random-bytes.ts';
+import { sha256 } from '../../../base/sha256.ts';
+import type {
+  FetchedTask,
+  FetchPair,
+  FetchRequest,
+  FetchShare,
+  FetchSlot,
+} from '../../../engine/store/tasks/fetch.ts';
+import type { TermsByChannel } from './channel-terms.ts';
+import type { LiveChannels } from './live-channels.ts';
+import type { WaitingFetch } from './waiting-fetches.ts';
+
+/**
+ * Tasks in one claim. The highest `maxTasks` an operator can allow fits in; more would only hold the
+ * rows longer.
+ */
+const MAX_SLOTS = 1_000;
+
+/**
+ * The bodies of one claim, in bytes, beyond which no further task is taken. A guess: it bounds the memory
+ * of a claim when tasks are as large as the payload cap (10 MB by default).
+ */
+export const MAX_BODY_BYTES = 32 * 1024 * 1024;
+
+const TOKEN_BYTES = 32;
+
+/** A task on its way to its worker. */
+export interface LockedTask extends Omit<FetchedTask, 'group' | 'position'> {
+  /** The secret proof of this lock. Never logged; the database has its hash only. */
+  readonly lockToken: string;
+  readonly tokenHash: Uint8Array;
+}
+
+export interface SlotOwner<Fetch> {
+  readonly fetch: Fetch;
+  readonly token: string;
+  readonly tokenHash: Uint8Array;
+}
+
+type OfLock = 'generation' | 'lockExpiresAt' | 'lockMs' | 'createdAt' | 'deadline';
+
+/** Field by field: a spread would take along what no worker is told, and cost more. */
+export function lockedTask(
+  row: Omit<FetchedTask, OfLock | 'group' | 'position'>,
+  lock: Pick<FetchedTask, OfLock>,
+  { token, tokenHash }: SlotOwner<unknown>,
+): LockedTask {
+  return {
+    id: row.id,
+    channel: row.channel,
+    tenant: row.tenant,
+    module: row.module,
+    version: row.version,
+    deploymentId: row.deploymentId,
+    processId: row.processId,
+    elementId: row.elementId,
+    instanceId: row.instanceId,
+    idempotencyKey: row.idempotencyKey,
+    headers: row.headers,
+    contentType: row.contentType,
+    body: row.body,
+    retries: row.retries,
+    priority: row.priority,
+    generation: lock.generation,
+    lockExpiresAt: lock.lockExpiresAt,
+    lockMs: lock.lockMs,
+    createdAt: lock.createdAt,
+    deadline: lock.deadline,
+    lockToken: token,
+    tokenHash,
+  };
+}
+
+export interface ClaimPlan<Fetch> {
+  readonly request: FetchRequest;
+  /** By group, then by position - 1. */
+  readonly owners: readonly (readonly SlotOwner<Fetch>[])[];
+}
+
+/** The secret proof of a lock. */
+export function newToken(): string {
+  return drawRandom(TOKEN_BYTES).toString('base64url');
+}
+
+/** SHA-256 of the token's text, as the engine compares it. */
+export function hashToken(token: string): Buffer {
+  return sha256(token);
+}
+
+/**
+ * Null: none of the fetches names a channel that a live deployment has and that is asked for.
+ * @param fetches oldest first
+ * @param askedOf which of a fetch's channels are asked for
+ */
+export function planClaim<Fetch extends WaitingFetch>(
+  fetches: readonly Fetch[],
+  live: LiveChannels,
+  options: Pick<FetchRequest, 'exceptIds' | 'defaultLockDurationMs' | 'maxBodyBytes' | 'maxAttempts'>,
+  askedOf: (channels: readonly string[]) => readonly string[] = (channels) => channels,
+): ClaimPlan<Fetch> | null {
+  const groups = groupFetches(fetches, (channels) =>
+    askedOf(channels).filter((channel) => live.deploymentsOf(channel).length > 0),
+  );
+  if (groups.length === 0) {
+    return null;
+  }
+  const owners = dealSlots(fetches, groups);
+  const slots: FetchSlot[] = owners.flatMap((groupOwners, group) =>
+    groupOwners.map(({ fetch, tokenHash }, index) => ({
+      group,
+      position: index + 1,
+      workerId: fetch.workerId,
+      tokenHash,
+      lockDurationMs: fetch.lockDurationMs,
+    })),
+  );
+  const shares: FetchShare[] = [];
+  const pairs: FetchPair[] = [];
+  for (const [channel, sharing] of groupsByChannel(groups)) {
+    let wanted = 0;
+    sharing.forEach((group, shareIndex) => {
+      const room = owners[group]?.length ?? 0;
+      const terms = groups[group]?.terms?.get(channel);
+      const share = { channel, group, shareIndex, shareCount: sharing.length };
+      shares.push(terms === undefined ? share : { terms, ...share });
+      wanted += Math.min(room, terms?.maxTasks ?? room);
+    });
+    for (const deploymentId of live.deploymentsOf(channel)) pairs.push({ channel, deploymentId, wanted });
+  }
+  const incidentIds = options.maxAttempts === null ? [] : slots.map(() => newId());
+  return { request: { pairs, shares, slots, incidentIds, ...options }, owners };
+}
+
+/** Pairs each claimed task with the fetch whose slot it took. */
+export function shareOut<Fetch extends WaitingFetch>(
+  plan: ClaimPlan<Fetch>,
+  tasks: readonly FetchedTask[],
+): Map<Fetch, LockedTask[]> {
+  const shared = new Map<Fetch, LockedTask[]>();
+  const inOrder = [...tasks].sort((left, right) => left.position - right.position);
+  for (const task of inOrder) {
+    const owner = plan.owners[task.group]?.[task.position - 1];
+    if (owner === undefined) {
+      throw new Error(
+        `a claim answered slot ${task.position} of group ${task.group}, which was not asked for`,
+      );
+    }
+    const locked = lockedTask(task, task, owner);
+    const mine = shared.get(owner.fetch);
+    if (mine === undefined) {
+      shared.set(owner.fetch, [locked]);
+    } else {
+      mine.push(locked);
+    }
+  }
+  return shared;
+}
+
+interface Group {
+  readonly key: string;
+  readonly channels: readonly string[];
+  readonly terms: TermsByChannel | undefined;
+}
+
+function groupFetches(
+  fetches: readonly WaitingFetch[],
+  askedOf: (channels: readonly string[]) => readonly string[],
+): Group[] {
+  const groups = new Map<string, Group>();
+  for (const { groupKey, channels, terms } of fetches) {
+    if (groups.has(groupKey)) {
+      continue;
+    }
+    const known = askedOf(channels);
+    if (known.length > 0) {
+      groups.set(groupKey, { key: groupKey, channels: known, terms });
+    }
+  }
+  return [...groups.values()];
+}
+
+function dealSlots<Fetch extends WaitingFetch>(
+  fetches: readonly Fetch[],
+  groups: readonly Group[],
+): SlotOwner<Fetch>[][] {
+  const groupOf = new Map(groups.map((group, index) => [group.key, index]));
+  const owners: SlotOwner<Fetch>[][] = groups.map(() => []);
+  let wanting = fetches.filter((fetch) => groupOf.has(fetch.groupKey));
+  let slotCount = 0;
+  for (let round = 1; wanting.length > 0 && slotCount < MAX_SLOTS; round += 1) {
+    for (const fetch of wanting.slice(0, MAX_SLOTS - slotCount)) {
+      const token = newToken();
+      owners[groupOf.get(fetch.groupKey) ?? 0]?.push({ fetch, token, tokenHash: hashToken(token) });
+      slotCount += 1;
+    }
+    wanting = wanting.filter((fetch) => fetch.maxTasks > round);
+  }
+  return owners;
+}
+
+/** The places of the groups that want each channel. */
+function groupsByChannel(groups: readonly Group[]): ReadonlyMap<string, readonly number[]> {
+  const byChannel = new Map<string, number[]>();
+  groups.forEach(({ channels }, group) => {
+    for (const channel of channels) {
+      if (byChannel.get(channel)?.push(group) === undefined) byChannel.set(channel, [group]);
+    }
+  });
+  return byChannel;
+}

@@ -1,0 +1,152 @@
+import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
+import type { OutgoingRow, Parking } from '../../../engine/ports/transport.ts';
+import { insertTasks, type BornLocked, type NewLock } from '../../../engine/store/tasks/tasks.ts';
+/**
+ * Tasks that a turn parks while fetches wait for them: they are born locked, in the turn's own commit, and handed over
+ * as soon as it is durable. So an idle worker has its task one commit after the message came, and nobody has to claim it.
+ *
+ * H1 Only a fetch that waits idle gets a task so: what was fetchable before, it would have had.
+ * H2 Fetches get tasks in the order in which they came, one each and then one more each, tasks of high priority first;
+ *    a fetch gets no more than it asked for, of that channel and altogether.
+ * H3 A task of an instance that has failed in the same commit is held, and not handed to anybody.
+ * H4 When the commit is not made, the fetch looks for itself, and hears of everything that it missed meanwhile. So does
+ *    one whose task is not born locked, because its deadline had passed.
+ * H5 The bodies that one commit hands over are bounded as those of a claim; the other tasks are born free.
+ */
+import type { Meter } from '../../../engine/telemetry/observe.ts';
+import { lockDurationOn, roomOn } from './channel-terms.ts';
+import {
+  hashToken,
+  lockedTask,
+  MAX_BODY_BYTES,
+  newToken,
+  type LockedTask,
+  type SlotOwner,
+} from './claim-plan.ts';
+import type { FetchDesk, OpenFetch } from './dispatcher.ts';
+
+export interface HandOffOptions {
+  readonly desk: Pick<FetchDesk, 'reserve' | 'handOver' | 'giveUp' | 'parked'>;
+  readonly defaultLockDurationMs: number;
+  readonly meter: Meter;
+  /** Default: `MAX_BODY_BYTES` of the claim plan. */
+  readonly maxBodyBytes?: number;
+}
+
+type Deal = SlotOwner<OpenFetch>;
+
+/** By the id of the task. */
+type Deals = ReadonlyMap<string, Deal>;
+
+const BY_PULL = Object.freeze({ transport: 'pull' });
+
+export class HandOff {
+  readonly #options: HandOffOptions;
+
+  constructor(options: HandOffOptions) {
+    this.#options = options;
+  }
+
+  /** As `TransactionalSink.park`. */
+  park(runner: StatementRunner, rows: readonly OutgoingRow[], failedInstances: ReadonlySet<string>): Parking {
+    const { desk, defaultLockDurationMs, meter } = this.#options;
+    const fetchable = rows.filter((row) => !failedInstances.has(row.instanceId));
+    const deals = this.#deal(fetchable);
+    const locks = rows.map((row) => newLock(row, deals.get(row.id)));
+    let born: readonly BornLocked[] = [];
+    const written = insertTasks(runner, rows, locks, defaultLockDurationMs).then((answer) => {
+      born = answer;
+    });
+    return {
+      written,
+      settled: (isCommitted) => {
+        if (isCommitted) {
+          meter.add('sutra_outbox_delivered_total', rows.length, BY_PULL);
+          this.#handOver(fetchable, deals, born);
+        } else desk.giveUp(fetchesOf(deals));
+      },
+    };
+  }
+
+  #deal(rows: readonly OutgoingRow[]): Deals {
+    const deals = new Map<string, Deal>();
+    const { maxBodyBytes = MAX_BODY_BYTES } = this.#options;
+    for (const [channel, parked] of byChannel(mostUrgent(rows, maxBodyBytes))) {
+      const inTurn = [...this.#options.desk.reserve(channel, parked.length)];
+      const counts = new Map<OpenFetch, number>();
+      for (const { id } of parked) {
+        const fetch = inTurn.shift();
+        if (fetch === undefined) break;
+        const token = newToken();
+        deals.set(id, { fetch, token, tokenHash: hashToken(token) });
+        const count = (counts.get(fetch) ?? 0) + 1;
+        counts.set(fetch, count);
+        if (count < roomOn(channel, fetch)) inTurn.push(fetch);
+      }
+    }
+    return deals;
+  }
+
+  #handOver(rows: readonly OutgoingRow[], deals: Deals, born: readonly BornLocked[]): void {
+    const { desk, meter } = this.#options;
+    const locks = new Map(born.map((lock) => [lock.id, lock]));
+    const handed = new Map<OpenFetch, LockedTask[]>();
+    const free = new Map<string, number>();
+    for (const row of rows) {
+      const deal = deals.get(row.id);
+      const lock = locks.get(row.id);
+      if (deal === undefined || lock === undefined) {
+        free.set(row.channel, (free.get(row.channel) ?? 0) + 1);
+        continue;
+      }
+      const tasks = handed.get(deal.fetch) ?? [];
+      handed.set(deal.fetch, tasks);
+      tasks.push(bornTask(row, deal, lock));
+    }
+    if (born.length > 0) meter.add('sutra_fetch_tasks_total', born.length);
+    for (const [fetch, tasks] of handed) desk.handOver(fetch, tasks);
+    if (born.length < deals.size) desk.giveUp(fetchesOf(deals).filter((fetch) => !handed.has(fetch)));
+    desk.parked(free);
+  }
+}
+
+function fetchesOf(deals: Deals): readonly OpenFetch[] {
+  return [...new Set([...deals.values()].map(({ fetch }) => fetch))];
+}
+
+/** By priority; none is taken once those before it have `maxBodyBytes`. */
+function mostUrgent(rows: readonly OutgoingRow[], maxBodyBytes: number): readonly OutgoingRow[] {
+  const taken: OutgoingRow[] = [];
+  let bytes = 0;
+  for (const row of rows.toSorted((left, right) => right.priority - left.priority)) {
+    if (bytes >= maxBodyBytes) break;
+    taken.push(row);
+    bytes += row.body.length;
+  }
+  return taken;
+}
+
+function byChannel(rows: readonly OutgoingRow[]): ReadonlyMap<string, readonly OutgoingRow[]> {
+  const groups = new Map<string, OutgoingRow[]>();
+  for (const row of rows) {
+    const group = groups.get(row.channel);
+    if (group === undefined) groups.set(row.channel, [row]);
+    else group.push(row);
+  }
+  return groups;
+}
+
+function newLock({ channel }: OutgoingRow, deal: Deal | undefined): NewLock | null {
+  if (deal === undefined) return null;
+  const { fetch, tokenHash } = deal;
+  return { workerId: fetch.workerId, tokenHash, lockDurationMs: lockDurationOn(channel, fetch) };
+}
+
+function bornTask(
+  row: OutgoingRow,
+  deal: Deal,
+  { lockExpiresAt, createdAt, deadline }: BornLocked,
+): LockedTask {
+  const lockMs = lockExpiresAt.getTime() - createdAt.getTime();
+  return lockedTask(row, { generation: 1, lockExpiresAt, lockMs, createdAt, deadline }, deal);
+}

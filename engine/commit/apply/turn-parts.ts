@@ -1,0 +1,15 @@
+/** Which parts of a snapshot a turn is known to concern before it runs. */
+import type { Stimulus } from '../../core/state/stimulus.ts';
+import { partOfKey } from '../../turns/implicit-key.ts';
+
+/** The part that holds the call or send to which the key belongs. */
+export function partOfStimulus(stimulus: Stimulus): number | null {
+  switch (stimulus.kind) {
+    case 'message':
+    case 'callError':
+    case 'callFailed':
+      return stimulus.key === null ? null : partOfKey(stimulus.key);
+    default:
+      return null;
+  }
+}

@@ -1,0 +1,278 @@
+import { EngineError } from '../../base/engine-error.ts';
+/**
+ * One transaction that carries many turns: lock what they settle, find duplicates, lock instances,
+ * apply, write, commit.
+ *
+ * B1 Every turn given is answered exactly once, and only after the commit (or its failure) is known.
+ * B2 A turn whose settlement does not hold, or that is refused, takes no part in the writes; it never
+ *    fails its neighbours.
+ * B3 A constant number of statements, whatever the number of turns.
+ * B4 An unexpected error of the database re-runs the turns one by one; an unreachable database answers
+ *    all of them as retryable, for what a lost connection committed is unknown.
+ * B5 A batch that remembers its rows has them confirmed instead of read, and goes on without waiting: it is one round trip.
+ *    Nothing is written or answered, not even a refusal, unless they hold. Otherwise it runs again, and reads.
+ */
+import type { CostLimits } from '../../definitions/feel.ts';
+import type { LiveDeployment } from '../deployments/routing.ts';
+import type { Parking } from '../ports/transport.ts';
+import type { Database, Transaction } from '../store/driver/database.ts';
+import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
+import { isWriteConflict } from '../store/instances/writes.ts';
+import { graceRejectedTasks } from '../store/tasks/settle.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
+import { applyTurns, type Applied, type ReadyTurn } from './apply/apply.ts';
+import type { LargeValues } from './read/large-values.ts';
+import { knownOf, reachOf, type Known } from './read/read-set.ts';
+import {
+  BatchState,
+  lockSettlements,
+  onlyTasks,
+  type LoadModel,
+  type LockedSettlements,
+} from './read/read.ts';
+import type { RememberedRows } from './read/row-cache.ts';
+import { afterTurn, TurnSorting, type PlanCompletion } from './triage.ts';
+import type { OutboxRowOf } from './write/outbox-row.ts';
+import type { DirectSinks } from './write/outgoing.ts';
+import { WriteConflict } from './write/write-conflict.ts';
+import { allAnswered, writeBatch, type Written } from './write/write.ts';
+
+/** How often a batch runs again because another commit took a key; each time it sees one more. */
+const maxConflicts = 5;
+
+/**
+ * How often a batch of several turns is applied, each time with more of what they need: a turn that reads one
+ * record after the other needs as many passes. A guess.
+ */
+const maxPasses = 16;
+
+/** These turns still lack something after `maxPasses`: they are carried alone, and do not hold up the rest. */
+class CarriedAlone extends Error {
+  override readonly name = 'CarriedAlone';
+  readonly indexes: ReadonlySet<number>;
+
+  constructor(indexes: ReadonlySet<number>) {
+    super('turns of a batch need more and more');
+    this.indexes = indexes;
+  }
+}
+
+export interface BatchOptions {
+  readonly database: Database;
+  readonly loadModel: LoadModel;
+  readonly liveDeployments: () => readonly LiveDeployment[];
+  readonly planCompletion: PlanCompletion;
+  readonly outboxRowOf: OutboxRowOf;
+  readonly sinks: () => DirectSinks;
+  readonly dropsEnded: boolean;
+  readonly keepsHistory: boolean;
+  readonly maxAuditBytes: number;
+  readonly largeValues: LargeValues;
+  readonly remembered: RememberedRows;
+  readonly maxDeadLetters: number;
+  readonly costLimits: CostLimits;
+  readonly graceMs: number;
+  readonly committed: (written: Written, instances: readonly InstanceAfterTurn[]) => void;
+  readonly meter: Meter;
+  readonly log: Log;
+}
+
+/** One transaction's try at a batch. */
+interface Attempt {
+  readonly transaction: Transaction;
+  readonly turns: readonly TurnRequest[];
+  readonly known: Known;
+  readonly state: BatchState;
+  readonly options: BatchOptions;
+  /** Gets what is parked. */
+  readonly parkings: Parking[];
+}
+
+/** Labels of `sutra_batches_total`. */
+const READ = Object.freeze({ rows: 'read' });
+const REMEMBERED = Object.freeze({ rows: 'remembered' });
+const OUTDATED = Object.freeze({ rows: 'outdated' });
+
+interface Outcome {
+  readonly answers: TurnAnswer[];
+  readonly written: Written;
+  readonly instances: readonly InstanceAfterTurn[];
+}
+
+/** Runs the batch to its end. Answers in the order of `turns`; never rejects. */
+export async function runBatch(
+  turns: readonly TurnRequest[],
+  options: BatchOptions,
+): Promise<readonly TurnAnswer[]> {
+  const { database, remembered, meter } = options;
+  const known = knownOf(turns);
+  for (let conflicts = 0; ; conflicts += 1) {
+    const startedAt = performance.now();
+    const parkings: Parking[] = [];
+    const calls = conflicts === 0 ? remembered.take(known) : null;
+    try {
+      const { answers, written, instances } = await database.transaction((transaction) => {
+        const attempt = {
+          transaction,
+          turns,
+          known,
+          state: new BatchState(transaction, options),
+          options,
+          parkings,
+        };
+        return calls === null ? carryRead(attempt) : carryConfirmed(attempt, calls);
+      });
+      remembered.committed(
+        instances.map(({ instanceId }) => instanceId),
+        written.waiting,
+      );
+      for (const parking of parkings) parking.settled(true);
+      meter.add('sutra_batches_total', 1, calls === null ? READ : REMEMBERED);
+      meter.record('sutra_batch_turns', turns.length);
+      meter.record('sutra_batch_seconds', (performance.now() - startedAt) / 1000);
+      options.committed(written, instances);
+      return answers;
+    } catch (error) {
+      for (const parking of parkings) parking.settled(false);
+      if (calls !== null && isWriteConflict(error)) {
+        remembered.outdated();
+        meter.add('sutra_batches_total', 1, OUTDATED);
+      }
+      if (isConflict(error) && conflicts < maxConflicts) continue;
+      if (error instanceof CarriedAlone) return carryApart(turns, error.indexes, options);
+      return failed(error, turns, options);
+    }
+  }
+}
+
+function isConflict(error: unknown): boolean {
+  return error instanceof WriteConflict || isWriteConflict(error);
+}
+
+async function carryApart(
+  turns: readonly TurnRequest[],
+  alone: ReadonlySet<number>,
+  options: BatchOptions,
+): Promise<readonly TurnAnswer[]> {
+  const together = [...turns.keys()].filter((index) => !alone.has(index));
+  const groups = [together, ...[...alone].map((index) => [index])].filter((group) => group.length > 0);
+  const answers = new Map<number, TurnAnswer>();
+  for (const group of groups) {
+    const carried = await runBatch(
+      group.flatMap((index) => turns[index] ?? []),
+      options,
+    );
+    carried.forEach((answer, position) => answers.set(group[position] ?? -1, answer));
+  }
+  return [...turns.keys()].flatMap((index) => answers.get(index) ?? []);
+}
+
+async function failed(
+  error: unknown,
+  turns: readonly TurnRequest[],
+  options: BatchOptions,
+): Promise<readonly TurnAnswer[]> {
+  const isUnreachable = error instanceof EngineError && error.code === 'SUTRA.PERSISTENCE_UNAVAILABLE';
+  if (!isUnreachable && turns.length > 1) {
+    options.log.warn('batch-rerun', { turnCount: turns.length, error: errorText(error) });
+    const answers: TurnAnswer[] = [];
+    for (const turn of turns) answers.push(...(await runBatch([turn], options)));
+    return answers;
+  }
+  if (isUnreachable) return turns.map(() => ({ kind: 'refused', error }));
+  options.log.error('turn-failed', {
+    error: errorText(error),
+    stack: error instanceof Error ? error.stack : undefined,
+  });
+  return turns.map(() => ({
+    kind: 'refused',
+    error: new EngineError(
+      'SUTRA.INTAKE.TURN_FAILED',
+      'The turn failed unexpectedly and changed nothing; the log has the cause.',
+      { attributes: { retryable: true }, cause: error },
+    ),
+  }));
+}
+
+async function carryRead(attempt: Attempt): Promise<Outcome> {
+  const { transaction, known, state } = attempt;
+  // One round trip: the instances that the turns are known to reach are locked behind what the turns settle.
+  const [locked] = await Promise.all([
+    lockSettlements(transaction, known.settlements),
+    state.readInbox(known.keys, known.resultIds),
+    state.lockOfTasks(known.taskIds),
+    state.lock(known.instanceIds),
+  ]);
+  return carry(attempt, locked);
+}
+
+function carryConfirmed(attempt: Attempt, calls: readonly KnownCall[]): Promise<Outcome> {
+  const { transaction, known } = attempt;
+  const confirmations: Promise<unknown>[] = [];
+  if (calls.length > 0) confirmations.push(confirmCalls(transaction, calls));
+  if (known.keys.length > 0) confirmations.push(confirmNewKeys(transaction, known.keys));
+  const outcome = carryRemembered(attempt, calls);
+  return confirmations.length === 0 ? outcome : allAnswered([...confirmations, outcome]).then(() => outcome);
+}
+
+async function carryRemembered(attempt: Attempt, calls: readonly KnownCall[]): Promise<Outcome> {
+  const { state, options } = attempt;
+  if (options.remembered.isTimeExpected) await state.readTime();
+  if (calls.length > 0) await state.takeInstances([...new Set(calls.map(({ instance }) => instance))]);
+  return carry(attempt, onlyTasks(calls.map(({ task }) => task)));
+}
+
+async function carry(
+  { transaction, turns, state, options, parkings }: Attempt,
+  locked: LockedSettlements,
+): Promise<Outcome> {
+  const tasks = [...locked.tasks.values()];
+  await state.lock(tasks.map((task) => task.instanceId));
+  await state.loadModels(tasks.map((task) => task.deploymentId));
+  const sorting = new TurnSorting(turns, locked, options.planCompletion);
+  // Only what is never remembered is sorted by the time: start timers, and results that no call waits for.
+  const ready = sorting.ready(state.time.readMs ?? NaN);
+  const applied = await applyUnderLocks(ready, state);
+  if (state.time.wasAsked) options.remembered.timeAsked();
+  const { answers, settled, rejectedTaskIds } = sorting.settle(applied);
+  if (rejectedTaskIds.length > 0) await graceRejectedTasks(transaction, rejectedTaskIds, options.graceMs);
+  const instances = [...applied.works.values()].filter((work) => work.hasChanged).map(afterTurn);
+  const writing = writeBatch(transaction, applied, settled, {
+    models: state.models,
+    outboxRowOf: options.outboxRowOf,
+    sinks: options.sinks(),
+    parkings,
+    dropsEnded: options.dropsEnded,
+    keepsHistory: options.keepsHistory,
+    maxAuditBytes: options.maxAuditBytes,
+    largeValues: options.largeValues,
+    valueIds: state.valueIds,
+    maxDeadLetters: options.maxDeadLetters,
+  });
+  // Not awaited here, where all that was read and applied would stay alive.
+  return writing.then((written) => ({ answers, written, instances }));
+}
+
+/** Applies, looks up what turned out to be missing, and applies again until nothing is. */
+async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): Promise<Applied> {
+  const { instanceIds, aliasKeys, deploymentIds, migrationTargetIds, parts } = reachOf(ready);
+  if (aliasKeys.length > 0) instanceIds.push(...(await state.readAliases(aliasKeys)));
+  await state.lock(instanceIds);
+  await state.loadModels(deploymentIds);
+  if (migrationTargetIds.length > 0) await state.readMigrationTargets(migrationTargetIds);
+  if (parts.length > 0) await state.readParts(parts);
+  for (let pass = 1; ; pass += 1) {
+    let applied = applyTurns(ready, state);
+    if (state.time.isLacking) {
+      await state.readTime();
+      applied = applyTurns(ready, state);
+    }
+    if (applied.needs.count === 0 || !(await state.supply(applied.needs))) return applied;
+    if (pass === maxPasses && ready.length > 1) throw new CarriedAlone(applied.lacking);
+  }
+}
+
+function errorText(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

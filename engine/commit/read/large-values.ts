@@ -1,0 +1,136 @@
+/**
+ * The large variables of instances: kept in rows of their own, and remembered by this engine, so that a turn of
+ * an instance that holds a long list neither reads nor writes it, unless the turn is about it.
+ *
+ * V1 An id is the hash of a text, so what is remembered is never wrong: other replicas, rolled back commits and
+ *    repairs need no telling.
+ * V2 Memory is bounded: the values that were used longest ago go first.
+ * V3 The rows of an instance are those that its snapshot names, no more and no fewer.
+ */
+import { createHash } from 'node:crypto';
+import { encodeValue } from '../../../definitions/values/value-codec.ts';
+import type { Value } from '../../../definitions/values/value.ts';
+import {
+  decodeLargeValue,
+  encodeSnapshot,
+  NO_VALUE_IDS,
+  parseSnapshot,
+  restoreValues,
+  valueIds,
+  type StoredSnapshot,
+} from '../../core/state/snapshot-codec.ts';
+import type { Snapshot } from '../../core/state/snapshot.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { readValues, type ValueKey, type ValueRow } from '../../store/instances/values.ts';
+
+/** Characters of all texts together. A guess: the largest known instances of some tens of processes. */
+const MAX_REMEMBERED = 16 * 1024 * 1024;
+
+interface Remembered {
+  readonly value: Value;
+  readonly length: number;
+}
+
+export interface StoredText {
+  readonly id: string;
+  /** The instance row's text. */
+  readonly snapshot: string;
+}
+
+export interface ReadSnapshot {
+  readonly snapshot: Snapshot;
+  /** Of the large values that it names. */
+  readonly valueIds: ReadonlySet<string>;
+}
+
+export interface WrittenSnapshot {
+  readonly text: string;
+  readonly inserts: readonly ValueRow[];
+  /** What it named when it was read, and no longer names. */
+  readonly deletes: readonly ValueKey[];
+}
+
+export class LargeValues {
+  readonly #ids = new WeakMap<object, string>();
+  /** By id, the one used longest ago first. */
+  readonly #remembered = new Map<string, Remembered>();
+  #length = 0;
+
+  /** The snapshots of locked instances by id. Reads the values that are not remembered. */
+  async read(
+    runner: StatementRunner,
+    rows: readonly StoredText[],
+  ): Promise<ReadonlyMap<string, ReadSnapshot>> {
+    const read = new Map<string, ReadSnapshot>();
+    const stored: { instanceId: string; snapshot: StoredSnapshot; ids: ReadonlySet<string> }[] = [];
+    for (const { id, snapshot: text } of rows) {
+      const snapshot = parseSnapshot(text);
+      const ids = valueIds(snapshot);
+      if (ids.size === 0) read.set(id, { snapshot, valueIds: ids });
+      else stored.push({ instanceId: id, snapshot, ids });
+    }
+    if (stored.length === 0) return read;
+    const values = new Map<string, Value>();
+    const missing = stored.flatMap(({ instanceId, ids }) =>
+      [...ids].filter((id) => !this.#find(id, values)).map((id) => ({ instanceId, id })),
+    );
+    for (const { id, data } of missing.length === 0 ? [] : await readValues(runner, missing)) {
+      const value = decodeLargeValue(data, id);
+      values.set(id, value);
+      this.#remember(id, value, data.length);
+    }
+    const find = (id: string): Value => values.get(id) ?? decodeLargeValue(undefined, id);
+    for (const { instanceId, snapshot, ids } of stored)
+      read.set(instanceId, { snapshot: restoreValues(snapshot, find), valueIds: ids });
+    return read;
+  }
+
+  /** @param known the ids of the values that are stored for the instance */
+  write(snapshot: Snapshot, known: ReadonlySet<string> = NO_VALUE_IDS): WrittenSnapshot {
+    const { instanceId } = snapshot;
+    const named: { readonly id: string; readonly value: Value; readonly text: string | null }[] = [];
+    const text = encodeSnapshot(snapshot, {
+      idOf: (value) => {
+        const id = typeof value === 'object' && value !== null ? this.#ids.get(value) : undefined;
+        if (id === undefined) return null;
+        named.push({ id, value, text: null });
+        return id;
+      },
+      keep: (value, valueText) => {
+        const id = createHash('sha256').update(valueText).digest('base64url');
+        named.push({ id, value, text: valueText });
+        this.#remember(id, value, valueText.length);
+        return id;
+      },
+    });
+    if (named.length === 0 && known.size === 0) return { text, inserts: [], deletes: [] };
+    const kept = new Map(named.map((each) => [each.id, each]));
+    const inserts = [...kept.values()]
+      .filter(({ id }) => !known.has(id))
+      .map(({ id, value, text: data }) => ({ instanceId, id, data: data ?? encodeValue(value) }));
+    const deletes = [...known].filter((id) => !kept.has(id)).map((id) => ({ instanceId, id }));
+    return { text, inserts, deletes };
+  }
+
+  /** Puts a remembered value among `values`; false when there is none. */
+  #find(id: string, values: Map<string, Value>): boolean {
+    const known = this.#remembered.get(id);
+    if (known === undefined) return values.has(id);
+    this.#remembered.delete(id);
+    this.#remembered.set(id, known);
+    values.set(id, known.value);
+    return true;
+  }
+
+  #remember(id: string, value: Value, length: number): void {
+    if (typeof value === 'object' && value !== null) this.#ids.set(value, id);
+    if (length > MAX_REMEMBERED || this.#remembered.has(id)) return;
+    this.#remembered.set(id, { value, length });
+    this.#length += length;
+    for (const [oldest, { length: freed }] of this.#remembered) {
+      if (this.#length <= MAX_REMEMBERED) return;
+      this.#remembered.delete(oldest);
+      this.#length -= freed;
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import type { AliasKey } from '../../store/instances/aliases.ts';
+import type { InboxKey } from '../../store/instances/inbox.ts';
+/** Which rows the turns of a batch concern, as far as that is known without running them. */
+import type { PartKey } from '../../store/instances/parts.ts';
+import { isResult, type Settlement, type TurnRequest } from '../../turns/turn.ts';
+import type { ReadyTurn } from '../apply/apply.ts';
+import { migrationTargetOf } from '../apply/migration-target.ts';
+import { partOfStimulus } from '../apply/turn-parts.ts';
+
+export interface Known {
+  readonly settlements: Settlement[];
+  /** Under which messages are, or will be, recorded. */
+  readonly keys: InboxKey[];
+  readonly taskIds: string[];
+  /** Tasks that end with a result, which is recorded under the task's own key. */
+  readonly resultIds: string[];
+  readonly instanceIds: string[];
+}
+
+/** Before anything is read. */
+export function knownOf(turns: readonly TurnRequest[]): Known {
+  const known: Known = { settlements: [], keys: [], taskIds: [], resultIds: [], instanceIds: [] };
+  for (const { settles, dedup, targets } of turns) {
+    if (settles !== null) known.settlements.push(settles);
+    if (settles?.kind === 'task') {
+      known.taskIds.push(settles.taskId);
+      if (isResult(settles)) known.resultIds.push(settles.taskId);
+    } else if (dedup !== null) known.keys.push(dedup);
+    for (const target of targets) if (target.kind === 'instance') known.instanceIds.push(target.instanceId);
+  }
+  return known;
+}
+
+export interface Reach {
+  readonly instanceIds: string[];
+  readonly aliasKeys: AliasKey[];
+  /** In which instances are to start. */
+  readonly deploymentIds: string[];
+  readonly migrationTargetIds: string[];
+  readonly parts: PartKey[];
+}
+
+/** Once what the turns settle is locked. */
+export function reachOf(turns: readonly ReadyTurn[]): Reach {
+  const reach: Reach = {
+    instanceIds: [],
+    aliasKeys: [],
+    deploymentIds: [],
+    migrationTargetIds: [],
+    parts: [],
+  };
+  for (const turn of turns) {
+    for (const target of turn.targets) {
+      if (target.kind === 'alias') reach.aliasKeys.push(...target.keys);
+      if (target.kind === 'start') reach.deploymentIds.push(target.deploymentId);
+      if (target.kind !== 'instance') continue;
+      const { instanceId, stimulus } = target;
+      reach.instanceIds.push(instanceId);
+      const migrationTargetId = migrationTargetOf(target);
+      if (migrationTargetId !== null) reach.migrationTargetIds.push(migrationTargetId);
+      const partId = turn.partId ?? partOfStimulus(stimulus);
+      if (partId !== null) reach.parts.push({ instanceId, partId });
+    }
+  }
+  return reach;
+}

@@ -1,0 +1,143 @@
+import type { HandedTask } from '../../ports/task-completion.ts';
+import type { KnownCall, WrittenInstance } from '../../store/instances/confirm.ts';
+/**
+ * What this replica has written and handed out a moment ago, so that a batch need not ask for it: the instances that wait
+ * for a call, and the tasks of those calls.
+ *
+ * M1 It is a guess. Whoever uses it has the database confirm it first, in the same transaction (`turn-confirm.ts`). So
+ *    other replicas, operators and lost commits need no telling.
+ * M2 What a batch concerns is taken out, whether it is used or not: a batch beside it reads, and finds the rows locked.
+ * M3 Memory is bounded; the oldest rows go first.
+ * M4 A wrong guess costs a batch twice, and a line in the database's log. After one, none is made for `PAUSE_MS`.
+ */
+import type { TaskForCompletion } from '../../store/tasks/settle.ts';
+import { isResult, type Settlement } from '../../turns/turn.ts';
+import type { Known } from './read-set.ts';
+
+/** Guesses: a few seconds of a replica at full load. For work that takes longer, a round trip is nothing. */
+export const MAX_TASKS = 8_192;
+export const MAX_SNAPSHOT_CHARACTERS = 8 * 1024 * 1024;
+
+export const PAUSE_MS = 1_000;
+
+export interface RememberedInstance extends WrittenInstance {
+  /** The idempotency keys of the calls that it waits for. */
+  readonly callKeys: readonly string[];
+}
+
+interface RememberedTask extends TaskForCompletion {
+  /** When its lock ends, unless it is extended. */
+  readonly untilMs: number;
+}
+
+export class RememberedRows {
+  readonly #nowMs: () => number;
+  readonly #instances = new Map<string, RememberedInstance>();
+  readonly #tasks = new Map<string, RememberedTask>();
+  #characters = 0;
+  #outdatedAt = -Infinity;
+  #timeAskedAt = -Infinity;
+
+  /** @param nowMs a monotonic clock */
+  constructor(nowMs: () => number = () => performance.now()) {
+    this.#nowMs = nowMs;
+  }
+
+  /** Turns have lately asked for the time: it is cheaper to read it first than to apply the next ones twice. */
+  get isTimeExpected(): boolean {
+    return this.#nowMs() - this.#timeAskedAt < PAUSE_MS;
+  }
+
+  timeAsked(): void {
+    this.#timeAskedAt = this.#nowMs();
+  }
+
+  /** The database did not confirm what `take` gave. */
+  outdated(): void {
+    this.#outdatedAt = this.#nowMs();
+  }
+
+  /** After a commit. @param waiting those of the changed instances that wait for a call */
+  committed(changedIds: readonly string[], waiting: readonly RememberedInstance[]): void {
+    for (const id of changedIds) this.#forget(id);
+    for (const instance of waiting) {
+      this.#instances.set(instance.id, instance);
+      this.#characters += instance.snapshot.length;
+    }
+    if (this.#characters <= MAX_SNAPSHOT_CHARACTERS) return;
+    // Many at once: to find the first of a map, the runtime steps over all that were deleted before it.
+    for (const id of this.#instances.keys()) {
+      if (this.#characters <= MAX_SNAPSHOT_CHARACTERS * 0.9) return;
+      this.#forget(id);
+    }
+  }
+
+  /** Of a later attempt the history tells the last error, which its fetch does not know: that one is read. */
+  handedOut(workerId: string, tasks: readonly HandedTask[]): void {
+    const nowMs = this.#nowMs();
+    for (const task of tasks) {
+      if (task.generation === 1) this.#tasks.set(task.id, rememberedTask(task, workerId, nowMs));
+      else this.#tasks.delete(task.id);
+    }
+    if (this.#tasks.size <= MAX_TASKS) return;
+    for (const id of this.#tasks.keys()) {
+      if (this.#tasks.size <= MAX_TASKS * 0.9) return;
+      this.#tasks.delete(id);
+    }
+  }
+
+  /** One for each settlement of the batch; null: it must read. */
+  take({ settlements, instanceIds }: Known): readonly KnownCall[] | null {
+    const nowMs = this.#nowMs();
+    const calls = settlements
+      .map((settles) => this.#takeCall(settles, nowMs))
+      .filter((call) => call !== null);
+    for (const { instance } of calls) this.#forget(instance.id);
+    for (const id of instanceIds) this.#forget(id);
+    const isAllKnown = calls.length === settlements.length && instanceIds.length === 0;
+    return isAllKnown && nowMs - this.#outdatedAt >= PAUSE_MS ? calls : null;
+  }
+
+  #takeCall(settles: Settlement, nowMs: number): KnownCall | null {
+    if (settles.kind !== 'task') return null;
+    const task = this.#tasks.get(settles.taskId);
+    if (task === undefined) return null;
+    this.#tasks.delete(task.id);
+    const instance = this.#instances.get(task.instanceId);
+    if (instance?.callKeys.includes(task.idempotencyKey) !== true) return null;
+    const needsBody = isResult(settles) && settles.result === null;
+    return needsBody || nowMs >= task.untilMs ? null : { task, instance };
+  }
+
+  #forget(instanceId: string): void {
+    const instance = this.#instances.get(instanceId);
+    if (instance === undefined) return;
+    this.#instances.delete(instanceId);
+    this.#characters -= instance.snapshot.length;
+  }
+}
+
+function rememberedTask(task: HandedTask, workerId: string, nowMs: number): RememberedTask {
+  return {
+    id: task.id,
+    deploymentId: task.deploymentId,
+    tenant: task.tenant,
+    module: task.module,
+    channel: task.channel,
+    instanceId: task.instanceId,
+    elementId: task.elementId,
+    idempotencyKey: task.idempotencyKey,
+    expectsAnswer: true,
+    generation: task.generation,
+    lockOwner: workerId,
+    lockTokenHash: task.tokenHash,
+    isLockCurrent: true,
+    state: 'open',
+    contentType: task.contentType,
+    body: null,
+    lastError: null,
+    lockedAt: new Date(task.lockExpiresAt.getTime() - task.lockMs),
+    createdAt: task.createdAt,
+    untilMs: nowMs + task.lockMs,
+  };
+}

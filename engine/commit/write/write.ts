@@ -1,0 +1,444 @@
+import { newId } from '../../../base/new-id.ts';
+/**
+ * Everything a batch writes: one statement a table, each only when there is something to write, always
+ * in this order, so that commits that race for a key wait for each other and never deadlock.
+ */
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import type { Snapshot } from '../../core/state/snapshot.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Parking } from '../../ports/transport.ts';
+import type { Transaction } from '../../store/driver/database.ts';
+import { deleteAliases, insertAliases } from '../../store/instances/aliases.ts';
+import {
+  recordReplies,
+  type InboxKey,
+  type InboxRow,
+  type StoredReply,
+} from '../../store/instances/inbox.ts';
+import { deleteInstances } from '../../store/instances/instances.ts';
+import {
+  insertHistoryEnds,
+  raiseInstanceIncidents,
+  resolveInstanceIncidents,
+} from '../../store/instances/journal.ts';
+import { deleteValues, insertValues, type ValueKey, type ValueRow } from '../../store/instances/values.ts';
+import { withdrawDeliveries, withdrawInstances } from '../../store/instances/withdrawals.ts';
+import {
+  hasRows,
+  writeTurns,
+  type HistoryRow,
+  type InstanceWrite,
+  type TurnWrites,
+} from '../../store/instances/writes.ts';
+import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/outbox/outbox.ts';
+import { holdInstances, type Receipt } from '../../store/tasks/settle.ts';
+import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
+import type { InstanceWork } from '../../turns/instance-work.ts';
+import { inboxText, type Applied } from '../apply/apply.ts';
+import { writeLetters, type LetterCounts } from '../read/dead-letter-settlements.ts';
+import type { LargeValues, WrittenSnapshot } from '../read/large-values.ts';
+import { timerText } from '../read/read.ts';
+import type { RememberedInstance } from '../read/row-cache.ts';
+import type { SettledTriggers } from '../read/trigger-settlements.ts';
+import { journalText } from './journal-text.ts';
+import { writeMigrations } from './migration-writes.ts';
+import type { OutboxRowOf } from './outbox-row.ts';
+import { park, sentRows, type DirectSinks } from './outgoing.ts';
+import { writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
+import { writeTriggers } from './trigger-writes.ts';
+import { expectCount } from './write-conflict.ts';
+
+export interface SettledRows {
+  readonly taskIds: readonly string[];
+  readonly receipts: readonly Receipt[];
+  readonly timers: readonly TimerKey[];
+  readonly outboxIds: readonly string[];
+  readonly deadLetterIds: readonly string[];
+  readonly triggers: SettledTriggers;
+  readonly inbox: readonly InboxRow[];
+}
+
+export interface WriteOptions {
+  readonly models: ReadonlyMap<string, PackageModel>;
+  readonly outboxRowOf: OutboxRowOf;
+  readonly sinks: DirectSinks;
+  /** Gets what is parked: whoever runs the transaction says how it ended. */
+  readonly parkings: Parking[];
+  /** Ended instances are not kept: `sutra.instance.retention` is zero. */
+  readonly dropsEnded: boolean;
+  /** But their history is: `sutra.history.retention` is not zero. */
+  readonly keepsHistory: boolean;
+  /** The largest payload in the history. */
+  readonly maxAuditBytes: number;
+  readonly largeValues: LargeValues;
+  /** By instance: the large values that its snapshot named when it was read. */
+  readonly valueIds: ReadonlyMap<string, ReadonlySet<string>>;
+  /** `sutra.dead-letter.max-count`. */
+  readonly maxDeadLetters: number;
+}
+
+/** What the parts that wait for commits must be told. */
+export interface Written {
+  readonly transports: ReadonlySet<string>;
+  readonly earliestTimerMs: number | null;
+  /** Signals are on their way to others. */
+  readonly hasSignals: boolean;
+  /** Tasks that went to another deployment and can be fetched there, per channel. */
+  readonly fetchable: ReadonlyMap<string, number>;
+  /** Starts that were given up. */
+  readonly letters: LetterCounts;
+  /** Instances that wait for a call, as they were written. */
+  readonly waiting: readonly RememberedInstance[];
+}
+
+/**
+ * Sends all statements one behind the other, and COMMIT behind them, without waiting for answers in between: to the
+ * database it is one round trip. They are executed in the order in which they are sent. Where an answer decides how to go
+ * on, COMMIT waits for the answers.
+ *
+ * What waits for the answers holds none of the instances: the collector would copy them for as long as the commit takes.
+ */
+export function writeBatch(
+  transaction: Transaction,
+  applied: Applied,
+  settled: SettledRows,
+  options: WriteOptions,
+): Promise<Written> {
+  const changed = [...applied.works.values()].filter((work) => work.hasChanged);
+  const sent = sentRows(changed, options);
+  const timers = timersOf(changed, settled);
+  const { writes: main, waiting } = writeMain(transaction, changed, settled, options);
+  const parts = writeParts(transaction, changed);
+  const calls = writeCalls(transaction, changed, options.models);
+  const aliases = writeAliases(transaction, changed, options.models);
+  const records = writeDataRecords(transaction, applied.recordWrites);
+  const others = [
+    ...park(transaction, changed, sent.direct, options.parkings),
+    ...writeDeliveries(transaction, sent.outbox, settled),
+  ];
+  const withdrawals = writeWithdrawals(transaction, changed);
+  const held = [...writeTimers(transaction, timers), ...writeIncidents(transaction, changed)];
+  const migrations = writeMigrations(transaction, changed, options.models);
+  const triggers = writeTriggers(transaction, changed, settled.triggers);
+  const { deadLetterIds, triggers: settledTriggers } = settled;
+  const letters = writeLetters(transaction, deadLetterIds, settledTriggers.letters, options.maxDeadLetters);
+  const awaited = parts.concat(aliases, records, withdrawals, triggers.writes, letters.writes);
+  if (awaited.length === 0) transaction.commitBehind();
+  const transports = new Set(sent.outbox.map((row) => row.transport));
+  const earliestTimerMs =
+    timers.inserts.length === 0 ? null : Math.min(...timers.inserts.map((timer) => timer.dueAtMs));
+  return allAnswered(main.concat(calls, others, held, migrations.writes, awaited)).then(async () => ({
+    transports,
+    earliestTimerMs,
+    hasSignals: await triggers.hasSignals,
+    fetchable: await migrations.fetchable,
+    letters: await letters.counts,
+    waiting,
+  }));
+}
+
+/**
+ * Waits for every answer before it throws: the transaction must not be settled under statements that are
+ * on their way. Of several failures the first that is a cause and not a consequence.
+ */
+export async function allAnswered(writes: readonly Promise<unknown>[]): Promise<void> {
+  try {
+    await Promise.all(writes);
+  } catch {
+    const failures = (await Promise.allSettled(writes))
+      .filter((answer) => answer.status === 'rejected')
+      .map(({ reason }): unknown => reason);
+    throw failures.find((failure) => !isAborted(failure)) ?? failures[0];
+  }
+}
+
+/** SQLSTATE 25P02: refused because a statement before it had failed. */
+function isAborted(failure: unknown): boolean {
+  return failure instanceof Error && 'code' in failure && failure.code === '25P02';
+}
+
+/**
+ * Rows of instances, inbox, receipts and history, and the tasks that go: one statement. `waiting` is whole once the writes
+ * are answered.
+ */
+function writeMain(
+  runner: StatementRunner,
+  works: readonly InstanceWork[],
+  settled: SettledRows,
+  options: WriteOptions,
+): { readonly writes: Promise<unknown>[]; readonly waiting: readonly RememberedInstance[] } {
+  const { dropsEnded, keepsHistory } = options;
+  const gone = dropsEnded ? works.filter((work) => work.hasEnded) : [];
+  const kept = gone.length === 0 ? works : works.filter((work) => !work.hasEnded);
+  const { inserts, updates, newValues, oldValues, waiting } = instanceRowsOf(kept, options);
+  const replies = repliesByKey(works);
+  const rows: TurnWrites = {
+    inserts,
+    updates,
+    inbox: settled.inbox.map((row) => inboxWriteOf(row, takeReply(replies, row))),
+    taskIds: settled.taskIds,
+    receipts: settled.receipts,
+    history: historyOf(works, options),
+  };
+  const drops = gone.filter((work) => !work.isNew).map((work) => work.origin.id);
+  const writes: Promise<unknown>[] = [];
+  if (hasRows(rows)) writes.push(noteWriter(writeTurns(runner, rows), waiting));
+  if (drops.length > 0) writes.push(deleteInstances(runner, drops, keepsHistory));
+  if (newValues.length > 0) writes.push(insertValues(runner, newValues));
+  if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
+  if (replies.size > 0) writes.push(recordReplies(runner, [...replies.values()]));
+  if (gone.length > 0 && keepsHistory) {
+    const goneIds = gone.map((work) => work.origin.id);
+    writes.push(insertHistoryEnds(runner, goneIds));
+  }
+  return { writes, waiting };
+}
+
+/** Its transaction is known with the answer. */
+type WaitingInstance = RememberedInstance & { writtenBy: string };
+
+async function noteWriter(written: Promise<string>, waiting: readonly WaitingInstance[]): Promise<void> {
+  const writtenBy = await written;
+  for (const instance of waiting) instance.writtenBy = writtenBy;
+}
+
+interface InstanceRows {
+  readonly inserts: InstanceWrite[];
+  readonly updates: InstanceWrite[];
+  readonly newValues: ValueRow[];
+  readonly oldValues: ValueKey[];
+  readonly waiting: WaitingInstance[];
+}
+
+function instanceRowsOf(
+  works: readonly InstanceWork[],
+  { largeValues, valueIds }: WriteOptions,
+): InstanceRows {
+  const rows: InstanceRows = { inserts: [], updates: [], newValues: [], oldValues: [], waiting: [] };
+  for (const work of works) {
+    const { id, deploymentId, tenant, module } = work.origin;
+    const written = largeValues.write(snapshotOf(work), work.isNew ? undefined : valueIds.get(id));
+    (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written));
+    for (const row of written.inserts) rows.newValues.push(row);
+    for (const key of written.deletes) rows.oldValues.push(key);
+    const callKeys = callKeysOf(snapshotOf(work));
+    if (callKeys.length === 0) continue;
+    const { turn } = work;
+    rows.waiting.push({
+      id,
+      deploymentId,
+      tenant,
+      module,
+      snapshot: written.text,
+      turn,
+      writtenBy: '',
+      callKeys,
+    });
+  }
+  return rows;
+}
+
+function inboxWriteOf(row: InboxRow, reply: StoredReply | null): TurnWrites['inbox'][number] {
+  const { tenant, module, channel, dedupKey, instanceId } = row;
+  return { tenant, module, channel, dedupKey, instanceId, reply };
+}
+
+function callKeysOf({ waits }: Snapshot): readonly string[] {
+  return waits.filter((wait) => wait.kind === 'call').map((wait) => wait.idempotencyKey);
+}
+
+function historyOf(
+  works: readonly InstanceWork[],
+  { dropsEnded, keepsHistory, maxAuditBytes }: WriteOptions,
+): HistoryRow[] {
+  const rows: HistoryRow[] = [];
+  for (const work of works) {
+    if (dropsEnded && work.hasEnded && !keepsHistory) continue;
+    for (const { turn, entries } of work.journal) {
+      rows.push({ instanceId: work.origin.id, turn, entries: journalText(entries, maxAuditBytes) });
+    }
+  }
+  return rows;
+}
+
+function snapshotOf({ snapshot, origin }: InstanceWork): Snapshot {
+  if (snapshot === null) throw new Error(`instance ${origin.id} has changed but has no snapshot`);
+  return snapshot;
+}
+
+function instanceWriteOf(work: InstanceWork, { text }: WrittenSnapshot): InstanceWrite {
+  const { status, failure: recorded } = snapshotOf(work);
+  const failure = status === 'failed' ? recorded : null;
+  const { id, deploymentId, tenant, module, processId } = work.origin;
+  return {
+    id,
+    deploymentId,
+    tenant,
+    module,
+    processId,
+    status,
+    snapshot: text,
+    turn: work.turn,
+    readTurn: work.readTurn,
+    failureCode: failure?.code ?? null,
+    failureMessage: failure?.message ?? null,
+    failureElement: failure?.elementId ?? null,
+    reply: work.reply,
+  };
+}
+
+/** Final replies of this batch by the key of the message that started their instance. */
+function repliesByKey(
+  works: readonly InstanceWork[],
+): Map<string, InboxKey & { readonly reply: StoredReply }> {
+  const replies = new Map<string, InboxKey & { readonly reply: StoredReply }>();
+  for (const work of works) {
+    const address = work.snapshot?.replyTo;
+    if (work.reply === null || address === null || address === undefined || address.dedupKey === null)
+      continue;
+    const { tenant, module } = work.origin;
+    const key = { tenant, module, channel: address.channel, dedupKey: address.dedupKey };
+    replies.set(inboxText(key), { reply: work.reply, ...key });
+  }
+  return replies;
+}
+
+function takeReply(
+  replies: Map<string, InboxKey & { readonly reply: StoredReply }>,
+  key: InboxKey,
+): StoredReply | null {
+  if (replies.size === 0) return null;
+  const text = inboxText(key);
+  const found = replies.get(text);
+  replies.delete(text);
+  return found?.reply ?? null;
+}
+
+function writeAliases(
+  runner: StatementRunner,
+  works: readonly InstanceWork[],
+  models: ReadonlyMap<string, PackageModel>,
+): Promise<unknown>[] {
+  if (works.every((work) => work.aliases.length === 0 && (work.readSnapshot?.aliases.length ?? 0) === 0))
+    return [];
+  const rows = works
+    .filter((work) => !work.hasEnded && work.aliases.length > 0)
+    .flatMap((work) =>
+      work.aliases.map(({ deploymentId, name, value, isUnique }) => {
+        const identity = models.get(deploymentId)?.identity;
+        if (identity === undefined) throw new Error(`deployment ${deploymentId} is not loaded`);
+        const { tenant, module } = identity;
+        return { tenant, module, name, value, isUnique, instanceId: work.origin.id };
+      }),
+    );
+  const ended = works
+    .filter((work) => work.hasEnded && (work.readSnapshot?.aliases.length ?? 0) > 0)
+    .map((work) => work.origin.id);
+  const writes: Promise<unknown>[] = [];
+  if (rows.length > 0) {
+    const uniqueCount = rows.filter((row) => row.isUnique).length;
+    const conflict = 'another commit registered one of the unique alias values';
+    writes.push(expectCount(insertAliases(runner, rows), uniqueCount, conflict));
+  }
+  if (ended.length > 0) writes.push(deleteAliases(runner, ended));
+  return writes;
+}
+
+function writeDeliveries(
+  runner: StatementRunner,
+  rows: readonly OutboxRow[],
+  { outboxIds }: SettledRows,
+): Promise<unknown>[] {
+  const writes: Promise<unknown>[] = [];
+  if (rows.length > 0) writes.push(insertOutboxRows(runner, rows));
+  if (outboxIds.length > 0) writes.push(deleteOutboxRows(runner, outboxIds));
+  return writes;
+}
+
+/** Asks again for what was withdrawn, so COMMIT waits for it. */
+function writeWithdrawals(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
+  if (!works.some((work) => work.isCancelled || work.withdrawnKeys.length > 0)) return [];
+  const cancelledIds = works.filter((work) => work.isCancelled).map((work) => work.origin.id);
+  const withdrawn = works
+    .filter((work) => !work.isCancelled && work.withdrawnKeys.length > 0)
+    .flatMap((work) =>
+      work.withdrawnKeys.map((idempotencyKey) => ({ instanceId: work.origin.id, idempotencyKey })),
+    );
+  const writes: Promise<unknown>[] = [];
+  if (withdrawn.length > 0) writes.push(withdrawDeliveries(runner, withdrawn));
+  if (cancelledIds.length > 0) writes.push(withdrawInstances(runner, cancelledIds));
+  return writes;
+}
+
+interface TimerWrites {
+  readonly inserts: readonly TimerRow[];
+  readonly deletes: readonly TimerKey[];
+}
+
+function timersOf(works: readonly InstanceWork[], settled: SettledRows): TimerWrites {
+  const inserts: TimerRow[] = [];
+  if (
+    settled.timers.length === 0 &&
+    works.every((work) => work.timersSet === null && work.timersCleared === null)
+  )
+    return { inserts, deletes: [] };
+  const deletes = new Map<string, TimerKey>();
+  const remove = ({ instanceId, waitId }: TimerKey): void => {
+    deletes.set(timerText({ instanceId, waitId }), { instanceId, waitId });
+  };
+  for (const key of settled.timers) remove(key);
+  for (const work of works) {
+    for (const waitId of work.timersCleared ?? []) remove({ instanceId: work.origin.id, waitId });
+    if (work.hasEnded) continue;
+    for (const [waitId, timer] of work.timersSet ?? [])
+      inserts.push({ instanceId: work.origin.id, waitId, ...timer });
+  }
+  return { inserts, deletes: [...deletes.values()] };
+}
+
+function writeTimers(runner: StatementRunner, { inserts, deletes }: TimerWrites): Promise<unknown>[] {
+  const writes: Promise<unknown>[] = [];
+  if (deletes.length > 0) writes.push(deleteTimers(runner, deletes));
+  if (inserts.length > 0) writes.push(insertTimers(runner, inserts));
+  return writes;
+}
+
+/** After the timers and the deliveries: what a failed instance has of them is held. */
+function writeIncidents(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
+  if (!works.some((work) => work.snapshot?.status === 'failed' || work.readSnapshot?.status === 'failed'))
+    return [];
+  const failed = works.filter(
+    (work) => work.snapshot?.status === 'failed' && work.readSnapshot?.status !== 'failed',
+  );
+  const repaired = works
+    .filter((work) => work.snapshot?.status !== 'failed' && work.readSnapshot?.status === 'failed')
+    .map((work) => work.origin.id);
+  const writes: Promise<unknown>[] = [];
+  if (failed.length > 0) writes.push(raiseInstanceIncidents(runner, failed.map(incidentOf)));
+  // One that had failed before and stays so may have timers that were set just now.
+  const heldIds = works
+    .filter(
+      (work) =>
+        work.snapshot?.status === 'failed' && (failed.includes(work) || (work.timersSet?.size ?? 0) > 0),
+    )
+    .map((work) => work.origin.id);
+  if (heldIds.length > 0) writes.push(holdInstances(runner, heldIds, true));
+  if (repaired.length > 0) {
+    writes.push(resolveInstanceIncidents(runner, repaired), holdInstances(runner, repaired, false));
+  }
+  return writes;
+}
+
+function incidentOf(work: InstanceWork): Parameters<typeof raiseInstanceIncidents>[1][number] {
+  const failure = work.snapshot?.failure;
+  return {
+    id: newId(),
+    tenant: work.origin.tenant,
+    module: work.origin.module,
+    processId: work.origin.processId,
+    instanceId: work.origin.id,
+    elementId: failure?.elementId ?? '',
+    code: failure?.code ?? 'SUTRA.INTAKE.TURN_FAILED',
+    message: failure?.message ?? '',
+  };
+}

@@ -1,0 +1,160 @@
+/**
+ * Statements and transactions over a knex pool of `pg` connections: the part that both databases share.
+ *
+ * knex lends the connection; hot statements then go to it directly, as named prepared statements (`round-trip.ts`).
+ *
+ * K1 A connection goes back to the pool only outside a transaction; if that is not certain, it is marked and
+ *    the pool throws it away.
+ * K2 A transaction that had a failed statement is never reported as committed.
+ * K3 After `transaction` has settled, its connection refuses further statements.
+ * K4 A wait for a connection is bounded in time by the pool, and in number here.
+ */
+import type { Knex } from 'knex';
+import type { Log } from '../../telemetry/observe.ts';
+import { asStoreError, isConnectionLost, persistenceUnavailable } from './connection-errors.ts';
+import { ConnectionPool, dispose, type PooledClient } from './connection-pool.ts';
+import type { Database, Statement, Transaction } from './database.ts';
+import { OpenTransaction } from './open-transaction.ts';
+import { RoundTrip } from './pipeline.ts';
+
+/** PostgreSQL refuses payloads of 8,000 bytes and more. */
+const MAX_NOTIFY_BYTES = 7_900;
+
+/** Above any sensible number of callers (the intake admits 10,000); a guard against a leak, not a limit. */
+const MAX_WAITING_COUNT = 20_000;
+
+export const NOTIFY: Statement = {
+  name: 'notify',
+  text: 'SELECT pg_notify($1::text, $2::text)',
+};
+
+export type Listen = (channel: string, ring: (payload: string) => void) => Promise<() => Promise<void>>;
+
+export interface KnexDatabaseParts {
+  readonly kind: Database['kind'];
+  readonly poolSize: number;
+  readonly knex: Knex;
+  /** False behind a pooler that shares server connections between clients. */
+  readonly hasNamedStatements: boolean;
+  readonly log: Log;
+  readonly listen: Listen;
+  /** Closes what is beside the pool. Called once, after the pool has drained. */
+  readonly closeRest: () => Promise<void>;
+}
+
+export class KnexDatabase implements Database {
+  readonly kind: Database['kind'];
+  readonly poolSize: number;
+  readonly knex: Knex;
+  readonly listen: Listen;
+  readonly #parts: KnexDatabaseParts;
+  readonly #pool: ConnectionPool;
+  #statementCount = 0;
+  #commitCount = 0;
+  #waitingCount = 0;
+  #isReachable = true;
+  #closing: Promise<void> | null = null;
+
+  constructor(parts: KnexDatabaseParts) {
+    this.kind = parts.kind;
+    this.poolSize = parts.poolSize;
+    this.knex = parts.knex;
+    this.listen = parts.listen;
+    this.#parts = parts;
+    this.#pool = new ConnectionPool(parts.knex);
+  }
+
+  async run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> {
+    const client = await this.#acquire();
+    try {
+      const trip = new RoundTrip(client, this.#parts.hasNamedStatements);
+      const answer = trip.add<Row>(statement, values);
+      trip.send();
+      this.#statementCount += 1;
+      return (await answer).rows;
+    } catch (error) {
+      if (isConnectionLost(error)) dispose(client, error);
+      throw asStoreError(error);
+    } finally {
+      this.#pool.release(client);
+    }
+  }
+
+  async transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result> {
+    const client = await this.#acquire();
+    const open = new OpenTransaction({
+      client,
+      hasNamedStatements: this.#parts.hasNamedStatements,
+      count: () => (this.#statementCount += 1),
+      dispose: (why) => dispose(client, why),
+    });
+    try {
+      let result: Result;
+      try {
+        result = await work(open);
+      } catch (error) {
+        await open.end();
+        throw asStoreError(error);
+      }
+      await open.commit();
+      return result;
+    } finally {
+      this.#commitCount += open.isCommitted ? 1 : 0;
+      this.#pool.release(client);
+    }
+  }
+
+  async notify(channel: string, payload: string): Promise<void> {
+    if (Buffer.byteLength(payload) > MAX_NOTIFY_BYTES) {
+      throw new RangeError(
+        `a notification of ${Buffer.byteLength(payload)} bytes exceeds ${MAX_NOTIFY_BYTES}`,
+      );
+    }
+    await this.run(NOTIFY, [channel, payload]);
+  }
+
+  /** Statements sent so far, `BEGIN`, `COMMIT` and `ROLLBACK` included; those of `knex` are not. */
+  statementCount(): number {
+    return this.#statementCount;
+  }
+
+  /** Transactions committed so far; statements outside a transaction are not counted. */
+  commitCount(): number {
+    return this.#commitCount;
+  }
+
+  close(): Promise<void> {
+    this.#closing ??= this.#pool.close().then(() => this.#parts.closeRest());
+    return this.#closing;
+  }
+
+  async #acquire(): Promise<PooledClient> {
+    if (this.#closing !== null) throw persistenceUnavailable('it was closed', undefined);
+    if (this.#waitingCount >= MAX_WAITING_COUNT) {
+      throw persistenceUnavailable(`${MAX_WAITING_COUNT} callers wait for a connection`, undefined);
+    }
+    this.#waitingCount += 1;
+    try {
+      const client = await this.#pool.acquire();
+      this.#noteReachable(true, undefined);
+      return client;
+    } catch (error) {
+      this.#noteReachable(false, error);
+      throw persistenceUnavailable('no connection could be had', error);
+    } finally {
+      this.#waitingCount -= 1;
+    }
+  }
+
+  #noteReachable(isReachable: boolean, cause: unknown): void {
+    if (isReachable === this.#isReachable) return;
+    this.#isReachable = isReachable;
+    const { log, kind } = this.#parts;
+    if (isReachable) log.info('database.reachable', { kind });
+    else
+      log.warn('database.unreachable', {
+        kind,
+        cause: cause instanceof Error ? cause.message : String(cause),
+      });
+  }
+}

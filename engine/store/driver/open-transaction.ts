@@ -1,0 +1,134 @@
+/**
+ * One transaction on one connection: not begun, open, then settled for good. What is run in one go of this process is
+ * one round trip: `BEGIN` travels with the first statements, and `COMMIT` may with the last (`commitBehind`).
+ *
+ * It keeps K1 to K3 of `knex-database.ts`.
+ */
+import type pg from 'pg';
+import { EngineError } from '../../../base/engine-error.ts';
+import type { StoreCode } from './codes.ts';
+import { asStoreError, isConnectionLost, type UnavailableOutcome } from './connection-errors.ts';
+import type { Statement, Transaction } from './database.ts';
+import { RoundTrip, type StatementAnswer } from './pipeline.ts';
+
+const BEGIN: Statement = { name: 'BEGIN', text: 'BEGIN' };
+const COMMIT: Statement = { name: 'COMMIT', text: 'COMMIT' };
+const ROLLBACK: Statement = { name: 'ROLLBACK', text: 'ROLLBACK' };
+
+export interface TransactionHost {
+  readonly client: pg.Client;
+  readonly hasNamedStatements: boolean;
+  /** Called for each statement that is sent. */
+  readonly count: () => void;
+  /** The connection must not be lent again. */
+  readonly dispose: (why: unknown) => void;
+}
+
+export class OpenTransaction implements Transaction {
+  isCommitted = false;
+  readonly #host: TransactionHost;
+  /** Collects statements, and has not left yet. */
+  #trip: RoundTrip | null = null;
+  #hasBegun = false;
+  #isSettled = false;
+  #failure: { readonly error: unknown } | null = null;
+  /** `COMMIT` was sent. Null within: it failed, or was passed over behind a failure. */
+  #commit: Promise<string | null> | null = null;
+
+  constructor(host: TransactionHost) {
+    this.#host = host;
+  }
+
+  /** Not `async`: its frame would keep the values until they are answered. */
+  run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> {
+    if (this.#isSettled)
+      return Promise.reject(new TypeError(`${statement.name} was run after its transaction had settled`));
+    try {
+      // When it fails, the statement behind it does.
+      if (!this.#hasBegun) void this.#control(BEGIN);
+      this.#hasBegun = true;
+      return this.#add<Row>(statement, values).then(rowsOf, this.#failed);
+    } catch (error) {
+      // Also what could not be sent: a commit on its way behind would make the rest durable.
+      this.#failure ??= { error };
+      return Promise.resolve(error).then(this.#failed);
+    }
+  }
+
+  readonly #failed = (error: unknown): never => {
+    this.#failure ??= { error };
+    throw asStoreError(error, this.#outcome());
+  };
+
+  commitBehind(): void {
+    if (this.#isSettled || !this.#hasBegun || this.#failure !== null) return;
+    this.#isSettled = true;
+    this.#commit = this.#control(COMMIT);
+    this.#send();
+  }
+
+  async commit(): Promise<void> {
+    const wasPassedOver = this.#failure !== null;
+    this.commitBehind();
+    await this.end();
+    if (!this.#hasBegun || (this.isCommitted && !wasPassedOver)) return;
+    const cause = this.#failure?.error;
+    // A deferred constraint fails in the commit itself.
+    if (isConnectionLost(cause) || (!wasPassedOver && cause !== undefined)) {
+      throw asStoreError(cause, this.#outcome());
+    }
+    const code: StoreCode = 'SUTRA.STORE.TRANSACTION_ABORTED';
+    throw new EngineError(code, 'a statement of the transaction failed, so nothing of it was committed', {
+      cause,
+    });
+  }
+
+  /** Rolls back, unless a `COMMIT` that was sent has ended the transaction. Never rejects. */
+  async end(): Promise<void> {
+    this.#isSettled = true;
+    if (!this.#hasBegun) return;
+    const tag = await this.#commit;
+    // PostgreSQL answers ROLLBACK, without an error, to the COMMIT of an aborted transaction.
+    this.isCommitted = tag === 'COMMIT';
+    if (tag !== null) return;
+    // By itself: behind a statement that fails it would be passed over.
+    this.#send();
+    if (isConnectionLost(this.#failure?.error) || (await this.#control(ROLLBACK)) === null) {
+      // The session's state is unknown; the server rolls back when the connection goes.
+      this.#host.dispose(this.#failure?.error);
+    }
+  }
+
+  #outcome(): UnavailableOutcome {
+    return this.#commit === null ? 'not-done' : 'unknown';
+  }
+
+  /** What the server says it did; null: nothing, and the failure is noted. */
+  async #control(statement: Statement): Promise<string | null> {
+    try {
+      return (await this.#add(statement, [])).tag;
+    } catch (error) {
+      this.#failure ??= { error };
+      return null;
+    }
+  }
+
+  #add<Row>(statement: Statement, values: readonly unknown[]): Promise<StatementAnswer<Row>> {
+    const { client, hasNamedStatements, count } = this.#host;
+    if (this.#trip === null) {
+      this.#trip = new RoundTrip(client, hasNamedStatements);
+      process.nextTick(() => this.#send());
+    }
+    count();
+    return this.#trip.add(statement, values);
+  }
+
+  #send(): void {
+    this.#trip?.send();
+    this.#trip = null;
+  }
+}
+
+function rowsOf<Row>({ rows }: StatementAnswer<Row>): Row[] {
+  return rows;
+}

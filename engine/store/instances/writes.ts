@@ -1,0 +1,293 @@
+/**
+ * What nearly every turn writes, as one statement: the instance's row, the keys and receipts of what it took in, its line in
+ * the history. A statement has a price of its own on both sides, and a lone turn would pay it five times.
+ *
+ * W1 Whatever does not hold fails in the database, so that COMMIT can be sent right behind: an inbox key that another
+ *    commit took meanwhile breaks `inbox_pkey`; an instance that changed or a task that went under its own lock, which only
+ *    a bug can cause, divides by zero. `isWriteConflict` knows both.
+ * W2 Inbox keys are inserted in one order everywhere, so that two commits that race for several keys wait for each other
+ *    instead of deadlocking. Nothing else in here can wait: the other rows are new, or locked by this transaction.
+ * W3 A receipt of a used (task, generation) is never overwritten: the first answer stands.
+ */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
+import { GivenRows, type Columns, type Form, type GivenText } from '../driver/row-parameters.ts';
+import type { Receipt } from '../tasks/settle.ts';
+import { INBOX_KEY_COLUMNS, type InboxRow, type StoredReply } from './inbox.ts';
+
+export interface InstanceWrite {
+  readonly id: string;
+  readonly deploymentId: string;
+  readonly tenant: string;
+  readonly module: string;
+  readonly processId: string;
+  readonly status: 'running' | 'completed' | 'terminated' | 'failed';
+  readonly snapshot: string;
+  readonly turn: number;
+  /** The turn that was read: the update's guard. Unused by an insert. */
+  readonly readTurn: number;
+  readonly failureCode: string | null;
+  readonly failureMessage: string | null;
+  readonly failureElement: string | null;
+  /** Kept only while there is none: the first reply is the answer. */
+  readonly reply: StoredReply | null;
+}
+
+export interface HistoryRow {
+  readonly instanceId: string;
+  readonly turn: number;
+  /** A JSON list. */
+  readonly entries: string;
+}
+
+export interface TurnWrites {
+  readonly inserts: readonly InstanceWrite[];
+  readonly updates: readonly InstanceWrite[];
+  readonly inbox: readonly (InboxRow & { readonly reply: StoredReply | null })[];
+  /** Settled tasks, which go. */
+  readonly taskIds: readonly string[];
+  readonly receipts: readonly Receipt[];
+  readonly history: readonly HistoryRow[];
+}
+
+/** What is written to one table. */
+interface Clause {
+  readonly given: Pick<GivenRows<never>, 'text' | 'parameterCount'>;
+  readonly text: (given: GivenText) => string;
+  readonly rowsOf: (writes: TurnWrites) => readonly unknown[];
+  readonly values: (form: Form, writes: TurnWrites) => readonly unknown[];
+}
+
+function clause<Row>(
+  rowsOf: (writes: TurnWrites) => readonly Row[],
+  given: GivenRows<Row>,
+  text: Clause['text'],
+): Clause {
+  return { given, text, rowsOf, values: (form, writes) => given.values(form, rowsOf(writes)) };
+}
+
+const OUTCOME_COLUMNS: Columns<InstanceWrite> = {
+  failure_code: ['text', (row) => row.failureCode],
+  failure_message: ['text', (row) => row.failureMessage],
+  failure_element: ['text', (row) => row.failureElement],
+  reply: ['jsonb', (row) => encodeReply(row.reply)],
+};
+
+const BEGUN = clause(
+  ({ inserts }) => inserts,
+  new GivenRows<InstanceWrite>({
+    id: ['uuid', (row) => row.id],
+    deployment_id: ['text', (row) => row.deploymentId],
+    tenant: ['text', (row) => row.tenant],
+    module: ['text', (row) => row.module],
+    process_id: ['text', (row) => row.processId],
+    status: ['text', (row) => row.status],
+    snapshot: ['text', (row) => row.snapshot],
+    turn: ['integer', (row) => row.turn],
+    ...OUTCOME_COLUMNS,
+  }),
+  ({ rows }) => `
+begun AS (
+  INSERT INTO instance (id, deployment_id, tenant, module, process_id, status, snapshot, turn,
+    failure_code, failure_message, failure_element, reply, ended_at)
+  SELECT w.id, w.deployment_id, w.tenant, w.module, w.process_id, w.status, w.snapshot, w.turn,
+    w.failure_code, w.failure_message, w.failure_element, w.reply,
+    CASE WHEN w.status IN ('completed', 'terminated') THEN now() END
+  FROM ${rows} AS w
+)`,
+);
+
+const CHANGED = clause(
+  ({ updates }) => updates,
+  new GivenRows<InstanceWrite>({
+    id: ['uuid', (row) => row.id],
+    deployment_id: ['text', (row) => row.deploymentId],
+    status: ['text', (row) => row.status],
+    snapshot: ['text', (row) => row.snapshot],
+    turn: ['integer', (row) => row.turn],
+    read_turn: ['integer', (row) => row.readTurn],
+    ...OUTCOME_COLUMNS,
+  }),
+  ({ rows, anyKey }) => `
+changed AS (
+  UPDATE instance SET
+    deployment_id = w.deployment_id,
+    status = w.status,
+    snapshot = w.snapshot,
+    turn = w.turn,
+    failure_code = w.failure_code,
+    failure_message = w.failure_message,
+    failure_element = w.failure_element,
+    reply = COALESCE(instance.reply, w.reply),
+    updated_at = now(),
+    ended_at = CASE WHEN w.status IN ('completed', 'terminated') THEN COALESCE(instance.ended_at, now()) END
+  FROM ${rows} AS w
+  WHERE instance.id = ${anyKey}
+    AND instance.id = w.id
+    AND instance.turn = w.read_turn
+  RETURNING instance.id
+)`,
+);
+
+const RECORDED = clause(
+  ({ inbox }) => inbox,
+  new GivenRows<TurnWrites['inbox'][number]>({
+    ...INBOX_KEY_COLUMNS,
+    instance_id: ['uuid', (row) => row.instanceId],
+    reply: ['jsonb', (row) => encodeReply(row.reply)],
+  }),
+  ({ rows }) => `
+recorded AS (
+  INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id, reply)
+  SELECT k.tenant, k.module, k.channel, k.dedup_key, k.instance_id, k.reply
+  FROM ${rows} AS k
+  ORDER BY k.tenant, k.module, k.channel, k.dedup_key
+)`,
+);
+
+const SETTLED = clause(
+  ({ taskIds }) => taskIds,
+  new GivenRows<string>({ id: ['uuid', (id) => id] }),
+  ({ anyKey }) => `
+settled AS (
+  DELETE FROM external_task
+  WHERE id = ${anyKey}
+  RETURNING id
+)`,
+);
+
+const ANSWERED = clause(
+  ({ receipts }) => receipts,
+  new GivenRows<Receipt>({
+    task_id: ['uuid', (row) => row.taskId],
+    generation: ['integer', (row) => row.generation],
+    completion_id: ['text', (row) => row.completionId],
+    outcome: ['text', (row) => row.outcome],
+    lock_owner: ['text', (row) => row.lockOwner],
+    body_hash: ['bytea', (row) => row.bodyHash],
+    channel: ['text', (row) => row.channel],
+    instance_id: ['uuid', (row) => row.instanceId],
+  }),
+  ({ rows }) => `
+answered AS (
+  INSERT INTO receipt (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id)
+  SELECT r.task_id, r.generation, r.completion_id, r.outcome, r.lock_owner, r.body_hash, r.channel, r.instance_id
+  FROM ${rows} AS r
+  ON CONFLICT (task_id, generation) DO NOTHING
+)`,
+);
+
+const TOLD = clause(
+  ({ history }) => history,
+  new GivenRows<HistoryRow>({
+    instance_id: ['uuid', (row) => row.instanceId],
+    turn: ['integer', (row) => row.turn],
+    entries: ['text', (row) => row.entries],
+  }),
+  ({ rows }) => `
+told AS (
+  INSERT INTO history (instance_id, turn, entries)
+  SELECT h.instance_id, h.turn, h.entries
+  FROM ${rows} AS h
+)`,
+);
+
+/** Clauses that must return as many rows as they were given, with their names. */
+const GUARDED: ReadonlyMap<Clause, string> = new Map([
+  [CHANGED, 'changed'],
+  [SETTLED, 'settled'],
+]);
+
+interface Writing extends Statement {
+  readonly form: Form;
+  readonly clauses: readonly Clause[];
+}
+
+function writing(name: string, form: Form, clauses: readonly Clause[]): Writing {
+  const texts: string[] = [];
+  const guards = ['true'];
+  let before = 0;
+  for (const each of clauses) {
+    const given = each.given.text(form, before);
+    texts.push(each.text(given));
+    const guarded = GUARDED.get(each);
+    if (guarded !== undefined) guards.push(given.areAllIn(guarded));
+    before += each.given.parameterCount;
+  }
+  return {
+    name,
+    text: `\nWITH${texts.join(',')}\nSELECT 1 / (${guards.join(' AND ')})::integer AS guard, pg_current_xact_id()::xid::text AS "writtenBy"`,
+    form,
+    clauses,
+  };
+}
+
+const FIRST = [BEGUN, RECORDED, TOLD];
+const LATER = [CHANGED, RECORDED, SETTLED, ANSWERED, TOLD];
+
+/** Uses `instance_pkey` and `external_task_pkey`. */
+export const WRITE_TURNS = writing('write_turns', 'many', [BEGUN, ...LATER]);
+
+/** PostgreSQL sets a clause up also when it has no rows. */
+export const WRITE_FIRST_TURNS = writing('write_first_turns', 'many', FIRST);
+export const WRITE_LATER_TURNS = writing('write_later_turns', 'many', LATER);
+
+/** For the usual turns when they come alone: exactly one row in each clause. */
+export const WRITE_START = writing('write_start', 'one', [BEGUN, TOLD]);
+export const WRITE_KEYED_START = writing('write_keyed_start', 'one', FIRST);
+export const WRITE_COMPLETION = writing('write_completion', 'one', LATER);
+export const WRITE_TURN = writing('write_turn', 'one', [CHANGED, TOLD]);
+export const WRITE_KEYED_TURN = writing('write_keyed_turn', 'one', [CHANGED, RECORDED, TOLD]);
+
+/** The cheaper ones first. */
+const NARROWER = [
+  WRITE_START,
+  WRITE_COMPLETION,
+  WRITE_KEYED_START,
+  WRITE_TURN,
+  WRITE_KEYED_TURN,
+  WRITE_FIRST_TURNS,
+  WRITE_LATER_TURNS,
+];
+
+/**
+ * Answers the id of the transaction, which the rows now have as their `xmin`.
+ * Rejects with an error of which `isWriteConflict` is true when a row was not as this transaction had found it.
+ */
+export function writeTurns(runner: StatementRunner, writes: TurnWrites): Promise<string> {
+  const statement = NARROWER.find((narrower) => fits(narrower, writes)) ?? WRITE_TURNS;
+  const values: unknown[] = [];
+  for (const each of statement.clauses) values.push(...each.values(statement.form, writes));
+  return runner.run<Answer>(statement, values).then(writerOf);
+}
+
+interface Answer {
+  readonly writtenBy: string;
+}
+
+function writerOf([answer]: readonly Answer[]): string {
+  if (answer === undefined) throw new Error('the statement that writes turns answered no row');
+  return answer.writtenBy;
+}
+
+export function hasRows(writes: TurnWrites): boolean {
+  return WRITE_TURNS.clauses.some((each) => each.rowsOf(writes).length > 0);
+}
+
+function fits({ form, clauses }: Writing, writes: TurnWrites): boolean {
+  return WRITE_TURNS.clauses.every((each) => {
+    const { length } = each.rowsOf(writes);
+    return clauses.includes(each) ? form === 'many' || length === 1 : length === 0;
+  });
+}
+
+/** Another commit took one of the inbox keys, or a row is not as it was known: nothing was written. */
+export function isWriteConflict(error: unknown): boolean {
+  if (!(error instanceof Error) || !('code' in error)) return false;
+  if (error.code === '22012') return true;
+  return error.code === '23505' && 'constraint' in error && error.constraint === 'inbox_pkey';
+}
+
+function encodeReply(reply: StoredReply | null): string | null {
+  return reply === null ? null : JSON.stringify(reply);
+}

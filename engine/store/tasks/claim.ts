@@ -1,0 +1,228 @@
+/**
+ * The text of the claim: what is fetchable, who gets it, and the locks. What it must do is in `external-tasks-fetch.ts`.
+ */
+import { terminalTasks } from './terminal.ts';
+
+/**
+ * The priorities in use, highest first, for each (channel, deployment): a walk over the distinct prefixes
+ * of `external_task_fetch`. Within one priority the index is in order of `visible_at`, so what is fetchable
+ * is one contiguous range of it and thousands of locked tasks beside it cost nothing. A query over all
+ * priorities at once reads every one of them: with 100,000 locked tasks on one channel it took 108 ms by
+ * the plan that PostgreSQL 15 chose, the whole claim with this walk 0.7 ms.
+ *
+ * The walk ends at `maxLevels`; the last level stands for all priorities from it down, and is scanned. So
+ * an author who gives every task a priority of its own costs a scan, never a walk without end.
+ */
+export const maxLevels = 16;
+
+/** Of a task `t`: `external_task_fetch` has it under the channel and deployment of `pair`, in the index's collation. */
+export const isQueuedOn = (pair: string): string => `t.channel = ${pair}.channel COLLATE "C"
+      AND t.deployment_id = ${pair}.deployment_id COLLATE "C"
+      AND t.state = 'open'
+      AND NOT t.held`;
+
+/** Stands behind the rows `pair`: channel, deployment_id, wanted. */
+export const LEVELS = `
+level (channel, deployment_id, wanted, priority, depth) AS (
+  SELECT pair.channel, pair.deployment_id, pair.wanted, top.priority, 1
+  FROM pair
+  CROSS JOIN LATERAL (
+    SELECT t.priority
+    FROM external_task AS t
+    WHERE ${isQueuedOn('pair')}
+    ORDER BY t.priority DESC
+    LIMIT 1
+  ) AS top
+  UNION ALL
+  SELECT level.channel, level.deployment_id, level.wanted, below.priority, level.depth + 1
+  FROM level
+  CROSS JOIN LATERAL (
+    SELECT t.priority
+    FROM external_task AS t
+    WHERE ${isQueuedOn('level')}
+      AND t.priority < level.priority
+    ORDER BY t.priority DESC
+    LIMIT 1
+  ) AS below
+  WHERE level.depth < ${maxLevels}
+)`;
+
+/** The fetchable tasks of one level, in the order of the index; one more than wanted, to know of more. */
+const readyTasks = (priorities: string): string => `
+    SELECT t.id, t.ctid AS address, t.priority, t.visible_at, octet_length(t.body) AS size_bytes
+    FROM external_task AS t
+    WHERE ${isQueuedOn('level')}
+      AND t.priority ${priorities} level.priority
+      AND t.visible_at <= now()
+      AND (t.deadline IS NULL OR t.deadline > now())
+      AND t.id <> ALL ($1::uuid[])
+    ORDER BY t.priority DESC, t.visible_at, t.id
+    LIMIT level.wanted + 1`;
+
+const CANDIDATES = `
+pair (channel, deployment_id, wanted) AS (
+  SELECT unnest($4::text[]), unnest($5::text[]), unnest($6::integer[])
+),
+slot (group_no, position, worker_id, token_hash, lock_ms) AS (
+  SELECT unnest($7::integer[]), unnest($8::integer[]), unnest($9::text[]), unnest($10::bytea[]),
+    unnest($11::double precision[])
+),${LEVELS},
+candidate AS (
+  SELECT ready.id, ready.address, level.channel, level.deployment_id, ready.priority, ready.visible_at, ready.size_bytes
+  FROM level
+  CROSS JOIN LATERAL (${readyTasks('=')}
+  ) AS ready
+  WHERE level.depth < ${maxLevels}
+  UNION ALL
+  SELECT ready.id, ready.address, level.channel, level.deployment_id, ready.priority, ready.visible_at, ready.size_bytes
+  FROM level
+  CROSS JOIN LATERAL (${readyTasks('<=')}
+  ) AS ready
+  WHERE level.depth = ${maxLevels}
+)`;
+
+/** Of a candidate `c`. */
+const TASK = 'c.id, c.address, c.channel, c.deployment_id, c.priority, c.visible_at, c.size_bytes';
+
+/** Each channel is one group's. */
+const OFFERED_WHOLE = `
+share (channel, group_no) AS (
+  SELECT unnest($12::text[]), unnest($13::integer[])
+),
+offered AS (
+  SELECT ${TASK}, share.group_no, NULL::double precision AS lock_ms
+  FROM candidate AS c
+  JOIN share ON share.channel = c.channel
+)`;
+
+/** A channel's tasks are dealt to its groups in turn. Those beyond what a share allows are of no group. */
+const OFFERED_IN_SHARES = `
+share (channel, group_no, share_index, share_count, lock_ms, max_tasks) AS (
+  SELECT unnest($12::text[]), unnest($13::integer[]), unnest($14::integer[]), unnest($15::integer[]),
+    unnest($16::double precision[]), unnest($17::integer[])
+),
+queued AS (
+  SELECT ${TASK},
+    row_number() OVER (PARTITION BY c.channel, c.deployment_id ORDER BY c.priority DESC, c.visible_at, c.id) AS turn
+  FROM candidate AS c
+),
+dealt AS (
+  SELECT ${TASK},
+    row_number() OVER (PARTITION BY c.channel ORDER BY c.priority DESC, c.turn, c.visible_at, c.id) - 1 AS deal
+  FROM queued AS c
+),
+offered AS (
+  SELECT ${TASK}, share.lock_ms,
+    CASE WHEN share.max_tasks IS NULL OR c.deal / share.share_count < share.max_tasks THEN share.group_no END AS group_no
+  FROM dealt AS c
+  JOIN share ON share.channel = c.channel AND share.share_index = c.deal % share.share_count
+)`;
+
+/** All candidates. Picked are each group's first ones, as far as its slots and the bytes of the bodies go. */
+const WEIGHED = `
+turned AS (
+  SELECT ${TASK}, c.group_no, c.lock_ms,
+    row_number() OVER (PARTITION BY c.deployment_id, c.group_no ORDER BY c.priority DESC, c.visible_at, c.id) AS turn
+  FROM offered AS c
+),
+ranked AS (
+  SELECT c.id, c.address, c.channel, c.size_bytes, c.group_no, c.lock_ms,
+    row_number() OVER (PARTITION BY c.group_no ORDER BY c.priority DESC, c.turn, c.visible_at, c.id) AS position
+  FROM turned AS c
+),
+weighed AS (
+  SELECT c.id, c.address, c.channel, slot.group_no, slot.position, slot.worker_id, slot.token_hash,
+    COALESCE(c.lock_ms, slot.lock_ms) AS lock_ms,
+    slot.position IS NOT NULL
+      AND sum(c.size_bytes) OVER (ORDER BY slot.position NULLS LAST, slot.group_no ROWS UNBOUNDED PRECEDING)
+        - c.size_bytes < $2::double precision AS is_picked
+  FROM ranked AS c
+  LEFT JOIN slot ON slot.group_no = c.group_no AND slot.position = c.position
+)`;
+
+/** Locks the picked ones, and writes the locks. @param isSpent of a task `t`: it is handed to nobody */
+const granted = (isSpent: string): string => `
+locked AS (
+  SELECT w.id, w.group_no, w.position, w.worker_id, w.token_hash, w.lock_ms, found.address, found.is_spent
+  FROM weighed AS w
+  CROSS JOIN LATERAL (
+    SELECT t.ctid AS address, ${isSpent} AS is_spent
+    FROM external_task AS t
+    WHERE t.ctid = w.address
+      AND t.state <> 'failed'
+      AND NOT t.held
+      AND t.visible_at <= now()
+      AND (t.deadline IS NULL OR t.deadline > now())
+    FOR UPDATE SKIP LOCKED
+  ) AS found
+  WHERE w.is_picked
+),
+granted AS (
+  UPDATE external_task AS t
+  SET lock_owner = l.worker_id,
+    lock_token_hash = l.token_hash,
+    locked_at = now(),
+    generation = t.generation + 1,
+    lost_locks = CASE WHEN t.lock_owner IS NULL THEN t.lost_locks ELSE t.lost_locks + 1 END,
+    progress = NULL,
+    progress_at = NULL,
+    visible_at = LEAST(t.deadline, now() + interval '1 millisecond'
+      * COALESCE(l.lock_ms, (t.policy ->> 'lockDurationMs')::double precision, $3::double precision))
+  FROM locked AS l
+  WHERE t.ctid = l.address
+    AND l.is_spent IS NOT TRUE
+  RETURNING t.id, t.channel, t.tenant, t.module, t.version, t.deployment_id, t.process_id, t.element_id,
+    t.instance_id, t.idempotency_key, t.headers, t.content_type, t.body, t.generation, t.retries, t.priority,
+    t.visible_at, t.created_at, t.deadline, l.group_no, l.position
+)`;
+
+const IS_SPENT = 't.lock_owner IS NOT NULL AND t.lost_locks + 1 >= $18::integer';
+
+/** Those whose lock ran out too often turn terminal. */
+const SPENT = `
+spent AS (
+  UPDATE external_task AS t
+  SET state = 'failed', failed_at = now(), lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL,
+    lost_locks = t.lost_locks + 1,
+    last_error = 'its lock ran out ' || t.lost_locks + 1 || ' times in a row without an outcome'
+  WHERE t.id = ANY (ARRAY(SELECT l.id FROM locked AS l WHERE l.is_spent))
+  RETURNING t.id, t.tenant, t.module, t.process_id, t.instance_id, t.element_id, t.policy, t.last_error
+),${terminalTasks(
+  'spent',
+  `
+  SELECT s.id, s.tenant, s.module, s.process_id, s.instance_id, s.element_id, s.policy, s.last_error,
+    ($19::uuid[])[row_number() OVER (ORDER BY s.id)] AS incident_id
+  FROM spent AS s`,
+)}`;
+
+/** The tasks; then a row for each that was picked in vain, and one for what is left of each channel. */
+const ANSWER = `
+SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", g.channel,
+  g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
+  g.deployment_id AS "deploymentId", g.process_id AS "processId", g.element_id AS "elementId",
+  g.instance_id AS "instanceId", g.idempotency_key AS "idempotencyKey", g.headers,
+  g.content_type AS "contentType", g.body, g.generation, g.retries, g.priority,
+  g.visible_at AS "lockExpiresAt", round(date_part('epoch', g.visible_at - now()) * 1e6) / 1000 AS "lockMs",
+  g.created_at AS "createdAt", g.deadline
+FROM granted AS g
+UNION ALL
+SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.channel, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
+  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+FROM weighed AS w
+WHERE w.id NOT IN (SELECT g.id FROM granted AS g)
+GROUP BY 1, w.channel`;
+
+/**
+ * Uses `external_task_fetch` to find, the row's address to lock and to update. A row that has changed since the statement
+ * began has another address, which the update does not see: it is picked in vain. The picked ones are asked for as not
+ * failed, instead of as open, so that the partial index is no way to them.
+ *
+ * PostgreSQL sets every step of a plan up, whether it has rows or not, and for a few tasks that is most of a claim. So the
+ * usual one has no steps for shared channels, their terms, and a ceiling on attempts.
+ */
+export const CLAIM = `
+WITH RECURSIVE${CANDIDATES},${OFFERED_WHOLE},${WEIGHED},${granted('false')}${ANSWER}`;
+
+/** With all of these: six parameters more. Uses `external_task_pkey` for what turns terminal. */
+export const CLAIM_IN_FULL = `
+WITH RECURSIVE${CANDIDATES},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)},${SPENT}${ANSWER}`;

@@ -1,0 +1,221 @@
+/**
+ * Metrics: one table of all names, and the `Meter` that the engine's parts write to.
+ *
+ * M1 A name or label that the table does not hold is a fault of ours: it throws when `isStrict`, and is
+ *    logged once and dropped otherwise, because a metric must not fail the work it counts.
+ * M2 Each server has its own registry, so that several engines in one process do not mix.
+ */
+import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
+import { InvariantError } from '../../base/invariant-error.ts';
+import { metricTable, type MetricName, type MetricRow } from './metric-table.ts';
+import type { Log, Meter } from './observe.ts';
+
+export interface Metrics {
+  readonly meter: Meter;
+  /** The Prometheus text format. */
+  render(): Promise<{ readonly contentType: string; readonly text: string }>;
+}
+
+export interface MetricsOptions {
+  readonly log: Log;
+  /** Default: false. Tests set it. */
+  readonly isStrict?: boolean;
+  /** CPU, memory, event loop and garbage collection of the process. Default: true. */
+  readonly hasProcessMetrics?: boolean;
+}
+
+type Labels = Readonly<Record<string, string>>;
+
+export function createMetrics(options: MetricsOptions): Metrics {
+  const registry = new Registry();
+  if (options.hasProcessMetrics ?? true) collectDefaultMetrics({ register: registry });
+  return {
+    meter: new TableMeter(registry, options),
+    render: async () => ({ contentType: registry.contentType, text: await registry.metrics() }),
+  };
+}
+
+/**
+ * A metric and its children, one for each combination of label values: the library hashes and checks the labels of
+ * every write, which costs a request more than all else that is counted for it.
+ */
+class Family<Child> {
+  readonly #make: (labels: Labels) => Child;
+  readonly #labelNames: readonly string[];
+  /** As many as there are combinations, which the table keeps few. */
+  readonly #children = new Map<string, Child>();
+  /** Frozen labels are somebody's constants, and found by themselves. */
+  readonly #ofConstants = new WeakMap<Labels, Child>();
+
+  constructor(make: (labels: Labels) => Child, labelNames: readonly string[]) {
+    this.#make = make;
+    this.#labelNames = labelNames;
+  }
+
+  /** @throws Error for a label that was not declared. */
+  child(labels: Labels): Child {
+    const constant = this.#ofConstants.get(labels);
+    if (constant !== undefined) return constant;
+    const child = this.#found(labels);
+    if (Object.isFrozen(labels)) this.#ofConstants.set(labels, child);
+    return child;
+  }
+
+  children(): Iterable<Child> {
+    return this.#children.values();
+  }
+
+  #found(labels: Labels): Child {
+    let key = '';
+    for (const name in labels) key += `${name}\0${labels[name] ?? ''}\0`;
+    const known = this.#children.get(key);
+    if (known !== undefined) return known;
+    const unknown = Object.keys(labels).find((name) => !this.#labelNames.includes(name));
+    if (unknown !== undefined) throw new InvariantError(`label ${unknown} is not in the table`);
+    const child = this.#make(labels);
+    this.#children.set(key, child);
+    return child;
+  }
+}
+
+/** What was counted since the library was last told, which is when somebody reads the metrics. */
+class Tally {
+  readonly #labels: Labels;
+  #amount = 0;
+
+  constructor(labels: Labels) {
+    this.#labels = { ...labels };
+  }
+
+  inc(amount: number): void {
+    if (!Number.isFinite(amount) || amount < 0) throw new InvariantError('a counter only rises');
+    this.#amount += amount;
+  }
+
+  moveTo(counter: Counter): void {
+    counter.inc(this.#labels, this.#amount);
+    this.#amount = 0;
+  }
+}
+
+/** A guess: enough that the library's code stays in the processor's caches, which for a single value it never is. */
+const MAX_OBSERVATIONS = 256;
+
+/** What was observed since the library was last told, which is when there are many, or when somebody reads the metrics. */
+class Observations {
+  readonly #histogram: Histogram.Internal<string>;
+  readonly #values: number[] = [];
+
+  constructor(histogram: Histogram.Internal<string>) {
+    this.#histogram = histogram;
+  }
+
+  observe(value: number): void {
+    if (!Number.isFinite(value)) throw new InvariantError('only a number can be observed');
+    if (this.#values.push(value) === MAX_OBSERVATIONS) this.tell();
+  }
+
+  tell(): void {
+    for (const value of this.#values.splice(0)) this.#histogram.observe(value);
+  }
+}
+
+const NO_LABELS: Labels = Object.freeze({});
+
+class TableMeter implements Meter {
+  readonly #counters = new Map<string, Family<Tally>>();
+  readonly #histograms = new Map<string, Family<Observations>>();
+  readonly #readings = new Map<string, () => number>();
+  readonly #reported = new Set<string>();
+  readonly #options: MetricsOptions;
+
+  constructor(registry: Registry, options: MetricsOptions) {
+    this.#options = options;
+    for (const [name, row] of Object.entries<MetricRow>(metricTable)) this.#register(registry, name, row);
+  }
+
+  add(name: string, amount: number, labels = NO_LABELS): void {
+    const counter = this.#counters.get(name);
+    if (counter === undefined) this.#reject(name, 'is not a counter of the table');
+    else this.#guard(name, () => counter.child(labels).inc(amount));
+  }
+
+  record(name: string, value: number, labels = NO_LABELS): void {
+    const histogram = this.#histograms.get(name);
+    if (histogram === undefined) this.#reject(name, 'is not a histogram of the table');
+    else this.#guard(name, () => histogram.child(labels).observe(value));
+  }
+
+  gauge(name: string, read: () => number): void {
+    if (Object.hasOwn(metricTable, name) && metricTable[name as MetricName].kind === 'gauge') {
+      this.#readings.set(name, read);
+    } else {
+      this.#reject(name, 'is not a gauge of the table');
+    }
+  }
+
+  #register(registry: Registry, name: string, row: MetricRow): void {
+    const registers = [registry];
+    switch (row.kind) {
+      case 'counter': {
+        const tallies = new Family((labels) => new Tally(labels), row.labels);
+        new Counter({
+          name,
+          help: row.help,
+          labelNames: [...row.labels],
+          registers,
+          collect() {
+            for (const tally of tallies.children()) tally.moveTo(this);
+          },
+        });
+        this.#counters.set(name, tallies);
+        return;
+      }
+      case 'histogram': {
+        const { help, labels, buckets } = row;
+        const observed = new Family((given) => new Observations(histogram.labels(given)), labels);
+        const histogram: Histogram = new Histogram({
+          name,
+          help,
+          labelNames: [...labels],
+          buckets: [...buckets],
+          registers,
+          collect() {
+            for (const observations of observed.children()) observations.tell();
+          },
+        });
+        this.#histograms.set(name, observed);
+        return;
+      }
+      case 'gauge': {
+        const read = (): number | null => this.#readings.get(name)?.() ?? null;
+        new Gauge({
+          name,
+          help: row.help,
+          registers,
+          collect() {
+            const value = read();
+            if (value === null) this.reset();
+            else this.set(value);
+          },
+        });
+      }
+    }
+  }
+
+  /** The library throws for a label that was not declared, or a value that is no number. */
+  #guard(name: string, write: () => void): void {
+    try {
+      write();
+    } catch {
+      this.#reject(name, 'was written with a label or value that the table does not allow');
+    }
+  }
+
+  #reject(name: string, reason: string): void {
+    if (this.#options.isStrict === true) throw new InvariantError(`metric ${name} ${reason}`);
+    if (this.#reported.has(name) || this.#reported.size > 1_000) return;
+    this.#reported.add(name);
+    this.#options.log.warn('metrics.unknown', { metric: name, reason });
+  }
+}

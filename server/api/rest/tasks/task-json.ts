@@ -1,0 +1,66 @@
+/**
+ * The JSON of fetched tasks. A JSON body's stored bytes go into the answer as they are: numbers stay
+ * exact, and nothing is built only to be written again.
+ *
+ * J1 The answer is always valid JSON: a body that says JSON or text and is not goes out as `bodyBase64`.
+ */
+import { isUtf8 } from 'node:buffer';
+import { instantText } from '../../../../base/instant-text.ts';
+import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import { bodyFormOf } from '../../http/media-type.ts';
+
+const HEAD = Buffer.from('{"tasks":[');
+const TAIL = Buffer.from(']}');
+
+/** `{"tasks":[…]}` in UTF-8. */
+export function encodeFetchAnswer(tasks: readonly LockedTask[]): Buffer {
+  // Task by task: together they may be longer than a string can be.
+  const parts = tasks.map((task, index) => Buffer.from(`${index === 0 ? '' : ','}${encodeTask(task)}`));
+  return Buffer.concat([HEAD, ...parts, TAIL]);
+}
+
+function encodeTask(task: LockedTask): string {
+  const before = JSON.stringify({
+    id: task.id,
+    channel: task.channel,
+    tenant: task.tenant,
+    module: task.module,
+    version: task.version,
+    deploymentId: task.deploymentId,
+    processId: task.processId,
+    elementId: task.elementId,
+    instanceId: task.instanceId,
+    idempotencyKey: task.idempotencyKey,
+    headers: task.headers,
+    contentType: task.contentType,
+    attempts: task.generation,
+    retries: task.retries,
+    priority: task.priority,
+    lockToken: task.lockToken,
+    lockExpiresAt: instantText(task.lockExpiresAt),
+    createdAt: instantText(task.createdAt),
+    // Left out of the JSON where it is undefined.
+    deadline: task.deadline?.toISOString(),
+  });
+  return `${before.slice(0, -1)},${bodyField(task)}}`;
+}
+
+function bodyField({ contentType, body }: LockedTask): string {
+  const bytes = Buffer.isBuffer(body) ? body : Buffer.from(body);
+  const form = bodyFormOf(contentType);
+  if ((form === 'json' || form === 'text') && isUtf8(bytes)) {
+    const text = bytes.toString();
+    if (form === 'text') return `"body":${JSON.stringify(text)}`;
+    if (isJson(text)) return `"body":${text}`;
+  }
+  return `"bodyBase64":"${bytes.toString('base64')}"`;
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
