@@ -20,7 +20,7 @@ import { readNode } from './bpmn/read-nodes.ts';
 import { Report } from './bpmn/report.ts';
 import { eventSubProcessesOf, scopeStartOf } from './bpmn/scope-start.ts';
 import { withSharedParts } from './bpmn/shared-parts.ts';
-import type { ChannelWish } from './dialects/dialect-context.ts';
+import type { ChannelRequest } from './dialects/dialect-context.ts';
 import { translateDialects, type TranslateOptions } from './dialects/translate.ts';
 import { DecisionDirectory } from './dmn/decision-directory.ts';
 import type { ModelExpression } from './expression-check/expression-use.ts';
@@ -38,7 +38,7 @@ export interface BpmnResult {
   /** Of the processes, with their places. */
   readonly expressions: readonly ModelExpression[];
   /** Channels that the file uses by the names of messages, topics and job types, without declaring them. */
-  readonly wishes: readonly ChannelWish[];
+  readonly channelRequests: readonly ChannelRequest[];
 }
 
 export interface BpmnOptions extends TranslateOptions {
@@ -53,10 +53,10 @@ export function compileBpmn(
 ): BpmnResult {
   const xml = readBpmnXml(file);
   if (xml.document === null) {
-    return { processes: [], findings: xml.findings, expressions: [], wishes: [] };
+    return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
-  const { document, wishes, findings } = translateDialects(xml.document, allowed);
-  return { ...compileDocument(document, findings, decisions), wishes };
+  const { document, channelRequests, findings } = translateDialects(xml.document, allowed);
+  return { ...compileDocument(document, findings, decisions), channelRequests };
 }
 
 /** Compiles a document, whatever notation it was made from; `found` is what was found in the file so far. */
@@ -70,8 +70,8 @@ export function compileDocument(
   const compiled = compileRoot(document, report, decisions, expressions);
   const findings = inOrder(found, report.findings);
   return findings.some(({ severity }) => severity === 'error')
-    ? { processes: [], findings, expressions: [], wishes: [] }
-    : { processes: compiled, findings, expressions: expressions.placed, wishes: [] };
+    ? { processes: [], findings, expressions: [], channelRequests: [] }
+    : { processes: compiled, findings, expressions: expressions.placed, channelRequests: [] };
 }
 
 /** Of both lists, in the order of the file; what is not listed comes last. */

@@ -1,6 +1,6 @@
 /**
- * Wires the parts of one engine together, and starts none of them: the only place, with `engine.ts`, that
- * names concrete parts.
+ * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
+ * names concrete components.
  */
 import { randomUUID } from 'node:crypto';
 import { createHttpTransport, type HttpTransport } from '../channels/http/http-transport.ts';
@@ -20,15 +20,15 @@ import type { ChannelEndpoint, Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
 import { SignalLoop } from '../engine/scheduler/signal-loop.ts';
-import { StartClock } from '../engine/scheduler/start-timer-loop.ts';
-import { Clock } from '../engine/scheduler/timer-loop.ts';
+import { StartTimerLoop } from '../engine/scheduler/start-timer-loop.ts';
+import { TimerLoop } from '../engine/scheduler/timer-loop.ts';
 import { createVacuumLoop, type VacuumLoop } from '../engine/scheduler/vacuum-loop.ts';
 import { isDeploymentKnown } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import type { HttpServer } from './api/http/http-server.ts';
-import type { ServerDeps } from './api/rest/services.ts';
+import type { Services } from './api/rest/services.ts';
 import { compatSurfaces } from './compat-surfaces.ts';
 import { createHttpServer } from './create-http-server.ts';
 import { deadLetterCommands } from './dead-letter-commands.ts';
@@ -36,7 +36,7 @@ import { deliveryCommands } from './delivery-commands.ts';
 import { RegisteredWorker, type RegisteredFunction } from './registered-worker.ts';
 import { startCommands } from './start-commands.ts';
 
-export interface Ingredients {
+export interface EngineDeps {
   readonly settings: Settings;
   readonly secrets: SecretSource;
   readonly functions: Readonly<Record<string, RegisteredFunction>>;
@@ -45,12 +45,12 @@ export interface Ingredients {
   readonly isReady: () => boolean;
 }
 
-export interface Parts {
+export interface Components {
   readonly registry: DeploymentRegistry;
   readonly intake: Intake;
   readonly relay: Relay;
-  readonly clock: Clock;
-  readonly startClock: StartClock;
+  readonly timerLoop: TimerLoop;
+  readonly startTimerLoop: StartTimerLoop;
   readonly signals: SignalLoop;
   readonly retention: Retention;
   /** Null: the pool has one connection, which is not to be held by a vacuum. */
@@ -64,36 +64,41 @@ export interface Parts {
 /** Functions that run at once in this process. A guess; they share one event loop. */
 const registeredConcurrency = 16;
 
-export function assemble(ingredients: Ingredients): Parts {
-  const { settings, functions, database, log, isReady } = ingredients;
+export function assemble(deps: EngineDeps): Components {
+  const { settings, functions, database, log, isReady } = deps;
   const metrics = createMetrics({ log });
   const { meter } = metrics;
   const replicaId = randomUUID();
   meter.gauge('sutra_database_statements', () => database.statementCount());
 
-  const registry = createRegistry(ingredients, () => transports);
+  const registry = createRegistry(deps, () => transports);
   const committed = ({ transports: written, earliestTimerMs, fetchable, hasSignals }: Written): void => {
     if (written.size > 0) relay.wake(written);
-    if (earliestTimerMs !== null) clock.noticeTimer(earliestTimerMs);
-    if (fetchable.size > 0) pull.desk.parked(fetchable);
+    if (earliestTimerMs !== null) timerLoop.noticeTimer(earliestTimerMs);
+    if (fetchable.size > 0) pull.dispatcher.parked(fetchable);
     if (hasSignals) signals.wake();
   };
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
   const intake = new Intake({ ...intakeParts, sinks: () => sinks });
   const pull = createPullTransport({
-    ...{ database, settings, completions: intake, writeJson: toPlainJson },
-    ...{ meter, log, replicaId },
+    database,
+    settings,
+    completions: intake,
+    writeJson: toPlainJson,
+    meter,
+    log,
+    replicaId,
   });
-  const http = httpTransport(ingredients, intake, meter);
+  const http = httpTransport(deps, intake, meter);
   const transports: readonly Transport[] = [http.transport, pull.transport, createLocalTransport()];
   const sinks = directSinks(transports);
   const relay = new Relay({ database, transports, loopback: intake, settings: settings.outbox, meter, log });
-  const clock = new Clock({ database, timers: intake, meter, log });
-  const startClock = new StartClock({ database, starts: intake.starts, meter, log });
+  const timerLoop = new TimerLoop({ database, timers: intake, meter, log });
+  const startTimerLoop = new StartTimerLoop({ database, starts: intake.starts, meter, log });
   const signals = new SignalLoop({ database, signals: intake.starts, meter, log });
   const wakeSignals = (): void => signals.wake();
-  const deployer = createDeployer(ingredients, registry, transports, () => startClock.wake());
-  const deps: ServerDeps = {
+  const deployer = createDeployer(deps, registry, transports, () => startTimerLoop.wake());
+  const services: Services = {
     settings,
     database,
     pull: pull.operations,
@@ -102,24 +107,33 @@ export function assemble(ingredients: Ingredients): Parts {
     deployments: deploymentCommands(deployer, registry),
     deliveries: deliveryCommands({ database, log, wake: (transport) => relay.wake(new Set([transport])) }),
     deadLetters: deadLetterCommands({ database, letters: intake.deadLetters, meter, log }),
-    ...{ httpChannel: http.intake, inbound: intake, metrics, log, isReady },
+    httpChannel: http.intake,
+    inbound: intake,
+    metrics,
+    log,
+    isReady,
   };
   return {
     registry,
     intake,
     relay,
-    clock,
-    startClock,
+    timerLoop,
+    startTimerLoop,
     signals,
     retention: new Retention({ database, settings, log }),
     vacuum: createVacuumLoop({ database, log }),
-    folderWatch: folderWatch(ingredients, deployer),
+    folderWatch: folderWatch(deps, deployer),
     registeredWorker: new RegisteredWorker({
-      ...{ functions, pull: pull.operations, failures: intake, deployments: registry },
-      ...{ workerId: `registered-${replicaId}`, concurrency: registeredConcurrency, log },
+      functions,
+      pull: pull.operations,
+      failures: intake,
+      deployments: registry,
+      workerId: `registered-${replicaId}`,
+      concurrency: registeredConcurrency,
+      log,
     }),
     pull,
-    server: createHttpServer(deps, compatSurfaces(deps, pull.operations)),
+    server: createHttpServer(services, compatSurfaces(services, pull.operations)),
   };
 }
 
@@ -130,7 +144,7 @@ function directSinks(transports: readonly Transport[]): DirectSinks {
 }
 
 function createRegistry(
-  { settings, functions, database, log }: Ingredients,
+  { settings, functions, database, log }: EngineDeps,
   transports: () => readonly Transport[],
 ): DeploymentRegistry {
   const registeredNames = Object.keys(functions);
@@ -149,7 +163,7 @@ function createRegistry(
 }
 
 function createDeployer(
-  { settings, functions, database, log }: Ingredients,
+  { settings, functions, database, log }: EngineDeps,
   registry: DeploymentRegistry,
   transports: readonly Transport[],
   activated: () => void,
@@ -166,9 +180,9 @@ function createDeployer(
 }
 
 function httpTransport(
-  { settings, secrets, log }: Ingredients,
+  { settings, secrets, log }: EngineDeps,
   inbound: Intake,
-  meter: ServerDeps['metrics']['meter'],
+  meter: Services['metrics']['meter'],
 ): HttpTransport {
   return createHttpTransport({
     inbound,
@@ -186,7 +200,7 @@ function httpTransport(
   });
 }
 
-function folderWatch({ settings, database, log }: Ingredients, deployer: Deployer): FolderWatch | null {
+function folderWatch({ settings, database, log }: EngineDeps, deployer: Deployer): FolderWatch | null {
   const { dir, pollIntervalMs } = settings.deployments;
   if (dir === null) return null;
   return new FolderWatch({
@@ -198,7 +212,7 @@ function folderWatch({ settings, database, log }: Ingredients, deployer: Deploye
   });
 }
 
-function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): ServerDeps['deployments'] {
+function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): Services['deployments'] {
   return {
     deploy: (files, folderName) => deployer.deploy(files, folderName),
     drain: (deploymentId) => deployer.drain(deploymentId),

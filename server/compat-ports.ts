@@ -1,16 +1,19 @@
 import { toPlainJson } from '../definitions/values/plain-json.ts';
 /** What the facades of other systems may do, from what the server is made of. */
 import type { CompatPorts, CompatPull } from './api/camunda/shared/ports.ts';
-import type { ServerDeps } from './api/rest/services.ts';
+import type { Services } from './api/rest/services.ts';
 import { readInstanceStates } from './instance-reading.ts';
 
-export function compatPorts(deps: ServerDeps, pull: CompatPull): CompatPorts {
+export function compatPorts(deps: Services, pull: CompatPull): CompatPorts {
   const { database, settings, starts, instances, deployments, inbound, log, metrics } = deps;
   return {
-    ...{ pull, database, settings, log },
+    pull,
+    database,
+    settings,
+    log,
     meter: metrics.meter,
     writeJson: toPlainJson,
-    startProcess: (wish, variables, key) => starts.startProcess(wish, variables, key),
+    startProcess: (request, variables, key) => starts.startProcess(request, variables, key),
     cancel: (instanceId, reason) => instances.cancel(instanceId, reason),
     setVariables: (instanceId, tokenId, variables, reason) =>
       instances.setVariables(instanceId, tokenId, variables, reason),

@@ -3,10 +3,10 @@ import type { CompatPull } from './api/camunda/shared/ports.ts';
 import { createCamunda7Surface } from './api/camunda/v7/index.ts';
 import { createCamunda8Surface } from './api/camunda/v8/index.ts';
 import type { CompatSurface } from './api/http/protocol.ts';
-import type { ServerDeps } from './api/rest/services.ts';
+import type { Services } from './api/rest/services.ts';
 import { compatPorts } from './compat-ports.ts';
 
-export function compatSurfaces(deps: ServerDeps, pull: CompatPull): readonly CompatSurface[] {
+export function compatSurfaces(deps: Services, pull: CompatPull): readonly CompatSurface[] {
   const { camunda7, camunda8 } = deps.settings.compat;
   const ports = compatPorts(deps, pull);
   return [

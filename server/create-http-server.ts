@@ -3,11 +3,11 @@ import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';
 /** The HTTP server of an engine, from its parts. */
 import type { CompatSurface } from './api/http/protocol.ts';
 import { allRoutes } from './api/rest/all-routes.ts';
-import type { ServerDeps } from './api/rest/services.ts';
+import type { Services } from './api/rest/services.ts';
 
 /** Not started yet. `timeouts` shortens what a test would otherwise wait for. */
 export function createHttpServer(
-  deps: ServerDeps,
+  deps: Services,
   surfaces: readonly CompatSurface[],
   timeouts: Partial<HttpTimeouts> = {},
 ): HttpServer {

@@ -1,17 +1,17 @@
 /**
- * A whole engine in this process. Start order: database, migrations, deployments, intake, relay and clock,
+ * A whole engine in this process. Start order: database, migrations, deployments, intake, relay and timers,
  * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
  */
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
-import { deploymentsDoorbell } from '../engine/deployments/deployer.ts';
+import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { migrate } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
-import { assemble, type Parts } from './assemble.ts';
+import { assemble, type Components } from './assemble.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { RegisteredFunction } from './registered-worker.ts';
 
@@ -60,10 +60,10 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
   const { settings, secrets, registered: functions = {} } = options;
   let isStarted = false;
   const isReady = (): boolean => isStarted && !lifecycle.isStopping;
-  const parts = assemble({ settings, secrets, functions, database, log, isReady });
-  const lifecycle = new Lifecycle({ log, steps: stopSteps(parts, database) });
+  const components = assemble({ settings, secrets, functions, database, log, isReady });
+  const lifecycle = new Lifecycle({ log, steps: stopSteps(components, database) });
   try {
-    const port = await start(parts, database);
+    const port = await start(components, database);
     isStarted = true;
     const url = `http://${urlHost(settings.http.host)}:${String(port)}`;
     log.info('ready', { url, database: database.kind });
@@ -74,18 +74,19 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
   }
 }
 
-async function start(parts: Parts, database: Database): Promise<number> {
-  const { registry, intake, relay, clock, startClock, signals, retention, vacuum, folderWatch } = parts;
-  const { registeredWorker, pull, server } = parts;
+async function start(components: Components, database: Database): Promise<number> {
+  const { registry, intake, relay, timerLoop, startTimerLoop, signals, retention, vacuum, folderWatch } =
+    components;
+  const { registeredWorker, pull, server } = components;
   await registry.start();
-  await database.listen(deploymentsDoorbell, () => {
-    registry.ring();
+  await database.listen(DEPLOYMENTS_CHANGED, () => {
+    registry.notify();
   });
-  await pull.desk.start();
+  await pull.dispatcher.start();
   await intake.start();
   await relay.start();
-  await clock.start();
-  await startClock.start();
+  await timerLoop.start();
+  await startTimerLoop.start();
   await signals.start();
   await folderWatch?.start();
   await registeredWorker.start();
@@ -94,9 +95,10 @@ async function start(parts: Parts, database: Database): Promise<number> {
   return server.start();
 }
 
-function stopSteps(parts: Parts, database: Database): ShutdownStep[] {
-  const { registry, intake, relay, clock, startClock, signals, retention, vacuum, folderWatch } = parts;
-  const { registeredWorker, pull, server } = parts;
+function stopSteps(components: Components, database: Database): ShutdownStep[] {
+  const { registry, intake, relay, timerLoop, startTimerLoop, signals, retention, vacuum, folderWatch } =
+    components;
+  const { registeredWorker, pull, server } = components;
   return [
     {
       name: 'stop-accepting',
@@ -106,10 +108,10 @@ function stopSteps(parts: Parts, database: Database): ShutdownStep[] {
       },
     },
     { name: 'registered-worker', run: () => registeredWorker.stop() },
-    { name: 'waiting-fetches', run: () => pull.desk.stop() },
+    { name: 'waiting-fetches', run: () => pull.dispatcher.stop() },
     { name: 'folder-watch', run: () => folderWatch?.stop() ?? Promise.resolve() },
-    { name: 'start-clock', run: () => startClock.stop() },
-    { name: 'clock', run: () => clock.stop() },
+    { name: 'start-clock', run: () => startTimerLoop.stop() },
+    { name: 'clock', run: () => timerLoop.stop() },
     { name: 'signals', run: () => signals.stop() },
     { name: 'relay', run: () => relay.stop() },
     { name: 'intake', run: () => intake.stop() },

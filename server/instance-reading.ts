@@ -5,10 +5,10 @@ import { listInstanceParts, type InstanceRow } from '../engine/store/queries/ins
 import { hasParts } from '../engine/turns/instance-parts.ts';
 /** Instances as the facades of other systems read them: shown by the rules of `instance-view.ts`. */
 import type { InstanceReading, MessageWaitReading } from './api/camunda/shared/ports.ts';
-import type { ServerDeps } from './api/rest/services.ts';
+import type { Services } from './api/rest/services.ts';
 import { deploymentsIn, snapshotView, type ProcessOf } from './api/rest/views/instance-view.ts';
 
-type ReadingDeps = Pick<ServerDeps, 'database' | 'deployments'>;
+type ReadingDeps = Pick<Services, 'database' | 'deployments'>;
 
 /** As many of an instance's open parts as operators are shown at once. */
 const MAX_PARTS_READ = 100;

@@ -21,8 +21,8 @@ export function startCommands({
   wakeSignals,
 }: StartCommandOptions): StartCommands {
   return {
-    startProcess: async (wish, variables, idempotencyKey) =>
-      starts.startProcess(processToStart(registry.live(), wish), variables, idempotencyKey),
+    startProcess: async (request, variables, idempotencyKey) =>
+      starts.startProcess(processToStart(registry.live(), request), variables, idempotencyKey),
     startByConditions: async (tenant, variables, idempotencyKey) => {
       const deployments = registry.live();
       const whose = tenantOf(deployments, tenant);

@@ -1,4 +1,4 @@
-/** The error codes of the pull surface. Source: protocol §3, "Verdicts". */
+/** The error codes of the pull surface. See docs/external-tasks.md. */
 import type { CodeTable } from '../../base/engine-error.ts';
 
 export const pullCodes = {

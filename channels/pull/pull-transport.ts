@@ -9,7 +9,7 @@ import type { Database } from '../../engine/store/driver/database.ts';
 import { parkTasks } from '../../engine/store/tasks/tasks.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import { PullOperations, type PullOperationsOptions } from '../../server/api/rest/tasks/handlers.ts';
-import { FetchDesk } from './dispatch/dispatcher.ts';
+import { TaskDispatcher } from './dispatch/dispatcher.ts';
 import { HandOff } from './dispatch/hand-off.ts';
 
 export interface PullTransportOptions {
@@ -26,20 +26,27 @@ export interface PullTransportOptions {
 export interface PullTransport {
   readonly transport: Transport;
   /** To be started and stopped with the engine. */
-  readonly desk: FetchDesk;
+  readonly dispatcher: TaskDispatcher;
   readonly operations: PullOperations;
 }
 
 export function createPullTransport(options: PullTransportOptions): PullTransport {
   const { database, settings, completions, writeJson, meter, log, replicaId } = options;
   const { defaultLockDurationMs, maxAttempts } = settings.externalTask;
-  const desk = new FetchDesk({ database, defaultLockDurationMs, maxAttempts, replicaId, meter, log });
-  const handOff = new HandOff({ desk, defaultLockDurationMs, meter });
+  const dispatcher = new TaskDispatcher({
+    database,
+    defaultLockDurationMs,
+    maxAttempts,
+    replicaId,
+    meter,
+    log,
+  });
+  const handOff = new HandOff({ dispatcher, defaultLockDurationMs, meter });
   const operations = new PullOperations({
     database,
     settings: settings.externalTask,
     completions,
-    desk,
+    dispatcher,
     writeJson,
     meter,
     log,
@@ -51,11 +58,11 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
         kind: 'transactional',
         park: (runner, rows, failedInstances) => handOff.park(runner, rows, failedInstances),
         move: (runner, limit) => parkTasks(runner, limit),
-        moved: (counts) => desk.parked(counts),
+        moved: (counts) => dispatcher.parked(counts),
       },
-      bind: (endpoints) => desk.bind(endpoints),
+      bind: (endpoints) => dispatcher.bind(endpoints),
     },
-    desk,
+    dispatcher,
     operations,
   };
 }

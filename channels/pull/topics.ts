@@ -1,7 +1,7 @@
 /** What there is to do on each channel, and who waits for it. */
 import type { Database } from '../../engine/store/driver/database.ts';
 import { countOpenTasks, countTerminalTasks } from '../../engine/store/tasks/topics.ts';
-import type { FetchDesk } from './dispatch/dispatcher.ts';
+import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 
 export interface Topic {
   readonly channel: string;
@@ -24,12 +24,12 @@ export interface TopicsAnswer {
 /** Every channel of a live deployment, and every other that has a terminal task; by name. Two statements. */
 export async function readTopics(
   database: Database,
-  desk: Pick<FetchDesk, 'livePairs' | 'waitingByChannel'>,
+  dispatcher: Pick<TaskDispatcher, 'livePairs' | 'waitingByChannel'>,
 ): Promise<TopicsAnswer> {
-  const pairs = desk.livePairs();
+  const pairs = dispatcher.livePairs();
   const counts = new Map((await countOpenTasks(database, pairs)).map((row) => [row.channel, row]));
   const terminal = await countTerminalTasks(database);
-  const waiting = desk.waitingByChannel();
+  const waiting = dispatcher.waitingByChannel();
   const names = new Set([...pairs.map(({ channel }) => channel), ...terminal.keys()]);
   const topics = [...names].sort().map((channel): Topic => {
     const { open = 0, locked = 0, delayed = 0, oldestAgeSeconds = null } = counts.get(channel) ?? {};

@@ -32,7 +32,10 @@ function linesOf(result: ChangeResult): readonly Line[] {
   const { code, detail, reasons = [] } = error;
   if (reasons.length === 0) return [{ id, result: verdict, element: '', what: `${detail} [${code}]` }];
   return reasons.map((reason) => ({
-    ...{ id, result: verdict, element: shown(reason, 'elementId'), what: shown(reason, 'message') },
+    id,
+    result: verdict,
+    element: shown(reason, 'elementId'),
+    what: shown(reason, 'message'),
   }));
 }
 

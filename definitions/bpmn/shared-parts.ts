@@ -5,25 +5,26 @@
  * P1 What is shared equals what it stands for and is frozen with its model: nothing but speed and memory depends on it.
  * P2 Memory is bounded: when `MAX_SHARED_EXPRESSIONS` are kept, all are forgotten.
  */
-import { interned, MAX_NAME_LENGTH } from '../../base/interned.ts';
 import { compileExpression, type CompiledExpression } from '../feel.ts';
 import type { ActivityData, FlowNode } from '../model/model.ts';
 
 /** A guess. */
 export const MAX_SHARED_EXPRESSIONS = 2_048;
 
+const MAX_SHARED_LENGTH = 128;
+
 const NONE: readonly never[] = [];
 const NO_DATA: ActivityData = { locals: NONE, inputs: NONE, outputs: NONE, isClosed: false };
 
 const expressions = new Map<string, CompiledExpression>();
 
-/** As `compileExpression`. Shared are those as short as a name: they come again in other files, and `interned` copies them. */
+/** As `compileExpression`. Only short expressions are shared: other files repeat them. */
 export function sharedExpression(text: string): CompiledExpression {
-  if (text.length > MAX_NAME_LENGTH) return compileExpression(text);
+  if (text.length > MAX_SHARED_LENGTH) return compileExpression(text);
   const known = expressions.get(text);
   if (known !== undefined) return known;
   // The text that was given may be a window on its whole file, which it would keep alive.
-  const copy = interned(text);
+  const copy = structuredClone(text);
   const compiled = compileExpression(copy);
   if (expressions.size === MAX_SHARED_EXPRESSIONS) expressions.clear();
   expressions.set(copy, compiled);

@@ -10,7 +10,7 @@
  */
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import type { ChannelWish } from '../dialects/dialect-context.ts';
+import type { ChannelRequest } from '../dialects/dialect-context.ts';
 import { compileExpression } from '../feel.ts';
 import type { ChannelDefinition, PackageIdentity, PackageModel, TaskPolicy } from '../model/package-model.ts';
 import { PRIORITY_OF_HEADER } from '../model/task-priority.ts';
@@ -26,20 +26,20 @@ const priorityOfHeader: TaskPolicy = {
 
 type Channels = PackageModel['channels'];
 
-/** The declared channels and the wished ones, each of these with a finding that says what it is. */
-export function addWishedChannels(
+/** The declared channels and the implicit ones, each of these with a finding that says what it is. */
+export function addImplicitChannels(
   declared: Channels,
-  wishes: readonly ChannelWish[],
+  channelRequests: readonly ChannelRequest[],
   identity: PackageIdentity,
 ): { readonly channels: Channels; readonly findings: readonly Finding[] } {
   const channels = new Map(declared);
   const findings: Finding[] = [];
-  for (const [name, uses] of usesByName(wishes)) {
+  for (const [name, uses] of usesByName(channelRequests)) {
     const [first] = uses;
     const own = declared.get(name);
     if (own !== undefined) channels.set(name, withPriority(own, uses));
     if (own !== undefined || first === undefined) continue;
-    const channel = wishedChannel(name, uses, first, identity);
+    const channel = implicitChannel(name, uses, first, identity);
     channels.set(name, channel);
     const what = channel.transport === 'http' ? `http at ${channel.bind}` : channel.transport;
     findings.push({
@@ -53,37 +53,39 @@ export function addWishedChannels(
 }
 
 /** What the author of the channel says of its tasks wins over what the file of a model says. */
-function withPriority(channel: ChannelDefinition, uses: readonly ChannelWish[]): ChannelDefinition {
+function withPriority(channel: ChannelDefinition, uses: readonly ChannelRequest[]): ChannelDefinition {
   const { task, transport } = channel;
   if (!saysPriority(uses) || transport !== 'pull' || (task?.priority ?? null) !== null) return channel;
   return { ...channel, task: { ...(task ?? priorityOfHeader), priority: priorityOfHeader.priority } };
 }
 
-function saysPriority(uses: readonly ChannelWish[]): boolean {
+function saysPriority(uses: readonly ChannelRequest[]): boolean {
   return uses.some(({ hasPriority }) => hasPriority === true);
 }
 
-function usesByName(wishes: readonly ChannelWish[]): ReadonlyMap<string, readonly ChannelWish[]> {
-  const byName = new Map<string, ChannelWish[]>();
-  for (const wish of wishes) {
-    const uses = byName.get(wish.name);
-    if (uses === undefined) byName.set(wish.name, [wish]);
-    else uses.push(wish);
+function usesByName(
+  channelRequests: readonly ChannelRequest[],
+): ReadonlyMap<string, readonly ChannelRequest[]> {
+  const byName = new Map<string, ChannelRequest[]>();
+  for (const request of channelRequests) {
+    const uses = byName.get(request.name);
+    if (uses === undefined) byName.set(request.name, [request]);
+    else uses.push(request);
   }
   return byName;
 }
 
-function transportOf(uses: readonly ChannelWish[]): TransportName {
-  const isUsed = (use: ChannelWish['use']): boolean => uses.some((wish) => wish.use === use);
+function transportOf(uses: readonly ChannelRequest[]): TransportName {
+  const isUsed = (use: ChannelRequest['use']): boolean => uses.some((request) => request.use === use);
   if (isUsed('work')) return 'pull';
   if (!isUsed('catch')) return 'pull';
   return isUsed('throw') ? 'local' : 'http';
 }
 
-function wishedChannel(
+function implicitChannel(
   name: string,
-  uses: readonly ChannelWish[],
-  { place }: ChannelWish,
+  uses: readonly ChannelRequest[],
+  { place }: ChannelRequest,
   identity: PackageIdentity,
 ): ChannelDefinition {
   const transport = transportOf(uses);

@@ -16,7 +16,7 @@ export type UnboundTasks = 'refuse' | 'external-task';
 export type Listeners = 'refuse' | 'ignore';
 
 /** A channel that a file uses without an author having declared it. */
-export interface ChannelWish {
+export interface ChannelRequest {
   readonly name: string;
   /** `work`: workers take tasks and answer. `catch`, `throw`: messages of that name come in, go out. */
   readonly use: 'work' | 'catch' | 'throw';
@@ -37,7 +37,7 @@ export interface DialectContext {
   /** Elements that are added beside the processes. */
   readonly addedRoots: XmlElement[];
   readonly addedErrors: AddedErrors;
-  readonly wishes: ChannelWish[];
+  readonly channelRequests: ChannelRequest[];
   /** Whether the file was made for Camunda 7 or one of its forks: then it has their defaults. */
   readonly isCamunda7: boolean;
   /** Whether it was made for jBPM. */
@@ -65,8 +65,12 @@ export function refuse({ report }: DialectContext, code: DialectCode, at: Writte
   return null;
 }
 
-/** The channel's name, wished for; null when it is none, which was reported. */
-export function wishFor(context: DialectContext, name: Written, use: ChannelWish['use']): Written | null {
+/** The channel's name, requested; null when it is none, which was reported. */
+export function requestChannel(
+  context: DialectContext,
+  name: Written,
+  use: ChannelRequest['use'],
+): Written | null {
   const fault = channelNameFault(name.text);
   if (fault !== null) {
     return refuse(
@@ -76,6 +80,6 @@ export function wishFor(context: DialectContext, name: Written, use: ChannelWish
       `the name ${shown(name.text)} of a channel ${fault}`,
     );
   }
-  context.wishes.push({ name: name.text, use, place: name.place() });
+  context.channelRequests.push({ name: name.text, use, place: name.place() });
   return name;
 }

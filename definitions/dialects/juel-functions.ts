@@ -30,18 +30,23 @@ const notEquals: VariableFunction = (of, value, offset) => equal('!=', of, value
  * be quoted. Source: Flowable, BPMN user guide, expressions, functions.
  */
 const variableFunctions: Readonly<Record<string, VariableFunction | undefined>> = {
-  ...{ 'get/1': get, 'getOrDefault/2': getOrDefault },
-  ...{ 'equals/2': equals, 'eq/2': equals, 'notEquals/2': notEquals, 'ne/2': notEquals },
+  'get/1': get,
+  'getOrDefault/2': getOrDefault,
+  'equals/2': equals,
+  'eq/2': equals,
+  'notEquals/2': notEquals,
+  'ne/2': notEquals,
   'isEmpty/1': (of, _, offset) => emptiness(of, offset),
   'isNotEmpty/1': (of, _, offset) => not(emptiness(of, offset), offset),
-  ...{
-    'lowerThan/2': binaryOperators['<'],
-    'lessThan/2': binaryOperators['<'],
-    'lt/2': binaryOperators['<'],
-  },
-  ...{ 'lowerThanOrEquals/2': binaryOperators['<='], 'lessThanOrEquals/2': binaryOperators['<='] },
-  ...{ 'lte/2': binaryOperators['<='], 'gte/2': binaryOperators['>='] },
-  ...{ 'greaterThan/2': binaryOperators['>'], 'gt/2': binaryOperators['>'] },
+  'lowerThan/2': binaryOperators['<'],
+  'lessThan/2': binaryOperators['<'],
+  'lt/2': binaryOperators['<'],
+  'lowerThanOrEquals/2': binaryOperators['<='],
+  'lessThanOrEquals/2': binaryOperators['<='],
+  'lte/2': binaryOperators['<='],
+  'gte/2': binaryOperators['>='],
+  'greaterThan/2': binaryOperators['>'],
+  'gt/2': binaryOperators['>'],
   'greaterThanOrEquals/2': binaryOperators['>='],
 };
 

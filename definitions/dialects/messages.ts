@@ -6,7 +6,7 @@
  */
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { type Written, writtenAttribute } from '../xml/source-text.ts';
-import { type DialectContext, made, wishFor } from './dialect-context.ts';
+import { type DialectContext, made, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { ownAttribute, zeebeElement } from './vendor-settings.ts';
 import { feelOfZeebe } from './zeebe-nodes.ts';
@@ -40,7 +40,7 @@ export function waitOnChannel(
   isStart: boolean,
 ): void {
   const name = channelOf(context, message);
-  const channel = name === null ? null : wishFor(context, name, 'catch');
+  const channel = name === null ? null : requestChannel(context, name, 'catch');
   if (channel === null) return;
   const { make } = context;
   const at = made(context, draft.base, '');
@@ -88,7 +88,7 @@ function brought(header: string, variable: string): string {
 /** Lets the holder (a definition or a send task) send its message on the channel of its name. */
 export function sendOnChannel(context: DialectContext, draft: ElementDraft, message: XmlElement): void {
   const name = channelOf(context, message);
-  const channel = name === null ? null : wishFor(context, name, 'throw');
+  const channel = name === null ? null : requestChannel(context, name, 'throw');
   if (channel === null) return;
   draft.addExtension(context.make.q('send', made(context, draft.base, ''), { channel }));
 }

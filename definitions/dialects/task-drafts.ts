@@ -5,7 +5,7 @@ import { isVariableName } from '../bpmn/q-values.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { joined, type Written } from '../xml/source-text.ts';
-import { type DialectContext, labelOf, made, refuse, wishFor } from './dialect-context.ts';
+import { type DialectContext, labelOf, made, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 
 /** What a task of another kind, or an event, has and a task of the kind that it becomes has not. */
@@ -13,8 +13,8 @@ const OTHER_ATTRIBUTES = ['messageRef', 'operationRef', 'scriptFormat', 'instant
 
 /** Makes the node a call of a channel on which workers take tasks. */
 export function makeCall(context: DialectContext, draft: ElementDraft, channel: Written): void {
-  const wished = wishFor(context, channel, 'work');
-  if (wished !== null) becomeCall(context, draft, wished);
+  const requested = requestChannel(context, channel, 'work');
+  if (requested !== null) becomeCall(context, draft, requested);
 }
 
 /** As `makeCall`, for a channel that is known. */

@@ -15,7 +15,7 @@ import { AddedErrors } from './added-errors.ts';
 import { checkNames } from './check-names.ts';
 import type { DialectCode } from './codes.ts';
 import {
-  type ChannelWish,
+  type ChannelRequest,
   type DialectContext,
   type Listeners,
   made,
@@ -30,7 +30,7 @@ export interface Translation {
   readonly document: XmlDocument;
   readonly findings: readonly Finding[];
   /** Channels that the file uses without an author having declared them. */
-  readonly wishes: readonly ChannelWish[];
+  readonly channelRequests: readonly ChannelRequest[];
 }
 
 /** What the author of a package allows. Default: nothing. */
@@ -54,19 +54,19 @@ export function translateDialects(
     roots: rootsById(base.root),
     addedRoots: [],
     addedErrors: new AddedErrors(base.root),
-    wishes: [],
+    channelRequests: [],
     isCamunda7: isMadeForCamunda7(base.root),
     isJbpm: isMadeForJbpm(base.root),
     process: null,
     processId: '',
   };
   if (base.root.namespace !== BPMN_NAMESPACE || base.root.localName !== 'definitions') {
-    return { document: base, findings: [], wishes: [] };
+    return { document: base, findings: [], channelRequests: [] };
   }
   checkNames(context, base.root, isDocumentation);
   const root = translateRoot(context, base.root);
   const document = root === base.root ? base : new TranslatedDocument(base, root, origins);
-  return { document, findings: report.findings, wishes: context.wishes };
+  return { document, findings: report.findings, channelRequests: context.channelRequests };
 }
 
 function rootsById(root: XmlElement): ReadonlyMap<string, XmlElement> {

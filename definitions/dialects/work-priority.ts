@@ -1,6 +1,6 @@
 /**
  * The priority that a vendor's file gives the tasks of a call: the header `priority` of the task, which is what the
- * channel's own priority is read from (channels/wished-channels.ts).
+ * channel's own priority is read from (channels/implicit-channels.ts).
  */
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY } from '../model/task-priority.ts';
 import { shown } from '../xml/shown.ts';
@@ -16,7 +16,7 @@ export function addPriority(
   written: Written,
   feel: Written | null,
 ): void {
-  const { make, wishes } = context;
+  const { make, channelRequests } = context;
   if (feel === null && !isPriority(written.text.trim())) {
     const message = `the priority ${shown(written.text)} of ${labelOf(draft.base)} is no whole number from ${String(MIN_TASK_PRIORITY)} to ${String(MAX_TASK_PRIORITY)}`;
     refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', written, message);
@@ -25,7 +25,7 @@ export function addPriority(
   const name = made(context, draft.base, 'priority');
   const value = feel === null ? stringLiteral(trimmed(written)) : neverNull(feel);
   draft.addExtension(make.q('header', written, { name, value }));
-  wishes.push({ name: channel.text, use: 'work', place: channel.place(), hasPriority: true });
+  channelRequests.push({ name: channel.text, use: 'work', place: channel.place(), hasPriority: true });
 }
 
 /** A header without a value is left out, and the task would have the priority of those that say nothing. */

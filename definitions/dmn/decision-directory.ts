@@ -77,8 +77,13 @@ export class AnyDecision extends DecisionDirectory {
       throw new Error(`the decision ${reference} stands in for one of another file`);
     };
     const decision: Decision = {
-      ...{ kind: 'decision', id: null, name: reference, place: {} },
-      ...{ inputs: [], resultType: anyType, evaluate },
+      kind: 'decision',
+      id: null,
+      name: reference,
+      place: {},
+      inputs: [],
+      resultType: anyType,
+      evaluate,
     };
     return { kind: 'assumed', decision };
   }

@@ -19,7 +19,7 @@ export type FlowOptions = Pick<BpmnOptions, 'decisions'>;
 export function compileFlow(file: PackageFile, options: FlowOptions = {}): BpmnResult {
   const { flow, findings } = readFlow(file);
   return flow === null
-    ? { processes: [], findings, expressions: [], wishes: [] }
+    ? { processes: [], findings, expressions: [], channelRequests: [] }
     : compileFlowTree(flow, findings, options);
 }
 

@@ -7,12 +7,11 @@
  *    replica compiles the same model under the same id.
  */
 import type { Finding } from '../../base/engine-error.ts';
-import { interned } from '../../base/interned.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { addWishedChannels } from '../channels/implicit-channels.ts';
+import { addImplicitChannels } from '../channels/implicit-channels.ts';
 import { readChannels, type ChannelsReading, type TaskCeilings } from '../channels/read-channels.ts';
 import { type BpmnOptions, compileBpmn } from '../compile-bpmn.ts';
-import type { ChannelWish } from '../dialects/dialect-context.ts';
+import type { ChannelRequest } from '../dialects/dialect-context.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { compileDecisions } from '../dmn/decisions.ts';
 import { checkUses } from '../expression-check/check-uses.ts';
@@ -66,13 +65,17 @@ export function compilePackage(files: readonly PackageFile[], options: CompileOp
   const schemas = readSchemas(layout.schemas);
   findings.push(...schemas.findings);
   const decisions = readDecisions(layout.decisions, findings);
-  const wishes: ChannelWish[] = [];
+  const channelRequests: ChannelRequest[] = [];
   const modelExpressions: ModelExpression[] = [];
   const bpmn = { decisions, ...labels.allowed };
-  const processes = compileModels(layout.models, bpmn, { findings, wishes, expressions: modelExpressions });
-  const { channels, findings: notes } = addWishedChannels(
+  const processes = compileModels(layout.models, bpmn, {
+    findings,
+    channelRequests,
+    expressions: modelExpressions,
+  });
+  const { channels, findings: notes } = addImplicitChannels(
     declared,
-    wishes,
+    channelRequests,
     labels.identity ?? unknownIdentity,
   );
   findings.push(...notes);
@@ -94,7 +97,7 @@ export function compilePackage(files: readonly PackageFile[], options: CompileOp
   const allFiles = withLabels(files, identity);
   const model: PackageModel = {
     identity,
-    deploymentId: interned(deploymentIdOf(allFiles)),
+    deploymentId: deploymentIdOf(allFiles),
     channels,
     processes: withSensitiveNames(processes),
     schemas: schemas.schemas,
@@ -119,14 +122,14 @@ function readDecisions(files: readonly PackageFile[], findings: Finding[]): Deci
 /** What models bring besides processes; added to. */
 interface FoundInModels {
   readonly findings: Finding[];
-  readonly wishes: ChannelWish[];
+  readonly channelRequests: ChannelRequest[];
   readonly expressions: ModelExpression[];
 }
 
 function compileModels(
   models: readonly PackageFile[],
   options: BpmnOptions,
-  { findings, wishes, expressions }: FoundInModels,
+  { findings, channelRequests, expressions }: FoundInModels,
 ): Map<string, ProcessDefinition> {
   const processes = new Map<string, ProcessDefinition>();
   if (models.length === 0) {
@@ -137,7 +140,7 @@ function compileModels(
     const compiled = isFlow(file) ? compileFlow(file, options) : compileBpmn(file, options);
     findings.push(...compiled.findings);
     expressions.push(...compiled.expressions);
-    wishes.push(...compiled.wishes);
+    channelRequests.push(...compiled.channelRequests);
     for (const process of compiled.processes) {
       const twin = processes.get(process.id);
       if (twin === undefined) {

@@ -18,16 +18,19 @@ const instanceKeys = ['status', 'failure', 'waiting-at', 'path', 'not-passed', '
 const MAX_INSTANCES = 200;
 
 const nothing: Expectations = {
-  ...{
-    status: null,
-    failure: null,
-    waitingAt: null,
-    path: null,
-    notPassed: [],
-    variables: new Map(),
-    place: {},
-  },
-  ...{ process: null, instances: null, sent: [], notSent: [], reply: null, others: [] },
+  status: null,
+  failure: null,
+  waitingAt: null,
+  path: null,
+  notPassed: [],
+  variables: new Map(),
+  place: {},
+  process: null,
+  instances: null,
+  sent: [],
+  notSent: [],
+  reply: null,
+  others: [],
 };
 
 export function readExpectations(root: YamlEntry): Expectations {

@@ -7,7 +7,6 @@
  */
 import type * as FastXml from 'fast-xml-parser';
 import type { Finding } from '../../base/engine-error.ts';
-import { interned } from '../../base/interned.ts';
 import { commonJs } from '../../base/load-package.ts';
 import type { PackageFile } from '../package-file.ts';
 import { xmlBounds } from './bounds.ts';
@@ -173,7 +172,7 @@ class TreeBuilder {
     // The default namespace is not that of attributes: Namespaces in XML 1.0 §6.2.
     const named = { name, namespace: prefix === '' ? '' : (prefixes.get(prefix) ?? ''), localName };
     const text = decodeAttribute(String(value));
-    return { value: interned(this.#isCollapsed(element, named) ? collapsed(text) : text), ...named };
+    return { value: this.#isCollapsed(element, named) ? collapsed(text) : text, ...named };
   }
 }
 

@@ -9,7 +9,6 @@
 import { isMap, isScalar, isSeq } from 'yaml';
 import type { ParsedNode, Scalar, YAMLMap } from 'yaml';
 import type { Finding, Place } from '../../base/engine-error.ts';
-import { interned } from '../../base/interned.ts';
 import { nearest } from '../../base/nearest.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../feel.ts';
@@ -171,7 +170,7 @@ export class YamlEntry {
 
   text(key: string): string | undefined {
     return this.#typed(key, 'text (in quotes when it looks like a number)', (value) =>
-      typeof value === 'string' ? interned(value) : undefined,
+      typeof value === 'string' ? value : undefined,
     );
   }
 

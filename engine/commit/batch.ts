@@ -23,7 +23,7 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 import { applyTurns, type Applied, type ReadyTurn } from './apply/apply.ts';
 import type { LargeValues } from './read/large-values.ts';
-import { knownOf, reachOf, type Known } from './read/read-set.ts';
+import { knownOf, readSetOf, type Known } from './read/read-set.ts';
 import {
   BatchState,
   lockSettlements,
@@ -31,8 +31,8 @@ import {
   type LoadModel,
   type LockedSettlements,
 } from './read/read.ts';
-import type { RememberedRows } from './read/row-cache.ts';
-import { afterTurn, TurnSorting, type PlanCompletion } from './triage.ts';
+import type { RowCache } from './read/row-cache.ts';
+import { afterTurn, Triage, type PlanCompletion } from './triage.ts';
 import type { OutboxRowOf } from './write/outbox-row.ts';
 import type { DirectSinks } from './write/outgoing.ts';
 import { WriteConflict } from './write/write-conflict.ts';
@@ -69,7 +69,7 @@ export interface BatchOptions {
   readonly keepsHistory: boolean;
   readonly maxAuditBytes: number;
   readonly largeValues: LargeValues;
-  readonly remembered: RememberedRows;
+  readonly remembered: RowCache;
   readonly maxDeadLetters: number;
   readonly costLimits: CostLimits;
   readonly graceMs: number;
@@ -230,7 +230,7 @@ async function carry(
   const tasks = [...locked.tasks.values()];
   await state.lock(tasks.map((task) => task.instanceId));
   await state.loadModels(tasks.map((task) => task.deploymentId));
-  const sorting = new TurnSorting(turns, locked, options.planCompletion);
+  const sorting = new Triage(turns, locked, options.planCompletion);
   // Only what is never remembered is sorted by the time: start timers, and results that no call waits for.
   const ready = sorting.ready(state.time.readMs ?? NaN);
   const applied = await applyUnderLocks(ready, state);
@@ -256,7 +256,7 @@ async function carry(
 
 /** Applies, looks up what turned out to be missing, and applies again until nothing is. */
 async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): Promise<Applied> {
-  const { instanceIds, aliasKeys, deploymentIds, migrationTargetIds, parts } = reachOf(ready);
+  const { instanceIds, aliasKeys, deploymentIds, migrationTargetIds, parts } = readSetOf(ready);
   if (aliasKeys.length > 0) instanceIds.push(...(await state.readAliases(aliasKeys)));
   await state.lock(instanceIds);
   await state.loadModels(deploymentIds);

@@ -1,5 +1,5 @@
 /**
- * The verdict on a worker's completion, under the task's row lock. Source: protocol §3.
+ * The verdict on a worker's completion, under the task's row lock. See docs/external-tasks.md.
  *
  * C1 A stale worker never gets an answer that it could take for success.
  * C2 `ACCEPTED` is said only for the result, or BPMN error, that the instance received; its repetition under the same

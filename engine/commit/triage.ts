@@ -51,7 +51,7 @@ export type PlanCompletion = (
 ) => CompletionPlan;
 
 /** Sorts the turns by whether their settlement holds, and turns results into answers and settled rows. */
-export class TurnSorting {
+export class Triage {
   readonly #turns: readonly TurnRequest[];
   readonly #locked: LockedSettlements;
   readonly #planCompletionOf: PlanCompletion;

@@ -16,8 +16,8 @@ import type { Log } from '../telemetry/observe.ts';
 import type { DeploymentRegistry } from './registry.ts';
 import { startTriggersOf } from './start-points.ts';
 
-/** Rung when the set of live deployments changed. */
-export const deploymentsDoorbell = 'sutra_deployments';
+/** Notified when the set of live deployments changed. */
+export const DEPLOYMENTS_CHANGED = 'sutra_deployments';
 
 export interface DeployerOptions {
   readonly database: Database;
@@ -85,7 +85,7 @@ export class Deployer {
   async #published(): Promise<void> {
     await this.#options.registry.sync();
     try {
-      await this.#options.database.notify(deploymentsDoorbell, '');
+      await this.#options.database.notify(DEPLOYMENTS_CHANGED, '');
     } catch (error) {
       // Only a hint: the other replicas poll.
       this.#options.log.warn('doorbell-failed', {

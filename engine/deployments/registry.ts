@@ -1,7 +1,7 @@
 /**
  * The live deployments as this replica knows them: compiled models and the routing table.
  *
- * G1 The database is the truth; a replica follows by polling, and sooner by a doorbell.
+ * G1 The database is the truth; a replica follows by polling, and sooner by a notification.
  * G2 Listeners get the whole new set after each change, never a part of it.
  * G3 A turn of an instance whose deployment is not known here yet loads it on demand.
  * G4 A replica that has not heard yet that a deployment drains may start an instance on it. So a deployment is
@@ -136,8 +136,8 @@ export class DeploymentRegistry implements Service {
     return this.#syncing;
   }
 
-  /** The doorbell: another replica changed the set. */
-  ring(): void {
+  /** The notification: another replica changed the set. */
+  notify(): void {
     if (!this.#isStopped) this.sync().catch((error: unknown) => this.#logFailure(error));
   }
 

@@ -115,7 +115,7 @@ export function sameStart(
   return { ...addressOf(deployment, processId), startEventId, trigger: found.point.trigger };
 }
 
-export interface ProcessWish {
+export interface ProcessRequest {
   readonly processId: string;
   /** Null: whatever there is, if there is only one. */
   readonly tenant: string | null;
@@ -126,8 +126,11 @@ export interface ProcessWish {
  * The process of that id in an active deployment.
  * @throws EngineError SUTRA.PROCESS.NOT_FOUND, SUTRA.PROCESS.AMBIGUOUS, SUTRA.PROCESS.NO_START
  */
-export function processToStart(deployments: readonly LiveDeployment[], wish: ProcessWish): ProcessAddress {
-  const { processId, tenant, module } = wish;
+export function processToStart(
+  deployments: readonly LiveDeployment[],
+  request: ProcessRequest,
+): ProcessAddress {
+  const { processId, tenant, module } = request;
   const found = active(deployments).filter(
     ({ model }) =>
       model.processes.has(processId) &&

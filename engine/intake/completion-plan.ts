@@ -1,6 +1,6 @@
 /**
  * Where a worker's result goes, decided under the task's lock: to the call that waits for it, or, for a
- * task that came from a send, wherever a message on that channel goes. Source: protocol §3, §8.
+ * task that came from a send, wherever a message on that channel goes. See docs/external-tasks.md.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
@@ -85,7 +85,8 @@ function callErrorOf(
   return {
     kind: 'callError',
     key: task.idempotencyKey,
-    ...{ code, message },
+    code,
+    message,
     variables: variables === null ? {} : decodeVariables(variables),
   };
 }

@@ -150,7 +150,10 @@ export class DeadLetters {
     const { tenant, module, channel, headers } = letter;
     if (letter.kind !== 'message' || channel === null) return this.#startOf(letter);
     return this.#options.requestOf({
-      ...{ tenant, module, channel, headers },
+      tenant,
+      module,
+      channel,
+      headers,
       contentType: correction?.contentType ?? letter.contentType,
       body: correction?.body ?? letter.body,
     });
@@ -178,8 +181,11 @@ export class DeadLetters {
     const signal = signalName === null ? {} : { signal: parseWithValues(body.toString('utf8')) as Value };
     const target = startTarget(start, startOf(start.startEventId, { trigger: start.trigger, ...signal }));
     return {
-      ...{ shardKey: target.instanceId, dedup: null, settles: null },
-      ...{ targets: [target], isBroadcast: false },
+      shardKey: target.instanceId,
+      dedup: null,
+      settles: null,
+      targets: [target],
+      isBroadcast: false,
     };
   }
 

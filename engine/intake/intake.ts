@@ -1,6 +1,6 @@
 /**
  * The inbound path: one door for messages, completions, timers, looped-back deliveries and operators'
- * commands. Source: protocol §8.
+ * commands. See docs/packages.md.
  *
  * N1 Everything that changes an instance is a turn of the queue; nothing else writes one.
  * N2 A refused message leaves nothing behind but a dead letter, if its channel keeps them; a duplicate runs nothing
@@ -14,7 +14,7 @@ import { dedupKeyOf, withKey } from '../codec/dedup.ts';
 import { PayloadValidator } from '../codec/validate.ts';
 import { runBatch } from '../commit/batch.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
-import { RememberedRows } from '../commit/read/row-cache.ts';
+import { RowCache } from '../commit/read/row-cache.ts';
 import { outboxRows } from '../commit/write/outbox-row.ts';
 import type { DirectSinks } from '../commit/write/outgoing.ts';
 import type { Written } from '../commit/write/write.ts';
@@ -106,7 +106,7 @@ export class Intake
   readonly #queue: TurnQueue;
   readonly #watch: InstanceWatch;
   readonly #validator = new PayloadValidator();
-  readonly #remembered = new RememberedRows();
+  readonly #remembered = new RowCache();
 
   constructor(options: IntakeOptions) {
     this.#options = options;
@@ -154,7 +154,10 @@ export class Intake
       live: () => deployments.live(),
       budget: () => this.#budget(),
       maxCount: settings.deadLetter.maxCount,
-      ...{ database, submit, meter, log },
+      database,
+      submit,
+      meter,
+      log,
     });
     options.meter.gauge('sutra_turns_in_flight', () => this.#queue.inFlight);
     options.meter.gauge('sutra_messages_wait_seconds', () => this.#queue.newWaitMs / 1000);
@@ -199,13 +202,21 @@ export class Intake
     const message = withKey(this.#decode(route, delivery), null);
     const answer = await this.#queue.submit({
       shardKey: instanceId,
-      ...{ dedup: null, settles: null, isBroadcast: false },
+      dedup: null,
+      settles: null,
+      isBroadcast: false,
       targets: [
         {
-          ...{ kind: 'instance', instanceId, scope: { tenant, module } },
+          kind: 'instance',
+          instanceId,
+          scope: { tenant, module },
           stimulus: {
-            ...{ kind: 'message', channel: channel.name, key: null, aliases: [] },
-            ...{ isAddressed: true, message },
+            kind: 'message',
+            channel: channel.name,
+            key: null,
+            aliases: [],
+            isAddressed: true,
+            message,
           },
         },
       ],

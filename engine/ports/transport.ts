@@ -37,7 +37,7 @@ export type DeliveryResult =
       readonly headers: Readonly<Record<string, string>>;
       readonly body: Uint8Array;
     }
-  /** Not delivered: back off and dial again. `retryAfterMs` is the peer's own wish. */
+  /** Not delivered: back off and dial again. `retryAfterMs` is what the remote service asked for. */
   | { readonly kind: 'retry'; readonly error: string; readonly retryAfterMs: number | null }
   /** The peer will never take it: poison at once. */
   | { readonly kind: 'refused'; readonly error: string };

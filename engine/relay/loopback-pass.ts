@@ -9,7 +9,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Delivery } from '../ports/transport.ts';
-import { SetAside } from '../scheduler/cooldown.ts';
+import { Cooldown } from '../scheduler/cooldown.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { peekDeliveries } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
@@ -23,11 +23,11 @@ const ASIDE_CAPACITY = 2_000;
 
 export class LoopbackPass implements DeliveryPass {
   readonly #options: DeliveryPassOptions;
-  readonly #aside: SetAside;
+  readonly #aside: Cooldown;
 
   constructor(options: DeliveryPassOptions) {
     this.#options = options;
-    this.#aside = new SetAside(ASIDE_BACKOFF, ASIDE_CAPACITY, options.random);
+    this.#aside = new Cooldown(ASIDE_BACKOFF, ASIDE_CAPACITY, options.random);
   }
 
   async run(): Promise<number | null> {

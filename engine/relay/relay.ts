@@ -2,7 +2,7 @@
  * The outbox relay: takes committed outbox rows to the sinks of their transports. Every replica runs one;
  * they share the work by row locks alone.
  *
- * It is woken by a commit in this process (`wake`), by another replica's doorbell (`ring`), by the next due
+ * It is woken by a commit in this process (`wake`), by another replica's notification (`notify`), by the next due
  * time, and by its tick. Only the tick is needed for correctness; the others make it prompt.
  *
  * L1 One loop for each transport: a transport that is slow or broken holds up no other.
@@ -88,7 +88,7 @@ export class Relay implements Service {
   }
 
   /** Another replica says that it wrote outbox rows. */
-  ring(): void {
+  notify(): void {
     this.#tick.wake();
   }
 

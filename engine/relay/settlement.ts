@@ -71,7 +71,7 @@ export class Settlement {
 
   /**
    * The attempt failed: put off or, at the attempt ceiling, poisoned (E1). `wishMs` is the receiver's own
-   * wish; it lengthens the delay, up to the longest backoff: a receiver cannot put a delivery off for ever.
+   * request; it lengthens the delay, up to the longest backoff: a receiver cannot put a delivery off for ever.
    * Answers the delay, or null when there will be no other attempt.
    */
   async failed(delivery: Delivery, error: string, wishMs: number | null): Promise<number | null> {

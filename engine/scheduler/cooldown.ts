@@ -16,7 +16,7 @@ interface Entry {
   isAway: boolean;
 }
 
-export class SetAside {
+export class Cooldown {
   readonly #backoff: BackoffSettings;
   readonly #capacity: number;
   readonly #random: () => number;

@@ -16,7 +16,7 @@ import { performance } from 'node:perf_hooks';
 import type { Service } from '../ports/service.ts';
 import type { SettledTurn } from '../turns/ports.ts';
 import { backoffDelayMs } from './backoff.ts';
-import { SetAside } from './cooldown.ts';
+import { Cooldown } from './cooldown.ts';
 import { refusalKind } from './refusal.ts';
 import { WakeLoop } from './wake-loop.ts';
 
@@ -77,8 +77,8 @@ export class DueLoop<Row> implements Service {
   readonly #random: () => number;
   readonly #maxSleepMs: number;
   readonly #loop: WakeLoop;
-  readonly #busy: SetAside;
-  readonly #failed: SetAside;
+  readonly #busy: Cooldown;
+  readonly #failed: Cooldown;
   /** The database's clock when it was last asked, and this machine's monotonic clock after the answer. */
   #anchor: { readonly databaseMs: number; readonly localMs: number } | null = null;
   #heldLooks = 0;
@@ -87,8 +87,8 @@ export class DueLoop<Row> implements Service {
     this.#work = work;
     this.#random = options.random ?? Math.random;
     this.#maxSleepMs = options.maxSleepMs ?? MAX_SLEEP_MS;
-    this.#busy = new SetAside(BUSY_BACKOFF, ASIDE_CAPACITY, this.#random);
-    this.#failed = new SetAside(FAILED_BACKOFF, ASIDE_CAPACITY, this.#random);
+    this.#busy = new Cooldown(BUSY_BACKOFF, ASIDE_CAPACITY, this.#random);
+    this.#failed = new Cooldown(FAILED_BACKOFF, ASIDE_CAPACITY, this.#random);
     this.#loop = new WakeLoop({
       pass: () => this.#pass(),
       onFailure: (error, failures, delayMs) => work.passFailed(error, failures, Math.round(delayMs)),

@@ -8,8 +8,8 @@ import type { SignalPort } from '../turns/ports.ts';
  * event. How it shares them with other replicas, sleeps and recovers: see `engine/scheduler/due-loop.ts`.
  * BPMN 2.0.2 §10.5.5, signal events; §13.5.4.
  *
- * It is woken by the commit that threw; its longest sleep is for what a replica threw that died since. No doorbell
- * is rung: the replica that threw is awake already, and the others could only contend with it.
+ * It is woken by the commit that threw; its longest sleep is for what a replica threw that died since. No notification
+ * is sent: the replica that threw is awake already, and the others could only contend with it.
  *
  * D1 An instance gets its signals in the order in which they were thrown, as far as no turn has to be repeated.
  * D2 One that no longer waits, or has ended, is no failure: the delivery goes, and that is all.

@@ -11,17 +11,17 @@ import type { StartTimerPort } from '../turns/ports.ts';
 import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
 import { errorLabel } from './refusal.ts';
 
-export interface StartClockOptions extends DueLoopOptions {
+export interface StartTimerLoopOptions extends DueLoopOptions {
   readonly database: StatementRunner;
   readonly starts: StartTimerPort;
   readonly meter: Meter;
   readonly log: Log;
 }
 
-export class StartClock implements Service {
+export class StartTimerLoop implements Service {
   readonly #loop: DueLoop<DueStartTimer>;
 
-  constructor(options: StartClockOptions) {
+  constructor(options: StartTimerLoopOptions) {
     const { database, starts, meter, log } = options;
     this.#loop = new DueLoop<DueStartTimer>(
       {

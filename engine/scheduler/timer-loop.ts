@@ -10,17 +10,17 @@ import type { TimerPort } from '../turns/ports.ts';
 import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
 import { errorLabel } from './refusal.ts';
 
-export interface ClockOptions extends DueLoopOptions {
+export interface TimerLoopOptions extends DueLoopOptions {
   readonly database: StatementRunner;
   readonly timers: TimerPort;
   readonly meter: Meter;
   readonly log: Log;
 }
 
-export class Clock implements Service {
+export class TimerLoop implements Service {
   readonly #loop: DueLoop<DueTimer>;
 
-  constructor(options: ClockOptions) {
+  constructor(options: TimerLoopOptions) {
     const { database, timers, meter, log } = options;
     this.#loop = new DueLoop<DueTimer>(
       {

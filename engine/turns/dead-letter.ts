@@ -43,8 +43,18 @@ export function messageLetter(
 ): DeadLetterWrite {
   const { tenant, module, channel } = route;
   return {
-    ...{ id: newId(), kind: 'message', tenant, module, channel: channel.name, messageKey },
-    ...{ signalName: null, start: null, headers, contentType, body, ...reasonOf(error) },
+    id: newId(),
+    kind: 'message',
+    tenant,
+    module,
+    channel: channel.name,
+    messageKey,
+    signalName: null,
+    start: null,
+    headers,
+    contentType,
+    body,
+    ...reasonOf(error),
   };
 }
 
@@ -58,10 +68,18 @@ export function startLetter(
   const { tenant, module, deploymentId, processId, startEventId, trigger } = start;
   const { name, payload } = 'payload' in start ? start : { name: null, payload: '' };
   return {
-    ...{ id: newId(), kind: settles.kind === 'signal' ? 'signal' : 'timer', tenant, module },
-    ...{ channel: null, messageKey: null, signalName: name },
+    id: newId(),
+    kind: settles.kind === 'signal' ? 'signal' : 'timer',
+    tenant,
+    module,
+    channel: null,
+    messageKey: null,
+    signalName: name,
     start: { deploymentId, processId, startEventId, trigger },
-    ...{ headers: {}, contentType: null, body: Buffer.from(payload, 'utf8'), ...reasonOf(error) },
+    headers: {},
+    contentType: null,
+    body: Buffer.from(payload, 'utf8'),
+    ...reasonOf(error),
   };
 }
 

@@ -6,7 +6,7 @@
  */
 const memoryMs = 1_000;
 
-export class LeavingRate {
+export class DrainRate {
   #turns = 0;
   #ms = 0;
   /** When turns were taken and others stayed behind; null: none stayed. */

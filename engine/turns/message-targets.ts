@@ -1,5 +1,5 @@
 /**
- * Where a message goes. Source: protocol §8.
+ * Where a message goes. See docs/packages.md.
  *
  * First the starts of the active deployment, by message type; else the waits on the channel, by the implicit
  * key that the message echoes, then by aliases. Whether an instance really waits is only known under its lock:

@@ -16,7 +16,7 @@
  * whose key is in no batch stands in the line `freed` of that turn's kind; a turn that is not aside is in `arrived`.
  */
 
-import { LeavingRate } from './drain-rate.ts';
+import { DrainRate } from './drain-rate.ts';
 
 export interface WaitingTurn {
   readonly shardKey: string;
@@ -96,7 +96,7 @@ export class WaitingTurns<Turn extends WaitingTurn> {
   readonly #lanes = new Map<string, Lane<Turn>>();
   readonly #continuing: Lines<Turn> = { arrived: new Line(), freed: new Line(), count: 0 };
   readonly #new: Lines<Turn> = { arrived: new Line(), freed: new Line(), count: 0 };
-  readonly #newRate = new LeavingRate();
+  readonly #newRate = new DrainRate();
   #continuedAt = -Infinity;
 
   get count(): number {

@@ -69,7 +69,10 @@ export class AnswerBook {
   evaluate(expression: CompiledExpression, asked: AskedFor): Value {
     const { headers, attempt, elementId } = asked;
     const seen: Readonly<Record<string, Value>> = {
-      ...{ body: contentOf(asked.contentType, asked.body), headers, attempt, element: elementId },
+      body: contentOf(asked.contentType, asked.body),
+      headers,
+      attempt,
+      element: elementId,
     };
     return expression.evaluate(
       (name) => (Object.hasOwn(seen, name) ? seen[name] : undefined),

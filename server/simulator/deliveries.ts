@@ -75,7 +75,10 @@ export class Deliveries {
     const random = (): number => 1;
     const observed = { meter: silentMeter, log: silentLog };
     const options: DeliveryPassOptions = {
-      ...{ transport, runner, loopback, random },
+      transport,
+      runner,
+      loopback,
+      random,
       settlement: new Settlement({ transport, runner, retry: settings.retry, loopback, random, ...observed }),
       isStopping: () => false,
       wake: () => {},

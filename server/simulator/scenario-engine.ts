@@ -52,11 +52,19 @@ export class ScenarioEngine {
     this.registry = this.#createRegistry();
     const observed = { meter: silentMeter, log: silentLog };
     this.intake = new Intake({
-      ...{ database, deployments: this.registry, settings, committed: () => {}, nowMs },
+      database,
+      deployments: this.registry,
+      settings,
+      committed: () => {},
+      nowMs,
       ...observed,
     });
     this.pull = createPullTransport({
-      ...{ database, settings, completions: this.intake, writeJson: toPlainJson, replicaId: 'scenario' },
+      database,
+      settings,
+      completions: this.intake,
+      writeJson: toPlainJson,
+      replicaId: 'scenario',
       ...observed,
     });
     this.http = createHttpTransport({
@@ -76,7 +84,7 @@ export class ScenarioEngine {
 
   async stop(): Promise<void> {
     await this.intake.stop();
-    await this.pull.desk.stop();
+    await this.pull.dispatcher.stop();
     await this.registry.stop();
   }
 

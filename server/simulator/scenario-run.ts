@@ -76,10 +76,15 @@ export class ScenarioRun {
       maxHoldMs: settings.http.maxHoldMs,
     });
     this.#engine = new ScenarioEngine({
-      ...{ database, settings, nowMs, model },
+      database,
+      settings,
+      nowMs,
+      model,
       inbound: (engine) => this.#sender.before(engine),
       fetch: scriptedPeers({
-        ...{ book, report, deliveryOf: (key) => this.#deliveries.byKey(key) },
+        book,
+        report,
+        deliveryOf: (key) => this.#deliveries.byKey(key),
         broke: (error) => this.#faults.push(error),
       }),
     });
@@ -129,8 +134,8 @@ export class ScenarioRun {
         return this.#send(step);
       case 'start':
         return this.#attempt(step, `the start of ${step.process}`, async () => {
-          const wish = { processId: step.process, tenant: null, module: null };
-          const process = processToStart(this.#engine.registry.live(), wish);
+          const request = { processId: step.process, tenant: null, module: null };
+          const process = processToStart(this.#engine.registry.live(), request);
           await this.#engine.intake.starts.startProcess(process, step.variables, null);
         });
       case 'signal':
@@ -198,8 +203,12 @@ export class ScenarioRun {
       channel?.transport === 'http' ? await this.#sender.send(channel, step, this.#clock.nowMs) : null;
     if (sent !== null) return sent;
     const outcome = await this.#engine.intake.deliver({
-      ...{ tenant: identity.tenant, module: identity.module, channel: step.channel },
-      ...{ headers: step.headers, contentType: step.contentType, body: step.body },
+      tenant: identity.tenant,
+      module: identity.module,
+      channel: step.channel,
+      headers: step.headers,
+      contentType: step.contentType,
+      body: step.body,
     });
     return { outcome, reply: null };
   }

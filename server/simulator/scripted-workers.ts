@@ -141,7 +141,8 @@ export class ScriptedWorkers {
       return;
     }
     await this.#options.pull.fail(taskId, {
-      ...{ ...proof, errorMessage: message },
+      ...proof,
+      errorMessage: message,
       ...(retries === null ? {} : { retries }),
       ...(retryAfter === null ? {} : { retryTimeout: retryAfter }),
     });

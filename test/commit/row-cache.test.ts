@@ -6,7 +6,7 @@ import {
   MAX_SNAPSHOT_CHARACTERS,
   MAX_TASKS,
   PAUSE_MS,
-  RememberedRows,
+  RowCache,
 } from '../../engine/commit/read/row-cache.ts';
 import type { HandedTask } from '../../engine/ports/task-completion.ts';
 import type { Settlement, TaskSettlement } from '../../engine/turns/turn.ts';
@@ -21,10 +21,10 @@ const completion = (n: number): TaskSettlement => ({
 
 describe('remembered rows', () => {
   let nowMs: number;
-  let rows: RememberedRows;
+  let rows: RowCache;
   beforeEach(() => {
     nowMs = 0;
-    rows = new RememberedRows(() => nowMs);
+    rows = new RowCache(() => nowMs);
   });
 
   function hand(n: number, changes: Partial<HandedTask> = {}, snapshot = '{}'): void {

@@ -14,7 +14,7 @@ for (const target of postgresqlOnly()) {
     let second: TestEngine;
     before(async () => {
       store = await target.create();
-      // The first one hears of changes by the doorbell only: nobody waits half an hour for its poll.
+      // The first one hears of changes by the notification only: nobody waits half an hour for its poll.
       first = await TestEngine.start({
         database: await store.open(),
         env: { SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT30M' },
@@ -44,7 +44,7 @@ for (const target of postgresqlOnly()) {
       }
     });
 
-    it('reach a replica that heard no doorbell with its next poll', async () => {
+    it('reach a replica that heard no notification with its next poll', async () => {
       const files = Object.entries(orderPackage({ version: '1.0.0', path: 'polled', module: 'polled' }));
       const { model } = compilePackage(files.map(([path, text]) => ({ path, content: Buffer.from(text) })));
       assert.ok(model !== null);
@@ -69,7 +69,7 @@ for (const target of postgresqlOnly()) {
     it('run an instance at the replica that does not have its version yet', async () => {
       const id = await second.deploy(orderPackage({ version: '1.0.0', path: 'spread', module: 'spread' }));
       const instanceId = await sendOrder(second, 'spread', 'spread');
-      // Whether or not the doorbell has rung by now: a command loads what it needs.
+      // Whether or not the notification has come by now: a command loads what it needs.
       const cancelled = await first.post(`/sutra/instances/${instanceId}/cancel`, {});
       assert.equal(cancelled.body.status, 'terminated', JSON.stringify(cancelled.body));
       assert.equal((await first.instance(instanceId)).deploymentId, id);

@@ -107,7 +107,7 @@ for (const target of testDatabases()) {
       assert.equal(stored?.state, 'poisoned');
       assert.equal(stored.attempts, 3);
       await makeDue(database);
-      relay.ring();
+      relay.notify();
       relay.wake(net);
       await relay.stop();
       assert.equal(network.dials.length, 3);
@@ -287,7 +287,7 @@ for (const target of testDatabases()) {
       const second = await started();
       assert.equal(network.dials.length, 1);
       await makeDue(database);
-      second.relay.ring();
+      second.relay.notify();
       await second.runner.signal.until(isEmpty);
       assert.deepEqual(
         network.dials.map((delivery) => [delivery.attempt, delivery.idempotencyKey]),
@@ -315,7 +315,7 @@ for (const target of testDatabases()) {
       runner.failing.add('delete_outbox_rows');
       await relay.start();
       await network.signal.until(() => network.dials.length === 1);
-      const lookAgain = setInterval(() => relay.ring(), 20);
+      const lookAgain = setInterval(() => relay.notify(), 20);
       await network.signal.until(() => network.dials.length === 2);
       runner.failing.clear();
       await runner.signal.until(isEmpty);

@@ -88,11 +88,11 @@ for (const target of testDatabases()) {
       await sink.signal.until(() => sink.told.length === 1);
     });
 
-    test(`a doorbell wakes only the transports that have rows (${target.name})`, async () => {
+    test(`a notification wakes only the transports that have rows (${target.name})`, async () => {
       const other = new ParkingSink();
       const { relay } = await started(database, [transport('parking', sink), transport('idle', other)]);
       await insertRows(database, 1, { transport: 'parking' });
-      relay.ring();
+      relay.notify();
       await sink.signal.until(() => sink.told.length === 1);
       assert.equal(other.limits.length, 0);
     });
@@ -143,10 +143,10 @@ for (const target of testDatabases()) {
       const before = runner.names.length;
       const startedAt = performance.now();
       relay.wake(parking);
-      relay.ring();
+      relay.notify();
       await runner.signal.until(() => {
         for (let index = 0; index < 200; index += 1) relay.wake(parking);
-        relay.ring();
+        relay.notify();
         return runner.names.length >= before + 6;
       });
       // Two loops, each with two growing delays between its three failures.
@@ -193,7 +193,7 @@ for (const target of testDatabases()) {
       await Promise.all([relay.stop(), relay.stop()]);
       const after = runner.names.length;
       relay.wake(parking);
-      relay.ring();
+      relay.notify();
       await new Promise((resolve) => {
         setImmediate(resolve);
       });

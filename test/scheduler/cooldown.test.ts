@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SetAside } from '../../engine/scheduler/cooldown.ts';
+import { Cooldown } from '../../engine/scheduler/cooldown.ts';
 
 const backoff = { baseDelayMs: 20, maxDelayMs: 1_000, jitter: false };
 
 function withClock(capacity = 100) {
   const clock = { nowMs: 0 };
-  const aside = new SetAside(
+  const aside = new Cooldown(
     backoff,
     capacity,
     () => 0,

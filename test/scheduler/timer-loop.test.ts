@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, beforeEach, describe, test } from 'node:test';
 import { EngineError } from '../../base/engine-error.ts';
-import { Clock } from '../../engine/scheduler/timer-loop.ts';
-import type { ClockOptions } from '../../engine/scheduler/timer-loop.ts';
+import { TimerLoop } from '../../engine/scheduler/timer-loop.ts';
+import type { TimerLoopOptions } from '../../engine/scheduler/timer-loop.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import {
   deleteTimers,
@@ -66,7 +66,7 @@ for (const target of testDatabases()) {
     let database: Database;
     let nowMs: number;
     let port: LockingPort;
-    const clocks: Clock[] = [];
+    const clocks: TimerLoop[] = [];
     before(async () => {
       database = await target.open();
     });
@@ -81,9 +81,9 @@ for (const target of testDatabases()) {
       await database.close();
     });
 
-    function clockOver(changes: Partial<ClockOptions> = {}) {
+    function clockOver(changes: Partial<TimerLoopOptions> = {}) {
       const runner = new WatchedRunner(database);
-      const clock = new Clock({
+      const clock = new TimerLoop({
         database: runner,
         timers: port,
         meter: silentMeter,

@@ -15,7 +15,7 @@ import type { HttpServer, HttpTimeouts } from '../../server/api/http/http-server
 import { openApiDocument } from '../../server/api/http/openapi.ts';
 import type { Route } from '../../server/api/http/route.ts';
 import { allRoutes } from '../../server/api/rest/all-routes.ts';
-import type { ServerDeps } from '../../server/api/rest/services.ts';
+import type { Services } from '../../server/api/rest/services.ts';
 import { createHttpServer } from '../../server/create-http-server.ts';
 
 export const testSettings: Settings = {
@@ -79,7 +79,7 @@ export const databaseOf = (run: Database['run']): Database => ({
 
 const noDatabase = databaseOf(() => Promise.reject(new Error('this test has no database')));
 
-export const noInstanceCommands: ServerDeps['instances'] = {
+export const noInstanceCommands: Services['instances'] = {
   cancel: () => Promise.reject(unexpected('cancel')),
   retry: () => Promise.reject(unexpected('retry')),
   completeUserTask: () => Promise.reject(unexpected('completeUserTask')),
@@ -92,7 +92,7 @@ export const noInstanceCommands: ServerDeps['instances'] = {
   previewMigration: () => Promise.reject(unexpected('previewMigration')),
 };
 
-export function testDeps(overrides: Partial<ServerDeps> = {}): ServerDeps {
+export function testDeps(overrides: Partial<Services> = {}): Services {
   return {
     settings: testSettings,
     database: noDatabase,
@@ -151,7 +151,7 @@ export interface TestServer {
 }
 
 export async function startTestServer(
-  overrides: Partial<ServerDeps> = {},
+  overrides: Partial<Services> = {},
   timeouts: Partial<HttpTimeouts> = {},
 ): Promise<TestServer> {
   const deps = testDeps(overrides);

@@ -6,7 +6,6 @@
  *    looked up. Nothing but speed depends on that.
  * L2 Memory is bounded, for any name can be asked for: when the lists have `MAX_NAMES`, all are forgotten.
  */
-import { interned } from '../../../base/interned.ts';
 
 /** A guess: the lists of some thousand kinds of workers. */
 export const MAX_NAMES = 16_384;
@@ -31,7 +30,7 @@ export class ChannelLists {
       this.#lists.clear();
       this.#nameCount = 0;
     }
-    const channels = [...new Set(names)].map(interned);
+    const channels = [...new Set(names)];
     const list = { channels, key: `${channels.toSorted().join('\0')}\0` };
     this.#lists.set(text, list);
     this.#nameCount += names.length;

@@ -8,14 +8,14 @@
  *
  * D1 First come, first served per channel: wakes take the oldest idle fetch, and a claim deals to the
  *    oldest first.
- * D2 A park of k tasks wakes at most k fetches here; what nobody here waits for is rung on to the others. A ring of several
+ * D2 A park of k tasks wakes at most k fetches here; what nobody here waits for is passed on to the others. A notification of several
  *    tasks wakes more (`withThoseBehind`).
  * D3 One claim is under way at a time; what comes due meanwhile is claimed together in the next.
  * D4 No wake is lost. It stands until a fetch is claimed for; a claim that left tasks behind wakes
  *    further fetches; a woken fetch that goes away before its claim hands its wakes back.
  * D5 Nothing is locked for a fetch that has gone. One that goes during its claim has its locks released.
  * D6 A fetch for which a turn is about to park a task (`hand-off.ts`) is `claiming` until that turn's commit has ended.
- * D7 Every fetch is answered: with tasks, with none when its time is up or the desk stops, or with the
+ * D7 Every fetch is answered: with tasks, with none when its time is up or the dispatcher stops, or with the
  *    claim's error. A failed claim fails its own fetches only.
  */
 import { setImmediate } from 'node:timers';
@@ -36,14 +36,14 @@ import type { ClaimOptions, ClaimOutcome } from './claim-rounds.ts';
 import { EmptyChannels } from './empty-channels.ts';
 import { LiveChannels } from './live-channels.ts';
 import { startLongTimer } from './long-timer.ts';
-import { Doorbell } from './notifier.ts';
+import { TaskNotifier } from './notifier.ts';
 import { waitLengthMs } from './wait-length.ts';
 import { WaitingFetches } from './waiting-fetches.ts';
 import type { FetchState, WaitingFetch } from './waiting-fetches.ts';
-import { TICK_MS, WakeClock } from './wake-timer.ts';
+import { TICK_MS, WakeTimer } from './wake-timer.ts';
 import { Wakes } from './wakes.ts';
 
-export interface FetchDeskOptions {
+export interface TaskDispatcherOptions {
   readonly database: Database;
   readonly defaultLockDurationMs: number;
   /** Null: a task is handed out however often its lock runs out. */
@@ -96,15 +96,15 @@ const CONTENTION_DELAY_MS = 50;
 const FIRST_LOOK_DELAY_MS = 50;
 
 /**
- * A ring of several tasks is of a burst that goes on while it travels. A claim for no more fetches than it says would leave tasks
+ * A notification of several tasks is of a burst that goes on while it travels. A claim for no more fetches than it says would leave tasks
  * behind, for a second claim. In `npm run bench:waiting` a claim found up to 2.5 times as many.
  */
 function withThoseBehind(counts: ReadonlyMap<string, number>): ReadonlyMap<string, number> {
   return new Map([...counts].map(([channel, count]) => [channel, count === 1 ? 1 : 2 * count + 8]));
 }
 
-export class FetchDesk implements Service {
-  readonly #options: FetchDeskOptions;
+export class TaskDispatcher implements Service {
+  readonly #options: TaskDispatcherOptions;
   readonly #claimOptions: ClaimOptions;
   readonly #live = new LiveChannels();
   readonly #lists = new ChannelLists();
@@ -112,15 +112,15 @@ export class FetchDesk implements Service {
   readonly #due = new Set<OpenFetch>();
   readonly #empty = new EmptyChannels();
   readonly #wakes = new Wakes();
-  readonly #clock: WakeClock;
-  readonly #doorbell: Doorbell;
+  readonly #clock: WakeTimer;
+  readonly #notifier: TaskNotifier;
   #sequence = 0;
   #working: Promise<void> | null = null;
   readonly #releasing = new Set<Promise<void>>();
   #fruitlessCount = 0;
   #isStopped = false;
 
-  constructor(options: FetchDeskOptions) {
+  constructor(options: TaskDispatcherOptions) {
     this.#options = options;
     const {
       database,
@@ -140,13 +140,13 @@ export class FetchDesk implements Service {
       maxAttempts,
       maxBodyBytes,
     };
-    this.#clock = new WakeClock({
+    this.#clock = new WakeTimer({
       look: () => this.#look(),
       hasIdleFetches: () => this.#waiting.size > 0,
       log,
       ...(tickMs === undefined ? {} : { tickMs }),
     });
-    this.#doorbell = new Doorbell({
+    this.#notifier = new TaskNotifier({
       database,
       replicaId,
       log,
@@ -157,7 +157,7 @@ export class FetchDesk implements Service {
 
   /** Listens to the other replicas. Fetching works before, and without, this. */
   start(): Promise<void> {
-    return this.#doorbell.start();
+    return this.#notifier.start();
   }
 
   /** Answers all waiting fetches with no tasks, after the claim that is under way. */
@@ -170,7 +170,7 @@ export class FetchDesk implements Service {
     }
     await this.#working;
     await Promise.all(this.#releasing);
-    await Promise.all([this.#clock.stop(), this.#doorbell.stop()]);
+    await Promise.all([this.#clock.stop(), this.#notifier.stop()]);
   }
 
   /** How many fetches wait. */
@@ -393,7 +393,7 @@ export class FetchDesk implements Service {
       this.#wakes.drop(channel);
       const surplus = Math.min(here, total - woken.length);
       if (surplus > 0) {
-        this.#doorbell.ring(channel, surplus);
+        this.#notifier.notify(channel, surplus);
       }
     }
     const batch = [...this.#due].sort((left, right) => left.sequence - right.sequence).slice(0, MAX_BATCH);

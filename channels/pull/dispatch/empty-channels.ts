@@ -4,7 +4,7 @@
  * And the claim for a worker of many channels asks only for the others.
  *
  * E1 Only an answer of the database makes a channel empty, and not if something was heard while it was asked.
- * E2 It holds for `FRESH_MS` from the question. So what nobody tells of (a lock that runs out, a lost ring) is not
+ * E2 It holds for `FRESH_MS` from the question. So what nobody tells of (a lock that runs out, a lost notification) is not
  *    overtaken by newer tasks for longer.
  * E3 Only channels of live deployments are kept.
  */

@@ -23,10 +23,10 @@ import {
   type LockedTask,
   type SlotOwner,
 } from './claim-plan.ts';
-import type { FetchDesk, OpenFetch } from './dispatcher.ts';
+import type { TaskDispatcher, OpenFetch } from './dispatcher.ts';
 
 export interface HandOffOptions {
-  readonly desk: Pick<FetchDesk, 'reserve' | 'handOver' | 'giveUp' | 'parked'>;
+  readonly dispatcher: Pick<TaskDispatcher, 'reserve' | 'handOver' | 'giveUp' | 'parked'>;
   readonly defaultLockDurationMs: number;
   readonly meter: Meter;
   /** Default: `MAX_BODY_BYTES` of the claim plan. */
@@ -49,7 +49,7 @@ export class HandOff {
 
   /** As `TransactionalSink.park`. */
   park(runner: StatementRunner, rows: readonly OutgoingRow[], failedInstances: ReadonlySet<string>): Parking {
-    const { desk, defaultLockDurationMs, meter } = this.#options;
+    const { dispatcher, defaultLockDurationMs, meter } = this.#options;
     const fetchable = rows.filter((row) => !failedInstances.has(row.instanceId));
     const deals = this.#deal(fetchable);
     const locks = rows.map((row) => newLock(row, deals.get(row.id)));
@@ -63,7 +63,7 @@ export class HandOff {
         if (isCommitted) {
           meter.add('sutra_outbox_delivered_total', rows.length, BY_PULL);
           this.#handOver(fetchable, deals, born);
-        } else desk.giveUp(fetchesOf(deals));
+        } else dispatcher.giveUp(fetchesOf(deals));
       },
     };
   }
@@ -72,7 +72,7 @@ export class HandOff {
     const deals = new Map<string, Deal>();
     const { maxBodyBytes = MAX_BODY_BYTES } = this.#options;
     for (const [channel, parked] of byChannel(mostUrgent(rows, maxBodyBytes))) {
-      const inTurn = [...this.#options.desk.reserve(channel, parked.length)];
+      const inTurn = [...this.#options.dispatcher.reserve(channel, parked.length)];
       const counts = new Map<OpenFetch, number>();
       for (const { id } of parked) {
         const fetch = inTurn.shift();
@@ -88,7 +88,7 @@ export class HandOff {
   }
 
   #handOver(rows: readonly OutgoingRow[], deals: Deals, born: readonly BornLocked[]): void {
-    const { desk, meter } = this.#options;
+    const { dispatcher, meter } = this.#options;
     const locks = new Map(born.map((lock) => [lock.id, lock]));
     const handed = new Map<OpenFetch, LockedTask[]>();
     const free = new Map<string, number>();
@@ -104,9 +104,9 @@ export class HandOff {
       tasks.push(bornTask(row, deal, lock));
     }
     if (born.length > 0) meter.add('sutra_fetch_tasks_total', born.length);
-    for (const [fetch, tasks] of handed) desk.handOver(fetch, tasks);
-    if (born.length < deals.size) desk.giveUp(fetchesOf(deals).filter((fetch) => !handed.has(fetch)));
-    desk.parked(free);
+    for (const [fetch, tasks] of handed) dispatcher.handOver(fetch, tasks);
+    if (born.length < deals.size) dispatcher.giveUp(fetchesOf(deals).filter((fetch) => !handed.has(fetch)));
+    dispatcher.parked(free);
   }
 }
 

@@ -3,10 +3,10 @@
  * waiting fetch at most one tick of the wake clock.
  *
  * B1 At most one notification is under way, and the next waits for `minIntervalMs`, and twice as long each time while they
- *    follow each other, up to `maxIntervalMs`; what is rung meanwhile is added up. The first after a pause leaves at
+ *    follow each other, up to `maxIntervalMs`; what is sent meanwhile is added up. The first after a pause leaves at
  *    once. PostgreSQL takes a global lock for each commit that notifies, and each one costs the others a claim.
  * B2 Never inside a transaction of the engine, and never waited for by one.
- * B3 A replica does not hear itself. What cannot be read as a ring is dropped: anyone may notify.
+ * B3 A replica does not hear itself. What cannot be read as a notification is dropped: anyone may notify.
  * B4 On the embedded database there is nobody else: nothing is sent.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
@@ -23,7 +23,7 @@ const MAX_INTERVAL_MS = 40;
 /** `Database.notify` takes 7,900; the rest is for what surrounds the counts. */
 const MAX_COUNTS_BYTES = 7_500;
 
-export interface DoorbellOptions {
+export interface TaskNotifierOptions {
   readonly database: Database;
   readonly replicaId: string;
   readonly heard: (counts: ReadonlyMap<string, number>) => void;
@@ -32,10 +32,10 @@ export interface DoorbellOptions {
   readonly maxIntervalMs?: number;
 }
 
-export class Doorbell implements Service {
-  readonly #options: DoorbellOptions;
+export class TaskNotifier implements Service {
+  readonly #options: TaskNotifierOptions;
   readonly #pending = new Map<string, number>();
-  /** Of its own rings, which are most under load, and long with many channels: they are not read. */
+  /** Of its own notifications, which are most under load, and long with many channels: they are not read. */
   readonly #ownBeginning: string;
   #timer: NodeJS.Timeout | null = null;
   #sending: Promise<void> | null = null;
@@ -43,7 +43,7 @@ export class Doorbell implements Service {
   #isOn = false;
   #intervalMs: number;
 
-  constructor(options: DoorbellOptions) {
+  constructor(options: TaskNotifierOptions) {
     this.#options = options;
     this.#ownBeginning = `{"replica":${JSON.stringify(options.replicaId)},"counts":`;
     this.#intervalMs = options.minIntervalMs ?? MIN_INTERVAL_MS;
@@ -71,7 +71,7 @@ export class Doorbell implements Service {
     await this.#sending;
   }
 
-  ring(channel: string, count: number): void {
+  notify(channel: string, count: number): void {
     if (!this.#isOn) {
       return;
     }

@@ -2,7 +2,7 @@
  * Looks, at the right moment, whether a task has become visible by the mere passing of time: an expired
  * lock, an elapsed retry. One timer, one statement, for all waiting fetches of a replica.
  *
- * C1 While fetches wait, the time between two looks is at most `tickMs`: the backstop for lost doorbells.
+ * C1 While fetches wait, the time between two looks is at most `tickMs`: the backstop for lost notifications.
  * C2 With nobody waiting there is no timer and no statement.
  * C3 Looks are at least `MIN_SPACING_MS` apart, whatever is expected; one is under way at a time.
  * C4 A failed look is repeated at the tick; the first failure in a row is logged.
@@ -19,7 +19,7 @@ const MIN_SPACING_MS = 10;
 /** A timer may fire a fraction of a millisecond early, and would then find nothing due. */
 const TIMER_SLACK_MS = 2;
 
-export interface WakeClockOptions {
+export interface WakeTimerOptions {
   /** One look. Answers in how many milliseconds the next task becomes visible, or null. */
   readonly look: () => Promise<number | null>;
   readonly hasIdleFetches: () => boolean;
@@ -27,8 +27,8 @@ export interface WakeClockOptions {
   readonly tickMs?: number;
 }
 
-export class WakeClock {
-  readonly #options: WakeClockOptions;
+export class WakeTimer {
+  readonly #options: WakeTimerOptions;
   readonly #tickMs: number;
   #timer: NodeJS.Timeout | null = null;
   #dueAt = Infinity;
@@ -39,7 +39,7 @@ export class WakeClock {
   #failures = 0;
   #isStopped = false;
 
-  constructor(options: WakeClockOptions) {
+  constructor(options: WakeTimerOptions) {
     this.#options = options;
     this.#tickMs = options.tickMs ?? TICK_MS;
   }

@@ -61,13 +61,15 @@ export interface FlowConversion {
 export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): FlowConversion {
   const xml = readBpmnXml(file);
   if (xml.document === null) return { flows: [], findings: xml.findings };
-  const { document, wishes, findings: found } = translateDialects(xml.document, allowed);
+  const { document, channelRequests, findings: found } = translateDialects(xml.document, allowed);
   const compiled = compileDocument(document, found, ANY_DECISIONS);
   if (hasError(compiled.findings)) return { flows: [], findings: compiled.findings };
   const { flows, findings: noted } = readBpmn(document);
-  const wished = new Map(wishes.map((wish) => [wish.name, wish]));
-  const needed = [...wished.values()].map(({ name, place }): Finding => {
-    const hasPriority = wishes.some((wish) => wish.name === name && wish.hasPriority === true);
+  const requested = new Map(channelRequests.map((request) => [request.name, request]));
+  const needed = [...requested.values()].map(({ name, place }): Finding => {
+    const hasPriority = channelRequests.some(
+      (request) => request.name === name && request.hasPriority === true,
+    );
     const how = hasPriority ? `, with task: { priority: "${PRIORITY_OF_HEADER}" }` : '';
     const message = `the flow uses the channel ${shown(name)} by its name; declare it in channels.yaml${how}`;
     return { code: NOTE, severity: 'warning', message, place };

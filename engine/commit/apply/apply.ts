@@ -24,7 +24,7 @@ import { InstanceWork, type InstanceOrigin, type JournalEntry } from '../../turn
 import type { DryTurn } from '../../turns/turn-preview.ts';
 import type { AliasTarget, InstanceTarget, StartTarget, Target } from '../../turns/turn.ts';
 import { calledIn } from './call-targets.ts';
-import { BatchNeeds } from './missing-rows.ts';
+import { MissingRows } from './missing-rows.ts';
 import { RecordView } from './record-view.ts';
 import { partOfStimulus } from './turn-parts.ts';
 import { WorkAdvance, type AdvanceState } from './work-advance.ts';
@@ -75,7 +75,7 @@ export interface Applied {
   readonly answers: ReadonlyMap<number, AppliedTurn>;
   readonly works: ReadonlyMap<string, InstanceWork>;
   readonly recordWrites: readonly RecordWrite[];
-  readonly needs: BatchNeeds;
+  readonly needs: MissingRows;
   /** Indexes of the turns that had needs; of several with the same need, the first. */
   readonly lacking: ReadonlySet<number>;
 }
@@ -116,7 +116,7 @@ const NO_ALIASES: ReadonlySet<string> = new Set();
 
 class ApplyPass {
   readonly works = new Map<string, InstanceWork>();
-  readonly needs = new BatchNeeds();
+  readonly needs = new MissingRows();
   readonly records: RecordView;
   readonly #state: LockedState;
   readonly #advance: WorkAdvance;

@@ -2,7 +2,7 @@ import type { AliasKey } from '../../store/instances/aliases.ts';
 /** What turned out to be missing as a batch was applied: the caller gets it and applies the batch again. */
 import { recordText, type RecordRequest } from '../../store/instances/data-records.ts';
 
-export class BatchNeeds {
+export class MissingRows {
   /** Instances to lock. */
   readonly instanceIds = new Set<string>();
   /** By `aliasText`: unique values to look up. */

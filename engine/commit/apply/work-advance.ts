@@ -15,7 +15,7 @@ import type { PartChoice } from '../../turns/instance-parts.ts';
 import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts';
 import { calledIn, type CallTargets } from './call-targets.ts';
 import { refusedChannels, refusedTarget, type MigrationState } from './migration-target.ts';
-import type { BatchNeeds } from './missing-rows.ts';
+import type { MissingRows } from './missing-rows.ts';
 import type { RecordView } from './record-view.ts';
 import type { TurnTime } from './turn-time.ts';
 
@@ -65,9 +65,9 @@ class TurnContext implements AdvanceContext {
 export class WorkAdvance {
   readonly #state: AdvanceState;
   readonly #records: RecordView;
-  readonly #needs: BatchNeeds;
+  readonly #needs: MissingRows;
 
-  constructor(state: AdvanceState, records: RecordView, needs: BatchNeeds) {
+  constructor(state: AdvanceState, records: RecordView, needs: MissingRows) {
     this.#state = state;
     this.#records = records;
     this.#needs = needs;

@@ -31,7 +31,7 @@ export function knownOf(turns: readonly TurnRequest[]): Known {
   return known;
 }
 
-export interface Reach {
+export interface ReadSet {
   readonly instanceIds: string[];
   readonly aliasKeys: AliasKey[];
   /** In which instances are to start. */
@@ -41,8 +41,8 @@ export interface Reach {
 }
 
 /** Once what the turns settle is locked. */
-export function reachOf(turns: readonly ReadyTurn[]): Reach {
-  const reach: Reach = {
+export function readSetOf(turns: readonly ReadyTurn[]): ReadSet {
+  const readSet: ReadSet = {
     instanceIds: [],
     aliasKeys: [],
     deploymentIds: [],
@@ -51,16 +51,16 @@ export function reachOf(turns: readonly ReadyTurn[]): Reach {
   };
   for (const turn of turns) {
     for (const target of turn.targets) {
-      if (target.kind === 'alias') reach.aliasKeys.push(...target.keys);
-      if (target.kind === 'start') reach.deploymentIds.push(target.deploymentId);
+      if (target.kind === 'alias') readSet.aliasKeys.push(...target.keys);
+      if (target.kind === 'start') readSet.deploymentIds.push(target.deploymentId);
       if (target.kind !== 'instance') continue;
       const { instanceId, stimulus } = target;
-      reach.instanceIds.push(instanceId);
+      readSet.instanceIds.push(instanceId);
       const migrationTargetId = migrationTargetOf(target);
-      if (migrationTargetId !== null) reach.migrationTargetIds.push(migrationTargetId);
+      if (migrationTargetId !== null) readSet.migrationTargetIds.push(migrationTargetId);
       const partId = turn.partId ?? partOfStimulus(stimulus);
-      if (partId !== null) reach.parts.push({ instanceId, partId });
+      if (partId !== null) readSet.parts.push({ instanceId, partId });
     }
   }
-  return reach;
+  return readSet;
 }

@@ -37,7 +37,7 @@ import type { PartsRead, StoredPart } from '../../turns/instance-parts.ts';
 import { isResult, type Settlement } from '../../turns/turn.ts';
 import { aliasText, inboxText, type LockedState } from '../apply/apply.ts';
 import { calledDeployments, calledIn, CallTargets } from '../apply/call-targets.ts';
-import type { BatchNeeds } from '../apply/missing-rows.ts';
+import type { MissingRows } from '../apply/missing-rows.ts';
 import { TurnTime } from '../apply/turn-time.ts';
 import { lockLetters } from './dead-letter-settlements.ts';
 import type { LargeValues } from './large-values.ts';
@@ -289,7 +289,7 @@ export class BatchState implements LockedState {
   }
 
   /** Gets what turned out to be missing; false when nothing was. */
-  async supply(needs: BatchNeeds): Promise<boolean> {
+  async supply(needs: MissingRows): Promise<boolean> {
     const hasLocked = await this.lock(needs.instanceIds);
     const hasLooked = await this.readUnique(needs.uniqueKeys);
     const hasParts = await this.#readAllParts(needs.partsOf);

@@ -20,20 +20,20 @@ export const MAX_SNAPSHOT_CHARACTERS = 8 * 1024 * 1024;
 
 export const PAUSE_MS = 1_000;
 
-export interface RememberedInstance extends WrittenInstance {
+export interface CachedInstance extends WrittenInstance {
   /** The idempotency keys of the calls that it waits for. */
   readonly callKeys: readonly string[];
 }
 
-interface RememberedTask extends TaskForCompletion {
+interface CachedTask extends TaskForCompletion {
   /** When its lock ends, unless it is extended. */
   readonly untilMs: number;
 }
 
-export class RememberedRows {
+export class RowCache {
   readonly #nowMs: () => number;
-  readonly #instances = new Map<string, RememberedInstance>();
-  readonly #tasks = new Map<string, RememberedTask>();
+  readonly #instances = new Map<string, CachedInstance>();
+  readonly #tasks = new Map<string, CachedTask>();
   #characters = 0;
   #outdatedAt = -Infinity;
   #timeAskedAt = -Infinity;
@@ -58,7 +58,7 @@ export class RememberedRows {
   }
 
   /** After a commit. @param waiting those of the changed instances that wait for a call */
-  committed(changedIds: readonly string[], waiting: readonly RememberedInstance[]): void {
+  committed(changedIds: readonly string[], waiting: readonly CachedInstance[]): void {
     for (const id of changedIds) this.#forget(id);
     for (const instance of waiting) {
       this.#instances.set(instance.id, instance);
@@ -76,7 +76,7 @@ export class RememberedRows {
   handedOut(workerId: string, tasks: readonly HandedTask[]): void {
     const nowMs = this.#nowMs();
     for (const task of tasks) {
-      if (task.generation === 1) this.#tasks.set(task.id, rememberedTask(task, workerId, nowMs));
+      if (task.generation === 1) this.#tasks.set(task.id, cachedTask(task, workerId, nowMs));
       else this.#tasks.delete(task.id);
     }
     if (this.#tasks.size <= MAX_TASKS) return;
@@ -117,7 +117,7 @@ export class RememberedRows {
   }
 }
 
-function rememberedTask(task: HandedTask, workerId: string, nowMs: number): RememberedTask {
+function cachedTask(task: HandedTask, workerId: string, nowMs: number): CachedTask {
   return {
     id: task.id,
     deploymentId: task.deploymentId,

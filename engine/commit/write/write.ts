@@ -38,7 +38,7 @@ import { inboxText, type Applied } from '../apply/apply.ts';
 import { writeLetters, type LetterCounts } from '../read/dead-letter-settlements.ts';
 import type { LargeValues, WrittenSnapshot } from '../read/large-values.ts';
 import { timerText } from '../read/read.ts';
-import type { RememberedInstance } from '../read/row-cache.ts';
+import type { CachedInstance } from '../read/row-cache.ts';
 import type { SettledTriggers } from '../read/trigger-settlements.ts';
 import { journalText } from './journal-text.ts';
 import { writeMigrations } from './migration-writes.ts';
@@ -88,7 +88,7 @@ export interface Written {
   /** Starts that were given up. */
   readonly letters: LetterCounts;
   /** Instances that wait for a call, as they were written. */
-  readonly waiting: readonly RememberedInstance[];
+  readonly waiting: readonly CachedInstance[];
 }
 
 /**
@@ -166,7 +166,7 @@ function writeMain(
   works: readonly InstanceWork[],
   settled: SettledRows,
   options: WriteOptions,
-): { readonly writes: Promise<unknown>[]; readonly waiting: readonly RememberedInstance[] } {
+): { readonly writes: Promise<unknown>[]; readonly waiting: readonly CachedInstance[] } {
   const { dropsEnded, keepsHistory } = options;
   const gone = dropsEnded ? works.filter((work) => work.hasEnded) : [];
   const kept = gone.length === 0 ? works : works.filter((work) => !work.hasEnded);
@@ -195,7 +195,7 @@ function writeMain(
 }
 
 /** Its transaction is known with the answer. */
-type WaitingInstance = RememberedInstance & { writtenBy: string };
+type WaitingInstance = CachedInstance & { writtenBy: string };
 
 async function noteWriter(written: Promise<string>, waiting: readonly WaitingInstance[]): Promise<void> {
   const writtenBy = await written;

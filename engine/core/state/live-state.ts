@@ -397,7 +397,11 @@ export function storedScope(scope: LiveScope): Scope {
     ([gatewayId, flowIds]) => [gatewayId, [...flowIds]] as const,
   );
   return {
-    ...{ id, parentId, elementId, ownerTokenId, variables },
+    id,
+    parentId,
+    elementId,
+    ownerTokenId,
+    variables,
     ...(kind === undefined ? {} : { kind }),
     ...(index === undefined ? {} : { index }),
     ...(called === undefined ? {} : { called }),

@@ -40,10 +40,10 @@ export interface Database {
   /** Runs one statement on any free connection, outside a transaction. */
   run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]>;
   transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result>;
-  /** The doorbell. A hint only: polling alone must be correct. Payload at most 7,900 bytes. */
+  /** Sends a notification. A hint only: polling alone must be correct. Payload at most 7,900 bytes. */
   notify(channel: string, payload: string): Promise<void>;
-  /** Calls `ring` for each notification until the returned function is called. Reconnects by itself. */
-  listen(channel: string, ring: (payload: string) => void): Promise<() => Promise<void>>;
+  /** Calls `onNotification` for each notification until the returned function is called. Reconnects by itself. */
+  listen(channel: string, onNotification: (payload: string) => void): Promise<() => Promise<void>>;
   /** Statements sent so far, transaction control included. For measurements. */
   statementCount(): number;
   /** Transactions committed so far. For measurements. */

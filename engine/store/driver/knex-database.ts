@@ -15,7 +15,7 @@ import { asStoreError, isConnectionLost, persistenceUnavailable } from './connec
 import { ConnectionPool, dispose, type PooledClient } from './connection-pool.ts';
 import type { Database, Statement, Transaction } from './database.ts';
 import { OpenTransaction } from './open-transaction.ts';
-import { RoundTrip } from './pipeline.ts';
+import { Pipeline } from './pipeline.ts';
 
 /** PostgreSQL refuses payloads of 8,000 bytes and more. */
 const MAX_NOTIFY_BYTES = 7_900;
@@ -28,7 +28,10 @@ export const NOTIFY: Statement = {
   text: 'SELECT pg_notify($1::text, $2::text)',
 };
 
-export type Listen = (channel: string, ring: (payload: string) => void) => Promise<() => Promise<void>>;
+export type Listen = (
+  channel: string,
+  onNotification: (payload: string) => void,
+) => Promise<() => Promise<void>>;
 
 export interface KnexDatabaseParts {
   readonly kind: Database['kind'];
@@ -67,7 +70,7 @@ export class KnexDatabase implements Database {
   async run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> {
     const client = await this.#acquire();
     try {
-      const trip = new RoundTrip(client, this.#parts.hasNamedStatements);
+      const trip = new Pipeline(client, this.#parts.hasNamedStatements);
       const answer = trip.add<Row>(statement, values);
       trip.send();
       this.#statementCount += 1;

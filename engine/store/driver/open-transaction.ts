@@ -9,7 +9,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import type { StoreCode } from './codes.ts';
 import { asStoreError, isConnectionLost, type UnavailableOutcome } from './connection-errors.ts';
 import type { Statement, Transaction } from './database.ts';
-import { RoundTrip, type StatementAnswer } from './pipeline.ts';
+import { Pipeline, type StatementAnswer } from './pipeline.ts';
 
 const BEGIN: Statement = { name: 'BEGIN', text: 'BEGIN' };
 const COMMIT: Statement = { name: 'COMMIT', text: 'COMMIT' };
@@ -28,7 +28,7 @@ export class OpenTransaction implements Transaction {
   isCommitted = false;
   readonly #host: TransactionHost;
   /** Collects statements, and has not left yet. */
-  #trip: RoundTrip | null = null;
+  #trip: Pipeline | null = null;
   #hasBegun = false;
   #isSettled = false;
   #failure: { readonly error: unknown } | null = null;
@@ -116,7 +116,7 @@ export class OpenTransaction implements Transaction {
   #add<Row>(statement: Statement, values: readonly unknown[]): Promise<StatementAnswer<Row>> {
     const { client, hasNamedStatements, count } = this.#host;
     if (this.#trip === null) {
-      this.#trip = new RoundTrip(client, hasNamedStatements);
+      this.#trip = new Pipeline(client, hasNamedStatements);
       process.nextTick(() => this.#send());
     }
     count();

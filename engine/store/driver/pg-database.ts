@@ -95,7 +95,7 @@ function openNow(options: PgDatabaseOptions): Database {
     knex: createKnex(connection, options.poolMax, timeouts),
     hasNamedStatements,
     log,
-    listen: (channel, ring) => listener.listen(channel, ring),
+    listen: (channel, onNotification) => listener.listen(channel, onNotification),
     closeRest: () => listener.close(),
   });
 }

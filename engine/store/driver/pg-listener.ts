@@ -1,16 +1,16 @@
 /**
- * The doorbell's ear: one connection of its own that listens, and comes back by itself.
+ * A dedicated LISTEN connection. It reconnects after a failure.
  *
  * States: idle (no channel), connecting, listening, waiting (for the next attempt), closed.
  *
- * L1 What is rung while the connection is away is lost: a notification is a hint.
+ * L1 What is sent while the connection is away is lost: a notification is a hint.
  * L2 `listen` resolves after the first attempt, whether it connected or not; attempts go on until `close`.
  * L3 Between two attempts nothing keeps the process alive. After `close` there is neither a connection nor a timer.
  */
 import type pg from 'pg';
 import type { Log } from '../../telemetry/observe.ts';
 
-type Ring = (payload: string) => void;
+type OnNotification = (payload: string) => void;
 
 /** Delay before the n-th attempt in a row; half of it is jitter, so that replicas do not come back in step. */
 const FIRST_DELAY_MS = 200;
@@ -19,7 +19,7 @@ const MAX_DELAY_MS = 10_000;
 export class PgListener {
   readonly #createClient: () => pg.Client;
   readonly #log: Log;
-  readonly #rings = new Map<string, Set<Ring>>();
+  readonly #listeners = new Map<string, Set<OnNotification>>();
   /** The channels that `#client` listens on. */
   #listened = new Set<string>();
   #client: pg.Client | null = null;
@@ -33,13 +33,13 @@ export class PgListener {
     this.#log = log;
   }
 
-  async listen(channel: string, ring: Ring): Promise<() => Promise<void>> {
-    const known = this.#rings.get(channel);
-    if (known === undefined) this.#rings.set(channel, new Set([ring]));
-    else known.add(ring);
+  async listen(channel: string, onNotification: OnNotification): Promise<() => Promise<void>> {
+    const known = this.#listeners.get(channel);
+    if (known === undefined) this.#listeners.set(channel, new Set([onNotification]));
+    else known.add(onNotification);
     if (this.#client === null || this.#connecting !== null) await this.#connect();
     if (this.#client !== null) await this.#listenOn(this.#client, channel);
-    return () => this.#forget(channel, ring);
+    return () => this.#forget(channel, onNotification);
   }
 
   async close(): Promise<void> {
@@ -50,10 +50,10 @@ export class PgListener {
     await this.#drop();
   }
 
-  async #forget(channel: string, ring: Ring): Promise<void> {
-    const rings = this.#rings.get(channel);
-    if (rings === undefined || !rings.delete(ring) || rings.size > 0) return;
-    this.#rings.delete(channel);
+  async #forget(channel: string, onNotification: OnNotification): Promise<void> {
+    const listeners = this.#listeners.get(channel);
+    if (listeners === undefined || !listeners.delete(onNotification) || listeners.size > 0) return;
+    this.#listeners.delete(channel);
     this.#listened.delete(channel);
     if (this.#client !== null) await this.#send(this.#client, `UNLISTEN ${quoteIdentifier(channel)}`);
   }
@@ -71,7 +71,7 @@ export class PgListener {
   async #attempt(): Promise<void> {
     const client = this.#createClient();
     client.on('notification', ({ channel, payload }) => {
-      for (const ring of this.#rings.get(channel) ?? []) ring(payload ?? '');
+      for (const onNotification of this.#listeners.get(channel) ?? []) onNotification(payload ?? '');
     });
     client.on('error', () => this.#lost(client));
     client.on('end', () => this.#lost(client));
@@ -79,7 +79,7 @@ export class PgListener {
     this.#listened = new Set();
     try {
       await client.connect();
-      for (const channel of this.#rings.keys()) await this.#listenOn(client, channel);
+      for (const channel of this.#listeners.keys()) await this.#listenOn(client, channel);
       if (this.#client !== client) return;
       if (this.#failedCount > 0) this.#log.info('doorbell.reconnected', { attempts: this.#failedCount });
       this.#failedCount = 0;
@@ -107,7 +107,7 @@ export class PgListener {
     if (this.#client !== client) return;
     this.#client = null;
     client.end().catch(() => {});
-    if (this.#isClosed || this.#rings.size === 0) return;
+    if (this.#isClosed || this.#listeners.size === 0) return;
     if (this.#failedCount === 0) this.#log.warn('doorbell.lost');
     const delayMs = Math.min(FIRST_DELAY_MS * 2 ** this.#failedCount, MAX_DELAY_MS);
     this.#failedCount += 1;

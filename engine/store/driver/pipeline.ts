@@ -55,7 +55,7 @@ const READY_AFTER_ERROR_MS = 1_000;
 const preparedOn = new WeakMap<pg.Client, Map<string, Prepared>>();
 
 /** The methods named `handle…` are called by the driver, with the server's messages. */
-export class RoundTrip extends pg.Query {
+export class Pipeline extends pg.Query {
   readonly #client: pg.Client;
   readonly #hasNames: boolean;
   readonly #calls: Call[] = [];

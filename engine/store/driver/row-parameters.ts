@@ -25,7 +25,7 @@ export interface GivenText {
   readonly areAllIn: (found: string) => string;
 }
 
-export class GivenRows<Row> {
+export class RowParameters<Row> {
   readonly #names: readonly string[];
   readonly #columns: readonly Column<Row>[];
 

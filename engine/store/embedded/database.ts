@@ -28,7 +28,7 @@ import { lockDirectory } from './directory-lock.ts';
 import type { DirectoryLock } from './directory-lock.ts';
 import { EmbeddedHost } from './host.ts';
 import { initialDatabaseFile } from './initial-database.ts';
-import { EmbeddedDoorbell } from './listener.ts';
+import { EmbeddedListener } from './listener.ts';
 import { EmbeddedSocket } from './socket.ts';
 
 /** The server logs this at every start on the embedded database. */
@@ -84,21 +84,21 @@ export function embeddedDatabaseOver(
   log: Log,
   closeHost: () => Promise<void>,
 ): Database {
-  const doorbell = new EmbeddedDoorbell();
-  const knex = createKnex(openHost, doorbell);
-  doorbell.useKnex(knex);
+  const listener = new EmbeddedListener();
+  const knex = createKnex(openHost, listener);
+  listener.useKnex(knex);
   return new KnexDatabase({
     kind: 'embedded',
     poolSize: 1,
     knex,
     hasNamedStatements: true,
     log,
-    listen: (channel, ring) => doorbell.listen(channel, ring),
+    listen: (channel, onNotification) => listener.listen(channel, onNotification),
     closeRest: closeHost,
   });
 }
 
-function createKnex(openHost: () => Promise<EmbeddedHost>, doorbell: EmbeddedDoorbell): Knex {
+function createKnex(openHost: () => Promise<EmbeddedHost>, listener: EmbeddedListener): Knex {
   const connection: pg.ClientConfig = {
     stream: () => new EmbeddedSocket(openHost),
     user: 'postgres',
@@ -124,7 +124,7 @@ function createKnex(openHost: () => Promise<EmbeddedHost>, doorbell: EmbeddedDoo
       createTimeoutMillis: ACQUIRE_MS,
       propagateCreateError: true,
       afterCreate: (client: pg.Client, done: (error: Error | null, client: pg.Client) => void) => {
-        doorbell.attach(client).then(
+        listener.attach(client).then(
           () => done(null, client),
           (error: unknown) => done(error instanceof Error ? error : new Error(String(error)), client),
         );

@@ -7,13 +7,13 @@
 import type { Knex } from 'knex';
 import type pg from 'pg';
 
-type Ring = (payload: string) => void;
+type OnNotification = (payload: string) => void;
 
-export class EmbeddedDoorbell {
-  readonly #rings = new Map<string, Set<Ring>>();
+export class EmbeddedListener {
+  readonly #listeners = new Map<string, Set<OnNotification>>();
   #knex: Knex | null = null;
 
-  /** The pool whose connection listens; it is made with this doorbell, so it comes after. */
+  /** The pool whose connection listens; it is made with this listener, so it comes after. */
   useKnex(knex: Knex): void {
     this.#knex = knex;
   }
@@ -21,26 +21,26 @@ export class EmbeddedDoorbell {
   /** Called for each connection of the pool before it is lent. */
   async attach(client: pg.Client): Promise<void> {
     client.on('notification', ({ channel, payload }) => {
-      for (const ring of this.#rings.get(channel) ?? []) ring(payload ?? '');
+      for (const onNotification of this.#listeners.get(channel) ?? []) onNotification(payload ?? '');
     });
-    for (const channel of this.#rings.keys()) await client.query(`LISTEN ${quoteIdentifier(channel)}`);
+    for (const channel of this.#listeners.keys()) await client.query(`LISTEN ${quoteIdentifier(channel)}`);
   }
 
-  async listen(channel: string, ring: Ring): Promise<() => Promise<void>> {
-    const known = this.#rings.get(channel);
+  async listen(channel: string, onNotification: OnNotification): Promise<() => Promise<void>> {
+    const known = this.#listeners.get(channel);
     if (known !== undefined) {
-      known.add(ring);
+      known.add(onNotification);
     } else {
-      this.#rings.set(channel, new Set([ring]));
+      this.#listeners.set(channel, new Set([onNotification]));
       await this.#knex?.raw(`LISTEN ${quoteIdentifier(channel)}`);
     }
-    return () => this.#forget(channel, ring);
+    return () => this.#forget(channel, onNotification);
   }
 
-  async #forget(channel: string, ring: Ring): Promise<void> {
-    const rings = this.#rings.get(channel);
-    if (rings === undefined || !rings.delete(ring) || rings.size > 0) return;
-    this.#rings.delete(channel);
+  async #forget(channel: string, onNotification: OnNotification): Promise<void> {
+    const listeners = this.#listeners.get(channel);
+    if (listeners === undefined || !listeners.delete(onNotification) || listeners.size > 0) return;
+    this.#listeners.delete(channel);
     // After a close, or while the thread is away, there is no session to tell.
     await this.#knex?.raw(`UNLISTEN ${quoteIdentifier(channel)}`).catch(() => {});
   }

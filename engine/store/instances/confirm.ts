@@ -10,7 +10,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { formOf, GivenRows, type Form } from '../driver/row-parameters.ts';
+import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
 import type { TaskForCompletion } from '../tasks/settle.ts';
 import { INBOX_KEYS, type InboxKey } from './inbox.ts';
 import type { LockedInstance } from './instances.ts';
@@ -27,7 +27,7 @@ export interface KnownCall {
   readonly instance: WrittenInstance;
 }
 
-const CALLS = new GivenRows<KnownCall>({
+const CALLS = new RowParameters<KnownCall>({
   task_id: ['uuid', ({ task }) => task.id],
   lock_owner: ['text', ({ task }) => task.lockOwner],
   lock_token_hash: ['bytea', ({ task }) => task.lockTokenHash],

@@ -6,7 +6,7 @@
  * the primary key at the end, and the later one runs again and finds the duplicate.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { GivenRows, type Columns } from '../driver/row-parameters.ts';
+import { RowParameters, type Columns } from '../driver/row-parameters.ts';
 
 export interface InboxKey {
   readonly tenant: string;
@@ -22,7 +22,7 @@ export const INBOX_KEY_COLUMNS: Columns<InboxKey> = {
   dedup_key: ['text', (row) => row.dedupKey],
 };
 
-export const INBOX_KEYS = new GivenRows(INBOX_KEY_COLUMNS);
+export const INBOX_KEYS = new RowParameters(INBOX_KEY_COLUMNS);
 
 /** A reply as it is kept for duplicates and for whoever holds the request on another replica. */
 export interface StoredReply {

@@ -11,7 +11,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { GivenRows, type Columns, type Form, type GivenText } from '../driver/row-parameters.ts';
+import { RowParameters, type Columns, type Form, type GivenText } from '../driver/row-parameters.ts';
 import type { Receipt } from '../tasks/settle.ts';
 import { INBOX_KEY_COLUMNS, type InboxRow, type StoredReply } from './inbox.ts';
 
@@ -52,7 +52,7 @@ export interface TurnWrites {
 
 /** What is written to one table. */
 interface Clause {
-  readonly given: Pick<GivenRows<never>, 'text' | 'parameterCount'>;
+  readonly given: Pick<RowParameters<never>, 'text' | 'parameterCount'>;
   readonly text: (given: GivenText) => string;
   readonly rowsOf: (writes: TurnWrites) => readonly unknown[];
   readonly values: (form: Form, writes: TurnWrites) => readonly unknown[];
@@ -60,7 +60,7 @@ interface Clause {
 
 function clause<Row>(
   rowsOf: (writes: TurnWrites) => readonly Row[],
-  given: GivenRows<Row>,
+  given: RowParameters<Row>,
   text: Clause['text'],
 ): Clause {
   return { given, text, rowsOf, values: (form, writes) => given.values(form, rowsOf(writes)) };
@@ -75,7 +75,7 @@ const OUTCOME_COLUMNS: Columns<InstanceWrite> = {
 
 const BEGUN = clause(
   ({ inserts }) => inserts,
-  new GivenRows<InstanceWrite>({
+  new RowParameters<InstanceWrite>({
     id: ['uuid', (row) => row.id],
     deployment_id: ['text', (row) => row.deploymentId],
     tenant: ['text', (row) => row.tenant],
@@ -99,7 +99,7 @@ begun AS (
 
 const CHANGED = clause(
   ({ updates }) => updates,
-  new GivenRows<InstanceWrite>({
+  new RowParameters<InstanceWrite>({
     id: ['uuid', (row) => row.id],
     deployment_id: ['text', (row) => row.deploymentId],
     status: ['text', (row) => row.status],
@@ -131,7 +131,7 @@ changed AS (
 
 const RECORDED = clause(
   ({ inbox }) => inbox,
-  new GivenRows<TurnWrites['inbox'][number]>({
+  new RowParameters<TurnWrites['inbox'][number]>({
     ...INBOX_KEY_COLUMNS,
     instance_id: ['uuid', (row) => row.instanceId],
     reply: ['jsonb', (row) => encodeReply(row.reply)],
@@ -147,7 +147,7 @@ recorded AS (
 
 const SETTLED = clause(
   ({ taskIds }) => taskIds,
-  new GivenRows<string>({ id: ['uuid', (id) => id] }),
+  new RowParameters<string>({ id: ['uuid', (id) => id] }),
   ({ anyKey }) => `
 settled AS (
   DELETE FROM external_task
@@ -158,7 +158,7 @@ settled AS (
 
 const ANSWERED = clause(
   ({ receipts }) => receipts,
-  new GivenRows<Receipt>({
+  new RowParameters<Receipt>({
     task_id: ['uuid', (row) => row.taskId],
     generation: ['integer', (row) => row.generation],
     completion_id: ['text', (row) => row.completionId],
@@ -179,7 +179,7 @@ answered AS (
 
 const TOLD = clause(
   ({ history }) => history,
-  new GivenRows<HistoryRow>({
+  new RowParameters<HistoryRow>({
     instance_id: ['uuid', (row) => row.instanceId],
     turn: ['integer', (row) => row.turn],
     entries: ['text', (row) => row.entries],

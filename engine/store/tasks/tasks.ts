@@ -21,7 +21,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
-import { formOf, GivenRows, type Form } from '../driver/row-parameters.ts';
+import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
 import type { ReceiptOutcome } from './settle.ts';
 import { judgeAbsence, judgeLock } from './verdict.ts';
 import type { LockFacts, TaskVerdict } from './verdict.ts';
@@ -82,7 +82,7 @@ export async function parkTasks(connection: Connection, limit: number): Promise<
   return new Map(rows.map((row) => [row.channel, row.count]));
 }
 
-const NEW_TASKS = new GivenRows<{ readonly row: OutgoingRow; readonly lock: NewLock | null }>({
+const NEW_TASKS = new RowParameters<{ readonly row: OutgoingRow; readonly lock: NewLock | null }>({
   id: ['uuid', ({ row }) => row.id],
   deployment_id: ['text', ({ row }) => row.deploymentId],
   tenant: ['text', ({ row }) => row.tenant],

@@ -1,7 +1,7 @@
 /** One connection of a client, and what is under way on it. */
 import { setMaxListeners } from 'node:events';
 
-export class ClientLink<Open = unknown> {
+export class Connection<Open = unknown> {
   /** In the order in which they came; more than one only when the client pipelines. */
   readonly open: Open[] = [];
   #controller: AbortController | null = null;

@@ -12,7 +12,7 @@ import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:
 import { toPlainJson } from '../../../definitions/values/plain-json.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { encodeProblem, problemOf, PROBLEM_CONTENT_TYPE, type ProblemAnswer } from '../errors/problem.ts';
-import type { ClientLink } from './connection.ts';
+import type { Connection } from './connection.ts';
 import { ClientGoneError, discardBody, readBody } from './read-body.ts';
 
 export type AnswerBody =
@@ -92,7 +92,7 @@ export class Exchange {
   route = 'unknown';
   /** By the monotonic clock. */
   readonly startedAt = performance.now();
-  readonly #link: ClientLink;
+  readonly #link: Connection;
   readonly #options: ExchangeOptions;
   #state: 'open' | 'answering' | 'finished' | 'gone' = 'open';
   #undelivered: Answer['undelivered'];
@@ -101,7 +101,7 @@ export class Exchange {
     request: IncomingMessage,
     response: ServerResponse,
     target: { readonly path: string; readonly query: string },
-    link: ClientLink,
+    link: Connection,
     options: ExchangeOptions,
   ) {
     this.request = request;

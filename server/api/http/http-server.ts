@@ -22,9 +22,9 @@ import { runSurface, surfaceOf, type SurfaceRunner } from '../../run-surface.ts'
 import type { ServerCode } from '../errors/codes.ts';
 import { makeProblem } from '../errors/problem.ts';
 import { answerClientError, answerRaw } from './client-error.ts';
-import { ClientLink } from './connection.ts';
+import { Connection } from './connection.ts';
 import { Exchange, jsonAnswer, type ExchangeOptions } from './exchange.ts';
-import { Cohort } from './request-batch.ts';
+import { RequestBatch } from './request-batch.ts';
 import type { Route } from './route.ts';
 import { isReservedPath, RouteTable } from './router.ts';
 import { decodeParams, runRoute } from './run-route.ts';
@@ -71,10 +71,10 @@ export class HttpServer {
   /** Made for the first request that needs it: to load Express is a tenth of a start-up. */
   #coldRouter: Router | null = null;
   readonly #server: Server;
-  readonly #links = new Map<Socket, ClientLink<Exchange>>();
+  readonly #links = new Map<Socket, Connection<Exchange>>();
   /** Constants for the meter, by route: as many as there are routes, methods and statuses. */
   readonly #labels = new Map<string, readonly RequestLabels[]>();
-  readonly #cohort = new Cohort();
+  readonly #batch = new RequestBatch();
   readonly #keepAliveMs: number;
   readonly #exchangeOptions: ExchangeOptions;
   #idleTimer: NodeJS.Timeout | undefined;
@@ -180,7 +180,7 @@ export class HttpServer {
   }
 
   #trackSocket(socket: Socket): void {
-    const link = new ClientLink<Exchange>();
+    const link = new Connection<Exchange>();
     this.#links.set(socket, link);
     socket.once('close', () => {
       this.#links.delete(socket);
@@ -198,7 +198,7 @@ export class HttpServer {
   }
 
   #open(request: IncomingMessage, response: ServerResponse): Exchange {
-    const link = this.#links.get(request.socket) ?? new ClientLink<Exchange>();
+    const link = this.#links.get(request.socket) ?? new Connection<Exchange>();
     const exchange = new Exchange(
       request,
       response,
@@ -252,7 +252,7 @@ export class HttpServer {
   #take(request: IncomingMessage, response: ServerResponse): void {
     const exchange = this.#open(request, response);
     const refusal = this.#refusalOf(exchange);
-    this.#cohort.add(() => this.#handle(exchange, refusal));
+    this.#batch.add(() => this.#handle(exchange, refusal));
   }
 
   #handle(exchange: Exchange, refusal: EngineError | null): void {

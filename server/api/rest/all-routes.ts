@@ -12,9 +12,9 @@ import { instanceRoutes } from './routes/instances.ts';
 import { serviceRoutes } from './routes/service.ts';
 import { startRoutes } from './routes/starts.ts';
 /** Every route of the server, in the order of its description. */
-import type { ServerDeps } from './services.ts';
+import type { Services } from './services.ts';
 
-export function allRoutes(deps: ServerDeps): readonly Route[] {
+export function allRoutes(deps: Services): readonly Route[] {
   const routes: readonly Route[] = [
     ...externalTaskRoutes(deps),
     ...instanceRoutes(deps),

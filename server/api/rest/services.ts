@@ -8,7 +8,7 @@ import type { PackageFile, PackageModel } from '../../../definitions/model/packa
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { Move } from '../../../engine/core/state/stimulus.ts';
 import type { Deployed } from '../../../engine/deployments/deployer.ts';
-import type { ProcessWish } from '../../../engine/deployments/start-points.ts';
+import type { ProcessRequest } from '../../../engine/deployments/start-points.ts';
 import type { LetterCorrection, ReplayedLetter } from '../../../engine/intake/dead-letters.ts';
 import type { StartedByConditions, StartedProcess } from '../../../engine/intake/process-starts.ts';
 import type { ThrownFromOutside } from '../../../engine/intake/throw-signal.ts';
@@ -105,7 +105,11 @@ export interface InstanceCommands {
  * is the only one there is. @throws SUTRA.TENANT.AMBIGUOUS, SUTRA.PROCESS.*, refusals.
  */
 export interface StartCommands {
-  startProcess(wish: ProcessWish, variables: Context, idempotencyKey: string | null): Promise<StartedProcess>;
+  startProcess(
+    wish: ProcessRequest,
+    variables: Context,
+    idempotencyKey: string | null,
+  ): Promise<StartedProcess>;
   startByConditions(
     tenant: string | null,
     variables: Context,
@@ -156,7 +160,7 @@ export interface DeadLetterCommands {
   discard(deadLetterId: string): Promise<void>;
 }
 
-export interface ServerDeps {
+export interface Services {
   readonly settings: Settings;
   readonly database: Database;
   readonly pull: PullOperations;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ClientLink } from '../../../server/api/http/connection.ts';
+import { Connection } from '../../../server/api/http/connection.ts';
 
 test('a connection is idle anew after anything was read, and after its last answer', () => {
-  const link = new ClientLink<string>();
+  const link = new Connection<string>();
   const looks = (...bytesRead: number[]): number[] => bytesRead.map((bytes) => link.countIdle(bytes));
   assert.deepEqual(looks(0, 0, 0, 9, 9), [0, 1, 2, 0, 1]);
   link.open.push('fetch');

@@ -1,10 +1,10 @@
-/** The desk's use of `wait-length.ts`, on a clock that the test sets. */
+/** The dispatcher's use of `wait-length.ts`, on a clock that the test sets. */
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { syncBuiltinESMExports } from 'node:module';
 import { after, before, describe, test } from 'node:test';
 import { setImmediate as nextRound } from 'node:timers/promises';
-import { FetchDesk } from '../../../channels/pull/dispatch/dispatcher.ts';
+import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
 import { BEAT_MS, CROWD, LONG_WAIT_MS } from '../../../channels/pull/dispatch/wait-length.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
@@ -17,7 +17,7 @@ setMaxListeners(0, never);
 const OFF_BEAT_MS = 100;
 
 for (const target of anyDatabase()) {
-  describe(`a crowded desk on ${target.name}`, () => {
+  describe(`a crowded dispatcher on ${target.name}`, () => {
     let database: Database;
     before(async () => {
       database = await target.open();
@@ -29,27 +29,27 @@ for (const target of anyDatabase()) {
       context.mock.timers.enable({ apis: ['setTimeout'] });
       syncBuiltinESMExports();
       // No channel is live, so nothing but its timer ends a wait.
-      const desk = new FetchDesk({
+      const dispatcher = new TaskDispatcher({
         ...{ database, defaultLockDurationMs: 1_000, maxAttempts: null },
         ...{ replicaId: 'here', meter: silentMeter, log: silentLog },
       });
       try {
         const demand = { workerId: 'w', channels: ['score'], maxTasks: 1, lockDurationMs: null };
         const answers = Array.from({ length: CROWD + 3 }, () =>
-          desk.fetch({ ...demand, waitMs: LONG_WAIT_MS }, never),
+          dispatcher.fetch({ ...demand, waitMs: LONG_WAIT_MS }, never),
         );
         await nextRound();
         await nextRound();
         const waitingCounts = [LONG_WAIT_MS - OFF_BEAT_MS - 1, 1, OFF_BEAT_MS - 1, 1].map((stepMs) => {
           context.mock.timers.tick(stepMs);
-          return desk.waitingCount;
+          return dispatcher.waitingCount;
         });
         assert.deepEqual(waitingCounts, [CROWD + 3, CROWD, CROWD, 0]);
         assert.deepEqual((await Promise.all(answers)).flat(), []);
       } finally {
         context.mock.timers.reset();
         syncBuiltinESMExports();
-        await desk.stop();
+        await dispatcher.stop();
       }
     });
   });

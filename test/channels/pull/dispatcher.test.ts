@@ -4,7 +4,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
-import { FetchDesk } from '../../../channels/pull/dispatch/dispatcher.ts';
+import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
 import type { FetchDemand } from '../../../channels/pull/dispatch/dispatcher.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { reportFailure } from '../../../engine/store/tasks/failure.ts';
@@ -19,17 +19,17 @@ const never = new AbortController().signal;
 setMaxListeners(0, never);
 
 for (const target of testDatabases()) {
-  describe(`fetch desk on ${target.name}`, { timeout: 120_000 }, () => {
+  describe(`dispatcher on ${target.name}`, { timeout: 120_000 }, () => {
     let real: Database;
     let view: CountedDatabase;
-    let desk: FetchDesk;
+    let dispatcher: TaskDispatcher;
 
     before(async () => {
       real = await target.open();
     });
     after(() => real.close());
     afterEach(async () => {
-      await desk.stop();
+      await dispatcher.stop();
       await clearTasks(real);
     });
 
@@ -43,7 +43,7 @@ for (const target of testDatabases()) {
     ): void {
       const { channels = ['score'], ...rest } = options;
       view = counted(real);
-      desk = new FetchDesk({
+      dispatcher = new TaskDispatcher({
         database: view.database,
         defaultLockDurationMs: LONG_MS,
         maxAttempts: null,
@@ -53,7 +53,7 @@ for (const target of testDatabases()) {
         tickMs: LONG_MS,
         ...rest,
       });
-      desk.bind(channels.map((name) => ({ name, deploymentId: 'dep-1' })));
+      dispatcher.bind(channels.map((name) => ({ name, deploymentId: 'dep-1' })));
     }
 
     function fetch(demand: Partial<FetchDemand> = {}, signal = never): Promise<readonly LockedTask[]> {
@@ -65,13 +65,13 @@ for (const target of testDatabases()) {
         waitMs: LONG_MS,
         ...demand,
       };
-      return desk.fetch(whole, signal);
+      return dispatcher.fetch(whole, signal);
     }
 
-    /** As the relay does: park what is in the outbox, then tell the desk. */
+    /** As the relay does: park what is in the outbox, then tell the dispatcher. */
     async function park(count: number, channel = 'score'): Promise<string[]> {
       const ids = await seedOutbox(real, { count, channel });
-      desk.parked(await parkTasks(real, count));
+      dispatcher.parked(await parkTasks(real, count));
       return ids;
     }
 
@@ -86,8 +86,8 @@ for (const target of testDatabases()) {
         assert.equal((await fetch({ waitMs: 0 })).length, 1);
         const leave = new AbortController();
         const waiting = fetch({}, leave.signal);
-        const idle = desk.reserve('score', 1);
-        desk.giveUp(idle);
+        const idle = dispatcher.reserve('score', 1);
+        dispatcher.giveUp(idle);
         leave.abort();
         await waiting;
         if (idle.length === 1) return;
@@ -130,7 +130,7 @@ for (const target of testDatabases()) {
       const ids = await seedTasks(real, { count: 2 });
       await fetch({ waitMs: 0 });
       const second = fetch();
-      assert.deepEqual(desk.reserve('score', 1), []);
+      assert.deepEqual(dispatcher.reserve('score', 1), []);
       assert.equal((await second)[0]?.id, ids[1]);
     });
 
@@ -178,7 +178,7 @@ for (const target of testDatabases()) {
       await delay(20);
       assert.equal(claims(), 0);
       await seedTasks(real);
-      desk.bind([{ name: 'score', deploymentId: 'dep-1' }]);
+      dispatcher.bind([{ name: 'score', deploymentId: 'dep-1' }]);
       assert.equal((await waiting).length, 1);
     });
 
@@ -194,7 +194,7 @@ for (const target of testDatabases()) {
             );
         }),
       );
-      // The first look may find what is parked before the desk is told of it.
+      // The first look may find what is parked before the dispatcher is told of it.
       await view.next('next_visible_at');
       const before = claims();
       const ids = await park(3);
@@ -204,9 +204,9 @@ for (const target of testDatabases()) {
         [...answers].sort(([left], [right]) => left - right),
         [0, 1, 2].map((index) => [index, [ids[index]]]),
       );
-      assert.equal(desk.waitingCount, 7);
+      assert.equal(dispatcher.waitingCount, 7);
       assert.equal(claims() - before, 1);
-      await desk.stop();
+      await dispatcher.stop();
       await Promise.all(waits);
     });
 
@@ -220,8 +220,8 @@ for (const target of testDatabases()) {
       assert.equal((await waits[0])?.length, 1);
       await delay(50);
       assert.ok(claims() - before <= 2, `${claims() - before} claims`);
-      assert.equal(desk.waitingCount, 999);
-      await desk.stop();
+      assert.equal(dispatcher.waitingCount, 999);
+      await dispatcher.stop();
       const rest = await Promise.all(waits.slice(1));
       assert.ok(rest.every((tasks) => tasks.length === 0));
     });
@@ -230,18 +230,18 @@ for (const target of testDatabases()) {
       open();
       const waits = Array.from({ length: 20 }, () => fetch());
       await view.next('fetch_and_lock');
-      // As when a doorbell was lost: twenty tasks, and one wake.
+      // As when a notification was lost: twenty tasks, and one wake.
       await seedTasks(real, { count: 20 });
-      desk.parked(new Map([['score', 1]]));
+      dispatcher.parked(new Map([['score', 1]]));
       const answers = await Promise.all(waits);
       assert.equal(new Set(answers.flat().map(({ id }) => id)).size, 20);
       assert.ok(claims() <= 8, `${claims()} claims`);
     });
 
     if (target.name === 'postgresql') {
-      test('D2: the claim for a ring of several tasks also takes those that were parked behind it', async () => {
+      test('D2: the claim for a notification of several tasks also takes those that were parked behind it', async () => {
         open({ tickMs: LONG_MS });
-        await desk.start();
+        await dispatcher.start();
         const waits = Array.from({ length: 12 }, () => fetch({ waitMs: LONG_MS }));
         await view.next('next_visible_at');
         const before = claims();
@@ -261,7 +261,7 @@ for (const target of testDatabases()) {
       await delay(20);
       await seedTasks(real, { channel: 'score', visibleInMs: -10 });
       await seedTasks(real, { channel: 'mail' });
-      desk.parked(
+      dispatcher.parked(
         new Map([
           ['score', 1],
           ['mail', 1],
@@ -285,7 +285,7 @@ for (const target of testDatabases()) {
 
     test('a deployment with a thousand tasks does not starve one with a single task', async () => {
       open();
-      desk.bind(['dep-1', 'dep-2'].map((deploymentId) => ({ name: 'score', deploymentId })));
+      dispatcher.bind(['dep-1', 'dep-2'].map((deploymentId) => ({ name: 'score', deploymentId })));
       await seedTasks(real, { count: 1_000, visibleInMs: -10_000 });
       const [single] = await seedTasks(real, { deploymentId: 'dep-2' });
       const tasks = await fetch({ maxTasks: 2 });
@@ -359,7 +359,7 @@ for (const target of testDatabases()) {
       assert.ok(performance.now() - startedAt < 5_000, `${performance.now() - startedAt} ms`);
     });
 
-    test('a lost doorbell costs at most a tick', async () => {
+    test('a lost notification costs at most a tick', async () => {
       open({ tickMs: 100 });
       const waiting = fetch();
       await view.next('fetch_and_lock');
@@ -405,7 +405,7 @@ for (const target of testDatabases()) {
       const tasks = await fetch();
       const waiting = fetch({ workerId: 'other' });
       await view.next('next_visible_at');
-      await desk.release(tasks);
+      await dispatcher.release(tasks);
       assert.deepEqual(
         (await waiting).map((task) => task.id),
         [id],
@@ -416,23 +416,23 @@ for (const target of testDatabases()) {
       open();
       const waits = [fetch(), fetch({ channels: ['other'] }), fetch()];
       await view.next('fetch_and_lock');
-      await desk.stop();
+      await dispatcher.stop();
       assert.deepEqual(await Promise.all([...waits, fetch()]), [[], [], [], []]);
-      assert.equal(desk.waitingCount, 0);
+      assert.equal(dispatcher.waitingCount, 0);
     });
 
-    test('a fetch that is being claimed for while the desk stops keeps its tasks', async () => {
+    test('a fetch that is being claimed for while the dispatcher stops keeps its tasks', async () => {
       open();
       await seedTasks(real);
       const stops: Promise<void>[] = [];
       view.before = async () => {
-        stops.push(desk.stop());
+        stops.push(dispatcher.stop());
       };
       assert.equal((await fetch()).length, 1);
       await Promise.all(stops);
     });
 
-    test('one fetch more than the desk holds is refused with its limit', async () => {
+    test('one fetch more than the dispatcher holds is refused with its limit', async () => {
       open({ maxWaiting: 2 });
       const waits = [fetch(), fetch()];
       await assert.rejects(fetch(), (error: unknown) => {
@@ -441,7 +441,7 @@ for (const target of testDatabases()) {
         assert.equal(error.attributes['limit'], 2);
         return true;
       });
-      await desk.stop();
+      await dispatcher.stop();
       await Promise.all(waits);
     });
 

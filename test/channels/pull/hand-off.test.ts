@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, beforeEach, describe, test } from 'node:test';
 import type { TermsByChannel } from '../../../channels/pull/dispatch/channel-terms.ts';
 import { hashToken, type LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
-import { FetchDesk } from '../../../channels/pull/dispatch/dispatcher.ts';
+import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
 import { HandOff } from '../../../channels/pull/dispatch/hand-off.ts';
 import type { OutgoingRow } from '../../../engine/ports/transport.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
@@ -52,7 +52,7 @@ for (const target of testDatabases()) {
   describe(`hand-off on ${target.name}`, { timeout: 120_000 }, () => {
     let real: Database;
     let view: CountedDatabase;
-    let desk: FetchDesk;
+    let dispatcher: TaskDispatcher;
     let handOff: HandOff;
 
     before(async () => {
@@ -61,7 +61,7 @@ for (const target of testDatabases()) {
     after(() => real.close());
     beforeEach(() => {
       view = counted(real);
-      desk = new FetchDesk({
+      dispatcher = new TaskDispatcher({
         database: view.database,
         defaultLockDurationMs: DEFAULT_LOCK_MS,
         maxAttempts: null,
@@ -70,11 +70,11 @@ for (const target of testDatabases()) {
         log: silentLog,
         tickMs: LONG_MS,
       });
-      desk.bind(['score', 'other'].map((name) => ({ name, deploymentId: 'dep-1' })));
-      handOff = new HandOff({ desk, defaultLockDurationMs: DEFAULT_LOCK_MS, meter: silentMeter });
+      dispatcher.bind(['score', 'other'].map((name) => ({ name, deploymentId: 'dep-1' })));
+      handOff = new HandOff({ dispatcher, defaultLockDurationMs: DEFAULT_LOCK_MS, meter: silentMeter });
     });
     afterEach(async () => {
-      await desk.stop();
+      await dispatcher.stop();
       await clearTasks(real);
     });
 
@@ -93,8 +93,8 @@ for (const target of testDatabases()) {
     async function idleFetch(wish: Wish = {}): Promise<{ readonly tasks: Promise<readonly LockedTask[]> }> {
       const { signal = new AbortController().signal, ...demand } = wish;
       const statement = demand.terms === undefined ? 'fetch_and_lock' : 'fetch_and_lock_in_full';
-      const hasLooked = desk.waitingCount === 0 ? view.next(statement) : Promise.resolve();
-      const tasks = desk.fetch(
+      const hasLooked = dispatcher.waitingCount === 0 ? view.next(statement) : Promise.resolve();
+      const tasks = dispatcher.fetch(
         { workerId: 'w', channels: ['score'], maxTasks: 1, lockDurationMs: null, waitMs: LONG_MS, ...demand },
         signal,
       );
@@ -124,7 +124,7 @@ for (const target of testDatabases()) {
 
     test('H5: what is beyond the bound on bodies is born free', async () => {
       handOff = new HandOff({
-        desk,
+        dispatcher,
         defaultLockDurationMs: DEFAULT_LOCK_MS,
         meter: silentMeter,
         maxBodyBytes: 10,
@@ -192,12 +192,12 @@ for (const target of testDatabases()) {
       const { tasks } = await idleFetch({ channels: ['other'] });
       const row = rowOf();
       await park([row]);
-      const fetched = await desk.fetch(
+      const fetched = await dispatcher.fetch(
         { workerId: 'w', channels: ['score'], maxTasks: 1, lockDurationMs: null, waitMs: 0 },
         new AbortController().signal,
       );
       assert.equal(fetched[0]?.id, row.id);
-      await desk.stop();
+      await dispatcher.stop();
       assert.deepEqual(await tasks, []);
     });
 
@@ -206,7 +206,7 @@ for (const target of testDatabases()) {
       const row = rowOf();
       await park([row], new Set([row.instanceId]));
       assert.equal((await stored())[0]?.lock_owner, null);
-      await desk.stop();
+      await dispatcher.stop();
       assert.deepEqual(await tasks, []);
     });
 
@@ -223,7 +223,7 @@ for (const target of testDatabases()) {
       );
       // Nobody is idle now, so this wake finds no fetch.
       const [other] = await seedTasks(real);
-      desk.parked(new Map([['score', 1]]));
+      dispatcher.parked(new Map([['score', 1]]));
       await new Promise((resolve) => setTimeout(resolve, 20));
       parking?.settled(false);
       assert.deepEqual(
@@ -285,7 +285,7 @@ for (const target of testDatabases()) {
       hangUp.abort();
       parking.settled(true);
       assert.deepEqual(await tasks, []);
-      await desk.stop();
+      await dispatcher.stop();
       const [kept] = await stored();
       assert.equal(kept?.lock_owner, null);
       assert.equal(kept.lock_ms, 0);

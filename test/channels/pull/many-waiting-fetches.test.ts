@@ -157,7 +157,7 @@ for (const target of testDatabases()) {
       });
     }
 
-    // By way of another replica the claims grow with the time in which the orders come: each ring is one.
+    // By way of another replica the claims grow with the time in which the orders come: each notification is one.
     it(`cost at most 10 claims when ${BURST} orders come to their replica at once`, async () => {
       const count = await park(0, BURST, burst);
       assert.ok(count <= 10, `${count} claims`);

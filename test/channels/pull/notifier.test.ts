@@ -2,27 +2,27 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
-import { Doorbell } from '../../../channels/pull/dispatch/notifier.ts';
+import { TaskNotifier } from '../../../channels/pull/dispatch/notifier.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 
 for (const target of postgresqlOnly()) {
-  describe('the doorbell of parked tasks', { timeout: 30_000 }, () => {
+  describe('notifications of parked tasks', { timeout: 30_000 }, () => {
     let database: Database;
     before(async () => {
       database = await target.open();
     });
     after(() => database.close());
 
-    async function withBells(
+    async function withNotifiers(
       heard: (counts: ReadonlyMap<string, number>) => void,
-      use: (here: Doorbell) => Promise<void>,
+      use: (here: TaskNotifier) => Promise<void>,
     ): Promise<void> {
-      const bell = (replicaId: string, hear: typeof heard): Doorbell =>
-        new Doorbell({ database, replicaId, heard: hear, log: silentLog });
-      const here = bell('here', () => assert.fail('a replica hears itself (B3)'));
-      const there = bell('there', heard);
+      const notifier = (replicaId: string, hear: typeof heard): TaskNotifier =>
+        new TaskNotifier({ database, replicaId, heard: hear, log: silentLog });
+      const here = notifier('here', () => assert.fail('a replica hears itself (B3)'));
+      const there = notifier('there', heard);
       await Promise.all([here.start(), there.start()]);
       try {
         await use(here);
@@ -35,17 +35,17 @@ for (const target of postgresqlOnly()) {
       while (!isTrue()) await pause(5);
     };
 
-    test('rings that follow each other are added up into fewer and fewer notifications (B1)', async () => {
+    test('notifications that follow each other are added up into fewer and fewer notifications (B1)', async () => {
       const heard: number[] = [];
       let total = 0;
-      await withBells(
+      await withNotifiers(
         (counts) => {
           heard.push(counts.get('score') ?? 0);
           total += counts.get('score') ?? 0;
         },
         async (here) => {
-          for (let ring = 0; ring < 100; ring += 1) {
-            here.ring('score', 1);
+          for (let notification = 0; notification < 100; notification += 1) {
+            here.notify('score', 1);
             await pause(1);
           }
           await until(() => total === 100);
@@ -55,13 +55,13 @@ for (const target of postgresqlOnly()) {
       assert.ok(Math.max(...heard) > 10, `later ones carry more: ${heard.join(' ')}`);
     });
 
-    test('each of two rings with a pause between leaves at once', async () => {
+    test('each of two notifications with a pause between leaves at once', async () => {
       const heard: number[] = [];
-      await withBells(
+      await withNotifiers(
         (counts) => heard.push(counts.get('score') ?? 0),
         async (here) => {
           for (const count of [3, 4]) {
-            here.ring('score', count);
+            here.notify('score', count);
             await until(() => heard.at(-1) === count);
             await pause(50);
           }

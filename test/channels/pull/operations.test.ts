@@ -89,7 +89,7 @@ for (const target of testDatabases()) {
       ]);
     });
     after(async () => {
-      await pull.desk.stop();
+      await pull.dispatcher.stop();
       await database.close();
     });
     afterEach(async () => {

@@ -5,7 +5,7 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
 import { pullCodes } from '../../../channels/pull/codes.ts';
 import { hashToken } from '../../../channels/pull/dispatch/claim-plan.ts';
-import { FetchDesk } from '../../../channels/pull/dispatch/dispatcher.ts';
+import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { reportFailure } from '../../../engine/store/tasks/failure.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
@@ -42,11 +42,11 @@ function refusedAs(code: string, ...words: readonly string[]): (error: unknown) 
 for (const target of testDatabases()) {
   describe(`an operator's locks on ${target.name}`, { timeout: 120_000 }, () => {
     let database: Database;
-    let desk: FetchDesk;
+    let dispatcher: TaskDispatcher;
     let locks: LockOperations;
     before(async () => {
       database = await target.open();
-      desk = new FetchDesk({
+      dispatcher = new TaskDispatcher({
         database,
         defaultLockDurationMs: 30_000,
         maxAttempts: null,
@@ -56,18 +56,18 @@ for (const target of testDatabases()) {
         // No look but those that something here asks for.
         tickMs: 60_000,
       });
-      desk.bind([{ name: 'score', deploymentId: 'dep-1' }]);
+      dispatcher.bind([{ name: 'score', deploymentId: 'dep-1' }]);
       locks = new LockOperations({
         database,
         settings,
-        desk,
+        dispatcher,
         writeJson: JSON.stringify,
         meter: silentMeter,
         log: silentLog,
       });
     });
     after(async () => {
-      await desk.stop();
+      await dispatcher.stop();
       await database.close();
     });
     afterEach(() => clearTasks(database));
@@ -205,7 +205,7 @@ for (const target of testDatabases()) {
           incidentId: randomUUID(),
         });
         const demand = { channels: ['score'], maxTasks: 1, lockDurationMs: null, waitMs: 20_000 };
-        const waiting = desk.fetch({ workerId: 'w', ...demand }, new AbortController().signal);
+        const waiting = dispatcher.fetch({ workerId: 'w', ...demand }, new AbortController().signal);
         await new Promise((resolve) => setTimeout(resolve, 100));
         await locks.adjust(id, { retries: 5, priority: 9 });
         const [task] = await waiting;

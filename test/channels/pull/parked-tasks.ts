@@ -134,7 +134,7 @@ export function counted(inner: Database): CountedDatabase {
       },
       transaction: (work) => inner.transaction(work),
       notify: (channel, payload) => inner.notify(channel, payload),
-      listen: (channel, ring) => inner.listen(channel, ring),
+      listen: (channel, onNotification) => inner.listen(channel, onNotification),
       close: () => inner.close(),
     },
   };

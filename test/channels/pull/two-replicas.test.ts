@@ -1,9 +1,9 @@
-/** Two desks over one database, each with its own connections where the database allows more than one. */
+/** Two dispatchers over one database, each with its own connections where the database allows more than one. */
 import assert from 'node:assert/strict';
 import { setMaxListeners } from 'node:events';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
-import { FetchDesk } from '../../../channels/pull/dispatch/dispatcher.ts';
+import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
 import type { FetchDemand } from '../../../channels/pull/dispatch/dispatcher.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { writeTurns } from '../../../engine/store/instances/writes.ts';
@@ -33,7 +33,7 @@ for (const target of testDatabases()) {
   describe(`two replicas on ${target.name}`, { timeout: 180_000 }, () => {
     let created: TestDatabase;
     let databases: readonly Database[];
-    let desks: readonly FetchDesk[];
+    let dispatchers: readonly TaskDispatcher[];
 
     before(async () => {
       created = await target.create();
@@ -45,7 +45,7 @@ for (const target of testDatabases()) {
       await created.drop();
     });
     afterEach(async () => {
-      await Promise.all(desks.map((desk) => desk.stop()));
+      await Promise.all(dispatchers.map((dispatcher) => dispatcher.stop()));
       await clearTasks(first());
     });
 
@@ -55,10 +55,10 @@ for (const target of testDatabases()) {
       return database;
     };
 
-    async function openDesks(tickMs: number, channels: readonly string[] = ['a', 'b']): Promise<void> {
-      desks = databases.map(
+    async function openDispatchers(tickMs: number, channels: readonly string[] = ['a', 'b']): Promise<void> {
+      dispatchers = databases.map(
         (database, index) =>
-          new FetchDesk({
+          new TaskDispatcher({
             database,
             defaultLockDurationMs: LONG_MS,
             maxAttempts: null,
@@ -68,38 +68,38 @@ for (const target of testDatabases()) {
             tickMs,
           }),
       );
-      for (const desk of desks) {
-        desk.bind(
+      for (const dispatcher of dispatchers) {
+        dispatcher.bind(
           channels.flatMap((name) => ['dep-1', 'dep-2'].map((deploymentId) => ({ name, deploymentId }))),
         );
-        await desk.start();
+        await dispatcher.start();
       }
     }
 
     function fetch(replica: number, demand: Partial<FetchDemand>): Promise<readonly LockedTask[]> {
-      const desk = desks[replica];
-      assert.ok(desk);
-      return desk.fetch(
+      const dispatcher = dispatchers[replica];
+      assert.ok(dispatcher);
+      return dispatcher.fetch(
         { workerId: 'w', channels: ['a'], maxTasks: 1, lockDurationMs: null, waitMs: LONG_MS, ...demand },
         never,
       );
     }
 
     test('a task that its worker gives back goes to a fetch that waits on the other replica', async () => {
-      await openDesks(LONG_MS);
-      const [desk] = desks;
-      assert.ok(desk);
+      await openDispatchers(LONG_MS);
+      const [dispatcher] = dispatchers;
+      assert.ok(dispatcher);
       const [id = ''] = await seedTasks(first(), { channel: 'a' });
       const [mine] = await fetch(0, { workerId: 'one' });
       assert.equal(mine?.id, id);
-      // The embedded database has one replica, which rings no doorbell.
+      // The embedded database has one replica, which sends no notification.
       const waiting = fetch(target.name === 'postgresql' ? 1 : 0, { workerId: 'two' });
       // Its first look has found nothing, or it looks while the task is given back; in both cases it gets the task.
       await new Promise((resolve) => setTimeout(resolve, 200));
       const locks = new LockOperations({
         database: first(),
         settings: testSettings.externalTask,
-        desk,
+        dispatcher,
         writeJson: JSON.stringify,
         meter: silentMeter,
         log: silentLog,
@@ -115,7 +115,7 @@ for (const target of testDatabases()) {
     const taskCount = 600;
     for (const seed of [1, 2, 3]) {
       test(`no task goes to two fetches and none is lost, seed ${seed}`, async () => {
-        await openDesks(200);
+        await openDispatchers(200);
         const random = randomOf(seed);
         const handed = new Map<string, number>();
         let isDone = false;
@@ -137,7 +137,7 @@ for (const target of testDatabases()) {
             if (random() < 0.1) {
               // Hung up before the answer was written: these come back, and only these.
               for (const { id } of tasks) handed.set(id, (handed.get(id) ?? 0) - 1);
-              await desks[index % 2]?.release(tasks);
+              await dispatchers[index % 2]?.release(tasks);
             } else {
               const ids = tasks.map(({ id }) => id);
               await writeTurns(first(), { ...noWrites, taskIds: ids });
@@ -152,7 +152,7 @@ for (const target of testDatabases()) {
             await seedOutbox(first(), { count: 20, channel: 'a', deploymentId });
             await seedOutbox(first(), { count: 10, channel: 'b', priority: Math.floor(random() * 3) });
             const replica = random() < 0.5 ? 0 : 1;
-            desks[replica]?.parked(await parkTasks(databases[replica] ?? first(), 100));
+            dispatchers[replica]?.parked(await parkTasks(databases[replica] ?? first(), 100));
           }
         };
         await Promise.all([parker(), ...workers]);
@@ -164,42 +164,44 @@ for (const target of testDatabases()) {
       });
     }
 
-    // On the embedded database there is one replica, and no doorbell.
+    // On the embedded database there is one replica, and no notification.
     if (target.name === 'postgresql') {
       test('a task parked on one replica wakes a fetch that waits on the other, long before the tick', async () => {
-        await openDesks(LONG_MS);
+        await openDispatchers(LONG_MS);
         const waiting = fetch(1, {});
-        while (desks[1]?.waitingCount !== 1) await new Promise(setImmediate);
+        while (dispatchers[1]?.waitingCount !== 1) await new Promise(setImmediate);
         await fetch(1, { waitMs: 0, channels: ['b'] });
         await seedOutbox(first());
         await query(first(), `UPDATE outbox SET channel = 'a'`);
-        desks[0]?.parked(await parkTasks(first(), 1));
+        dispatchers[0]?.parked(await parkTasks(first(), 1));
         assert.equal((await waiting).length, 1);
       });
 
-      test('what the waiting fetches of its own replica take is not rung on', async () => {
-        await openDesks(LONG_MS);
-        const rings: string[] = [];
-        const silence = await databases[1]?.listen('sutra_tasks_parked', (payload) => rings.push(payload));
+      test('what the waiting fetches of its own replica take is not passed on', async () => {
+        await openDispatchers(LONG_MS);
+        const notifications: string[] = [];
+        const silence = await databases[1]?.listen('sutra_tasks_parked', (payload) =>
+          notifications.push(payload),
+        );
         const waits = [fetch(0, {}), fetch(0, {})];
         await fetch(0, { channels: ['b'], waitMs: 0 });
         const park = async (count: number): Promise<void> => {
           await seedOutbox(first(), { count, channel: 'a' });
-          desks[0]?.parked(await parkTasks(first(), count));
+          dispatchers[0]?.parked(await parkTasks(first(), count));
         };
         await park(2);
         await Promise.all(waits);
         await park(3);
-        while (rings.length === 0) await new Promise(setImmediate);
+        while (notifications.length === 0) await new Promise(setImmediate);
         await silence?.();
         assert.deepEqual(
-          rings.map((text) => JSON.parse(text) as unknown),
+          notifications.map((text) => JSON.parse(text) as unknown),
           [{ replica: 'replica-0', counts: [['a', 3]] }],
         );
       });
 
-      test('noise on the doorbell is ignored', async () => {
-        await openDesks(LONG_MS);
+      test('noise on the notification is ignored', async () => {
+        await openDispatchers(LONG_MS);
         const waiting = fetch(0, {});
         await fetch(0, { channels: ['b'], waitMs: 0 });
         for (const noise of [
@@ -218,7 +220,7 @@ for (const target of testDatabases()) {
       });
 
       test('a row that another transaction holds is passed over, not waited for', async () => {
-        await openDesks(50);
+        await openDispatchers(50);
         await seedTasks(first(), { channel: 'a', visibleInMs: -10 });
         await seedTasks(first(), { channel: 'a' });
         await first().transaction(async (connection) => {

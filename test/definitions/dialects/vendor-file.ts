@@ -53,12 +53,12 @@ export function vendorProcess(
   return process;
 }
 
-/** The node `n` is a call of the channel, for which the file wishes and of which it finds nothing to say. */
+/** The node `n` is a call of the channel, for which the file channelRequests and of which it finds nothing to say. */
 export function assertCalls(text: string, channel: string): void {
-  const { wishes, findings, processes } = compileVendor(text);
+  const { channelRequests, findings, processes } = compileVendor(text);
   assert.deepEqual(findings, []);
   assert.deepEqual(
-    wishes.map(({ name, use }) => [name, use]),
+    channelRequests.map(({ name, use }) => [name, use]),
     [[channel, 'work']],
   );
   const [process] = processes;

@@ -23,9 +23,9 @@ describe('a job of Zeebe', () => {
   });
 
   test('may have a type that is a constant in FEEL', () => {
-    const { wishes } = compileVendor(zeebeFile(node('serviceTask', '', job('=&quot;pay&quot;'))));
+    const { channelRequests } = compileVendor(zeebeFile(node('serviceTask', '', job('=&quot;pay&quot;'))));
     assert.deepEqual(
-      wishes.map(({ name }) => name),
+      channelRequests.map(({ name }) => name),
       ['pay'],
     );
   });
@@ -179,9 +179,9 @@ describe("Zeebe's message", () => {
   const waits = node('receiveTask', 'messageRef="m"');
 
   test('is waited for on the channel of its name, by the key of its subscription', () => {
-    const { processes, wishes } = compileVendor(zeebeFile(waits, message));
+    const { processes, channelRequests } = compileVendor(zeebeFile(waits, message));
     assert.deepEqual(
-      wishes.map(({ name, use }) => [name, use]),
+      channelRequests.map(({ name, use }) => [name, use]),
       [['money-came', 'catch']],
     );
     const [process] = processes;

@@ -11,7 +11,7 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import { packageOfFiles, type LeftOutFile, type PackageWish } from './package-of-files.ts';
+import { packageOfFiles, type LeftOutFile, type PackageRequest } from './package-of-files.ts';
 import type { CompatPorts, DeployedPackage } from './ports.ts';
 
 export interface DeployedUpload {
@@ -23,8 +23,8 @@ export interface DeployedUpload {
 type DeployPorts = Pick<CompatPorts, 'database' | 'deploy' | 'drain' | 'model' | 'log'>;
 
 /** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED, SUTRA.COMPAT.PROCESS_SHARED, SUTRA.DEPLOYMENT.* */
-export async function deployUpload(ports: DeployPorts, wish: PackageWish): Promise<DeployedUpload> {
-  const { files, folderName, model: compiled, leftOut } = packageOfFiles(wish);
+export async function deployUpload(ports: DeployPorts, request: PackageRequest): Promise<DeployedUpload> {
+  const { files, folderName, model: compiled, leftOut } = packageOfFiles(request);
   const superseded = compiled === null ? [] : await supersededBy(ports, compiled);
   const deployed = await ports.deploy(files, folderName);
   for (const id of superseded) await drain(ports, id, deployed.deploymentId);

@@ -22,7 +22,7 @@ export interface UploadedFile {
   readonly content: Uint8Array;
 }
 
-export interface PackageWish {
+export interface PackageRequest {
   readonly files: readonly UploadedFile[];
   readonly tenant: string;
   readonly deploymentName: string | null;
@@ -74,7 +74,7 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
 };
 
 /** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
-export function packageOfFiles({ files, tenant, deploymentName }: PackageWish): PackageOfFiles {
+export function packageOfFiles({ files, tenant, deploymentName }: PackageRequest): PackageOfFiles {
   const taken: PackageFile[] = [];
   const leftOut: LeftOutFile[] = [];
   for (const { fileName, content } of files) {

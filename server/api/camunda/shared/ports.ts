@@ -14,7 +14,7 @@ import type { InstanceSummary } from '../../../../engine/store/queries/instances
 import type { Log, Meter } from '../../../../engine/telemetry/observe.ts';
 import type { PullOperations } from '../../rest/tasks/handlers.ts';
 
-/** What the desk can do, native routes or not. */
+/** What the dispatcher can do, native routes or not. */
 export type CompatPull = Pick<PullOperations, keyof PullOperations>;
 
 export interface CompatPorts {
@@ -26,7 +26,7 @@ export interface CompatPorts {
   readonly writeJson: (value: unknown) => string;
   /** As `POST /sutra/processes/{id}/start`. `idempotencyKey` null: the same again is done again. @throws SUTRA.PROCESS.* */
   startProcess(
-    wish: ProcessToStart,
+    request: ProcessToStart,
     variables: Context,
     idempotencyKey: string | null,
   ): Promise<{ readonly instanceId: string; readonly isDuplicate: boolean }>;

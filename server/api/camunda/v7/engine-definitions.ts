@@ -245,7 +245,10 @@ async function startedView(
   const businessKey = variables[BUSINESS_KEY] ?? null;
   return {
     ...instanceView({
-      ...{ id: instanceId, definitionId, definitionKey: process.id, tenant },
+      id: instanceId,
+      definitionId,
+      definitionKey: process.id,
+      tenant,
       businessKey: typeof businessKey === 'string' ? businessKey : null,
       // One that has gone already was kept for no time at all.
       isEnded: reading === undefined || reading.summary.endedAt !== null,

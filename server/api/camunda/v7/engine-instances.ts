@@ -85,7 +85,10 @@ export async function instanceViews(
   return instances.map(({ id, deploymentId, processId, tenant }) => {
     const version = models.get(deploymentId)?.identity.version ?? 'unknown';
     return instanceView({
-      ...{ id, tenant, definitionKey: processId, isEnded: false },
+      id,
+      tenant,
+      definitionKey: processId,
+      isEnded: false,
       definitionId: definitionIdOf({ processId, deploymentId }, { version }),
       businessKey: keys.get(id) ?? null,
     });

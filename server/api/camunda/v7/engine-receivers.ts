@@ -125,7 +125,7 @@ async function candidatesOf(
   );
 }
 
-interface WaitWish {
+interface WaitRequest {
   readonly channel: string;
   readonly keys: Context;
   /** By deployment. */
@@ -135,13 +135,14 @@ interface WaitWish {
 /** Of an instance whose variables are equal. */
 function waitsOf(
   { summary, variables, messageWaits }: InstanceReading,
-  wish: WaitWish,
+  request: WaitRequest,
 ): readonly FoundWait[] {
   if (summary.status !== 'running') return [];
-  if (!equalToAll(withoutNotes(wish.keys)).every((condition) => condition.holds(variables ?? {}))) return [];
+  if (!equalToAll(withoutNotes(request.keys)).every((condition) => condition.holds(variables ?? {})))
+    return [];
   return messageWaits.flatMap(({ channel, deploymentId }) => {
-    const module = wish.moduleOf.get(deploymentId);
-    if (channel !== wish.channel || module === undefined) return [];
+    const module = request.moduleOf.get(deploymentId);
+    if (channel !== request.channel || module === undefined) return [];
     return [{ instanceId: summary.id, tenant: summary.tenant, module }];
   });
 }

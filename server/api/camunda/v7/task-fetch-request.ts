@@ -10,7 +10,7 @@ import { CamundaFields, requestInvalid } from './camunda-request.ts';
 import { readTopicFilter, TOPIC_FILTERS, type TopicFilter } from './task-filters.ts';
 import { requiredInteger, requiredText } from './task-request.ts';
 
-export interface TopicWish {
+export interface TopicRequest {
   readonly topicName: string;
   readonly lockDurationMs: number;
   /** Null: all of them. */
@@ -21,12 +21,12 @@ export interface TopicWish {
   readonly fields: CamundaFields;
 }
 
-export interface FetchWish {
+export interface TopicFetchRequest {
   readonly workerId: string;
   readonly maxTasks: number;
   /** 0: no long poll. */
   readonly waitMs: number;
-  readonly topics: readonly TopicWish[];
+  readonly topics: readonly TopicRequest[];
 }
 
 const MAX_TOPICS = 100;
@@ -37,7 +37,7 @@ const ANY_VALUE = ['localVariables', 'includeExtensionProperties', 'deserializeV
 const TOPIC_FIELDS = ['topicName', 'lockDuration', 'variables', ...ANY_VALUE, ...TOPIC_FILTERS] as const;
 
 /** @throws EngineError SUTRA.COMPAT.REQUEST_INVALID */
-export function readFetchWish(body: unknown, settings: Settings['externalTask']): FetchWish {
+export function readTopicFetch(body: unknown, settings: Settings['externalTask']): TopicFetchRequest {
   const fields = new CamundaFields(body, FIELDS);
   checkOrder(fields);
   const topics = fields.raw('topics');
@@ -68,7 +68,7 @@ export function readFetchWish(body: unknown, settings: Settings['externalTask'])
   };
 }
 
-function readTopic(topic: unknown, index: number, settings: Settings['externalTask']): TopicWish {
+function readTopic(topic: unknown, index: number, settings: Settings['externalTask']): TopicRequest {
   const fields = new CamundaFields(topic, TOPIC_FIELDS, `topics[${String(index)}].`);
   for (const name of ANY_VALUE) fields.flag(name);
   const variables = fields.texts('variables');

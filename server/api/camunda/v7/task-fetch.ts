@@ -14,7 +14,7 @@ import { bodyFormOf } from '../../http/media-type.ts';
 import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
 import type { CompatPorts } from '../shared/ports.ts';
 import { jsonAnswer, readJson } from './camunda-request.ts';
-import { readFetchWish, type FetchWish } from './task-fetch-request.ts';
+import { readTopicFetch, type TopicFetchRequest } from './task-fetch-request.ts';
 import { findBarren, isMatch } from './task-filters.ts';
 import { taskView } from './task-view.ts';
 import { writeVariables } from './variables.ts';
@@ -25,7 +25,7 @@ const NO_CHANNEL = ' nothing';
 /** @throws EngineError SUTRA.COMPAT.REQUEST_INVALID, or as the fetch of the pull surface. */
 export async function fetchAndLock(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
   const { pull, settings, writeJson } = ports;
-  const wish = readFetchWish(await readJson(request), settings.externalTask);
+  const wish = readTopicFetch(await readJson(request), settings.externalTask);
   const barren = await findBarren(
     ports,
     wish.topics.flatMap(({ topicName, fields, filter }) =>
@@ -59,7 +59,7 @@ export async function fetchAndLock(ports: CompatPorts, request: SurfaceRequest):
 /** Without those that match no filter: their definition became live while the poll waited. */
 async function unlockOthers(
   { pull }: CompatPorts,
-  { workerId, topics }: FetchWish,
+  { workerId, topics }: TopicFetchRequest,
   tasks: readonly LockedTask[],
 ): Promise<readonly LockedTask[]> {
   const filters = new Map(topics.map(({ topicName, filter }) => [topicName, filter]));
@@ -71,7 +71,7 @@ async function unlockOthers(
 
 async function lockedViews(
   { database }: CompatPorts,
-  { workerId, topics }: FetchWish,
+  { workerId, topics }: TopicFetchRequest,
   tasks: readonly LockedTask[],
 ): Promise<readonly unknown[]> {
   if (tasks.length === 0) return [];

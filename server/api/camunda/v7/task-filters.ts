@@ -93,7 +93,10 @@ export async function findBarren(
     const origins = definitions
       .filter(({ process }) => canSendTo(process, topicName))
       .map(({ process, deployment: { id, tenant, version } }): TaskOrigin => ({
-        ...{ tenant, version, deploymentId: id, processId: process.id },
+        tenant,
+        version,
+        deploymentId: id,
+        processId: process.id,
       }));
     const others = origins.filter((origin) => !isMatch(filter, origin));
     if (others.length === origins.length) barren.add(topicName);

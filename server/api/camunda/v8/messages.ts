@@ -115,7 +115,11 @@ async function deliveriesOf(
     if (owner === tenant && (await ports.model(id))?.channels.has(channel) === true) modules.add(module);
   }
   return [...modules].map((module) => ({
-    ...{ tenant, module, channel, headers, body },
+    tenant,
+    module,
+    channel,
+    headers,
+    body,
     contentType: 'application/json',
   }));
 }

@@ -5,14 +5,14 @@ import { FieldReader, mediaTypeOf } from '../../http/json-body.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route, type RouteRequest } from '../../http/route.ts';
 import { requireInstanceId } from '../instance-ids.ts';
 import { packageFromJson, packageFromZip, type UploadedPackage } from '../package-upload.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 import { requireDeliveryId } from './deliveries.ts';
 import { requireDeployment } from './deployments.ts';
 import { COMMAND_CODES, commandAnswer, reasonOf } from './instances.ts';
 import { migrateRoute } from './migrate.ts';
 import { moveRoute } from './move.ts';
 
-type AdminDeps = Pick<ServerDeps, 'database' | 'deliveries' | 'deployments' | 'instances' | 'pull'>;
+type AdminDeps = Pick<Services, 'database' | 'deliveries' | 'deployments' | 'instances' | 'pull'>;
 
 const ZIP_TYPES = ['application/zip', 'application/x-zip-compressed'] as const;
 

@@ -18,9 +18,9 @@ import { jsonAnswer, type Answer } from '../../http/exchange.ts';
 import { FieldReader } from '../../http/json-body.ts';
 import { pagingParameters } from '../../http/query-parameters.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route, type RouteRequest } from '../../http/route.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 
-type DataStoreDeps = Pick<ServerDeps, 'database'>;
+type DataStoreDeps = Pick<Services, 'database'>;
 
 const RECORD_PATH = '/admin/data-stores/{store}/records/{key}';
 

@@ -16,9 +16,9 @@ import { FieldReader } from '../../http/json-body.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { isUuid, pagingParameters } from '../../http/query-parameters.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 
-type DeadLetterDeps = Pick<ServerDeps, 'database' | 'deadLetters'>;
+type DeadLetterDeps = Pick<Services, 'database' | 'deadLetters'>;
 
 export function deadLetterRoutes(deps: DeadLetterDeps): readonly Route[] {
   return [listRoute(deps), getRoute(deps), replayRoute(deps), discardRoute(deps)];

@@ -4,9 +4,9 @@ import { DELIVERY_STATES, listDeliveries } from '../../../../engine/store/querie
 import { jsonAnswer } from '../../http/exchange.ts';
 import { isUuid, pagingParameters } from '../../http/query-parameters.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 
-export function deliveryRoutes({ database }: Pick<ServerDeps, 'database'>): readonly Route[] {
+export function deliveryRoutes({ database }: Pick<Services, 'database'>): readonly Route[] {
   return [
     defineRoute({
       method: 'GET',

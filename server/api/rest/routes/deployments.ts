@@ -14,9 +14,9 @@ import { readStartTimers } from '../../../../engine/store/triggers/start-timers.
 import { jsonAnswer } from '../../http/exchange.ts';
 import { pagingParameters } from '../../http/query-parameters.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 
-export function deploymentRoutes(deps: Pick<ServerDeps, 'database' | 'deployments'>): readonly Route[] {
+export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'>): readonly Route[] {
   const { database } = deps;
   return [
     defineRoute({
@@ -61,7 +61,7 @@ export function deploymentRoutes(deps: Pick<ServerDeps, 'database' | 'deployment
 
 /** @throws EngineError SUTRA.OPERATE.ID_INVALID, SUTRA.DEPLOYMENT.NOT_FOUND. */
 export async function requireDeployment(
-  deps: Pick<ServerDeps, 'database'>,
+  deps: Pick<Services, 'database'>,
   id: string,
 ): Promise<DeploymentRow> {
   if (!isDeploymentId(id)) {

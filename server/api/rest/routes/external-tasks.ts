@@ -6,10 +6,10 @@ import { problemOf } from '../../errors/problem.ts';
 import { jsonAnswer, type Answer } from '../../http/exchange.ts';
 import { isUuid, pagingParameters } from '../../http/query-parameters.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import type { JudgedTask, ServerDeps } from '../services.ts';
+import type { JudgedTask, Services } from '../services.ts';
 import { taskSummaryView, taskView } from '../views/task-view.ts';
 
-type TaskDeps = Pick<ServerDeps, 'database' | 'pull' | 'log'>;
+type TaskDeps = Pick<Services, 'database' | 'pull' | 'log'>;
 
 export function externalTaskRoutes(deps: TaskDeps): readonly Route[] {
   return [

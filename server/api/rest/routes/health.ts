@@ -4,12 +4,12 @@ import type { Database } from '../../../../engine/store/driver/database.ts';
 import { probeDatabase } from '../../../../engine/store/queries/deployments.ts';
 import { jsonAnswer } from '../../http/exchange.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 
 /** An orchestrator asks every few seconds and gives up soon; a database that takes longer is not ready. */
 const PROBE_LIMIT_MS = 2_000;
 
-export function healthRoutes(deps: Pick<ServerDeps, 'database' | 'isReady'>): readonly Route[] {
+export function healthRoutes(deps: Pick<Services, 'database' | 'isReady'>): readonly Route[] {
   const probe = new DatabaseProbe(deps.database);
   return [
     defineRoute({

@@ -13,12 +13,12 @@ import { jsonAnswer } from '../../http/exchange.ts';
 import { pagingParameters } from '../../http/query-parameters.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
 import { instanceNotFound, requireInstanceId } from '../instance-ids.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 import { timelineOf } from '../views/timeline.ts';
 
 const ORDERS = ['oldest', 'newest'] as const;
 
-export function historyRoute({ database }: Pick<ServerDeps, 'database'>): Route {
+export function historyRoute({ database }: Pick<Services, 'database'>): Route {
   return defineRoute({
     method: 'GET',
     path: '/sutra/instances/{id}/history',

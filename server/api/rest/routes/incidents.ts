@@ -7,7 +7,7 @@ import {
 import { jsonAnswer } from '../../http/exchange.ts';
 import { pagingParameters, type QueryParameters } from '../../http/query-parameters.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 
 const filters = {
   kind: { kind: 'choice', values: INCIDENT_KINDS, description: 'Only of this kind.' },
@@ -21,7 +21,7 @@ const filters = {
   createdBefore: { kind: 'instant', description: 'Only those raised before it.' },
 } as const satisfies QueryParameters;
 
-export function incidentRoutes({ database }: Pick<ServerDeps, 'database'>): readonly Route[] {
+export function incidentRoutes({ database }: Pick<Services, 'database'>): readonly Route[] {
   return [
     defineRoute({
       method: 'GET',

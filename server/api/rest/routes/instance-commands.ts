@@ -3,10 +3,10 @@ import type { Context } from '../../../../definitions/values/value.ts';
 import { FieldReader } from '../../http/json-body.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
 import { requireInstanceId, requireTokenId } from '../instance-ids.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 import { COMMAND_CODES, commandAnswer, reasonOf } from './instances.ts';
 
-type CommandDeps = Pick<ServerDeps, 'instances'>;
+type CommandDeps = Pick<Services, 'instances'>;
 
 export function instanceCommandRoutes(deps: CommandDeps): readonly Route[] {
   return [launchRoute(deps), completeAdHocRoute(deps), variablesRoute(deps)];

@@ -21,12 +21,12 @@ import { FieldReader } from '../../http/json-body.ts';
 import { pagingParameters, type QueryValues } from '../../http/query-parameters.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
 import { instanceNotFound, requireInstanceId, requireTokenId } from '../instance-ids.ts';
-import type { CommandOutcome, ServerDeps } from '../services.ts';
+import type { CommandOutcome, Services } from '../services.ts';
 import { deploymentsIn, snapshotView, summaryView, type ProcessOf } from '../views/instance-view.ts';
 import { taskSummaryView } from '../views/task-view.ts';
 import { historyRoute } from './history.ts';
 
-type InstanceDeps = Pick<ServerDeps, 'database' | 'deployments' | 'instances'>;
+type InstanceDeps = Pick<Services, 'database' | 'deployments' | 'instances'>;
 
 /** How many instances of parallel multi-instance activities one answer shows: a guess at what a person can read. */
 const MAX_PARTS_SHOWN = 100;
@@ -228,7 +228,7 @@ export function commandAnswer({ instanceId, status }: CommandOutcome): Answer {
 }
 
 /** @throws EngineError SUTRA.OPERATE.ID_INVALID, SUTRA.INSTANCE.NOT_FOUND. */
-async function requireInstance(deps: Pick<ServerDeps, 'database'>, text: string): Promise<InstanceRow> {
+async function requireInstance(deps: Pick<Services, 'database'>, text: string): Promise<InstanceRow> {
   const id = requireInstanceId(text);
   const row = await readInstance(deps.database, id);
   if (row !== null) return row;

@@ -4,7 +4,7 @@ import { jsonAnswer } from '../../http/exchange.ts';
 import { FieldReader } from '../../http/json-body.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
 import { requireInstanceId } from '../instance-ids.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 import { COMMAND_CODES, reasonOf } from './instances.ts';
 import { isDryRun } from './move.ts';
 
@@ -13,7 +13,7 @@ export const MAX_MAPPED_ELEMENTS = 1_000;
 /** As for names elsewhere. */
 const MAX_ID_CHARACTERS = 255;
 
-export function migrateRoute({ instances }: Pick<ServerDeps, 'instances'>): Route {
+export function migrateRoute({ instances }: Pick<Services, 'instances'>): Route {
   return defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/migrate',

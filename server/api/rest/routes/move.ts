@@ -5,7 +5,7 @@ import { jsonAnswer } from '../../http/exchange.ts';
 import { FieldReader } from '../../http/json-body.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
 import { requireInstanceId } from '../instance-ids.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 import { COMMAND_CODES, reasonOf } from './instances.ts';
 
 /** Moves of one command: a guess at more than anybody writes by hand. */
@@ -13,7 +13,7 @@ export const MAX_MOVES = 100;
 /** As for names elsewhere. */
 const MAX_ID_CHARACTERS = 255;
 
-export function moveRoute({ instances }: Pick<ServerDeps, 'instances'>): Route {
+export function moveRoute({ instances }: Pick<Services, 'instances'>): Route {
   return defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/move',

@@ -2,11 +2,11 @@
 import { jsonAnswer } from '../../http/exchange.ts';
 import { openApiDocument } from '../../http/openapi.ts';
 import { defineRoute, jsonDoc, type Route } from '../../http/route.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 
 /** `allRoutes` is read at the first request: the description describes itself too. */
 export function serviceRoutes(
-  { metrics }: Pick<ServerDeps, 'metrics'>,
+  { metrics }: Pick<Services, 'metrics'>,
   allRoutes: () => readonly Route[],
 ): readonly Route[] {
   let document: Readonly<Record<string, unknown>> | null = null;

@@ -8,9 +8,9 @@ import { idempotencyKeyOf } from '../../../../engine/codec/dedup.ts';
 import { jsonAnswer } from '../../http/exchange.ts';
 import { FieldReader } from '../../http/json-body.ts';
 import { defineRoute, jsonDoc, schemaRef, type Route, type RouteRequest } from '../../http/route.ts';
-import type { ServerDeps } from '../services.ts';
+import type { Services } from '../services.ts';
 
-type StartDeps = Pick<ServerDeps, 'starts'>;
+type StartDeps = Pick<Services, 'starts'>;
 
 const MAX_NAME_CHARACTERS = 255;
 /** The variable that takes the business key. */

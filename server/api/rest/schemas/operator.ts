@@ -295,7 +295,9 @@ const instances: Readonly<Record<string, Schema>> = {
       description: 'Of the same tenant and module as the instance, active or draining.',
     },
     'elements?': {
-      ...{ type: 'object', additionalProperties: name, maxProperties: 1000 },
+      type: 'object',
+      additionalProperties: name,
+      maxProperties: 1000,
       description: 'Ids of flow nodes and sequence flows to those of the new model; others keep their ids.',
     },
     'reason?': reason,

@@ -1,6 +1,6 @@
 /**
  * The operations of the pull surface, without HTTP: check the request, act, and say what happened.
- * Source: protocol §3.
+ * See docs/external-tasks.md.
  *
  * O1 Everything that comes in is `unknown` until `RequestFields` has read it.
  * O2 A ceiling is a refusal: a worker never holds a shorter lock than it asked for.
@@ -9,7 +9,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { PullCode } from '../../../../channels/pull/codes.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
-import type { FetchDesk } from '../../../../channels/pull/dispatch/dispatcher.ts';
+import type { TaskDispatcher } from '../../../../channels/pull/dispatch/dispatcher.ts';
 import { failMany, failOne } from '../../../../channels/pull/report-failures.ts';
 import { readTopics, type TopicsAnswer } from '../../../../channels/pull/topics.ts';
 import type { Settings } from '../../../../config/settings.ts';
@@ -86,7 +86,7 @@ export interface PullOperationsOptions {
   readonly database: Database;
   readonly settings: Settings['externalTask'];
   readonly completions: TaskCompletionPort;
-  readonly desk: FetchDesk;
+  readonly dispatcher: TaskDispatcher;
   readonly writeJson: WriteJson;
   readonly meter: Meter;
   readonly log: Log;
@@ -103,11 +103,11 @@ export class PullOperations {
 
   /** @throws EngineError REQUEST_INVALID, CAPACITY, or what the database throws. */
   async fetchAndLock(body: unknown, disconnected: AbortSignal): Promise<FetchAnswer> {
-    const { desk, settings, completions } = this.#options;
+    const { dispatcher, settings, completions } = this.#options;
     const demand = readFetch(body, settings);
-    const tasks = await desk.fetch(demand, disconnected);
+    const tasks = await dispatcher.fetch(demand, disconnected);
     completions.handedOut?.(demand.workerId, tasks);
-    return { tasks, answer: encodeFetchAnswer(tasks), undelivered: () => desk.release(tasks) };
+    return { tasks, answer: encodeFetchAnswer(tasks), undelivered: () => dispatcher.release(tasks) };
   }
 
   /** @throws EngineError with a verdict of protocol §3. */
@@ -205,13 +205,13 @@ export class PullOperations {
 
   /** What there is to do, by channel. */
   topics(): Promise<TopicsAnswer> {
-    const { database, desk } = this.#options;
-    return readTopics(database, desk);
+    const { database, dispatcher } = this.#options;
+    return readTopics(database, dispatcher);
   }
 
   /** Gives a terminal task a new budget. @throws EngineError NOT_FOUND, WITHDRAWN, NOT_TERMINAL. */
   async rearm(taskId: string, body: unknown): Promise<RearmAnswer> {
-    const { database, desk, settings, log } = this.#options;
+    const { database, dispatcher, settings, log } = this.#options;
     const id = readTaskId(taskId);
     const fields = new RequestFields(body ?? {}, ['retries']);
     const asked = fields.integer('retries', {
@@ -233,7 +233,7 @@ export class PullOperations {
       });
     }
     log.info('external-task.rearmed', { taskId: id, retries });
-    desk.parked(new Map([[rearmed.channel, 1]]));
+    dispatcher.parked(new Map([[rearmed.channel, 1]]));
     return { taskId: id, ...rearmed, retries, status: 'PENDING' };
   }
 
@@ -254,9 +254,9 @@ export class PullOperations {
     { taskId, channel, instanceId, retries, isTerminal, delayMs }: TaskFailed,
     { isTruncated }: FailureRequest,
   ): FailureAnswer {
-    const { desk, meter } = this.#options;
+    const { dispatcher, meter } = this.#options;
     if (!isTerminal) {
-      desk.deferred(channel, delayMs);
+      dispatcher.deferred(channel, delayMs);
     }
     const status = isTerminal ? 'TERMINAL' : 'PENDING';
     meter.add('sutra_task_failures_total', 1, { status });

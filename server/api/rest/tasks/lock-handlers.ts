@@ -10,7 +10,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { newId } from '../../../../base/new-id.ts';
 import type { PullCode } from '../../../../channels/pull/codes.ts';
 import { hashToken, newToken } from '../../../../channels/pull/dispatch/claim-plan.ts';
-import type { FetchDesk } from '../../../../channels/pull/dispatch/dispatcher.ts';
+import type { TaskDispatcher } from '../../../../channels/pull/dispatch/dispatcher.ts';
 import { underLock } from '../../../../channels/pull/under-lock.ts';
 import type { Settings } from '../../../../config/settings.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
@@ -53,7 +53,7 @@ export interface OwnLockAnswer extends LockAnswer {
 export interface LockOperationsOptions {
   readonly database: Database;
   readonly settings: Settings['externalTask'];
-  readonly desk: Pick<FetchDesk, 'parked' | 'deferred'>;
+  readonly dispatcher: Pick<TaskDispatcher, 'parked' | 'deferred'>;
   readonly writeJson: WriteJson;
   readonly meter: Meter;
   readonly log: Log;
@@ -70,22 +70,22 @@ export class LockOperations {
   }
 
   async extendLock(taskId: string, body: unknown): Promise<LockAnswer> {
-    const { database, settings, meter, desk } = this.#options;
+    const { database, settings, meter, dispatcher } = this.#options;
     const { claimant, fields } = readHolder(taskId, body, ['lockDuration']);
     const lockDurationMs = requiredLockDuration(fields, settings);
     const held = await underLock(database, claimant, () => extendLock(database, claimant, lockDurationMs));
     meter.add('sutra_task_lock_extensions_total', 1);
     // A shorter lock may end before anything that the waiting fetches expect.
-    desk.deferred(held.channel, lockDurationMs);
+    dispatcher.deferred(held.channel, lockDurationMs);
     return lockAnswer(claimant.taskId, held);
   }
 
   async unlock(taskId: string, body: unknown): Promise<UnlockAnswer> {
-    const { database, desk, meter } = this.#options;
+    const { database, dispatcher, meter } = this.#options;
     const { claimant } = readHolder(taskId, body, []);
     const unlocked = await underLock(database, claimant, () => unlockTask(database, claimant));
     meter.add('sutra_task_unlocks_total', 1);
-    desk.parked(new Map([[unlocked.channel, 1]]));
+    dispatcher.parked(new Map([[unlocked.channel, 1]]));
     return { taskId: claimant.taskId, ...unlocked, status: 'PENDING' };
   }
 
@@ -117,7 +117,7 @@ export class LockOperations {
   }
 
   async adjust(taskId: string, body: unknown): Promise<TaskAnswer> {
-    const { database, desk, log } = this.#options;
+    const { database, dispatcher, log } = this.#options;
     const id = readTaskId(taskId);
     const change = this.#readChange(body);
     const adjusted = await adjustTask(database, { taskId: id, ...change, incidentId: newId() });
@@ -127,8 +127,8 @@ export class LockOperations {
     }
     const { isReopened, ...place } = adjusted;
     log.info('external-task.adjusted', { taskId: id, ...change });
-    if (isReopened) desk.parked(new Map([[place.channel, 1]]));
-    else if (change.lockDurationMs !== null) desk.deferred(place.channel, change.lockDurationMs);
+    if (isReopened) dispatcher.parked(new Map([[place.channel, 1]]));
+    else if (change.lockDurationMs !== null) dispatcher.deferred(place.channel, change.lockDurationMs);
     return { taskId: id, ...place };
   }
 

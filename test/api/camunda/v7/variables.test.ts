@@ -21,7 +21,7 @@ function parsed(text: string): unknown {
 }
 
 /** What one client sets, the process keeps as JSON, and another client reads: all three as text. */
-function roundTrip(variables: string): { readonly kept: string; readonly read: string } {
+function pipeline(variables: string): { readonly kept: string; readonly read: string } {
   const kept = toPlainJson(readVariables(parsed(variables), 'variables'));
   return { kept, read: toPlainJson(writeVariables(parsed(kept) as Context)) };
 }
@@ -100,7 +100,7 @@ const rows: readonly (readonly [sent: string, kept: string, read: string | null]
 describe('variables of Camunda 7', () => {
   test('W1, W2: each type comes back, and the process has the plainest form', () => {
     for (const [sent, kept, read] of rows) {
-      const result = roundTrip(`{"v":${sent}}`);
+      const result = pipeline(`{"v":${sent}}`);
       assert.equal(result.kept, kept, sent);
       const { v } = parsed(result.read) as Record<string, object>;
       const { valueInfo, ...rest } = v as Record<string, unknown>;
@@ -155,7 +155,7 @@ describe('variables of Camunda 7', () => {
     );
     fc.assert(
       fc.property(typed, (variable) => {
-        const { read } = roundTrip(`{"v":${variable}}`);
+        const { read } = pipeline(`{"v":${variable}}`);
         assert.equal(read, `{"v":${variable.slice(0, -1)},"valueInfo":{}}}`);
       }),
     );

@@ -1,18 +1,22 @@
 /** Channels that models use and `channels.yaml` does not declare. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { addWishedChannels } from '../../../definitions/channels/implicit-channels.ts';
-import type { ChannelWish } from '../../../definitions/dialects/dialect-context.ts';
+import { addImplicitChannels } from '../../../definitions/channels/implicit-channels.ts';
+import type { ChannelRequest } from '../../../definitions/dialects/dialect-context.ts';
 import { compileExpression } from '../../../definitions/feel.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 
 const identity = { tenant: 't', module: 'm', version: '1' };
 const place = { file: 'bpmn/a.bpmn', line: 3, column: 1 };
-const wish = (name: string, ...uses: readonly ChannelWish['use'][]): readonly ChannelWish[] =>
+const request = (name: string, ...uses: readonly ChannelRequest['use'][]): readonly ChannelRequest[] =>
   uses.map((use) => ({ name, use, place }));
 
 describe('a channel that is not declared', () => {
-  const rows: readonly (readonly [uses: readonly ChannelWish['use'][], transport: string, bind: string])[] = [
+  const rows: readonly (readonly [
+    uses: readonly ChannelRequest['use'][],
+    transport: string,
+    bind: string,
+  ])[] = [
     [['work'], 'pull', 'pull://t/m/1/a'],
     [['work', 'catch'], 'pull', 'pull://t/m/1/a'],
     [['catch'], 'http', 'POST /channels/t/m/a'],
@@ -21,7 +25,7 @@ describe('a channel that is not declared', () => {
   ];
   for (const [uses, transport, bind] of rows) {
     test(`and used to ${uses.join(', ')} is ${transport}`, () => {
-      const { channels, findings } = addWishedChannels(new Map(), wish('a', ...uses), identity);
+      const { channels, findings } = addImplicitChannels(new Map(), request('a', ...uses), identity);
       const channel = channels.get('a');
       assert.deepEqual(
         [channel?.transport, channel?.bind, channel?.ackMode],
@@ -35,11 +39,11 @@ describe('a channel that is not declared', () => {
   }
 
   test('has tasks of the priority that their elements say, if one does', () => {
-    const [says] = wish('a', 'work').map((each) => ({ ...each, hasPriority: true }));
+    const [says] = request('a', 'work').map((each) => ({ ...each, hasPriority: true }));
     assert.ok(says);
-    const { channels } = addWishedChannels(
+    const { channels } = addImplicitChannels(
       new Map(),
-      [...wish('a', 'work'), says, ...wish('b', 'work')],
+      [...request('a', 'work'), says, ...request('b', 'work')],
       identity,
     );
     assert.match(channels.get('a')?.task?.priority?.text ?? '', /header\.priority/);
@@ -48,7 +52,7 @@ describe('a channel that is not declared', () => {
     const declare = (changes: Partial<ChannelDefinition>): ReadonlyMap<string, ChannelDefinition> =>
       new Map([...channels].map(([name, channel]) => [name, { ...channel, ...changes }]));
     const declared = declare({ task: { ...limits, priority: null } });
-    const given = addWishedChannels(declared, [says], identity).channels.get('a');
+    const given = addImplicitChannels(declared, [says], identity).channels.get('a');
     assert.deepEqual(
       { ...given?.task, priority: null },
       { ...limits, priority: null },
@@ -57,17 +61,17 @@ describe('a channel that is not declared', () => {
     assert.match(given?.task?.priority?.text ?? '', /header\.priority/);
     const own = declare({ task: { ...limits, priority: compileExpression('9') } });
     assert.equal(
-      addWishedChannels(own, [says], identity).channels.get('a'),
+      addImplicitChannels(own, [says], identity).channels.get('a'),
       own.get('a'),
       "the author's wins",
     );
     const http = declare({ transport: 'http', task: null });
-    assert.equal(addWishedChannels(http, [says], identity).channels.get('a'), http.get('a'));
+    assert.equal(addImplicitChannels(http, [says], identity).channels.get('a'), http.get('a'));
   });
 
   test('stays as it is declared when it is', () => {
-    const { channels: declared } = addWishedChannels(new Map(), wish('a', 'catch'), identity);
-    const { channels, findings } = addWishedChannels(declared, wish('a', 'work'), identity);
+    const { channels: declared } = addImplicitChannels(new Map(), request('a', 'catch'), identity);
+    const { channels, findings } = addImplicitChannels(declared, request('a', 'work'), identity);
     assert.equal(channels.get('a'), declared.get('a'));
     assert.deepEqual(findings, []);
   });
