@@ -19,7 +19,7 @@ import type { EmbeddedWorkerData, FromWorker, ToWorker } from './protocol.ts';
 function startWorker(data: EmbeddedWorkerData): Worker {
   const options = { workerData: data, name: 'sutra-embedded-database' };
   if (!import.meta.url.endsWith('.ts'))
-    return new Worker(new URL('../embedded-worker.js', import.meta.url), options);
+    return new Worker(new URL('./embedded-worker.js', import.meta.url), options);
   const file = JSON.stringify(new URL('./embedded-worker.ts', import.meta.url).href);
   const loader = JSON.stringify(import.meta.resolve('tsx/esm/api'));
   const bootstrap = `import(${loader}).then(({ register }) => { register(); return import(${file}); })`;

@@ -37,9 +37,9 @@ describe('the embedded database of a build', () => {
     const build = await mkdtemp(join(PROJECT, '.cache', 'build-'));
     try {
       await writeFile(join(build, 'package.json'), '{"type":"module"}');
-      for (const folder of ['config', 'engine']) await compile(folder, build);
+      for (const folder of ['base', 'config', 'engine']) await compile(folder, build);
       const script = `
-        import { openEmbeddedDatabase } from './engine/store/embedded-database.js';
+        import { openEmbeddedDatabase } from './engine/store/embedded/database.js';
         const snapshotFile = ${JSON.stringify(await migratedSnapshot())};
         const database = await openEmbeddedDatabase({ directory: null, snapshotFile });
         const rows = await database.run({ name: 'one', text: 'SELECT 1 AS one' }, []);
