@@ -172,13 +172,16 @@ export const camunda7: DialectRegistry = {
       'initiator',
       'nobody is logged in when a process is started',
     ),
+    ...rows('attribute', 'accepted', 'process', 'historyTimeToLive historyLevel', HISTORY),
     ...rows(
       'attribute',
       'accepted',
       'process',
-      'historyTimeToLive historyLevel isStartableInTasklist candidateStarterUsers candidateStarterGroups versionTag isExecutable',
-      HISTORY,
+      'isStartableInTasklist candidateStarterUsers candidateStarterGroups',
+      'not enforced: a model does not restrict who may start it',
     ),
+    ...rows('attribute', 'accepted', 'process', 'versionTag', 'the version is that of the package'),
+    ...rows('attribute', 'accepted', 'process', 'isExecutable', "BPMN's own `isExecutable` decides"),
     ...rows(
       'attribute',
       'accepted',
