@@ -1,4 +1,3 @@
-import { deepFreeze } from '../base/deep-freeze.ts';
 /**
  * BPMN 2.0 XML to checked, immutable process models; and documents of other notations that say the same.
  *
@@ -7,6 +6,7 @@ import { deepFreeze } from '../base/deep-freeze.ts';
  * P3 A file with one error yields no process: a package is deployed whole or not at all.
  * P4 Whatever yields a process holds nothing that would be ignored (check-structure.ts, check-q.ts).
  */
+import { deepFreeze } from '../base/deep-freeze.ts';
 import type { Finding } from '../base/engine-error.ts';
 import { checkGraph } from './bpmn/check-graph.ts';
 import { isDocumentation, StructureCheck } from './bpmn/check-structure.ts';

@@ -1,4 +1,3 @@
-import { nearestName } from '../base/nearest-name.ts';
 /**
  * FEEL, as the rest of the engine uses it: expressions that are compiled once and evaluated over variables.
  *
@@ -8,6 +7,7 @@ import { nearestName } from '../base/nearest-name.ts';
  * F4 An evaluation ends soon: what it does is paid for from the turn's budget (feel/budget.ts).
  * F5 What a compiled expression calls exists: an unknown function is a syntax error.
  */
+import { nearestName } from '../base/nearest-name.ts';
 import { childExpressions, type Expression } from './feel/ast.ts';
 import { Meter, type TurnBudget } from './feel/budget.ts';
 import { builtins, refusedBuiltins, usePatterns } from './feel/builtins/index.ts';

@@ -1,5 +1,5 @@
-import { toPlainJson } from '../definitions/values/plain-json.ts';
 /** What the facades of other systems may do, from what the server is made of. */
+import { toPlainJson } from '../definitions/values/plain-json.ts';
 import type { CompatPorts, CompatPull } from './api/camunda/shared/ports.ts';
 import type { Services } from './api/rest/services.ts';
 import { readInstanceStates } from './instance-reading.ts';

@@ -1,5 +1,5 @@
-import type { CompatPull } from './api/camunda/shared/ports.ts';
 /** The facades that the operator has switched on, on top of what every other route is made of. */
+import type { CompatPull } from './api/camunda/shared/ports.ts';
 import { createCamunda7Surface } from './api/camunda/v7/index.ts';
 import { createCamunda8Surface } from './api/camunda/v8/index.ts';
 import type { CompatSurface } from './api/http/protocol.ts';

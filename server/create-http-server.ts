@@ -1,6 +1,6 @@
+/** The HTTP server of an engine, from its parts. */
 import { adminAccess } from './api/http/access.ts';
 import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';
-/** The HTTP server of an engine, from its parts. */
 import type { CompatSurface } from './api/http/protocol.ts';
 import { allRoutes } from './api/rest/all-routes.ts';
 import type { Services } from './api/rest/services.ts';

@@ -1,9 +1,9 @@
+/** Instances as the facades of other systems read them: shown by the rules of `instance-view.ts`. */
 import { decodePart, decodeSnapshot } from '../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot, Token } from '../engine/core/state/snapshot.ts';
 import { readInstances } from '../engine/store/queries/compat-instances.ts';
 import { listInstanceParts, type InstanceRow } from '../engine/store/queries/instances.ts';
 import { hasParts } from '../engine/turns/instance-parts.ts';
-/** Instances as the facades of other systems read them: shown by the rules of `instance-view.ts`. */
 import type { InstanceReading, MessageWaitReading } from './api/camunda/shared/ports.ts';
 import type { Services } from './api/rest/services.ts';
 import { deploymentsIn, snapshotView, type ProcessOf } from './api/rest/views/instance-view.ts';

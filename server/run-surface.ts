@@ -1,7 +1,7 @@
+/** Runs one request of a facade of another system: the same limits as any route, the answer in the facade's own shape. */
 import type { Log } from '../engine/telemetry/observe.ts';
 import { problemOf } from './api/errors/problem.ts';
 import type { Answer, Exchange } from './api/http/exchange.ts';
-/** Runs one request of a facade of another system: the same limits as any route, the answer in the facade's own shape. */
 import type { CompatSurface, SurfaceAnswer, SurfaceRequest } from './api/http/protocol.ts';
 import { ClientGoneError } from './api/http/read-body.ts';
 import { decodeComponent, parseQueryString, type RouteRunner } from './api/http/run-route.ts';

@@ -1,5 +1,5 @@
-import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 /** Starts and signals from outside: what the request means among all that is deployed, then the work itself. */
+import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import { conditionalStartsOf, processToStart, tenantOf } from '../engine/deployments/start-points.ts';
 import type { ProcessStarts } from '../engine/intake/process-starts.ts';
 import { throwSignal } from '../engine/intake/throw-signal.ts';

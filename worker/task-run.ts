@@ -1,5 +1,3 @@
-import type { BackoffOptions } from './backoff.ts';
-import { parseDuration } from './duration.ts';
 /**
  * One attempt at one task: its handler runs while its lock is kept, then the engine is told how it ended.
  *
@@ -10,6 +8,8 @@ import { parseDuration } from './duration.ts';
  * U4 A report is repeated, byte for byte, until it is answered or the lock has ended; the lock is not extended meanwhile.
  * U5 `completed` means that the engine said so.
  */
+import type { BackoffOptions } from './backoff.ts';
+import { parseDuration } from './duration.ts';
 import type { EngineClient, RefusedReply, Reply } from './engine-client.ts';
 import { describe } from './engine-client.ts';
 import {

@@ -1,5 +1,5 @@
-import { describe, type RefusedReply, type UnansweredReply } from './engine-client.ts';
 /** What the engine's refusals mean for a task that is being worked on. */
+import { describe, type RefusedReply, type UnansweredReply } from './engine-client.ts';
 import { CallError, LockLostError, WithdrawnError, type AbortReason } from './errors.ts';
 
 const LOST: Readonly<Record<string, string>> = {

@@ -1,4 +1,3 @@
-import { Emitter, type Listener } from './emitter.ts';
 /**
  * A worker: fetches tasks of its channels, runs their handlers, and tells the engine how they ended.
  *
@@ -9,6 +8,7 @@ import { Emitter, type Listener } from './emitter.ts';
  * I4 A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
  * I5 `stop` always resolves, within the drain time, the grace and one call's time; then no timer and no call is left.
  */
+import { Emitter, type Listener } from './emitter.ts';
 import { EngineClient } from './engine-client.ts';
 import { DrainError, LockLostError, messageOf, type AbortReason } from './errors.ts';
 import { TaskFetcher, type FetchedTask } from './fetch-tasks.ts';

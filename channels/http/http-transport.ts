@@ -1,5 +1,5 @@
-import type { ChannelEndpoint, InboundPort, Transport } from '../../engine/ports/transport.ts';
 /** The HTTP transport: requests on bound paths come in, deliveries to bound URLs go out. */
+import type { ChannelEndpoint, InboundPort, Transport } from '../../engine/ports/transport.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { ResolveSecret } from './credentials.ts';
 import { resolveCredentials } from './credentials.ts';

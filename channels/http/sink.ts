@@ -1,4 +1,3 @@
-import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
 /**
  * The outbound half of the HTTP channel: one POST a delivery.
  *
@@ -7,6 +6,7 @@ import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../
  * K2 No redirect is followed: a peer cannot send the engine, with its credentials, elsewhere.
  * K3 No text that leaves here (errors, log lines) holds a URL, a header value or a body.
  */
+import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindPeers, peerKey, type Peer } from './bindings.ts';
 import type { ResolveSecret } from './credentials.ts';

@@ -1,4 +1,3 @@
-import { EngineError } from '../../base/engine-error.ts';
 /**
  * One change to many things of an engine, some at once.
  *
@@ -6,6 +5,7 @@ import { EngineError } from '../../base/engine-error.ts';
  * B2 What would meet all others as well (no engine, a wrong key) ends it: no further id is sent. Those under way are
  *    waited for, and their results are kept.
  */
+import { EngineError } from '../../base/engine-error.ts';
 import { cliCodes } from '../codes.ts';
 import { Refusal } from './client.ts';
 import { rowsOf, textOf, type Row } from './row.ts';

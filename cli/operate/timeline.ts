@@ -1,9 +1,9 @@
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
 /**
  * The history of an instance, a line an entry: when, where, what, and why.
  *
  * L1 An event that is not known here is shown as it is, with its facts: nothing of a history is left out.
  */
+import { toPlainJson } from '../../definitions/values/plain-json.ts';
 import { isRow, shown, textOf, type Row } from './row.ts';
 import { formatTable, onOneLine, type Column } from './table.ts';
 

@@ -1,5 +1,5 @@
-import { formatDuration } from '../../base/iso8601.ts';
 /** The handler of every channel: the client's task in, the program's outcome out. */
+import { formatDuration } from '../../base/iso8601.ts';
 import {
   BpmnError,
   DrainError,

@@ -1,10 +1,10 @@
-import { formatDuration } from '../../base/iso8601.ts';
 /**
  * Runs the worker of `sutra work`: between the client, which knows locks and tasks, and a program, which knows neither.
  *
  * W1 What a task's program has said is reported once it is over, and nothing of it runs any more.
  * W2 After the first signal nothing is fetched; the promise resolves when nothing is left running.
  */
+import { formatDuration } from '../../base/iso8601.ts';
 import { Worker } from '../../worker/index.ts';
 import { parseWithBodyBytes } from './body-bytes.ts';
 import { HandledTasks } from './handled-tasks.ts';

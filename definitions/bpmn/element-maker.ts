@@ -1,7 +1,7 @@
+/** New elements of BPMN and of the q: vocabulary, which stand where the author wrote what they come from. */
 import type { XmlAttribute, XmlElement } from '../xml/document.ts';
 import type { Written } from '../xml/source-text.ts';
 import type { Origins } from '../xml/translated-document.ts';
-/** New elements of BPMN and of the q: vocabulary, which stand where the author wrote what they come from. */
 import { BPMN_NAMESPACE, Q_NAMESPACE } from './namespaces.ts';
 
 const NO_PREFIXES: ReadonlyMap<string, string> = new Map();

@@ -1,5 +1,5 @@
-import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 /** Collects the findings of one BPMN file, each with its place. */
+import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { FileReport } from '../xml/file-report.ts';
 import type { BpmnCode } from './codes.ts';
 import { FLOW_NODES } from './elements.ts';

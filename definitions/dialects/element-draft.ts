@@ -1,10 +1,10 @@
-import type { ElementMaker } from '../bpmn/element-maker.ts';
 /**
  * A BPMN element while it is translated.
  *
  * E1 What is not changed stays the very object of the base document.
  * E2 A changed element keeps its name and offset as written; what it is now is its `localName`.
  */
+import type { ElementMaker } from '../bpmn/element-maker.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
 import { attributeOf, findAttribute, type XmlAttribute, type XmlElement } from '../xml/document.ts';
 import type { Written } from '../xml/source-text.ts';

@@ -1,4 +1,3 @@
-import { JuelFault } from './juel-fault.ts';
 /**
  * JUEL's operators in FEEL.
  *
@@ -10,6 +9,7 @@ import { JuelFault } from './juel-fault.ts';
  *
  * Source: JSR 245, Expression Language 2.2, 1.7 to 1.12 and 1.18.
  */
+import { JuelFault } from './juel-fault.ts';
 import { asValue, atLeast, called, levels, withOperands, written, type FeelText } from './juel-feel-text.ts';
 import type { JuelBinaryOperator } from './juel-tree.ts';
 

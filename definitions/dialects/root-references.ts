@@ -1,10 +1,10 @@
-import { writtenAttribute } from '../xml/source-text.ts';
 /**
  * Camunda 7 and its forks take a reference for the code itself when the file has no error of that id.
  *
  * Source: "Error Events" in the user guides of Activiti and its forks: an errorRef that matches no defined error is
  * used as the error code, by what throws and by what catches. Messages and signals must be declared there.
  */
+import { writtenAttribute } from '../xml/source-text.ts';
 import type { DialectContext } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 

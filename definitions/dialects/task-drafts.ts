@@ -1,5 +1,5 @@
-import { isEventDefinition } from '../bpmn/elements.ts';
 /** What a translator makes of a task: a call, a script, data of its own. */
+import { isEventDefinition } from '../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { isVariableName } from '../bpmn/q-values.ts';
 import type { XmlElement } from '../xml/document.ts';

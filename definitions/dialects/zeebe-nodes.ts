@@ -1,5 +1,5 @@
-import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 /** Zeebe: jobs, data, calls, loops and scripts. */
+import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { isVariableName } from '../bpmn/q-values.ts';
 import { compileExpression, TurnBudget } from '../feel.ts';
 import type { XmlElement } from '../xml/document.ts';

@@ -1,11 +1,11 @@
-import { nearestName } from '../../base/nearest-name.ts';
-import { quoteText } from '../../base/quote-text.ts';
 /**
  * FEEL texts of a model: expressions and unary tests, each with its place.
  *
  * T1 A text that cannot be read is reported where it stands, and is null.
  * T2 A warning is about the text that is evaluated (feel/compile/evaluation.ts, V4).
  */
+import { nearestName } from '../../base/nearest-name.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import type { Expression, UnaryTests } from '../feel/ast.ts';
 import { SyntaxFault } from '../feel/check-text.ts';
 import { constantOf } from '../feel/compile/constants.ts';

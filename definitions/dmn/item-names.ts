@@ -1,4 +1,3 @@
-import { feelItems, type ItemType } from './item-types.ts';
 /**
  * What the type names of decision models stand for.
  *
@@ -7,6 +6,7 @@ import { feelItems, type ItemType } from './item-types.ts';
  *    names of imports that fit, the longest counts. What is imported there is reached by both names.
  * N3 An import without a name makes the types of the imported model known by their own names.
  */
+import { feelItems, type ItemType } from './item-types.ts';
 import type { DmnModel, ItemDefinition, TypeReference } from './model.ts';
 import { isFeel } from './namespaces.ts';
 

@@ -1,4 +1,3 @@
-import type { Finding } from '../../base/engine-error.ts';
 /**
  * The types of decision models: those of FEEL, narrowed by allowed values.
  *
@@ -6,6 +5,7 @@ import type { Finding } from '../../base/engine-error.ts';
  *    one without a value that ends it, or without keeping where it has been.
  * I2 A type that stands for another has its `feelType`, `shape` and `knownNames`, and the other one as its `base`.
  */
+import type { Finding } from '../../base/engine-error.ts';
 import { anyType, namedTypes, type FeelType } from '../feel/compile/conformance.ts';
 import type { TestProgram } from '../feel/compile/program.ts';
 import type { TypeLookup } from '../feel/compile/scope.ts';

@@ -1,4 +1,3 @@
-import { deepFreeze } from '../../base/deep-freeze.ts';
 /**
  * DMN XML to a decision model with the exact place of everything in it.
  *
@@ -8,6 +7,7 @@ import { deepFreeze } from '../../base/deep-freeze.ts';
  *    not be run.
  * R4 What is read holds nothing that would be ignored (check-structure.ts); what cannot be executed is an error.
  */
+import { deepFreeze } from '../../base/deep-freeze.ts';
 import type { Finding } from '../../base/engine-error.ts';
 import type { XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';

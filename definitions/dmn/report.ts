@@ -1,5 +1,5 @@
-import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 /** Collects the findings of one DMN file, each with its place. */
+import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { FileReport } from '../xml/file-report.ts';
 import type { DmnCode } from './codes.ts';
 import { isDmnNamespace } from './namespaces.ts';

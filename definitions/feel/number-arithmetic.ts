@@ -1,10 +1,10 @@
-import { decimalPlaces, isShort, powerOfTen, scale } from '../values/number-scaled.ts';
 /**
  * The four operations on FEEL numbers. The result is canonical, and is the exact one rounded once, half to even; null
  * when it is too large or there is none.
  *
  * Integers and short decimals (prices, quantities, rates) are computed without `Decimal`, when the result is exact.
  */
+import { decimalPlaces, isShort, powerOfTen, scale } from '../values/number-scaled.ts';
 import { compute, settle, toDecimal, type FeelNumber } from '../values/number.ts';
 
 export function add(a: FeelNumber, b: FeelNumber): FeelNumber | null {

@@ -1,10 +1,10 @@
-import { MAX_DIGITS } from '../values/number-scaled.ts';
 /**
  * FEEL numbers as text.
  *
  * T1 `fromText(toText(n))` is `n`.
  * T2 Reading takes time linear in the text; of what it spells, 34 digits are kept.
  */
+import { MAX_DIGITS } from '../values/number-scaled.ts';
 import { settleWide, WideDecimal, type FeelNumber } from '../values/number.ts';
 
 /** Digits that are read. Of those after them it only matters whether there is one that is not 0. */

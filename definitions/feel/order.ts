@@ -1,4 +1,3 @@
-import { compare, isFeelNumber } from '../values/number.ts';
 /**
  * `<` and `>` of FEEL values.
  *
@@ -7,6 +6,7 @@ import { compare, isFeelNumber } from '../values/number.ts';
  *
  * Source: DMN 1.5, 10.3.2.13, table 54.
  */
+import { compare, isFeelNumber } from '../values/number.ts';
 import { Temporal } from '../values/value.ts';
 import type { FeelValue, Run } from './runtime.ts';
 import { temporalUnits } from './temporal-units.ts';

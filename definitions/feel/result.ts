@@ -1,4 +1,3 @@
-import { isFeelNumber } from '../values/number.ts';
 /**
  * What an expression gives, as a value that a variable can hold.
  *
@@ -6,6 +5,7 @@ import { isFeelNumber } from '../values/number.ts';
  * R2 A range and a function are no values. What is in a result is looked at once for each time that it is there, and
  *    paid for.
  */
+import { isFeelNumber } from '../values/number.ts';
 import { Temporal, type Value } from '../values/value.ts';
 import { characterUnits, type Meter } from './budget.ts';
 import { FeelEvaluationError } from './errors.ts';

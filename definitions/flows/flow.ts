@@ -1,4 +1,3 @@
-import type { Written } from '../xml/source-text.ts';
 /**
  * A flow: a process as a list of steps that is read from top to bottom (docs/flows.md).
  *
@@ -8,6 +7,7 @@ import type { Written } from '../xml/source-text.ts';
  *    (step-ids.ts).
  * F3 Expressions are FEEL texts here, with or without `=`; they are compiled as those of BPMN files are.
  */
+import type { Written } from '../xml/source-text.ts';
 import type { PlaceSource } from '../xml/translated-document.ts';
 
 export interface Flow {

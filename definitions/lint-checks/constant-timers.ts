@@ -1,5 +1,5 @@
-import type { Finding } from '../../base/engine-error.ts';
 /** Timers whose expression always gives the same value, and one that is no ISO-8601 time of their kind. */
+import type { Finding } from '../../base/engine-error.ts';
 import { parseDuration, parseInstant, parseRepeatingInterval } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { FlowNode, TimerDefinition } from '../model/model.ts';

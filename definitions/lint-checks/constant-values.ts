@@ -1,5 +1,5 @@
-import { TurnBudget, type CompiledExpression, type VariableLookup } from '../feel.ts';
 /** Expressions that give the same value whenever and wherever they are evaluated. */
+import { TurnBudget, type CompiledExpression, type VariableLookup } from '../feel.ts';
 import { childExpressions, type Expression } from '../feel/ast.ts';
 import type { Value } from '../values/value.ts';
 

@@ -1,9 +1,9 @@
-import type { Finding } from '../../base/engine-error.ts';
 /**
  * Flow nodes that fail when no condition of their outgoing flows holds.
  *
  * One whose conditions leave nothing out needs no default (exhaustive-conditions.ts). BPMN 2.0.2 §10.6.2, §13.3.1.
  */
+import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { FlowNode, ProcessDefinition } from '../model/model.ts';
 import { isExhaustive } from './exhaustive-conditions.ts';

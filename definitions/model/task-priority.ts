@@ -1,5 +1,5 @@
-import { kindOf } from '../feel/value-kind.ts';
 /** What the priority of a task may be: a whole number of 32 bits, as the column that holds it. */
+import { kindOf } from '../feel/value-kind.ts';
 import { isFeelNumber } from '../values/number.ts';
 import type { Value } from '../values/value.ts';
 

@@ -1,4 +1,3 @@
-import type { CompiledExpression } from '../feel.ts';
 /**
  * Which names of a package's data are sensitive: the variables that are declared so, and whatever something writes from
  * one of them.
@@ -10,6 +9,7 @@ import type { CompiledExpression } from '../feel.ts';
  *    names are gone.
  * N4 `ANYTHING` is among them when something makes variables from a sensitive one under names that nobody can tell.
  */
+import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
 import {
   isActivity,

@@ -1,5 +1,5 @@
-import { isSeq } from 'yaml';
 /** `workers:`, what is answered on each channel: one answer for all, or a list that is used up in order. */
+import { isSeq } from 'yaml';
 import { parseDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { CompiledExpression } from '../feel.ts';

@@ -1,4 +1,3 @@
-import { readNumberLiteral } from './number-literal.ts';
 /**
  * Numbers that the runtime's own reader of JSON would round, put where it has read them: it is given their literals as
  * texts that are like no other, and what it makes is searched for these.
@@ -8,6 +7,7 @@ import { readNumberLiteral } from './number-literal.ts';
  * P2 What is made on the way is gone before all is done: a body may hold a million of such literals.
  * P3 The value is searched on the heap, not on the stack: how deep it is does not matter here.
  */
+import { readNumberLiteral } from './number-literal.ts';
 import type { FeelNumber } from './number.ts';
 
 const NUL = 0;

@@ -1,4 +1,3 @@
-import { MAX_DIGITS } from './number-scaled.ts';
 /**
  * Numbers as JSON spells them, and what of those spellings can be kept.
  *
@@ -7,6 +6,7 @@ import { MAX_DIGITS } from './number-scaled.ts';
  *
  * Source: RFC 8259, section 6.
  */
+import { MAX_DIGITS } from './number-scaled.ts';
 import { Decimal128, MAX_PLACES, settle, type FeelNumber } from './number.ts';
 
 const LITERAL = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;

@@ -1,4 +1,3 @@
-import { EngineError } from '../../base/engine-error.ts';
 /**
  * One transaction that carries many turns: lock what they settle, find duplicates, lock instances,
  * apply, write, commit.
@@ -12,6 +11,7 @@ import { EngineError } from '../../base/engine-error.ts';
  * B5 A batch that remembers its rows has them confirmed instead of read, and goes on without waiting: it is one round trip.
  *    Nothing is written or answered, not even a refusal, unless they hold. Otherwise it runs again, and reads.
  */
+import { EngineError } from '../../base/engine-error.ts';
 import type { CostLimits } from '../../definitions/feel.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
 import type { Parking } from '../ports/transport.ts';

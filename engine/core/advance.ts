@@ -1,4 +1,3 @@
-import { assertNever, InvariantError } from '../../base/invariant-error.ts';
 /**
  * The pure core: one stimulus for one instance, from quiescent point to quiescent point.
  *
@@ -8,6 +7,7 @@ import { assertNever, InvariantError } from '../../base/invariant-error.ts';
  *    What throws (InvariantError) is a bug, or a snapshot that does not belong to the process.
  * A4 Which parts were given changes nothing but whether the answer is `incomplete`.
  */
+import { assertNever, InvariantError } from '../../base/invariant-error.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   cancel,

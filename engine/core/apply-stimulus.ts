@@ -1,8 +1,8 @@
-import { InvariantError } from '../../base/invariant-error.ts';
 /**
  * What each stimulus does to an instance that exists. Each function first asks whether it fits the
  * snapshot, and only then begins to change anything: a refusal has touched nothing.
  */
+import { InvariantError } from '../../base/invariant-error.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import type { Context } from '../../definitions/values/value.ts';
 import { auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';

@@ -1,5 +1,5 @@
-import { InvariantError } from '../../base/invariant-error.ts';
 /** The first turn of an instance: its root scope, its variables, and where its tokens begin. */
+import { InvariantError } from '../../base/invariant-error.ts';
 import type {
   CatchDefinition,
   FlowNode,

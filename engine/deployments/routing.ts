@@ -1,10 +1,10 @@
-import { getOrAdd } from '../../base/get-or-add.ts';
 /**
  * Where messages of each channel go: computed once whenever the set of live deployments changes.
  *
  * R1 Only active deployments start instances; active and draining ones resume theirs.
  * R2 Routes are immutable; a change of deployments publishes a new table.
  */
+import { getOrAdd } from '../../base/get-or-add.ts';
 import {
   messageTriggersOf,
   startPointsOf,

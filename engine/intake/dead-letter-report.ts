@@ -1,5 +1,5 @@
-import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 /** Says how many dead letters are kept, and, at most once a minute, that there is no room for more. */
+import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 
 const SILENCE_MS = 60_000;

@@ -1,5 +1,3 @@
-import type { Service } from '../ports/service.ts';
-import type { InstanceOutcome } from '../ports/transport.ts';
 /**
  * Requests that are held until their instance replies, ends or fails.
  *
@@ -8,6 +6,8 @@ import type { InstanceOutcome } from '../ports/transport.ts';
  * H3 A watch ends: by its outcome, by its hold time, by its client's leaving, or by `stop`. After `stop`
  *    none begins: the turns that are still to commit must not hold their requests.
  */
+import type { Service } from '../ports/service.ts';
+import type { InstanceOutcome } from '../ports/transport.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { StoredReply } from '../store/instances/inbox.ts';
 import { readInstanceStates, type InstanceState } from '../store/instances/instances.ts';

@@ -1,8 +1,8 @@
-import { newId } from '../../base/new-id.ts';
 /**
  * Starts that no message of a channel brings, each a turn: by a process's id, by conditions, by a due start timer,
  * and by a signal, which is also delivered here to those who wait. BPMN 2.0.2 §13.2.
  */
+import { newId } from '../../base/new-id.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
 import { parseWithValues } from '../../definitions/values/value-codec.ts';
 import { ownProperty, type Context, type Value } from '../../definitions/values/value.ts';

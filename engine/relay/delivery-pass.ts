@@ -1,6 +1,6 @@
+/** What the relay runs for each transport; one implementation for each kind of sink. */
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Delivery } from '../ports/transport.ts';
-/** What the relay runs for each transport; one implementation for each kind of sink. */
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
 import type { Settlement } from './settlement.ts';

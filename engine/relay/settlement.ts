@@ -1,4 +1,3 @@
-import { newId } from '../../base/new-id.ts';
 /**
  * What becomes of the outbox rows that the relay took: deleted, put off, or poisoned. Used by every way of
  * delivery; the statements of many deliveries are written together.
@@ -9,6 +8,7 @@ import { newId } from '../../base/new-id.ts';
  *    again by its `visible_at`.
  * E3 The request of a call with `q:retry` is not poisoned: its instance is told, and the row goes in that turn.
  */
+import { newId } from '../../base/new-id.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Delivery } from '../ports/transport.ts';

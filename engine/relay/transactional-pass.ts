@@ -1,5 +1,3 @@
-import type { TransactionalSink } from '../ports/transport.ts';
-import { errorLabel, isOutage } from '../scheduler/refusal.ts';
 /**
  * Moves rows through a transactional sink. Each `move` is one statement, and so its own transaction: a
  * delivery is never in both places nor in neither.
@@ -7,6 +5,8 @@ import { errorLabel, isOutage } from '../scheduler/refusal.ts';
  * X1 A row that makes the statement fail holds up no other: the batch shrinks to one row, and the row that
  *    fails alone is put off by the ordinary backoff.
  */
+import type { TransactionalSink } from '../ports/transport.ts';
+import { errorLabel, isOutage } from '../scheduler/refusal.ts';
 import { peekDeliveries } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 

@@ -1,8 +1,3 @@
-import type { Service } from '../ports/service.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
-import { dueSignalDeliveries, isSignalDue, type DueSignal } from '../store/triggers/signals.ts';
-import type { Log, Meter } from '../telemetry/observe.ts';
-import type { SignalPort } from '../turns/ports.ts';
 /**
  * Delivers signals: each row that a throw has written becomes one turn, of an instance that waits or of a start
  * event. How it shares them with other replicas, sleeps and recovers: see `engine/scheduler/due-loop.ts`.
@@ -16,6 +11,11 @@ import type { SignalPort } from '../turns/ports.ts';
  * D3 A failed instance holds its deliveries until its repair, whose commit wakes this loop again.
  * D4 A start that is refused for good is given up, and leaves a dead letter.
  */
+import type { Service } from '../ports/service.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import { dueSignalDeliveries, isSignalDue, type DueSignal } from '../store/triggers/signals.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+import type { SignalPort } from '../turns/ports.ts';
 import { DueLoop, type DueLoopOptions, type NextDue, type TakenRows } from './due-loop.ts';
 import { errorLabel } from './refusal.ts';
 

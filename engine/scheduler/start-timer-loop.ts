@@ -1,12 +1,12 @@
-import type { Service } from '../ports/service.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
-import { dueStartTimers, nextStartTimerDue, type DueStartTimer } from '../store/triggers/start-timers.ts';
-import type { Log, Meter } from '../telemetry/observe.ts';
 /**
  * Fires timer start events of active deployments: the turn that starts the instance moves the timer's row to its
  * next time, or deletes it. How it shares them with other replicas, sleeps and recovers: see `due-loop.ts`.
  * One whose start is refused for good moves on too, and leaves a dead letter. BPMN 2.0.2 §10.5.2, timer start event.
  */
+import type { Service } from '../ports/service.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import { dueStartTimers, nextStartTimerDue, type DueStartTimer } from '../store/triggers/start-timers.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
 import type { StartTimerPort } from '../turns/ports.ts';
 import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
 import { errorLabel } from './refusal.ts';

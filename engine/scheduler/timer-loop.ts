@@ -1,11 +1,11 @@
-import type { Service } from '../ports/service.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
-import { dueTimers, nextTimerDue, type DueTimer } from '../store/triggers/timers.ts';
-import type { Log, Meter } from '../telemetry/observe.ts';
 /**
  * Fires due timers of instances: one row for each timer wait, deleted by the turn that fires it. How it shares
  * them with other replicas, sleeps and recovers: see `due-loop.ts`.
  */
+import type { Service } from '../ports/service.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import { dueTimers, nextTimerDue, type DueTimer } from '../store/triggers/timers.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
 import type { TimerPort } from '../turns/ports.ts';
 import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
 import { errorLabel } from './refusal.ts';

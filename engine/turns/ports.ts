@@ -1,5 +1,5 @@
-import type { Delivery } from '../ports/transport.ts';
 /** What the relay and the clocks ask of the intake: turns that settle a row in their own commit. */
+import type { Delivery } from '../ports/transport.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
 import type { DueStartTimer } from '../store/triggers/start-timers.ts';
 import type { CallFailure } from './turn.ts';

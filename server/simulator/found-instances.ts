@@ -1,5 +1,5 @@
-import type { ExpectedStatus } from '../../definitions/scenarios/scenario.ts';
 /** What the engine knows of the instances that a scenario has started, read as an operator reads it. */
+import type { ExpectedStatus } from '../../definitions/scenarios/scenario.ts';
 import type { Context } from '../../definitions/values/value.ts';
 import { decodePart, decodeSnapshot } from '../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../engine/core/state/snapshot.ts';

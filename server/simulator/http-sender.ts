@@ -1,11 +1,11 @@
-import { inboundPathOf } from '../../channels/http/bindings.ts';
-import type { HttpIntake, HttpIntakeAnswer, HttpIntakeMatch } from '../../channels/http/intake.ts';
 /**
  * Who sends the scenario's messages on HTTP channels: a request at the engine's own HTTP intake, with the channel's
  * credentials, without a port.
  *
  * H1 A request that is held is let go when `sutra.http.max-hold` has passed by the scenario's clock, as there.
  */
+import { inboundPathOf } from '../../channels/http/bindings.ts';
+import type { HttpIntake, HttpIntakeAnswer, HttpIntakeMatch } from '../../channels/http/intake.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
 import type { SendStep } from '../../definitions/scenarios/scenario.ts';
 import type { InboundOutcome, InboundPort } from '../../engine/ports/transport.ts';

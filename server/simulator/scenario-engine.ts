@@ -1,6 +1,3 @@
-import { createHttpTransport, type HttpTransport } from '../../channels/http/http-transport.ts';
-import { createLocalTransport } from '../../channels/local/local-transport.ts';
-import { createPullTransport, type PullTransport } from '../../channels/pull/pull-transport.ts';
 /**
  * One engine for one scenario: the parts of a real one, without a port and without loops. Nothing here happens by
  * itself: the run asks for each pass, so that a scenario takes the same way every time.
@@ -8,6 +5,9 @@ import { createPullTransport, type PullTransport } from '../../channels/pull/pul
  * E1 Messages come in through the real HTTP intake and the real inbound path; what is refused is refused as there.
  * E2 The relay's own passes take deliveries out; peers are dialled through the real sink, by the scenario's `fetch`.
  */
+import { createHttpTransport, type HttpTransport } from '../../channels/http/http-transport.ts';
+import { createLocalTransport } from '../../channels/local/local-transport.ts';
+import { createPullTransport, type PullTransport } from '../../channels/pull/pull-transport.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { registeredNamesOf } from '../../definitions/scenarios/check-names.ts';

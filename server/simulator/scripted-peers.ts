@@ -1,10 +1,10 @@
-import { InvariantError } from '../../base/invariant-error.ts';
 /**
  * The peers that HTTP channels dial, as a `fetch` that dials nobody: it answers from the book.
  *
  * P1 Without an answer a peer takes what it is sent, and says no more: 202.
  * P2 A `failure` is a peer that cannot be reached.
  */
+import { InvariantError } from '../../base/invariant-error.ts';
 import type { CompiledExpression } from '../../definitions/feel.ts';
 import type { Answer, AnswerResult } from '../../definitions/scenarios/scenario.ts';
 import { toPlainJson } from '../../definitions/values/plain-json.ts';

@@ -1,8 +1,8 @@
-import type { Finding } from '../../base/engine-error.ts';
 /**
  * What holds for every file, whatever its bytes: the compiler's promises (definitions/compile-bpmn.ts, P1 to
  * P4, definitions/model/model.ts, M1).
  */
+import type { Finding } from '../../base/engine-error.ts';
 import { compileBpmn } from '../../definitions/compile-bpmn.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';

@@ -1,4 +1,3 @@
-import { deepFreeze } from '../../base/deep-freeze.ts';
 /**
  * Executes a model that compiled, a little: starts an instance and lets some things happen to it.
  *
@@ -7,6 +6,7 @@ import { deepFreeze } from '../../base/deep-freeze.ts';
  * bytes, and an instance has ended if and only if nothing of it is left. And of migrations (engine/core/migration/migrate.ts, M1,
  * M4): to an equal model nothing changes but the deployment; one that is refused says why.
  */
+import { deepFreeze } from '../../base/deep-freeze.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { Value } from '../../definitions/values/value.ts';
 import { advance } from '../../engine/core/advance.ts';

@@ -1,5 +1,3 @@
-import type { Verdict } from './check-input.ts';
-import { FuzzChild, type ChildOptions, type Outcome } from './fuzz-child.ts';
 /**
  * Checks many inputs in child processes and judges what became of each.
  *
@@ -10,6 +8,8 @@ import { FuzzChild, type ChildOptions, type Outcome } from './fuzz-child.ts';
  * J2 An input at which the process died, or had more memory than the bound, is a failure in any case: alone,
  *    or by what the inputs before it left behind.
  */
+import type { Verdict } from './check-input.ts';
+import { FuzzChild, type ChildOptions, type Outcome } from './fuzz-child.ts';
 import type { Failure } from './fuzz-failure.ts';
 import type { Judgement } from './judgement.ts';
 import type { Done, Task } from './protocol.ts';

@@ -1,6 +1,6 @@
+/** One input by itself: what a replay, a regression and each step of a minimisation run. */
 import type { Verdict } from './check-input.ts';
 import type { FuzzChild } from './fuzz-child.ts';
-/** One input by itself: what a replay, a regression and each step of a minimisation run. */
 import type { Failure } from './fuzz-failure.ts';
 import type { Judgement } from './judgement.ts';
 import type { Done } from './protocol.ts';

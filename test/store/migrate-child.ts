@@ -1,5 +1,5 @@
-import { openPgDatabase } from '../../engine/store/driver/pg-database.ts';
 /** Migrates the database of the first argument, with the migrations of the second (JSON), if any. */
+import { openPgDatabase } from '../../engine/store/driver/pg-database.ts';
 import type { Migration } from '../../engine/store/migrate.ts';
 import { migrate } from '../../engine/store/migrate.ts';
 

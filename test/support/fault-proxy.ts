@@ -1,4 +1,3 @@
-import { once, setMaxListeners } from 'node:events';
 /**
  * A proxy between a worker and a server, over real connections, that can be told to do with calls what networks and
  * the machines in them do. Without a fault it passes everything on, and a caller's disconnection too.
@@ -12,6 +11,7 @@ import { once, setMaxListeners } from 'node:events';
  *    ends with the fault: it is reset. What an endless one holds stays, until its caller hangs up.
  * P3 The port stays the same, also over `refused`.
  */
+import { once, setMaxListeners } from 'node:events';
 import { Agent, createServer, request as send, type IncomingMessage, type Server } from 'node:http';
 import {
   connect,

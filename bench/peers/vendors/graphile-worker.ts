@@ -1,4 +1,3 @@
-import { makeWorkerUtils, run, Logger, type Runner, type WorkerUtils } from 'graphile-worker';
 /**
  * graphile-worker. A unit: `addJob` (one call of a function, one commit), a fetch (one UPDATE over SKIP LOCKED; with a
  * local queue, for a batch), the task, the deletion of the row (one commit; with `completeJobBatchDelay`, for a batch).
@@ -6,6 +5,7 @@ import { makeWorkerUtils, run, Logger, type Runner, type WorkerUtils } from 'gra
  * row is gone. Its events tell of the end of a task (`job:complete`), not of the deletion; a unit is one whose outcome is
  * recorded, so the connections of its pool are watched for the deletions.
  */
+import { makeWorkerUtils, run, Logger, type Runner, type WorkerUtils } from 'graphile-worker';
 import pg from 'pg';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
 import { numberOf } from '../settings.ts';

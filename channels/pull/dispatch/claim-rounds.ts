@@ -1,9 +1,9 @@
-import type { Database } from '../../../engine/store/driver/database.ts';
-import { fetchAndLock } from '../../../engine/store/tasks/fetch.ts';
 /**
  * One claim for a batch of fetches: one statement, and a few more only when other replicas or turns hold
  * the very rows that it picked. Those are passed over in the next round, so every round makes progress.
  */
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { fetchAndLock } from '../../../engine/store/tasks/fetch.ts';
 import type { Meter } from '../../../engine/telemetry/observe.ts';
 import { planClaim, shareOut } from './claim-plan.ts';
 import type { LockedTask } from './claim-plan.ts';

@@ -1,6 +1,3 @@
-import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
-import type { OutgoingRow, Parking } from '../../../engine/ports/transport.ts';
-import { insertTasks, type BornLocked, type NewLock } from '../../../engine/store/tasks/tasks.ts';
 /**
  * Tasks that a turn parks while fetches wait for them: they are born locked, in the turn's own commit, and handed over
  * as soon as it is durable. So an idle worker has its task one commit after the message came, and nobody has to claim it.
@@ -13,6 +10,9 @@ import { insertTasks, type BornLocked, type NewLock } from '../../../engine/stor
  *    one whose task is not born locked, because its deadline had passed.
  * H5 The bodies that one commit hands over are bounded as those of a claim; the other tasks are born free.
  */
+import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
+import type { OutgoingRow, Parking } from '../../../engine/ports/transport.ts';
+import { insertTasks, type BornLocked, type NewLock } from '../../../engine/store/tasks/tasks.ts';
 import type { Meter } from '../../../engine/telemetry/observe.ts';
 import { lockDurationOn, roomOn } from './channel-terms.ts';
 import {

@@ -1,5 +1,5 @@
-import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
 /** Which live deployments (active and draining) declare which channels: what a fetch may look at. */
+import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
 import type { LivePair } from '../../../engine/store/tasks/fetch.ts';
 
 const none: readonly string[] = [];

@@ -1,4 +1,3 @@
-import type { FeelNumber } from '../../values/number.ts';
 /**
  * List functions: what is in a list, and lists made of lists.
  *
@@ -7,6 +6,7 @@ import type { FeelNumber } from '../../values/number.ts';
  *
  * Source: DMN 1.5, 10.3.4.4, table 75.
  */
+import type { FeelNumber } from '../../values/number.ts';
 import { equalValues } from '../equality.ts';
 import type { FeelFunction, FeelValue, Run } from '../runtime.ts';
 import { isList } from '../value-kind.ts';

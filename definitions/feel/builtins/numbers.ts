@@ -1,9 +1,9 @@
-import { compare, type FeelNumber } from '../../values/number.ts';
 /**
  * Numeric functions. There are no random numbers: a turn that is repeated must have the same results.
  *
  * Source: DMN 1.5, 10.3.4.5, table 76.
  */
+import { compare, type FeelNumber } from '../../values/number.ts';
 import { Temporal } from '../../values/value.ts';
 import { absolute } from '../number-arithmetic.ts';
 import { exponential, isEven, isOdd, logarithm, modulo, squareRoot } from '../number-functions.ts';

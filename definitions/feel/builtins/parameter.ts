@@ -1,4 +1,3 @@
-import { isFeelNumber, type FeelNumber } from '../../values/number.ts';
 /**
  * What the parameters of built-in functions take, and how a wrong argument is said.
  *
@@ -9,6 +8,7 @@ import { isFeelNumber, type FeelNumber } from '../../values/number.ts';
  *
  * Source: DMN 1.5, 10.3.2.9.4 (implicit conversions); 10.3.4 for which parameters may be left out, and which be null.
  */
+import { isFeelNumber, type FeelNumber } from '../../values/number.ts';
 import { Temporal } from '../../values/value.ts';
 import { round } from '../number-rounding.ts';
 import { FeelFunction, FeelRange, type FeelContext, type FeelValue, type Run } from '../runtime.ts';

@@ -1,4 +1,3 @@
-import { isFeelNumber } from '../../values/number.ts';
 /**
  * Values as keys of a map, so that finding equal ones takes one look and not as many as there are.
  *
@@ -7,6 +6,7 @@ import { isFeelNumber } from '../../values/number.ts';
  * K2 No key is the beginning of another: what has a variable length is preceded by it, or ends with a sign of its own.
  * K3 A key is paid for as it is made. What two lists share counts twice, as in all that is copied.
  */
+import { isFeelNumber } from '../../values/number.ts';
 import { Temporal } from '../../values/value.ts';
 import { FeelRange, type FeelContext, type FeelFunction, type FeelValue, type Run } from '../runtime.ts';
 import { temporalUnits } from '../temporal-units.ts';

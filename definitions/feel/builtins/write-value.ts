@@ -1,10 +1,10 @@
-import { isFeelNumber } from '../../values/number.ts';
 /**
  * Values as text: what `string()` gives of them.
  *
  * Inside of lists, contexts and ranges strings have quotes, so that numbers and strings are told apart. A range is written
  * so that `range()` reads it. The standard says nothing of all this.
  */
+import { isFeelNumber } from '../../values/number.ts';
 import { Temporal } from '../../values/value.ts';
 import { toText } from '../number-text.ts';
 import { FeelRange, type FeelContext, type FeelValue, type Run } from '../runtime.ts';

@@ -1,4 +1,3 @@
-import { nearestName } from '../../../base/nearest-name.ts';
 /**
  * A walk over an expression's tree that finds out the types of its nodes, and what can never be right.
  *
@@ -6,6 +5,7 @@ import { nearestName } from '../../../base/nearest-name.ts';
  * C2 What is reported has the type `any`: one mistake is one finding.
  * C3 No more than MAX_FINDINGS of one expression are reported.
  */
+import { nearestName } from '../../../base/nearest-name.ts';
 import type { Expression, Identifier, Span } from '../ast.ts';
 import type { TypeLookup } from '../compile/scope.ts';
 import type { FeelCode, FeelFinding, Severity } from './findings.ts';

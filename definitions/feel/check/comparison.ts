@@ -1,5 +1,5 @@
-import { compare, isFeelNumber } from '../../values/number.ts';
 /** `=`, `!=`, `<`, `<=`, `>`, `>=`, `between` and ranges: which kinds compare (compile/comparison.ts). */
+import { compare, isFeelNumber } from '../../values/number.ts';
 import type { Between, Comparison, EqualityTest, Expression, RangeLiteral, Span } from '../ast.ts';
 import { constantOf } from '../compile/constants.ts';
 import type { ValueKind } from '../value-kind.ts';

@@ -1,5 +1,3 @@
-import { isFeelNumber, isInteger, toDecimal, type FeelNumber } from '../../values/number.ts';
-import { Temporal } from '../../values/value.ts';
 /**
  * `+`, `-`, `*`, `/`, `**` and negation, of numbers, strings, dates, times and durations.
  *
@@ -8,6 +6,8 @@ import { Temporal } from '../../values/value.ts';
  *
  * Source: DMN 1.5, 10.3.2.15, tables 56 to 60 and 62.
  */
+import { isFeelNumber, isInteger, toDecimal, type FeelNumber } from '../../values/number.ts';
+import { Temporal } from '../../values/value.ts';
 import type { Arithmetic, ArithmeticOperator, Negation } from '../ast.ts';
 import { add, divide, multiply, negate, subtract } from '../number-arithmetic.ts';
 import { power } from '../number-functions.ts';

@@ -1,4 +1,3 @@
-import { Temporal } from '../../values/value.ts';
 /**
  * `=`, `!=`, `<`, `<=`, `>`, `>=` and `between`.
  *
@@ -8,6 +7,7 @@ import { Temporal } from '../../values/value.ts';
  *
  * Source: DMN 1.5, 10.3.2.15, tables 52 to 55; for C2 the standard's conformance tests (0068).
  */
+import { Temporal } from '../../values/value.ts';
 import type {
   Between,
   Comparison,

@@ -1,4 +1,3 @@
-import { isFeelNumber } from '../../values/number.ts';
 /**
  * Types: which values are of one, and how a value becomes one of another.
  *
@@ -12,6 +11,7 @@ import { isFeelNumber } from '../../values/number.ts';
  * Source: DMN 1.5, 10.3.2.9 (type conformance and conversion), 10.3.2.15, table 61 (instance of). There `list` and `context` alone are no types; here they are those of any list
  * and any context.
  */
+import { isFeelNumber } from '../../values/number.ts';
 import { Temporal, type TemporalKind } from '../../values/value.ts';
 import { FeelFunction, FeelRange, type FeelValue } from '../runtime.ts';
 import { dateTimeOf, timeFrom } from '../temporal/functions.ts';

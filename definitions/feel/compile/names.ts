@@ -1,5 +1,5 @@
-import { Temporal } from '../../values/value.ts';
 /** Names that stand for a value, and paths. */
+import { Temporal } from '../../values/value.ts';
 import type { InputValue, NameReference, Path } from '../ast.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../runtime.ts';
 import { temporalProperty } from '../temporal/properties.ts';

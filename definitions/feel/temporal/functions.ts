@@ -1,4 +1,3 @@
-import type { FeelNumber } from '../../values/number.ts';
 /**
  * FEEL's functions that make dates, times and durations, and those that say what day a date is.
  *
@@ -8,6 +7,7 @@ import type { FeelNumber } from '../../values/number.ts';
  * Source: DMN 1.5, 10.3.4.1 (conversion), 10.3.4.9 (temporal functions), 10.3.4.12 (`now`, `today`); and the
  * standard's conformance tests where it is silent: a date's time is midnight of UTC.
  */
+import type { FeelNumber } from '../../values/number.ts';
 import type { Temporal } from '../../values/value.ts';
 import { toText } from '../number-text.ts';
 import * as calendar from './calendar.ts';

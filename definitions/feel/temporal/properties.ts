@@ -1,4 +1,3 @@
-import type { FeelNumber } from '../../values/number.ts';
 /**
  * What `value.name` gives for dates, times and durations.
  *
@@ -6,6 +5,7 @@ import type { FeelNumber } from '../../values/number.ts';
  *
  * Source: DMN 1.5, tables 65 and 66.
  */
+import type { FeelNumber } from '../../values/number.ts';
 import type { Temporal, TemporalKind } from '../../values/value.ts';
 import { fromText } from '../number-text.ts';
 import { civilDate, weekday } from './calendar.ts';

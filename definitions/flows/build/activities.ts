@@ -1,5 +1,5 @@
-import type { XmlElement } from '../../xml/document.ts';
 /** Steps that are one activity of BPMN. */
+import type { XmlElement } from '../../xml/document.ts';
 import { joined, type Written } from '../../xml/source-text.ts';
 import { made } from './context.ts';
 import { nodeOf, through, type StepBuilder } from './site.ts';

@@ -1,5 +1,3 @@
-import type { XmlElement } from '../../xml/document.ts';
-import type { Written } from '../../xml/source-text.ts';
 /**
  * One scope of the document that is built: a process or a sub-process.
  *
@@ -8,6 +6,8 @@ import type { Written } from '../../xml/source-text.ts';
  * S3 Sequence flows stand in the order in which their paths were made, not in that in which they came to their end:
  *    a gateway asks its conditions in that order.
  */
+import type { XmlElement } from '../../xml/document.ts';
+import type { Written } from '../../xml/source-text.ts';
 import type { PlaceSource } from '../../xml/translated-document.ts';
 import type { Audit } from '../flow.ts';
 import { made, type BuildContext } from './context.ts';

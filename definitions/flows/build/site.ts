@@ -1,6 +1,6 @@
+/** Where steps are built, what building one gives, and how paths come together. */
 import type { XmlElement } from '../../xml/document.ts';
 import type { Written } from '../../xml/source-text.ts';
-/** Where steps are built, what building one gives, and how paths come together. */
 import type { PlaceSource } from '../../xml/translated-document.ts';
 import type { Audit, Step, Steps, Verb } from '../flow.ts';
 import { made, type BuildContext } from './context.ts';

@@ -1,6 +1,6 @@
+/** Events of a BPMN process to what flows wait for, throw, and end with. */
 import { parseDuration, parseInstant, parseRepeatingInterval } from '../../../base/iso8601.ts';
 import { isEventDefinition } from '../../bpmn/elements.ts';
-/** Events of a BPMN process to what flows wait for, throw, and end with. */
 import type { NodeDraft } from '../../bpmn/graph.ts';
 import { eventKind, findEventDefinitions, label, qChild, withoutPrefix } from '../../bpmn/read-context.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';

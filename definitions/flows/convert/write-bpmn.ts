@@ -1,4 +1,3 @@
-import { FLOW_NODES, isEventDefinition } from '../../bpmn/elements.ts';
 /**
  * A tree of BPMN elements as the text of a BPMN 2.0 file.
  *
@@ -9,6 +8,7 @@ import { FLOW_NODES, isEventDefinition } from '../../bpmn/elements.ts';
  *
  * Source: BPMN 2.0.2, XML schema `Semantic.xsd`.
  */
+import { FLOW_NODES, isEventDefinition } from '../../bpmn/elements.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 

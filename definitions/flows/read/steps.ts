@@ -1,5 +1,5 @@
-import { nearestName } from '../../../base/nearest-name.ts';
 /** Reads lists of steps: which verb each has, and the row of the vocabulary that reads it. */
+import { nearestName } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Start, Step, Steps } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';

@@ -1,5 +1,5 @@
-import { shown } from '../../xml/shown.ts';
 /** Rows of the vocabulary: a verb, what stands behind it, and its options beside it. */
+import { shown } from '../../xml/shown.ts';
 import type { Written } from '../../xml/source-text.ts';
 import type { Step } from '../flow.ts';
 import { PendingId } from '../step-ids.ts';

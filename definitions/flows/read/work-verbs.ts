@@ -1,7 +1,7 @@
+/** Verbs that do one thing: call, send, decide, set and the like, and those that end a path. */
 import { channelNameFault } from '../../bpmn/q-values.ts';
 import { shown } from '../../xml/shown.ts';
 import type { Written } from '../../xml/source-text.ts';
-/** Verbs that do one thing: call, send, decide, set and the like, and those that end a path. */
 import { form, list, mapped, optional, pairs, required } from './forms.ts';
 import { code, duration, expression, flag, name, path, textOf, type Kind } from './kinds.ts';
 import {

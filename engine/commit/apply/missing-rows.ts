@@ -1,5 +1,5 @@
-import type { AliasKey } from '../../store/instances/aliases.ts';
 /** What turned out to be missing as a batch was applied: the caller gets it and applies the batch again. */
+import type { AliasKey } from '../../store/instances/aliases.ts';
 import { recordText, type RecordRequest } from '../../store/instances/data-records.ts';
 
 export class MissingRows {

@@ -1,4 +1,3 @@
-import { encodeValue, parseWithValues } from '../../../definitions/values/value-codec.ts';
 /**
  * The records of data stores as the turns of one pass over a batch see them: as they were read, with what
  * earlier turns have written on top.
@@ -6,6 +5,7 @@ import { encodeValue, parseWithValues } from '../../../definitions/values/value-
  * V1 What a turn writes is seen by itself as soon as it is accepted, and by others once the turn is kept.
  * V2 Nothing is written that this batch has not read for update.
  */
+import { encodeValue, parseWithValues } from '../../../definitions/values/value-codec.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import type { Effect } from '../../core/state/effect.ts';
 import type { RecordReader } from '../../core/state/stimulus.ts';

@@ -1,5 +1,5 @@
-import type { StatementRunner } from '../../ports/statement-runner.ts';
 /** The dead letters of a batch: those that its turns replay, and those that its refused starts become. */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
   deadLettersExist,
   deleteDeadLetters,

@@ -1,6 +1,6 @@
+/** Which rows the turns of a batch concern, as far as that is known without running them. */
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
-/** Which rows the turns of a batch concern, as far as that is known without running them. */
 import type { PartKey } from '../../store/instances/parts.ts';
 import { isResult, type Settlement, type TurnRequest } from '../../turns/turn.ts';
 import type { ReadyTurn } from '../apply/apply.ts';

@@ -1,5 +1,3 @@
-import type { HandedTask } from '../../ports/task-completion.ts';
-import type { KnownCall, WrittenInstance } from '../../store/instances/confirm.ts';
 /**
  * What this replica has written and handed out a moment ago, so that a batch need not ask for it: the instances that wait
  * for a call, and the tasks of those calls.
@@ -10,6 +8,8 @@ import type { KnownCall, WrittenInstance } from '../../store/instances/confirm.t
  * M3 Memory is bounded; the oldest rows go first.
  * M4 A wrong guess costs a batch twice, and a line in the database's log. After one, none is made for `PAUSE_MS`.
  */
+import type { HandedTask } from '../../ports/task-completion.ts';
+import type { KnownCall, WrittenInstance } from '../../store/instances/confirm.ts';
 import type { TaskForCompletion } from '../../store/tasks/settle.ts';
 import { isResult, type Settlement } from '../../turns/turn.ts';
 import type { Known } from './read-set.ts';

@@ -1,8 +1,8 @@
-import { newId } from '../../../base/new-id.ts';
 /**
  * From a send to its outbox row: the channel's transport, and, for a transport that parks, the budget
  * and policy as they are now.
  */
+import { newId } from '../../../base/new-id.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { encodeBody } from '../../codec/codec.ts';

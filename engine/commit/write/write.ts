@@ -1,8 +1,8 @@
-import { newId } from '../../../base/new-id.ts';
 /**
  * Everything a batch writes: one statement a table, each only when there is something to write, always
  * in this order, so that commits that race for a key wait for each other and never deadlock.
  */
+import { newId } from '../../../base/new-id.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';

@@ -1,6 +1,6 @@
+/** `q:alias`: the author's correlation keys, as canonical text. */
 import type { AliasDefinition } from '../../../definitions/model/model.ts';
 import { numberLiteral } from '../../../definitions/values/number-literal.ts';
-/** `q:alias`: the author's correlation keys, as canonical text. */
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';

@@ -1,10 +1,3 @@
-import type { CompiledExpression } from '../../../definitions/feel.ts';
-import type {
-  FlowNode,
-  ParamDefinition,
-  ServiceTask,
-  SourceDefinition,
-} from '../../../definitions/model/model.ts';
 /**
  * What the history may know of data: payloads of audited elements (`q:audit`), never what is sensitive.
  *
@@ -16,6 +9,13 @@ import type {
  * A3 In doubt the payload is withheld as a whole, and the history says because of which variable.
  * A4 An element that is not audited pays nothing; the turn pays for one that is.
  */
+import type { CompiledExpression } from '../../../definitions/feel.ts';
+import type {
+  FlowNode,
+  ParamDefinition,
+  ServiceTask,
+  SourceDefinition,
+} from '../../../definitions/model/model.ts';
 import { ANYTHING, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import { isContext, Temporal, type Context, type Value } from '../../../definitions/values/value.ts';

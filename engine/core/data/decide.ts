@@ -1,5 +1,5 @@
-import type { Decision, DecisionProblem, DecisionResult } from '../../../definitions/dmn/decisions.ts';
 /** Decisions of the package, made at a token. */
+import type { Decision, DecisionProblem, DecisionResult } from '../../../definitions/dmn/decisions.ts';
 import { TurnBudgetError } from '../../../definitions/feel.ts';
 import { Meter } from '../../../definitions/feel/budget.ts';
 import { toVariableValue } from '../../../definitions/feel/result.ts';

@@ -1,5 +1,5 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /** When a timer is due: durations and instants as timer definitions give them. */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import type { RepeatingInterval, TimerDefinition } from '../../../definitions/model/model.ts';
 import { Temporal, type Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';

@@ -1,4 +1,3 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /**
  * An operator lets an instance go on with the same process of another deployment.
  *
@@ -13,6 +12,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
  * M6 A failed instance stays failed, with its failure: what it can do in the new model is found out when it is retried.
  *    Any other goes on at once: joins and conditions are asked what they say now.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
 import { terminalWaitOf } from '../semantics/call.ts';
 import { waitForTrigger } from '../semantics/event-waits.ts';

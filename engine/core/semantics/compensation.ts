@@ -1,7 +1,3 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
-import type { Step } from '../state/step.ts';
 /**
  * Throwing compensation, and running the handlers.
  *
@@ -11,6 +7,10 @@ import type { Step } from '../state/step.ts';
  * H3 The inside of a completed sub-process is opened again, with its variables as they were, for as long as
  *    its handlers run; it is a `restored` scope.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
 import { compensationHandlerIn, takeRecords } from './compensation-records.ts';
 import { scopeFactsAt } from './event-waits.ts';
 import { triggerEventSubProcess } from './interrupt.ts';

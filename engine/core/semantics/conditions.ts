@@ -1,9 +1,9 @@
-import { holds, siteOf } from '../data/evaluate.ts';
 /**
  * Conditional events: they occur when their condition becomes true. BPMN 2.0.2 §10.5.5, conditional.
  *
  * Looked at when no token can move by itself, and only when a variable was written or a wait began since.
  */
+import { holds, siteOf } from '../data/evaluate.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';

@@ -1,6 +1,3 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
-import type { Activity, MultiInstanceLoop, StandardLoop } from '../../../definitions/model/model.ts';
-import { numberLiteral } from '../../../definitions/values/number-literal.ts';
 /**
  * Activities that run more than once, or with data of their own.
  *
@@ -11,6 +8,9 @@ import { numberLiteral } from '../../../definitions/values/number-literal.ts';
  * O2 Boundary events belong to the activity as a whole: they are armed once, at its own token.
  * O3 A run that fails is retried by itself; the others go on.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
+import type { Activity, MultiInstanceLoop, StandardLoop } from '../../../definitions/model/model.ts';
+import { numberLiteral } from '../../../definitions/values/number-literal.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import { evaluate, holds, kindOf } from '../data/evaluate.ts';

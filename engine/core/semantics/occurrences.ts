@@ -1,5 +1,5 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /** What happens when something that a token or a scope waits for has come. */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
 import { isContext, type Value } from '../../../definitions/values/value.ts';
 import { sourceOf } from '../data/correlation.ts';

@@ -1,7 +1,7 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /**
  * What the core derives from a process definition once and keeps for as long as the definition lives.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import {
   isActivity,
   type Activity,

@@ -1,4 +1,3 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /**
  * The mutable forms of scopes, tokens and parts, and the way from a snapshot's to these and back.
  *
@@ -7,6 +6,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
  * L2 Loading keeps the snapshot's order, and so does storing: equal states give equal bytes, whichever
  *    parts were loaded.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import type { Graph } from './graph.ts';
 import type { CompensationGroup, LoopState, Part, Scope, Snapshot, Token, Wait } from './snapshot.ts';

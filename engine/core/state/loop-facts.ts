@@ -1,5 +1,5 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /** Small questions about the loop of the activity at which a token is. */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import { isActivity, type Activity, type LoopDefinition } from '../../../definitions/model/model.ts';
 import type { LiveToken } from './live-state.ts';
 

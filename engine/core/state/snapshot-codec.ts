@@ -1,4 +1,3 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /**
  * Snapshots and their parts as text, for the store.
  *
@@ -9,6 +8,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
  * C4 With a keeper, the text of a snapshot does not grow with its large variables: it names them, and
  *    `restoreValues` puts them back.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import { parseWithValues, stringifyWithValues } from '../../../definitions/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { Part, Scope, Snapshot } from './snapshot.ts';

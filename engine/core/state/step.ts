@@ -1,4 +1,3 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /**
  * The working state of one `advance`: built from the snapshot, changed in place, turned into the next one.
  *
@@ -8,6 +7,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
  *    trace, and a call made and given up in one step was never sent.
  * W4 What an absent part holds is never guessed at: whatever would need it throws `NeedsParts`.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';

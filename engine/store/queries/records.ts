@@ -1,5 +1,5 @@
-import type { Database } from '../driver/database.ts';
 /** What operators see and change of the records of data stores. */
+import type { Database } from '../driver/database.ts';
 import type { RecordName } from '../instances/data-records.ts';
 import { decodeCursor, readPage, type Page, type PageRequest } from './list.ts';
 

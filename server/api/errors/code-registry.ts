@@ -1,6 +1,6 @@
+/** All error codes of the product in one table: what a code means and which HTTP status it answers. */
 import type { CodeRow, CodeTable } from '../../../base/engine-error.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
-/** All error codes of the product in one table: what a code means and which HTTP status it answers. */
 import { httpChannelCodes } from '../../../channels/http/codes.ts';
 import { pullCodes } from '../../../channels/pull/codes.ts';
 import { configCodes } from '../../../config/codes.ts';

@@ -1,5 +1,5 @@
-import { STATUS_CODES } from 'node:http';
 /** Answers for what never became a request: bytes that are not HTTP, and requests that came too slowly. */
+import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { ServerCode } from '../errors/codes.ts';
 import { encodeProblem, makeProblem, PROBLEM_CONTENT_TYPE } from '../errors/problem.ts';

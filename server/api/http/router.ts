@@ -1,8 +1,8 @@
-import { getOrAdd } from '../../../base/get-or-add.ts';
 /**
  * Which route a method and a path mean. Hot routes are found by one map look-up and one suffix look-up;
  * the others are Express's, and this table only knows which methods their paths take.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { Route } from './route.ts';
 

@@ -1,3 +1,4 @@
+/** Every route of the server, in the order of its description. */
 import type { Route } from '../http/route.ts';
 import { adminRoutes } from './routes/admin.ts';
 import { dataStoreRoutes } from './routes/data-stores.ts';
@@ -11,7 +12,6 @@ import { instanceCommandRoutes } from './routes/instance-commands.ts';
 import { instanceRoutes } from './routes/instances.ts';
 import { serviceRoutes } from './routes/service.ts';
 import { startRoutes } from './routes/starts.ts';
-/** Every route of the server, in the order of its description. */
 import type { Services } from './services.ts';
 
 export function allRoutes(deps: Services): readonly Route[] {

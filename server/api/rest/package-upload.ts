@@ -1,8 +1,8 @@
-import type { PackageFile } from '../../../definitions/model/package-model.ts';
 /**
  * An uploaded package: the files of a zip archive or of a JSON document. Paths, sizes and contents are
  * checked where packages from anywhere are: by the archive's reader and by the compiler.
  */
+import type { PackageFile } from '../../../definitions/model/package-model.ts';
 import { readPackageArchive } from '../../../definitions/package/archive.ts';
 import { packageLimits } from '../../../definitions/package/layout.ts';
 import { FieldReader } from '../http/json-body.ts';

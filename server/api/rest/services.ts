@@ -1,8 +1,8 @@
-import type { HttpIntake } from '../../../channels/http/intake.ts';
 /**
  * What the HTTP server needs of the rest: one interface, implemented by the composition root. Every
  * method rejects with an `EngineError` whose code is in a `codes.ts` table; nothing here answers HTTP.
  */
+import type { HttpIntake } from '../../../channels/http/intake.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';

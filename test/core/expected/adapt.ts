@@ -1,4 +1,3 @@
-import type { PackageFile } from '../../../definitions/model/package-model.ts';
 /**
  * A file of the corpus as a file of ours: the settings of its source engine become BPMN, q elements and FEEL.
  *
@@ -11,6 +10,7 @@ import type { PackageFile } from '../../../definitions/model/package-model.ts';
  * A5 Every wait for a message gets its message's name as its channel (a receive task without a message its own
  *    id) and an alias that all messages of a scenario carry, as that engine finds the wait by the instance.
  */
+import type { PackageFile } from '../../../definitions/model/package-model.ts';
 import { attributeOf } from '../../../definitions/xml/document.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';
 import { templateToFeel, toFeel } from './expression-text.ts';

@@ -1,5 +1,5 @@
-import { definitions, extensions, processWith } from './marked-file.ts';
 /** One row for every way in which data, loops and calls are refused: `▮` marks where each finding must point. */
+import { definitions, extensions, processWith } from './marked-file.ts';
 import type { RefusalRow } from './refusal-row.ts';
 
 type Code = RefusalRow['codes'][number];

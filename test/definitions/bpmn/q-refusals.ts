@@ -1,5 +1,5 @@
-import { definitions, extensions, processWith } from './marked-file.ts';
 /** One row for every way in which q: elements are refused: `▮` marks where each finding must point. */
+import { definitions, extensions, processWith } from './marked-file.ts';
 import type { RefusalRow } from './refusal-row.ts';
 
 /** A channel call with `inside` in its extension elements. */

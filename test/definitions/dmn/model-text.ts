@@ -1,5 +1,5 @@
-import type { DmnModel } from '../../../definitions/dmn/model.ts';
 /** Writes small DMN files for tables of tests. */
+import type { DmnModel } from '../../../definitions/dmn/model.ts';
 import { readDmn, type DmnResult } from '../../../definitions/dmn/read-dmn.ts';
 
 /** Of DMN 1.1 to 1.5. */

@@ -1,5 +1,5 @@
-import { table } from './fault-table.ts';
 /** What is wrong with a flow as a whole, with its verbs, starts, expressions and ids. */
+import { table } from './fault-table.ts';
 import { withSteps } from './flow-texts.ts';
 
 table('the file', [

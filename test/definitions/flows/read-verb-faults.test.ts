@@ -1,5 +1,5 @@
-import { table } from './fault-table.ts';
 /** What is wrong with the options of verbs. */
+import { table } from './fault-table.ts';
 import { withSteps } from './flow-texts.ts';
 
 table(

@@ -1,6 +1,6 @@
+/** What every value that an expression gives must be (definitions/values/value.ts). */
 import { fromText, toText } from '../../../definitions/feel/number-text.ts';
 import { temporalFromText } from '../../../definitions/feel/temporal/functions.ts';
-/** What every value that an expression gives must be (definitions/values/value.ts). */
 import { canonical, isFeelNumber } from '../../../definitions/values/number.ts';
 import { Temporal } from '../../../definitions/values/value.ts';
 

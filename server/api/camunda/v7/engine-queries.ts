@@ -1,5 +1,5 @@
-import type { CamundaFields } from './camunda-request.ts';
 /** What queries of all kinds have in common: tenants, pages, orders. */
+import type { CamundaFields } from './camunda-request.ts';
 import { NO_TENANT } from './engine-ids.ts';
 
 export const TENANT_PARAMETERS = ['tenantIdIn', 'withoutTenantId'] as const;

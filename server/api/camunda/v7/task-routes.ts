@@ -1,5 +1,5 @@
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
 /** The routes of the external-task half. */
+import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
 import type { CompatPorts } from '../shared/ports.ts';
 import type { CamundaRoute, PathParams } from './camunda-route.ts';
 import { fetchAndLock } from './task-fetch.ts';

@@ -1,5 +1,5 @@
-import type { Database } from '../../../../engine/store/driver/database.ts';
 /** What happened to an instance, forwards or backwards, also when the instance itself has gone. */
+import type { Database } from '../../../../engine/store/driver/database.ts';
 import {
   readHistory,
   readHistoryBack,

@@ -1,6 +1,6 @@
+/** What a worker says of a task that it could not do. */
 import { newId } from '../../../../base/new-id.ts';
 import { hashToken } from '../../../../channels/pull/dispatch/claim-plan.ts';
-/** What a worker says of a task that it could not do. */
 import type { Settings } from '../../../../config/settings.ts';
 import type { TaskFailure } from '../../../../engine/store/tasks/failure.ts';
 import { MAX_ID_LENGTH, type RequestFields } from '../../http/request-fields.ts';

@@ -1,6 +1,6 @@
+/** What a worker asks for when it fetches. */
 import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
 import type { FetchDemand } from '../../../../channels/pull/dispatch/dispatcher.ts';
-/** What a worker asks for when it fetches. */
 import type { Settings } from '../../../../config/settings.ts';
 import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
 import {

@@ -1,5 +1,5 @@
-import { hashToken } from '../../../../channels/pull/dispatch/claim-plan.ts';
 /** What a worker says of a lock that it holds. */
+import { hashToken } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import type { Settings } from '../../../../config/settings.ts';
 import type { TaskClaimant } from '../../../../engine/store/tasks/tasks.ts';
 import {
