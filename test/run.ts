@@ -1,37 +1,34 @@
 /**
- * The test command: `npm test -- [part of a path...] [--require postgresql,corpus,programs] [--concurrency 2]
- * [--timeout PT10M] [--compiled]`. Its last line is `N passed, N failed`, and it fails when anything failed, was left
- * out or did not run at all.
+ * The test command: `npm test -- [part of a path...] [options]`. Its last line is `N passed, N failed`, and it fails when
+ * anything failed, was left out or did not run at all. With SUTRA_TEST_DATABASE_URL, database tests run on that server too.
  *
- * With SUTRA_TEST_DATABASE_URL the tests of the database run on that server too, not only embedded.
+ *   --tier fast|db|slow       only that tier (support/tiers.ts); `fast` also makes a tenth of the property runs, without the corpus
+ *   --embedded a,b|none       only paths that contain one of these run on the embedded database; the rest on the server alone
+ *   --source                  runs the TypeScript sources instead of a compiled copy
+ *   --require postgresql,...  fails unless these parts ran (support/evidence.ts)
+ *   --concurrency 2           test processes at a time
+ *   --timeout PT10M           for one test
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { parseArgs } from 'node:util';
-import { parseDuration } from '../base/iso8601.ts';
+import { hasServer, readArguments } from './support/arguments.ts';
+import type { Arguments } from './support/arguments.ts';
 import { runCompiled } from './support/compiled-copy.ts';
 import { hasCorpus } from './support/corpus.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
-import type { EvidencePart } from './support/evidence.ts';
-import { moduleOf } from './support/program.ts';
+import { isCompiled, moduleOf } from './support/program.ts';
 import { runFiles } from './support/run-files.ts';
 import type { FilesResult } from './support/run-files.ts';
-
-interface Arguments {
-  readonly patterns: readonly string[];
-  readonly required: readonly EvidencePart[];
-  readonly concurrency: number;
-  readonly testTimeoutMs: number;
-}
+import { tierFinder } from './support/tiers.ts';
 
 const TEST_DIR = fileURLToPath(new URL('.', import.meta.url));
 const ROOT_DIR = resolve(TEST_DIR, '..');
 /** Loading the sources and starting an embedded database take some seconds on a busy machine. */
 const IDLE_TIMEOUT_MS = 90_000;
-/** The option that compiles everything first: slower for a few files, much faster for all. */
-const COMPILED = '--compiled';
+/** While no group of files ends, a line this often shows that the run is alive. */
+const PROGRESS_INTERVAL_MS = 15_000;
 const SLOWEST_SHOWN = 10;
 /**
  * Files that share a process. To load the sources and open an embedded database takes three seconds of the processor;
@@ -71,43 +68,14 @@ const EARLY: readonly string[] = [
   'test/intake/',
 ];
 
-const hasServer = (process.env['SUTRA_TEST_DATABASE_URL'] ?? '') !== '';
+const tierOf = tierFinder(ROOT_DIR);
 
-function readArguments(): Arguments {
-  const { values, positionals } = parseArgs({
-    allowPositionals: true,
-    options: {
-      require: { type: 'string', default: '' },
-      concurrency: { type: 'string', default: '2' },
-      timeout: { type: 'string', default: 'PT10M' },
-    },
-  });
-  const required = values.require.split(',').filter((part) => part !== '');
-  const unknown = required.find((part) => !evidenceParts.some((known) => known === part));
-  if (unknown !== undefined) {
-    throw new RangeError(`--require takes ${evidenceParts.join(', ')}; not ${unknown}`);
-  }
-  const concurrency = Number(values.concurrency);
-  if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > 64) {
-    throw new RangeError(`--concurrency is a whole number from 1 to 64, not ${values.concurrency}`);
-  }
-  const timeout = parseDuration(values.timeout);
-  if (!timeout.ok || timeout.ms < 1 || timeout.ms > 86_400_000) {
-    throw new RangeError(`--timeout is a duration of at most P1D, not ${values.timeout}`);
-  }
-  return {
-    patterns: positionals.map((pattern) => pattern.split(sep).join('/').replace(/^\.\//, '')),
-    required: evidenceParts.filter((part) => required.includes(part)),
-    concurrency,
-    testTimeoutMs: timeout.ms,
-  };
-}
-
-function findFiles(patterns: readonly string[]): string[] {
+function findFiles({ patterns, tier }: Arguments): string[] {
   return readdirSync(TEST_DIR, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts'))
     .map((path) => relative(ROOT_DIR, join(TEST_DIR, path)).split(sep).join('/'))
     .filter((path) => patterns.length === 0 || patterns.some((pattern) => path.includes(pattern)))
+    .filter((path) => tier === null || tierOf(path) === tier)
     .sort();
 }
 
@@ -148,18 +116,38 @@ async function runAll(
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.once(signal, () => interrupt.abort());
   }
-  const env = { ...process.env, [EVIDENCE_VARIABLE]: evidenceFile };
   const results: FilesResult[] = [];
   const groups = groupsOf(files);
+  const active = new Set<readonly string[]>();
+  const startedAt = performance.now();
+  let passedCount = 0;
+  const progress = setInterval(() => {
+    const names = [...active].map(([first = '', ...more]) => (more.length === 0 ? first : folderOf(first)));
+    const elapsed = seconds(performance.now() - startedAt);
+    console.log(`...     ${passedCount} passed after ${elapsed}; running ${names.join(', ')}`);
+  }, PROGRESS_INTERVAL_MS);
+  console.log(
+    `running ${files.length} files in ${groups.length} groups, up to ${options.concurrency} at a time`,
+  );
   const run = async (group: readonly string[]): Promise<void> => {
+    active.add(group);
+    const isEmbedded = options.embedded?.some((part) => group.some((file) => file.includes(part))) ?? true;
     const result = await runFiles(group, {
-      env,
+      env: {
+        ...process.env,
+        [EVIDENCE_VARIABLE]: evidenceFile,
+        SUTRA_TEST_SERVER_ONLY: String(!isEmbedded),
+        SUTRA_TEST_FEWER_RUNS: String(options.tier === 'fast'),
+      },
+      onPass: () => (passedCount += 1),
       testTimeoutMs: options.testTimeoutMs,
       idleTimeoutMs: IDLE_TIMEOUT_MS,
       signal: interrupt.signal,
-      mayBeEmpty: lacksWhatItNeeds,
+      mayBeEmpty: (file) => lacksWhatItNeeds(file, options),
       onFailure: ({ file, test, reason }) => console.log(`\nFAILED ${file}: ${test}\n${indent(reason)}\n`),
     });
+    active.delete(group);
+    progress.refresh();
     results.push(result);
     printResult(result, `${results.length}/${groups.length}`);
   };
@@ -174,14 +162,16 @@ async function runAll(
     running.set(ended, placeCount);
   }
   await Promise.all(running.keys());
+  clearInterval(progress);
   return results;
 }
 
 /** A file of which nothing may run here, because it is about PostgreSQL or the corpus alone, and that is not there. */
-function lacksWhatItNeeds(file: string): boolean {
+function lacksWhatItNeeds(file: string, { tier }: Arguments): boolean {
   const source = readFileSync(moduleOf(pathToFileURL(join(ROOT_DIR, file))), 'utf8');
   return (
-    (!hasServer && source.includes('postgresqlOnly(')) || (!hasCorpus && source.includes('if (hasCorpus)'))
+    (!hasServer && source.includes('postgresqlOnly(')) ||
+    ((!hasCorpus || tier === 'fast') && source.includes('if (hasCorpus)'))
   );
 }
 
@@ -218,6 +208,7 @@ function printSummary(
   results: readonly FilesResult[],
   ran: readonly string[],
   failures: readonly string[],
+  { tier }: Arguments,
 ): void {
   const cpuMs = results.reduce((sum, result) => sum + result.cpuMs, 0);
   console.log(
@@ -230,14 +221,14 @@ function printSummary(
     console.log(`  ${seconds(result.durationMs).padStart(9)} (${seconds(result.cpuMs)})  ${nameOf(result)}`);
   }
   console.log(`\nparts that ran: ${ran.length === 0 ? 'none' : ran.join(', ')}`);
-  if (!ran.includes('postgresql')) {
+  if (!ran.includes('postgresql') && tier !== 'fast') {
     console.log(
       hasServer
         ? 'no test used the PostgreSQL of SUTRA_TEST_DATABASE_URL'
         : 'PostgreSQL was not tested; set SUTRA_TEST_DATABASE_URL to a server where databases may be created',
     );
   }
-  if (!hasCorpus)
+  if (!hasCorpus && tier !== 'fast')
     console.log('the corpus of public models was not tested; CONTRIBUTING.md says where it goes');
   if (failures.length > 0) {
     console.log(`\nfailed:\n${failures.map((failure) => `  ${failure}`).join('\n')}`);
@@ -245,13 +236,13 @@ function printSummary(
 }
 
 async function main(): Promise<void> {
-  const args = process.argv.slice(2);
-  if (args.includes(COMPILED)) {
-    process.exitCode = await runCompiled(args.filter((arg) => arg !== COMPILED));
+  const options = readArguments();
+  const files = findFiles(options);
+  if (!isCompiled && !options.isFromSource && files.length > 0) {
+    const needsBuild = files.some((file) => tierOf(file) === 'slow');
+    process.exitCode = await runCompiled(process.argv.slice(2), needsBuild);
     return;
   }
-  const options = readArguments();
-  const files = findFiles(options.patterns);
   const dir = mkdtempSync(join(tmpdir(), 'sutra-test-'));
   const evidenceFile = join(dir, 'evidence');
   try {
@@ -267,7 +258,7 @@ async function main(): Promise<void> {
       ...(files.length === 0 ? ['no test file matches'] : []),
       ...(ranCount < files.length ? [`${files.length - ranCount} files did not run`] : []),
     ];
-    printSummary(results, ran, failures);
+    printSummary(results, ran, failures, options);
     const passedCount = results.reduce((sum, result) => sum + result.passedCount, 0);
     console.log(`\n${passedCount} passed, ${failures.length} failed`);
     process.exitCode = failures.length === 0 && passedCount > 0 ? 0 : 1;

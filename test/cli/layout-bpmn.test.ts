@@ -11,6 +11,7 @@ import { flowToBpmn } from '../../definitions/flows/convert/convert.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import { attributeOf, type XmlElement } from '../../definitions/xml/document.ts';
 import { readXml } from '../../definitions/xml/read-xml.ts';
+import { assertEnoughRuns } from '../support/enough-runs.ts';
 import { flowTexts } from '../support/random-flow.ts';
 import { saidBy } from '../support/same-process.ts';
 
@@ -143,7 +144,7 @@ describe('the diagram of a flow', () => {
       }),
       { numRuns: 40 },
     );
-    assert.ok(count > 20, `${count} were drawn`);
+    assertEnoughRuns(count > 20, `${count} were drawn`);
   });
 
   it('is of a file that modelers read and write without losing anything', async () => {
@@ -159,7 +160,7 @@ describe('the diagram of a flow', () => {
       }),
       { numRuns: 20 },
     );
-    assert.ok(count > 8, `${count} were saved`);
+    assertEnoughRuns(count > 8, `${count} were saved`);
   });
 
   it('keeps the text of the model to the letter', async () => {

@@ -6,6 +6,7 @@ import type { Effect } from '../../engine/core/state/effect.ts';
 import { encodePart, encodeSnapshot } from '../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../engine/core/state/snapshot.ts';
 import type { Stimulus } from '../../engine/core/state/stimulus.ts';
+import { assertEnoughRuns } from '../support/enough-runs.ts';
 import { blockModel } from './block-models.ts';
 import { changed, changesOfModels, elementIds, namesOf, renamedAll } from './changed-models.ts';
 import { DEPLOYMENT_ID } from './instance.ts';
@@ -205,7 +206,10 @@ test('whatever has changed in a model, an instance is refused with reasons or go
     }),
     { numRuns: 400 },
   );
-  assert.ok(migratedCount > 80 && refusedCount > 50, `${migratedCount} migrated, ${refusedCount} refused`);
+  assertEnoughRuns(
+    migratedCount > 80 && refusedCount > 50,
+    `${migratedCount} migrated, ${refusedCount} refused`,
+  );
 });
 
 /** The elements that the snapshot names. */

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import type { Context } from '../../definitions/values/value.ts';
 import { deadJoins } from '../../engine/core/semantics/dead-joins.ts';
 import type { Move } from '../../engine/core/state/stimulus.ts';
+import { assertEnoughRuns } from '../support/enough-runs.ts';
 import {
   boundary,
   call,
@@ -538,7 +539,7 @@ test('moving away and back keeps the invariants of every block-structured instan
     { numRuns: 300 },
   );
   // Around 130, and by chance far fewer.
-  assert.ok(count > 30, `only ${count} moves were possible`);
+  assertEnoughRuns(count > 30, `only ${count} moves were possible`);
 });
 
 test('no graph of nodes and no move breaks the core', () => {

@@ -8,6 +8,7 @@ import { checkExpression } from '../../definitions/feel/check/check-expression.t
 import { describe as words, type StaticType } from '../../definitions/feel/check/static-type.ts';
 import { parseExpression } from '../../definitions/feel/parse-expression.ts';
 import type { FeelValue } from '../../definitions/feel/runtime.ts';
+import { assertEnoughRuns } from '../support/enough-runs.ts';
 import { isOf } from './feel/check-types.ts';
 
 /** `{a: number, b: [string], …}`: `…` others may be there, `?` they are unlikely. Lists in brackets. */
@@ -197,7 +198,7 @@ describe('a payload that a schema lets in', () => {
       ),
       { numRuns: 150 },
     );
-    assert.ok(validCount > 100, `${validCount} payloads`);
+    assertEnoughRuns(validCount > 100, `${validCount} payloads`);
   });
 });
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Database } from '../../engine/store/driver/database.ts';
-import { testDatabases } from '../support/database.ts';
+import { allDatabases } from '../support/database.ts';
 import { TestEngine, type Answer, type TaskAnswer } from '../support/engine.ts';
 import { call, flows, packageFiles } from '../support/packages.ts';
 import { parked, rowsOf } from './stored-rows.ts';
@@ -23,7 +23,7 @@ const old = version('1.0.0', 'score');
 const renewed = version('2.0.0', 'rate');
 const either = { score: 1, rate: 1 };
 
-for (const target of testDatabases()) {
+for (const target of allDatabases()) {
   describe(`a migration beside a completion on ${target.name}`, { timeout: 120_000 }, () => {
     let engine: TestEngine;
     let database: Database;

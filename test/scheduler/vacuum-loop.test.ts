@@ -6,7 +6,7 @@ import { openPgDatabase } from '../../engine/store/driver/pg-database.ts';
 import { readTablesUpkeep } from '../../engine/store/maintenance/vacuum.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
-import { testDatabases } from '../support/database.ts';
+import { allDatabases } from '../support/database.ts';
 
 const COLUMNS = `id, deployment_id, tenant, module, version, channel, process_id, instance_id, element_id,
   idempotency_key, headers, content_type, body, expects_answer, retries, policy, priority`;
@@ -32,7 +32,7 @@ const CHURN: readonly string[] = [
   'DELETE FROM instance',
 ];
 
-const [embedded] = testDatabases();
+const [embedded] = allDatabases();
 assert.equal(embedded?.name, 'embedded');
 
 describe('the vacuum of the embedded database', { timeout: 120_000 }, () => {

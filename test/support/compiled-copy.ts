@@ -1,49 +1,89 @@
 /**
- * The tests compiled: `.cache/compiled` is a copy of the project in which each `.ts` has its `.js` beside it, so that the
- * many processes that tests are do not translate the sources again. Of what it does not copy it has links.
+ * `.cache/compiled` is a copy of the project in which each `.ts` has its `.js` beside it, so that the many test processes do
+ * not each translate the sources. A run copies and translates only the files that changed. Types are not checked.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdir, readdir, rm, symlink } from 'node:fs/promises';
+import {
+  copyFileSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { corpus } from './corpus.ts';
-import { isCompiled } from './program.ts';
 
 const PROJECT = fileURLToPath(new URL('../../', import.meta.url));
 const COPY = join(PROJECT, '.cache/compiled');
-const COMPILER = join(PROJECT, 'node_modules/typescript/bin/tsc');
-const BUILD = [
-  [COMPILER, '-p', 'tsconfig.build.json'],
-  ['tools/bundle.js'],
-  [COMPILER, '-p', 'tsconfig.test.json'],
-];
-const LEFT_OUT: readonly string[] = ['.git', '.cache', 'dist', 'node_modules'];
+/** Exists while every `.js` in the copy matches its `.ts`. */
+const UP_TO_DATE = join(COPY, '.cache/up-to-date');
+const TRANSPILE = [join(PROJECT, 'node_modules/typescript/bin/tsc'), '-p', 'tsconfig.test.json'];
+const LEFT_OUT: readonly string[] = ['.git', '.cache', '.sutra', 'dist', 'node_modules'];
 /** Kept for the next run, or made by the build. */
 const LINKED: readonly string[] = ['dist', 'node_modules', '.cache/test-database'];
 
-/** Runs the test command there, after a build, which engines are started from. Types are checked on the way. @returns its exit code */
-export async function runCompiled(args: readonly string[]): Promise<number> {
-  if (isCompiled) throw new Error('these tests are compiled; leave out --compiled');
-  await rm(COPY, { recursive: true, force: true });
-  for (const step of BUILD) {
-    const exitCode = await runNode(step, PROJECT);
+/**
+ * Runs the test command in the copy.
+ * @param needsBuild whether `dist/` must be up to date, because the tests start the `sutra` command from it
+ * @returns its exit code
+ */
+export async function runCompiled(args: readonly string[], needsBuild: boolean): Promise<number> {
+  if (needsBuild) {
+    console.log('building');
+    const exitCode = await run('npm run --silent build', [], { cwd: PROJECT, shell: true });
     if (exitCode !== 0) return exitCode;
   }
-  for (const name of await readdir(PROJECT)) {
-    if (LEFT_OUT.includes(name)) continue;
-    const filter = (path: string): boolean => path !== join(PROJECT, 'bench/peers/node_modules');
-    await cp(join(PROJECT, name), join(COPY, name), { recursive: true, filter });
+  mirror(PROJECT, COPY);
+  mkdirSync(join(PROJECT, '.cache/test-database'), { recursive: true });
+  mkdirSync(join(COPY, '.cache'), { recursive: true });
+  for (const path of LINKED) {
+    if (lstatSync(join(COPY, path), { throwIfNoEntry: false }) === undefined) {
+      symlinkSync(join('../..', path.includes('/') ? '..' : '', path), join(COPY, path));
+    }
   }
-  await mkdir(join(PROJECT, '.cache/test-database'), { recursive: true });
-  await mkdir(join(COPY, '.cache'));
-  for (const path of LINKED) await symlink(join(PROJECT, path), join(COPY, path));
-  return await runNode(['--enable-source-maps', join(COPY, 'test/run.js'), ...args], COPY);
+  if (!existsSync(UP_TO_DATE)) {
+    console.log('compiling');
+    const exitCode = await run(process.execPath, TRANSPILE, { cwd: PROJECT });
+    if (exitCode !== 0) return exitCode;
+    writeFileSync(UP_TO_DATE, '');
+  }
+  return run(process.execPath, ['--enable-source-maps', join(COPY, 'test/run.js'), ...args], { cwd: COPY });
 }
 
-async function runNode(args: readonly string[], cwd: string): Promise<number> {
-  const child = spawn(process.execPath, args, {
-    cwd,
+/** Makes the folder `to` equal to `from`, but keeps the compiler's output for the sources that still exist. */
+function mirror(from: string, to: string): void {
+  mkdirSync(to, { recursive: true });
+  const entries = readdirSync(from, { withFileTypes: true }).filter(({ name }) => !LEFT_OUT.includes(name));
+  const names = new Set([...LEFT_OUT, ...entries.map(({ name }) => name)]);
+  for (const name of readdirSync(to)) {
+    if (names.has(name) || names.has(name.replace(/\.js(\.map)?$/, '.ts'))) continue;
+    rmSync(UP_TO_DATE, { force: true });
+    rmSync(join(to, name), { recursive: true });
+  }
+  for (const entry of entries) {
+    const [source, copy] = [join(from, entry.name), join(to, entry.name)];
+    if (entry.isDirectory()) {
+      mirror(source, copy);
+    } else if (entry.isFile() && !(existsSync(copy) && readFileSync(copy).equals(readFileSync(source)))) {
+      rmSync(UP_TO_DATE, { force: true });
+      copyFileSync(source, copy);
+    }
+  }
+}
+
+async function run(
+  command: string,
+  args: readonly string[],
+  options: { readonly cwd: string; readonly shell?: true },
+): Promise<number> {
+  const child = spawn(command, args, {
+    ...options,
     stdio: 'inherit',
     env: { ...process.env, SUTRA_TEST_CORPUS: corpus },
   });

@@ -1,6 +1,6 @@
 /**
- * The databases that a test runs on: the embedded one always, and PostgreSQL when SUTRA_TEST_DATABASE_URL
- * names a server on which databases may be created.
+ * The databases that a test runs on: the embedded one, and PostgreSQL when SUTRA_TEST_DATABASE_URL names a server on which
+ * databases may be created. With a server, `npm test -- --embedded` says which files still run on the embedded one.
  *
  *   for (const target of testDatabases()) {
  *     describe(`outbox on ${target.name}`, () => {
@@ -54,6 +54,11 @@ const SERVER_URL_VARIABLE = 'SUTRA_TEST_DATABASE_URL';
 const DEFAULT_POOL_MAX = 5;
 
 export function testDatabases(): readonly TestTarget[] {
+  return process.env['SUTRA_TEST_SERVER_ONLY'] === 'true' ? postgresqlOnly() : allDatabases();
+}
+
+/** The embedded database first, even in a run on the server alone: for files with tests that only make sense embedded. */
+export function allDatabases(): readonly TestTarget[] {
   const url = process.env[SERVER_URL_VARIABLE];
   return url === undefined || url === '' ? [embeddedTarget] : [embeddedTarget, postgresTarget(url)];
 }
@@ -63,7 +68,7 @@ export function testDatabases(): readonly TestTarget[] {
  * Without a server the file has no tests, which test/run.ts takes from files that call this, and from no others.
  */
 export function postgresqlOnly(): readonly TestTarget[] {
-  return testDatabases().filter(({ name }) => name === 'postgresql');
+  return allDatabases().filter(({ name }) => name === 'postgresql');
 }
 
 /** One of them, the server where there is one: for programs that speak HTTP alone, and cannot see which it is. */

@@ -5,8 +5,11 @@
 import { resolve } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import { hasFewerRuns } from './enough-runs.ts';
 import { FILE_MARK } from './line-reporter.ts';
 import { moduleOf } from './program.ts';
+
+if (hasFewerRuns) await import('./fewer-property-runs.ts');
 
 let allLoaded = (): void => {};
 /** No test begins before: to load a file holds the thread, on a busy machine for longer than a test's timers wait. */

@@ -43,6 +43,7 @@ export interface RunOptions {
   readonly idleTimeoutMs: number;
   readonly signal: AbortSignal;
   readonly onFailure: (failure: Failure) => void;
+  readonly onPass?: () => void;
   /** Of a file without tests: has it none here because what it needs is not there? Default: never. */
   readonly mayBeEmpty?: (file: string) => boolean;
 }
@@ -169,6 +170,7 @@ class FilesRun {
       }
     } else if (!line.isSuite && !hadChildren && this.#file !== null) {
       this.#passedCounts.set(this.#file, (this.#passedCounts.get(this.#file) ?? 0) + 1);
+      this.#options.onPass?.();
     }
   }
 

@@ -10,6 +10,7 @@ import { childExpressions, type Expression } from '../../../definitions/feel/ast
 import { builtins, refusedBuiltins } from '../../../definitions/feel/builtins/index.ts';
 import { SyntaxFault } from '../../../definitions/feel/check-text.ts';
 import { parseExpression } from '../../../definitions/feel/parse-expression.ts';
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { type Data, Differs, Fails, juelText, juelValue } from './juel-evaluator.ts';
 import { evaluateFeel, plainNumbers } from './juel-run.ts';
 import { composites, printJuel, printParts, scopes, values, variableNames } from './juel-trees.ts';
@@ -56,7 +57,7 @@ describe('translated JUEL', () => {
       }),
       { numRuns: 2_500 },
     );
-    assert.ok(counts.compared > 1_200, JSON.stringify(counts));
+    assertEnoughRuns(counts.compared > 1_200, JSON.stringify(counts));
   });
 
   it('joins texts as JUEL does', () => {
@@ -67,7 +68,7 @@ describe('translated JUEL', () => {
       }),
       { numRuns: 1_000 },
     );
-    assert.ok(counts.compared > 300, JSON.stringify(counts));
+    assertEnoughRuns(counts.compared > 300, JSON.stringify(counts));
   });
 
   it('has the offset of each name', () => {
@@ -89,7 +90,7 @@ describe('translated JUEL', () => {
       }),
       { numRuns: 1_000 },
     );
-    assert.ok(nameCount > 1_000, `${nameCount} names`);
+    assertEnoughRuns(nameCount > 1_000, `${nameCount} names`);
   });
 });
 

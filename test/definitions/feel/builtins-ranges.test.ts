@@ -1,8 +1,9 @@
-/** Range functions. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { FeelRange, type FeelValue } from '../../../definitions/feel/runtime.ts';
+/** Range functions. */
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { bound, call, doNotFit, givesValues, newRun, refuses, samples } from './builtins-calls.ts';
 import { at } from './temporal-values.ts';
 
@@ -362,7 +363,7 @@ describe('relations between ranges', () => {
       }),
       { numRuns: 2_000 },
     );
-    assert.equal(seen.size, 13);
+    assertEnoughRuns(seen.size === 13, `${seen.size} of 13 were seen`);
   });
 
   it('are before, after or overlapping, and only one of these', () => {

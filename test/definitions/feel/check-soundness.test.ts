@@ -12,6 +12,7 @@ import { compileProgram } from '../../../definitions/feel/compile/program.ts';
 import { FeelEvaluationError } from '../../../definitions/feel/errors.ts';
 import { parseExpression } from '../../../definitions/feel/parse-expression.ts';
 import type { FeelContext, FeelValue } from '../../../definitions/feel/runtime.ts';
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { printExpression } from '../../support/feel-print.ts';
 import { asExpression, scope } from './check-run.ts';
 import { isOf, typeOfValue } from './check-types.ts';
@@ -64,7 +65,7 @@ describe('what is said of any expression', () => {
       }),
       { numRuns: 1_500 },
     );
-    assert.ok(toldCount > 200, `something was told of ${toldCount}`);
+    assertEnoughRuns(toldCount > 200, `something was told of ${toldCount}`);
   });
 
   it('is an error only where it has no value, or does not hold', () => {
@@ -90,7 +91,7 @@ describe('what is said of any expression', () => {
       }),
       { numRuns: 1_500 },
     );
-    assert.ok(errorCount > 40, `${errorCount} errors`);
+    assertEnoughRuns(errorCount > 40, `${errorCount} errors`);
   });
 
   it('is within the text, at most twenty findings, and the same each time', () => {

@@ -8,6 +8,7 @@ import type { Evaluation } from '../../../definitions/feel/compile/evaluation.ts
 import { compileProgram, compileTestProgram } from '../../../definitions/feel/compile/program.ts';
 import { FeelEvaluationError } from '../../../definitions/feel/errors.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { environmentOf } from '../../support/feel-interpreter.ts';
 import { printExpression, printUnaryTests } from '../../support/feel-print.ts';
 import { interpreted } from '../../support/interpreted.ts';
@@ -58,7 +59,7 @@ describe('compiled code', () => {
         }),
         { numRuns: runs },
       );
-      assert.ok(comparedCount > runs * 0.75, `${comparedCount} were compared`);
+      assertEnoughRuns(comparedCount > runs * 0.75, `${comparedCount} were compared`);
     });
   }
 

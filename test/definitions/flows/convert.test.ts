@@ -11,6 +11,7 @@ import { readBpmn } from '../../../definitions/flows/convert/read-bpmn.ts';
 import type { PackageFile } from '../../../definitions/package-file.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 import { behaviourOf } from '../../support/same-behaviour.ts';
 import { saidBy } from '../../support/same-process.ts';
@@ -48,7 +49,7 @@ test('a flow, the BPMN file made of it, and the flow made of that are the same m
     }),
     { numRuns: 120 },
   );
-  assert.ok(count > 60, `${count} of 120 are models`);
+  assertEnoughRuns(count > 60, `${count} of 120 are models`);
 });
 
 test('what is made of a flow that was made of a BPMN file is that flow again, to the letter', () => {
@@ -90,8 +91,11 @@ test('a model that is drawn otherwise is refused, or does the same as a flow', (
     }),
     { numRuns: 120 },
   );
-  assert.ok(convertedCount > count / 2 && count > 60, `${convertedCount} of ${count} became flows`);
-  assert.ok(changedCount > convertedCount / 4, `${changedCount} of ${convertedCount} were drawn otherwise`);
+  assertEnoughRuns(convertedCount > count / 2 && count > 60, `${convertedCount} of ${count} became flows`);
+  assertEnoughRuns(
+    changedCount > convertedCount / 4,
+    `${changedCount} of ${convertedCount} were drawn otherwise`,
+  );
 });
 
 function countOf(text: string, part: string): number {

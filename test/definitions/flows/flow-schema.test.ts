@@ -8,6 +8,7 @@ import { Ajv } from 'ajv';
 import fc from 'fast-check';
 import { parse } from 'yaml';
 import { flowSchema } from '../../../tools/docs/flow-schema.ts';
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 import { read, rightFlows, withSteps } from './flow-texts.ts';
 
@@ -36,7 +37,7 @@ describe('the schema takes what is right', () => {
       }),
       { numRuns: 200 },
     );
-    assert.ok(count > 150, `${count} of 200 were read`);
+    assertEnoughRuns(count > 150, `${count} of 200 were read`);
   });
 });
 
@@ -58,7 +59,7 @@ test('what the reader takes of changed flows, the schema takes too', () => {
     ),
     { numRuns: 2_000 },
   );
-  assert.ok(count > 120, `${count}`);
+  assertEnoughRuns(count > 120, `${count}`);
 });
 
 const mistakes: readonly (readonly [name: string, steps: string])[] = [

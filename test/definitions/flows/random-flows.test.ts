@@ -1,4 +1,3 @@
-/** What holds for every flow. A failing run prints its seed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -9,6 +8,8 @@ import type { FlowNode, ProcessDefinition } from '../../../definitions/model/mod
 import type { PackageFile } from '../../../definitions/package-file.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../../definitions/xml/document.ts';
 import { playAtRandom } from '../../core/random-play.ts';
+/** What holds for every flow. A failing run prints its seed. */
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 
 const fileOf = (text: string): PackageFile => ({
@@ -46,7 +47,7 @@ test('a flow compiles, or a step in it cannot be reached', () => {
     }),
     { numRuns: 120 },
   );
-  assert.ok(compiledCount > count / 2, `${compiledCount} of ${count} compiled`);
+  assertEnoughRuns(compiledCount > count / 2, `${compiledCount} of ${count} compiled`);
 });
 
 test('a flow ends or fails by an error that nothing catches, whatever the order in which things happen', () => {

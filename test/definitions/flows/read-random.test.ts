@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { stringify } from 'yaml';
 import { readFlow, type FlowReading } from '../../../definitions/flows/read/read-flow.ts';
 import { verbRows } from '../../../definitions/flows/read/vocabulary.ts';
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { rightFlows } from './flow-texts.ts';
 
 function check(content: Uint8Array): FlowReading {
@@ -105,7 +106,7 @@ test('R2: right flows with a piece cut out, doubled or made of something else ar
     ),
     { numRuns: 1_000 },
   );
-  assert.ok(refused > 300, `${refused}`);
+  assertEnoughRuns(refused > 300, `${refused}`);
 });
 
 test('R2: random bytes are read to an end', () => {

@@ -6,6 +6,7 @@ import { stringify } from 'yaml';
 import { partsOf } from '../../../definitions/flows/flow-parts.ts';
 import type { Flow, Step, Steps } from '../../../definitions/flows/flow.ts';
 import { slug } from '../../../definitions/flows/step-ids.ts';
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { read, withSteps } from './flow-texts.ts';
 
 function flowOf(text: string): Flow {
@@ -175,5 +176,5 @@ test('D1: a step that is inserted somewhere changes no id, or is refused', () =>
     }),
     { numRuns: 300 },
   );
-  assert.ok(kept > 80 && refused > 80, `${kept} kept, ${refused} refused`);
+  assertEnoughRuns(kept > 80 && refused > 80, `${kept} kept, ${refused} refused`);
 });

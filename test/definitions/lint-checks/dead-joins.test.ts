@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { checkDeadJoins } from '../../../definitions/lint-checks/dead-joins.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import {
   adHoc,
   boundary,
@@ -224,7 +225,7 @@ describe('a join that never fires', () => {
       }),
       { numRuns: 1_000 },
     );
-    assert.ok(foundCount > 100, `only ${foundCount} are found`);
+    assertEnoughRuns(foundCount > 100, `only ${foundCount} are found`);
   });
 
   it('is found among others in a process of hundreds of nodes within a second', () => {

@@ -16,6 +16,7 @@ import { blocks } from '../../core/random-blocks.ts';
 import { graphModel, graphPlans } from '../../core/random-models.ts';
 import { entries, Play, playAtRandom, stimulusFor } from '../../core/random-play.ts';
 import { grow, growth, soundModel } from '../../core/sound-graphs.ts';
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import {
   boundary,
   call,
@@ -94,7 +95,7 @@ describe('lint of random processes', () => {
       }),
       { numRuns: 400 },
     );
-    assert.ok(foundCount > 200, `only ${foundCount}`);
+    assertEnoughRuns(foundCount > 200, `only ${foundCount}`);
   });
 
   it('calls no transient variable lost that is there', () => {
@@ -109,7 +110,7 @@ describe('lint of random processes', () => {
       }),
       { numRuns: 500 },
     );
-    assert.ok(lostCount > 200, `only ${lostCount}`);
+    assertEnoughRuns(lostCount > 200, `only ${lostCount}`);
   });
 });
 

@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { isScalar, parseDocument, stringify, visit, type Scalar } from 'yaml';
 import { offsetInScalar } from '../../../definitions/yaml/scalar-places.ts';
+import { assertEnoughRuns } from '../../support/enough-runs.ts';
 
 /** The first scalar whose value is text, but for keys. */
 function scalarOf(text: string): Scalar.Parsed {
@@ -110,5 +111,5 @@ test('S1: what is no white space is where it stands in the source, or at its esc
     }),
     { numRuns: 1_000 },
   );
-  assert.ok(followed > 5_000, `${followed}`);
+  assertEnoughRuns(followed > 5_000, `${followed}`);
 });
