@@ -1,26 +1,21 @@
 /** What the tests of deployments ask an engine again and again. */
 import assert from 'node:assert/strict';
+import { inspect, isDeepStrictEqual } from 'node:util';
 import type { TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
 
 /** Of the engine under test, so that nothing waits long for what is only polled. */
 export const fastPolling = { SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.1S' } as const;
 
-const patienceMs = 20_000;
-
 /** Asks until the answer is the wanted one; the last answer is in the message of the failure. */
 export async function becomes<T>(ask: () => Promise<T>, wanted: T): Promise<void> {
-  const deadline = performance.now() + patienceMs;
-  for (;;) {
-    const answer = await ask();
-    try {
-      assert.deepEqual(answer, wanted);
-      return;
-    } catch (error) {
-      if (performance.now() > deadline) throw error;
-    }
-    await new Promise((resolve) => setTimeout(resolve, 25));
-  }
+  let answer: T | undefined;
+  await eventually(
+    async () => isDeepStrictEqual((answer = await ask()), wanted),
+    () => `${inspect(wanted)}; the last answer was ${inspect(answer)}`,
+    20_000,
+  );
 }
 
 /** The state of each deployment by its version, retired ones too. */

@@ -7,6 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
 import { anyDatabase, type TestDatabase } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
+import { eventually } from '../support/eventually.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { programArguments } from '../support/program.ts';
 import { projectDir } from './command.ts';
@@ -136,13 +137,12 @@ for (const target of anyDatabase()) {
     const order = async (body: unknown): Promise<string> =>
       String((await call('/channels/orders', body))['instanceId']);
     const until = async (worker: WorkerProcess, isTrue: () => Promise<boolean>): Promise<void> => {
-      for (const deadline = performance.now() + LIMIT_MS; !(await isTrue());) {
-        assert.ok(
-          !worker.isEnded && performance.now() < deadline,
-          `in time; the worker said:\n${worker.output}\n${engine.errors}`,
-        );
-        await new Promise((resolve) => setTimeout(resolve, 50));
-      }
+      const said = (): string => `the worker said:\n${worker.output}\n${engine.errors}`;
+      await eventually(
+        async () => (await isTrue()) || (worker.isEnded && assert.fail(said())),
+        said,
+        LIMIT_MS,
+      );
     };
     const scoreOf = async (instanceId: string): Promise<unknown> =>
       ((await call(`/sutra/instances/${instanceId}`))['variables'] as Record<string, unknown>)['score'];

@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { anyDatabase, type TestDatabase } from '../support/database.ts';
 import { EngineProcess, freePort, sutraCommand } from '../support/engine-process.ts';
+import { eventually } from '../support/eventually.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
 import { projectDir, sutra } from './command.ts';
 
-const LIMIT_MS = 60_000;
 const CHANNELS = ['cases', 'many', 'slow'] as const;
 type Channel = (typeof CHANNELS)[number];
 
@@ -108,13 +108,6 @@ class WorkProcess {
   }
 }
 
-async function until(what: () => string, isTrue: () => Promise<boolean> | boolean): Promise<void> {
-  for (const deadline = performance.now() + LIMIT_MS; !(await isTrue());) {
-    assert.ok(performance.now() < deadline, `in time: ${what()}`);
-    await new Promise((resolve) => setTimeout(resolve, 30));
-  }
-}
-
 function isRunning(id: number): boolean {
   try {
     process.kill(id, 0);
@@ -128,11 +121,11 @@ function isRunning(id: number): boolean {
   }
 }
 
-function gone(id: number): Promise<void> {
+async function gone(id: number): Promise<void> {
   assert.ok(Number.isInteger(id) && id > 1, 'the command said which process');
-  return until(
-    () => `the end of process ${String(id)}`,
+  await eventually(
     () => !isRunning(id),
+    () => `the end of process ${String(id)}`,
   );
 }
 
@@ -201,9 +194,9 @@ for (const target of anyDatabase()) {
     const worker = (args: readonly string[], env: Readonly<Record<string, string>> = {}): WorkProcess =>
       new WorkProcess([...args, '--url', engine.url], env);
     const completed = async (id: string, by: WorkProcess): Promise<Instance['variables']> => {
-      await until(
-        () => `instance ${id}\n${by.errors}\n${engine.errors}`,
+      await eventually(
         async () => (await instance(id)).status === 'completed',
+        () => `instance ${id}\n${by.errors}\n${engine.errors}`,
       );
       return (await instance(id)).variables;
     };
@@ -214,12 +207,12 @@ for (const target of anyDatabase()) {
       isWanted: (task: Task) => boolean,
     ): Promise<Task> => {
       let found: Task | undefined;
-      await until(
-        () => `task of ${id}: ${JSON.stringify(found)}\n${by.errors}`,
+      await eventually(
         async () => {
           found = await task(id);
           return found !== undefined && isWanted(found);
         },
+        () => `task of ${id}: ${JSON.stringify(found)}\n${by.errors}`,
       );
       assert.ok(found !== undefined);
       return found;
@@ -329,9 +322,9 @@ for (const target of anyDatabase()) {
     it('finishes what runs when it is asked to stop', async () => {
       const by = worker(['slow', '--exec', 'echo begun >&2; sleep 1; echo \'{"n":2}\'']);
       const id = await order('slow', 'x');
-      await until(
-        () => by.errors,
+      await eventually(
         () => by.errors.includes('begun'),
+        () => by.errors,
       );
       by.signal('SIGTERM');
       assert.equal(await by.ended(), 0, by.errors);
@@ -344,9 +337,9 @@ for (const target of anyDatabase()) {
         ...['--drain-timeout', 'PT0.3S', '--kill-grace', 'PT0.2S'],
       ]);
       const id = await order('slow', 'x');
-      await until(
-        () => by.errors,
+      await eventually(
         () => /pid \d+/.test(by.errors),
+        () => by.errors,
       );
       by.signal('SIGINT');
       assert.equal(await by.ended(), 1, by.errors);
@@ -359,14 +352,14 @@ for (const target of anyDatabase()) {
     it('leaves nothing running when a second signal comes', async () => {
       const by = worker(['slow', '--exec', 'trap "" TERM; echo "pid $$" >&2; sleep 60; sleep 60']);
       const id = await order('slow', 'x');
-      await until(
-        () => by.errors,
+      await eventually(
         () => /pid \d+/.test(by.errors),
+        () => by.errors,
       );
       by.signal('SIGTERM');
-      await until(
-        () => by.errors,
+      await eventually(
         () => by.errors.includes('a second signal'),
+        () => by.errors,
       );
       await new Promise((resolve) => setTimeout(resolve, 500));
       by.signal('SIGTERM');
@@ -385,16 +378,16 @@ for (const target of anyDatabase()) {
       ]);
       const kept = await order('slow', 'x');
       const cancelled = await order('slow', 'x');
-      await until(
-        () => by.errors,
+      await eventually(
         () => [...by.errors.matchAll(/pid \d+/g)].length === 2,
+        () => by.errors,
       );
       const { progress } = await taskThat(kept, by, (task) => task.progress !== null);
       assert.deepEqual(progress, { of: 9 });
       await send(`/sutra/instances/${cancelled}/cancel`, {});
-      await until(
-        () => by.errors,
+      await eventually(
         () => by.errors.includes('told'),
+        () => by.errors,
       );
       assert.equal((await completed(kept, by))['n'], 3);
       assert.equal([...by.errors.matchAll(/pid \d+/g)].length, 2, by.errors);
@@ -449,9 +442,9 @@ describe('sutra work', () => {
       TOKEN: 'opensesame',
     });
     try {
-      await until(
-        () => by.errors,
+      await eventually(
         () => by.errors.includes('401'),
+        () => by.errors,
       );
       by.signal('SIGTERM');
       assert.equal(await by.ended(), 0, by.errors);

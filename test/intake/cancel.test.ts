@@ -7,6 +7,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine, type Answer } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
 
 const send = (id: string, channel: string): string =>
@@ -96,9 +97,6 @@ for (const target of testDatabases()) {
       (await engine.get(`/sutra/incidents?instanceId=${id}`)).body.incidents
         .map((incident) => (incident as { kind: string }).kind)
         .sort();
-    const until = async (isReached: () => Promise<boolean>): Promise<void> => {
-      while (!(await isReached())) await new Promise((resolve) => setTimeout(resolve, 20));
-    };
     const fetchAll = async (id: string): Promise<readonly Task[]> => {
       const tasks = await engine.fetchTasks('work', { maxTasks: 10, asyncResponseTimeout: 'PT0S' });
       return tasks.filter(({ instanceId }) => instanceId === id);
@@ -109,7 +107,7 @@ for (const target of testDatabases()) {
 
     it('leaves no wait, timer, alias, delivery, task or signal, and no incident', async () => {
       const id = await begin('all', { id: 'A-1', way: 'wait' });
-      await until(
+      await eventually(
         async () => (await incidentKinds(id)).length === 2 && (await countOf('external_task', id)) === 4,
       );
       assert.deepEqual(await incidentKinds(id), ['delivery-poisoned', 'delivery-poisoned']);
@@ -135,7 +133,7 @@ for (const target of testDatabases()) {
       const id = await begin('all', { id: 'A-2', way: 'fail' });
       assert.equal((await engine.instance(id)).status, 'failed');
       await engine.post('/sutra/signals/stop', {});
-      await until(async () => {
+      await eventually(async () => {
         const text =
           'SELECT count(*)::integer AS count FROM signal_delivery WHERE held AND instance_id = $1::uuid';
         const [row] = await database.run<{ count: number }>({ name: 'test_count_held', text }, [id]);
@@ -149,7 +147,7 @@ for (const target of testDatabases()) {
     it('had sent what it sent when it ends by itself', async () => {
       const id = await begin('quitting', {});
       assert.equal((await engine.instance(id)).status, 'terminated');
-      await until(async () => (await countOf('external_task', id)) === 1);
+      await eventually(async () => (await countOf('external_task', id)) === 1);
       assert.deepEqual(await leftOf(id), { outbox: 1, external_task: 1 });
     });
 

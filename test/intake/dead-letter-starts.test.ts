@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine, type Answer } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 import { flows, packageFiles } from '../support/packages.ts';
 
 /** Waits under a value that only one instance may have: a second start is refused until the first is gone. */
@@ -51,15 +52,8 @@ for (const target of testDatabases()) {
       const { body } = await engine.get(`/admin/dead-letters?kind=${kind}`);
       return (body as unknown as { deadLetters: Letter[] }).deadLetters;
     };
-    const until = async (what: string, isReached: () => Promise<boolean>): Promise<void> => {
-      const deadline = performance.now() + 20_000;
-      while (!(await isReached())) {
-        assert.ok(performance.now() < deadline, `${what}, in time`);
-        await new Promise((resolve) => setTimeout(resolve, 20));
-      }
-    };
     const firstOf = async (kind: string): Promise<string> => {
-      await until(`a dead ${kind}`, async () => (await list(kind)).length > 0);
+      await eventually(async () => (await list(kind)).length > 0, `a dead ${kind}`);
       return (await list(kind))[0]?.id ?? '';
     };
     const replay = (id: string, correction?: unknown): Promise<Answer> =>
@@ -80,7 +74,7 @@ for (const target of testDatabases()) {
       const payload = '{"id":7,"sum":0.10000000000000000000000001}';
       for (let number = 0; number < 2; number += 1) {
         assert.equal((await engine.post('/sutra/signals/low', payload)).status, 202);
-        if (number === 0) await until('the first one', async () => (await running('refill')).length > 0);
+        if (number === 0) await eventually(async () => (await running('refill')).length > 0, 'the first one');
       }
       const id = await firstOf('signal');
       const shown = await fetch(`${engine.url}/admin/dead-letters/${id}`);
@@ -123,11 +117,11 @@ for (const target of testDatabases()) {
       }
       assert.ok(answers.filter(({ status }) => status === 200).length <= 1);
       assert.equal((await running('count')).length, 1);
-      await until('as many as there is room for', async () => (await list('timer')).length === 3);
-      await until('one more', async () => {
+      await eventually(async () => (await list('timer')).length === 3, 'as many as there is room for');
+      await eventually(async () => {
         const metrics = await (await fetch(`${engine.url}/metrics`)).text();
         return /^sutra_dead_letters_dropped_total\{kind="timer"\} [1-9]/m.test(metrics);
-      });
+      }, 'one more');
       assert.equal((await list('timer')).length, 3);
     });
 

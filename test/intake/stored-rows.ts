@@ -1,6 +1,7 @@
 /** What the tables hold, for tests that look behind the routes. */
 import assert from 'node:assert/strict';
 import type { Database } from '../../engine/store/driver/database.ts';
+import { eventually } from '../support/eventually.ts';
 
 type StoredRow = Readonly<Record<string, unknown>>;
 
@@ -36,11 +37,11 @@ export async function parked(
   instanceId: string,
   count: number,
 ): Promise<readonly StoredRow[]> {
-  const deadline = performance.now() + 20_000;
-  for (;;) {
-    const rows = await rowsOf(database, 'external_task', { instance_id: instanceId });
-    if (rows.length === count) return rows;
-    assert.ok(performance.now() < deadline, `${String(rows.length)} of ${String(count)} tasks are parked`);
-    await new Promise((resolve) => setTimeout(resolve, 10));
-  }
+  let rows: readonly StoredRow[] = [];
+  await eventually(
+    async () =>
+      (rows = await rowsOf(database, 'external_task', { instance_id: instanceId })).length === count,
+    () => `${rows.length} of ${count} tasks are parked`,
+  );
+  return rows;
 }

@@ -5,6 +5,7 @@ import type { Database } from '../../engine/store/driver/database.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
 import { startEngine, type RunningEngine } from '../../server/engine.ts';
 import type { RegisteredFunction } from '../../server/registered-worker.ts';
+import { eventually } from './eventually.ts';
 
 /** A locked task, as protocol §3 describes it. */
 export interface TaskAnswer {
@@ -188,14 +189,13 @@ export class TestEngine {
   }
 
   /** Reads the instance until `isReached`, for what another turn of the engine still has to do. */
-  async until(instanceId: string, isReached: (instance: InstanceAnswer) => boolean): Promise<InstanceAnswer> {
-    const deadline = performance.now() + 20_000;
-    for (;;) {
-      const instance = await this.instance(instanceId);
-      if (isReached(instance)) return instance;
-      assert.ok(performance.now() < deadline, `in time; the instance is ${JSON.stringify(instance)}`);
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+  until(instanceId: string, isReached: (instance: InstanceAnswer) => boolean): Promise<InstanceAnswer> {
+    let last: InstanceAnswer | undefined;
+    return eventually(
+      async () => isReached((last = await this.instance(instanceId))) && last,
+      () => `the instance is ${JSON.stringify(last)}`,
+      20_000,
+    );
   }
 
   ended(instanceId: string): Promise<InstanceAnswer> {

@@ -4,6 +4,7 @@ import { createServer, type Server } from 'node:http';
 import { connect, createServer as createListener, type AddressInfo, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
+import { eventually } from './eventually.ts';
 import {
   DELAY_MS,
   endlessFaultNames,
@@ -87,10 +88,6 @@ async function seen(proxy: FaultProxy, path = newPath(), look = /ACCEPTED/, isSe
 
 function post(proxy: FaultProxy, path: string): Promise<string> {
   return fetch(`${proxy.url}${path}`, { method: 'POST', body: '{}' }).then((answer) => answer.text());
-}
-
-async function until(isReached: () => boolean): Promise<void> {
-  while (!isReached()) await new Promise((resolve) => setTimeout(resolve, 5));
 }
 
 const HEAD = 'HTTP/1.1 200 OK\r\ncontent-type: application/json\r\n';
@@ -195,7 +192,7 @@ describe('the fault proxy', { concurrency: true }, () => {
       const proxy = await newProxy();
       proxy.strike(name, ['complete']);
       const failure = assert.rejects(post(proxy, newPath()));
-      await until(() => proxy.struckCount('complete') === 1);
+      await eventually(() => proxy.struckCount('complete') === 1);
       await proxy.calm();
       await failure;
     });
@@ -211,7 +208,7 @@ describe('the fault proxy', { concurrency: true }, () => {
       const held = fetch(`${proxy.url}${path}`, { method: 'POST', body: '{}', signal: caller.signal })
         .catch(() => {})
         .finally(() => (isHeld = false));
-      await until(() => proxy.struckCount('complete') === 1);
+      await eventually(() => proxy.struckCount('complete') === 1);
       await proxy.calm();
       // Longer than the server takes: what it answers after the end does not get through either.
       assert.equal(await post(proxy, newPath('complete', 400)), ANSWER, 'the others are passed on');
@@ -227,10 +224,10 @@ describe('the fault proxy', { concurrency: true }, () => {
     proxy.strike('drop-after', ['complete']);
     const path = newPath('complete', 20_000);
     const failure = assert.rejects(post(proxy, path));
-    await until(() => served.has(path));
+    await eventually(() => served.has(path));
     await proxy.calm();
     await failure;
-    await until(() => disconnected.has(path));
+    await eventually(() => disconnected.has(path));
   });
 
   it('does not read what comes when it is deaf to all calls', async () => {
@@ -255,7 +252,7 @@ describe('the fault proxy', { concurrency: true }, () => {
     const { url } = proxy;
     const path = newPath('complete', 5_000);
     const open = assert.rejects(post(proxy, path));
-    await until(() => served.has(path));
+    await eventually(() => served.has(path));
     proxy.strike('refused');
     await open;
     assert.equal(await raw(url, newPath()), '<ECONNREFUSED>');
@@ -277,7 +274,7 @@ describe('the fault proxy', { concurrency: true }, () => {
   it('tells the server when a caller has gone', async () => {
     const path = newPath('complete', 5_000);
     await raw((await newProxy()).url, path);
-    await until(() => disconnected.has(path));
+    await eventually(() => disconnected.has(path));
   });
 
   it('knows whether it is polled: by what is under way, and by when the last came', async () => {
@@ -291,10 +288,10 @@ describe('the fault proxy', { concurrency: true }, () => {
     assert.equal(proxy.hasPolledSince(startedAt), true);
     assert.equal(proxy.hasPolledSince(performance.now()), false);
     const polling = post(proxy, `${FETCH}?hold=300`);
-    await until(() => proxy.passedCount('fetch') === 2);
+    await eventually(() => proxy.passedCount('fetch') === 2);
     assert.equal(proxy.hasPolledSince(performance.now()), true, 'one that is under way');
     await polling;
-    await until(() => !proxy.hasPolledSince(performance.now()));
+    await eventually(() => !proxy.hasPolledSince(performance.now()));
   });
 
   it('leaves no connection open that it resets while its end is under way', async () => {
@@ -308,7 +305,7 @@ describe('the fault proxy', { concurrency: true }, () => {
     await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
     const caller = connect((listener.address() as AddressInfo).port, '127.0.0.1');
     caller.on('error', () => {}).resume();
-    await until(() => accepted !== null && isClosed);
+    await eventually(() => accepted !== null && isClosed);
     caller.destroy();
     listener.close();
   });

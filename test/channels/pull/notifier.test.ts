@@ -6,6 +6,7 @@ import { TaskNotifier } from '../../../channels/pull/dispatch/notifier.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
 import { postgresqlOnly } from '../../support/database.ts';
+import { eventually } from '../../support/eventually.ts';
 
 for (const target of postgresqlOnly()) {
   describe('notifications of parked tasks', { timeout: 30_000 }, () => {
@@ -31,10 +32,6 @@ for (const target of postgresqlOnly()) {
       }
     }
 
-    const until = async (isTrue: () => boolean): Promise<void> => {
-      while (!isTrue()) await pause(5);
-    };
-
     test('notifications that follow each other are added up into fewer and fewer notifications (B1)', async () => {
       const heard: number[] = [];
       let total = 0;
@@ -48,7 +45,7 @@ for (const target of postgresqlOnly()) {
             here.notify('score', 1);
             await pause(1);
           }
-          await until(() => total === 100);
+          await eventually(() => total === 100);
         },
       );
       assert.equal(heard[0], 1, 'the first leaves at once');
@@ -62,7 +59,7 @@ for (const target of postgresqlOnly()) {
         async (here) => {
           for (const count of [3, 4]) {
             here.notify('score', count);
-            await until(() => heard.at(-1) === count);
+            await eventually(() => heard.at(-1) === count);
             await pause(50);
           }
         },

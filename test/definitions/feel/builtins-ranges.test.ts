@@ -1,8 +1,8 @@
+/** Range functions. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { FeelRange, type FeelValue } from '../../../definitions/feel/runtime.ts';
-/** Range functions. */
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { bound, call, doNotFit, givesValues, newRun, refuses, samples } from './builtins-calls.ts';
 import { at } from './temporal-values.ts';

@@ -1,3 +1,4 @@
+/** What holds for every flow. A failing run prints its seed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
@@ -8,7 +9,6 @@ import type { FlowNode, ProcessDefinition } from '../../../definitions/model/mod
 import type { PackageFile } from '../../../definitions/package-file.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../../definitions/xml/document.ts';
 import { playAtRandom } from '../../core/random-play.ts';
-/** What holds for every flow. A failing run prints its seed. */
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { flowTexts } from '../../support/random-flow.ts';
 

@@ -1,9 +1,9 @@
+/** Exclusive gateways at which parallel branches meet. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { checkUnjoinedBranches } from '../../../definitions/lint-checks/unjoined-branches.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-/** Exclusive gateways at which parallel branches meet. */
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import {
   boundary,

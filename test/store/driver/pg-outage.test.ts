@@ -8,6 +8,7 @@ import type { Database, Statement } from '../../../engine/store/driver/database.
 import { defaultTimeouts, openPgDatabase } from '../../../engine/store/driver/pg-database.ts';
 import type { TestDatabase } from '../../support/database.ts';
 import { testDatabases } from '../../support/database.ts';
+import { eventually } from '../../support/eventually.ts';
 import { TcpProxy } from '../tcp-proxy.ts';
 
 const ONE: Statement = { name: 'test_one', text: 'SELECT 1 AS one' };
@@ -256,12 +257,7 @@ for (const target of testDatabases().filter(({ name }) => name === 'postgresql')
   });
 }
 
-/** Polls for what no event tells; fails after ten seconds. */
-async function until(holds: () => Promise<boolean>): Promise<void> {
-  const deadline = performance.now() + 10_000;
-  for (;;) {
-    if (await holds().catch(() => false)) return;
-    assert.ok(performance.now() < deadline, 'did not come true within 10 s');
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
+/** Queries fail while the database is unavailable. */
+function until(holds: () => Promise<boolean>): Promise<boolean> {
+  return eventually(() => holds().catch(() => false), String(holds), 10_000);
 }

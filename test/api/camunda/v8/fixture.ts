@@ -103,15 +103,6 @@ function listening(server: Server): Promise<number> {
   });
 }
 
-/** Until it holds, for what another part of the engine, or the client, still has to do. */
-export async function eventually(holds: () => boolean | Promise<boolean>, what: string): Promise<void> {
-  const deadline = performance.now() + 30_000;
-  while (!(await holds())) {
-    assert.ok(performance.now() < deadline, `in time: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, 20));
-  }
-}
-
 export interface ModelFile {
   readonly name: string;
   readonly xml: string;

@@ -5,7 +5,8 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import type { CamundaClient } from '@camunda8/orchestration-cluster-api';
 import { testDatabases } from '../../../support/database.ts';
 import type { TestEngine } from '../../../support/engine.ts';
-import { clientFor, deploy, eventually, oneJob, order, record, refusalOf, startCamunda8 } from './fixture.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { clientFor, deploy, oneJob, order, record, refusalOf, startCamunda8 } from './fixture.ts';
 
 type WorkerConfig = Parameters<CamundaClient['createJobWorker']>[0];
 type Handler = WorkerConfig['jobHandler'];
