@@ -10,9 +10,7 @@
  */
 import { quoteText } from '../../base/quote-text.ts';
 import type { ChannelDirection, PackageIdentity } from '../model/package-model.ts';
-
-export const transports = ['http', 'pull', 'local'] as const;
-export type TransportName = (typeof transports)[number];
+import type { TransportKind } from './transports.ts';
 
 export type BindResult =
   | { readonly ok: true; readonly bind: string; readonly direction: ChannelDirection }
@@ -20,7 +18,7 @@ export type BindResult =
 
 /** What the author wrote of a channel's address. */
 export interface WrittenBind {
-  readonly transport: TransportName;
+  readonly transport: TransportKind;
   readonly name: string;
   readonly bind: string | undefined;
   readonly direction: ChannelDirection | undefined;
@@ -32,12 +30,14 @@ const MAX_BIND_LENGTH = 2_048;
 /** The engine's own routes. */
 const RESERVED_PREFIXES = ['/sutra', '/admin', '/metrics', '/openapi.json'];
 
+const resolvers = { address: resolveHttp, derived: resolveInternal };
+
 /** The bind and direction that hold for a channel. */
 export function resolveBind(written: WrittenBind, identity: PackageIdentity): BindResult {
   if (written.bind !== undefined && written.bind.length > MAX_BIND_LENGTH) {
     return refuse('bind', `the bind is longer than ${MAX_BIND_LENGTH} characters`);
   }
-  return written.transport === 'http' ? resolveHttp(written, identity) : resolveInternal(written, identity);
+  return resolvers[written.transport.bindForm](written, identity);
 }
 
 function refuse(fault: 'bind' | 'direction' | 'missing', message: string): BindResult {
@@ -47,19 +47,17 @@ function refuse(fault: 'bind' | 'direction' | 'missing', message: string): BindR
 function resolveInternal(written: WrittenBind, identity: PackageIdentity): BindResult {
   const { transport, name, bind, direction = 'both' } = written;
   const labels = [identity.tenant, identity.module, identity.version];
-  const derived = `${transport}://${[...labels, encodeURIComponent(name)].join('/')}`;
-  const plain = `${transport}://${[...labels, name].join('/')}`;
+  const derived = `${transport.name}://${[...labels, encodeURIComponent(name)].join('/')}`;
+  const plain = `${transport.name}://${[...labels, name].join('/')}`;
   if (bind !== undefined && bind !== derived && bind !== plain) {
     return refuse(
       'bind',
       `the bind ${quoteText(bind)} does not match the package; it must be ${quoteText(derived)}`,
     );
   }
-  if (transport === 'pull' && direction === 'inbound') {
-    return refuse(
-      'direction',
-      'a pull channel cannot be inbound only: a worker answers what was sent; write both',
-    );
+  if (transport.hasWorkers && direction === 'inbound') {
+    const message = `a ${transport.name} channel cannot be inbound only: a worker answers what was sent; write both`;
+    return refuse('direction', message);
   }
   return { ok: true, bind: derived, direction };
 }

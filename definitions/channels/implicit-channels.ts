@@ -14,7 +14,8 @@ import type { ChannelRequest } from '../dialects/dialect-context.ts';
 import { compileExpression } from '../feel.ts';
 import type { ChannelDefinition, PackageIdentity, PackageModel, TaskPolicy } from '../model/package-model.ts';
 import { PRIORITY_OF_HEADER } from '../model/task-priority.ts';
-import { resolveBind, type TransportName } from './bind.ts';
+import { resolveBind } from './bind.ts';
+import { http, local, pull, transportKindOf, type TransportKind } from './transports.ts';
 
 /** Of tasks whose elements say it in a file of another engine; the others have none. */
 const priorityOfHeader: TaskPolicy = {
@@ -41,7 +42,7 @@ export function addImplicitChannels(
     if (own !== undefined || first === undefined) continue;
     const channel = implicitChannel(name, uses, first, identity);
     channels.set(name, channel);
-    const what = channel.transport === 'http' ? `http at ${channel.bind}` : channel.transport;
+    const what = channel.transport + (transportKindOf(channel)?.isRemote ? ` at ${channel.bind}` : '');
     findings.push({
       code: 'SUTRA.PACKAGE.CHANNEL_ADDED',
       severity: 'warning',
@@ -54,8 +55,8 @@ export function addImplicitChannels(
 
 /** What the author of the channel says of its tasks wins over what the file of a model says. */
 function withPriority(channel: ChannelDefinition, uses: readonly ChannelRequest[]): ChannelDefinition {
-  const { task, transport } = channel;
-  if (!saysPriority(uses) || transport !== 'pull' || (task?.priority ?? null) !== null) return channel;
+  const { task } = channel;
+  if (!saysPriority(uses) || !transportKindOf(channel)?.hasWorkers || task?.priority) return channel;
   return { ...channel, task: { ...(task ?? priorityOfHeader), priority: priorityOfHeader.priority } };
 }
 
@@ -75,11 +76,10 @@ function usesByName(
   return byName;
 }
 
-function transportOf(uses: readonly ChannelRequest[]): TransportName {
+function transportOf(uses: readonly ChannelRequest[]): TransportKind {
   const isUsed = (use: ChannelRequest['use']): boolean => uses.some((request) => request.use === use);
-  if (isUsed('work')) return 'pull';
-  if (!isUsed('catch')) return 'pull';
-  return isUsed('throw') ? 'local' : 'http';
+  if (isUsed('work') || !isUsed('catch')) return pull;
+  return isUsed('throw') ? local : http;
 }
 
 function implicitChannel(
@@ -92,7 +92,7 @@ function implicitChannel(
   const bound = resolveBind({ transport, name, bind: undefined, direction: undefined }, identity);
   return {
     name,
-    transport,
+    transport: transport.name,
     ...(bound.ok ? { bind: bound.bind, direction: bound.direction } : { bind: '', direction: 'both' }),
     codec: null,
     schemaName: null,

@@ -17,8 +17,9 @@ import { anyType } from '../feel/check/static-type.ts';
 import type { ChannelDefinition, Codec, PackageFile, PackageIdentity } from '../model/package-model.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { readAuth } from './auth.ts';
-import { resolveBind, transports, type TransportName } from './bind.ts';
+import { resolveBind } from './bind.ts';
 import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
+import { transportKindOf, transportKinds, type TransportKind } from './transports.ts';
 
 export type { TaskCeilings } from './task-policy.ts';
 
@@ -169,7 +170,7 @@ class ChannelReader {
     const transport = this.#transport();
     const bound = this.#bind(name, transport);
     const { codec, schemaName } = this.#codec();
-    const defaultAck = transport === 'http' ? 'on-complete' : 'on-persist';
+    const defaultAck = transport?.defaultAck ?? 'on-persist';
     const channel = {
       direction: bound.direction,
       bind: bound.bind,
@@ -190,7 +191,7 @@ class ChannelReader {
       entry.error('SUTRA.CHANNELS.KEY_NOT_EXECUTED', message, 'max-concurrent-instances');
     }
     if (transport !== null) this.#refuseMisplacedKeys(transport, bound.direction);
-    return name === null || transport === null ? null : { name, transport, ...channel };
+    return name === null || transport === null ? null : { name, transport: transport.name, ...channel };
   }
 
   #name(): string | null {
@@ -204,13 +205,14 @@ class ChannelReader {
     return null;
   }
 
-  #transport(): TransportName | null {
+  #transport(): TransportKind | null {
     const entry = this.#entry;
     if (!entry.has('transport')) entry.missing('transport');
     const text = entry.text('transport');
     if (text === undefined) return null;
-    const transport = transports.find((candidate) => candidate === text);
+    const transport = transportKindOf({ transport: text });
     if (transport !== undefined) return transport;
+    const transports = transportKinds.map(({ name }) => name);
     if (notBuiltInTransports.includes(text)) {
       const message = `the transport ${text} is not built in yet; use ${transports.join(', ')}`;
       entry.error('SUTRA.CHANNELS.TRANSPORT_NOT_BUILT_IN', message, 'transport');
@@ -221,7 +223,7 @@ class ChannelReader {
     return null;
   }
 
-  #bind(name: string | null, transport: TransportName | null): Pick<ChannelDefinition, 'bind' | 'direction'> {
+  #bind(name: string | null, transport: TransportKind | null): Pick<ChannelDefinition, 'bind' | 'direction'> {
     const entry = this.#entry;
     const direction = entry.choice('direction', ['inbound', 'outbound', 'both'] as const);
     const bind = entry.text('bind');
@@ -280,20 +282,20 @@ class ChannelReader {
     return expression;
   }
 
-  #refuseMisplacedKeys(transport: TransportName, direction: ChannelDefinition['direction']): void {
+  #refuseMisplacedKeys({ name, keys }: TransportKind, direction: ChannelDefinition['direction']): void {
     const entry = this.#entry;
     const refuse = (key: string, reason: string): void => {
       if (entry.has(key)) entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', `${key} ${reason}`, key);
     };
-    if (transport !== 'pull') refuse('task', `is for pull channels; this one is ${transport}`);
-    if (transport !== 'http') {
-      refuse('auth', `is for http channels; this one is ${transport}`);
-      refuse('dead-letters', `is for channels that take messages in over http; this one is ${transport}`);
+    for (const key of ['task', 'auth', 'dead-letters'] as const) {
+      const owners = transportKinds.flatMap((kind) => (kind.keys.includes(key) ? kind.name : [])).join(', ');
+      const whom =
+        key === 'dead-letters' ? `channels that take messages in over ${owners}` : `${owners} channels`;
+      if (!keys.includes(key)) refuse(key, `is for ${whom}; this one is ${name}`);
     }
     if (direction !== 'outbound') return;
-    refuse('broadcast', 'is for channels that take messages in; this one is outbound');
-    if (transport === 'http') {
-      refuse('dead-letters', 'is for channels that take messages in; this one is outbound');
-    }
+    const reason = 'is for channels that take messages in; this one is outbound';
+    refuse('broadcast', reason);
+    if (keys.includes('dead-letters')) refuse('dead-letters', reason);
   }
 }

@@ -7,6 +7,7 @@
 import type { Finding } from '../../base/engine-error.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { transportKindOf } from '../channels/transports.ts';
 import type { FlowNode, ServiceTask } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
 import { labelOf, warning, type LintCheck, type OperatorLimits } from './lint-check.ts';
@@ -28,7 +29,7 @@ function callsOf({ processes, channels }: PackageModel): readonly PullCall[] {
       if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask') return [];
       const { implementation } = node;
       const channel = implementation.kind === 'channel' ? channels.get(implementation.channel) : undefined;
-      return channel?.transport === 'pull' ? [{ node, channel }] : [];
+      return channel !== undefined && transportKindOf(channel)?.hasWorkers ? [{ node, channel }] : [];
     });
 }
 

@@ -11,6 +11,7 @@
  */
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { transportKindOf } from '../channels/transports.ts';
 import { PayloadTypes } from '../expression-check/payload-types.ts';
 import { variablesOf } from '../expression-check/process-variables.ts';
 import type { AliasDefinition, ProcessDefinition } from '../model/model.ts';
@@ -57,13 +58,12 @@ function findingAt(
 
 /** Why nothing comes on the channel, and what to do; null when something may. */
 function silenceOf({ channels }: PackageModel, name: string, uses: ChannelUses): string | null {
-  const channel = channels.get(name);
-  const isInternal = channel?.transport === 'pull' || channel?.transport === 'local';
-  if (channel === undefined || !isInternal || uses.isOpen || uses.told.has(name)) return null;
+  const kind = transportKindOf(channels.get(name));
+  if (kind === undefined || kind.isRemote || uses.isOpen || uses.told.has(name)) return null;
   if (!uses.asked.has(name)) {
-    return `nothing in the package sends to this ${channel.transport} channel; send to it, or take the messages from one that others reach`;
+    return `nothing in the package sends to this ${kind.name} channel; send to it, or take the messages from one that others reach`;
   }
-  return channel.transport === 'pull'
+  return kind.hasWorkers
     ? 'the package only makes calls on it, whose answers the calls themselves take; send the request by a send task, or drop this wait'
     : null;
 }

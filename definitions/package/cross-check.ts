@@ -11,6 +11,7 @@
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { nearest } from '../../base/nearest.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { transportKindOf } from '../channels/transports.ts';
 import { TurnBudget } from '../feel.ts';
 import { messageTypesOverlap } from '../model/message-types.ts';
 import {
@@ -132,7 +133,7 @@ function checkUse(use: Use, channels: Channels, findings: Finding[]): void {
 function checkAnswer(node: ServiceTask, channels: Channels, findings: Finding[]): void {
   if (node.implementation.kind !== 'channel' || node.responseSource !== null) return;
   const channel = channels.get(node.implementation.channel);
-  if (channel?.direction !== 'outbound' || channel.transport === 'http') return;
+  if (channel?.direction !== 'outbound' || transportKindOf(channel)?.isRemote) return;
   const message = `No answer can come to this call: channel ${quoteText(channel.name)} is outbound, and there is no q:source for the answer`;
   report(findings, 'SUTRA.PACKAGE.CHANNEL_DIRECTION', message, node.place);
 }
@@ -154,7 +155,7 @@ function checkRetry(
   findings: Finding[],
 ): void {
   if (retry === null || implementation.kind !== 'channel') return;
-  if (channels.get(implementation.channel)?.transport !== 'pull') return;
+  if (!transportKindOf(channels.get(implementation.channel))?.hasWorkers) return;
   const isRouted = boundaryEventIds.some((boundaryId) => {
     const boundary = nodes.get(boundaryId);
     return (

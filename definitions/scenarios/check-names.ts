@@ -2,6 +2,7 @@
 import type { Place } from '../../base/engine-error.ts';
 import { nearestName } from '../../base/nearest-name.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { transportKindOf } from '../channels/transports.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageModel } from '../model/package-model.ts';
 import type { ScenarioCode } from './codes.ts';
@@ -35,7 +36,7 @@ type Answerer = 'an HTTP peer' | 'a worker' | 'a function';
 
 function kindOf(channel: string, model: PackageModel): Answerer {
   if (channel.startsWith(REGISTERED)) return 'a function';
-  return model.channels.get(channel)?.transport === 'http' ? 'an HTTP peer' : 'a worker';
+  return transportKindOf(model.channels.get(channel))?.isRemote ? 'an HTTP peer' : 'a worker';
 }
 
 function checkAnswer({ outcome, place }: Answer, answerer: Answerer, refuse: Refuse): void {
@@ -116,9 +117,10 @@ class Names {
 
   /** Only what is pulled or dialled can be answered. */
   answered(name: string, place: Place): void {
-    const channels = [...this.#model.channels.values()].filter(
-      ({ transport, direction }) => transport === 'pull' || (transport === 'http' && direction !== 'inbound'),
-    );
+    const channels = [...this.#model.channels.values()].filter((channel) => {
+      const kind = transportKindOf(channel);
+      return kind?.hasWorkers || (kind?.isRemote && channel.direction !== 'inbound');
+    });
     const answerable = [...channels.map((channel) => channel.name), ...this.#registered];
     this.#known('pull channel or outbound HTTP channel', name, answerable, place);
   }

@@ -7,6 +7,7 @@
  * Y3 At most one deployment of a (tenant, module) is active; the others drain.
  */
 import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { compilePackage, type TaskCeilings } from '../../definitions/package/package.ts';
@@ -131,13 +132,12 @@ export class Deployer {
 
   #checkBinds(model: PackageModel): void {
     for (const channel of model.channels.values()) {
-      if (channel.transport !== 'http' || channel.direction === 'outbound') continue;
+      if (!transportKindOf(channel)?.isRemote || channel.direction === 'outbound') continue;
       for (const live of this.#options.registry.live()) {
         const { tenant, module } = live.model.identity;
         if (tenant === model.identity.tenant && module === model.identity.module) continue;
         const taken = [...live.model.channels.values()].find(
-          (other) =>
-            other.transport === 'http' && other.direction !== 'outbound' && other.bind === channel.bind,
+          (other) => other.direction !== 'outbound' && other.bind === channel.bind,
         );
         if (taken === undefined) continue;
         throw new EngineError(

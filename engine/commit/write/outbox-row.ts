@@ -4,6 +4,7 @@
  */
 import { newId } from '../../../base/new-id.ts';
 import type { Settings } from '../../../config/settings.ts';
+import { pull } from '../../../definitions/channels/transports.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { encodeBody } from '../../codec/codec.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
@@ -17,13 +18,11 @@ export type OutboxRowOf = (
   model: PackageModel | undefined,
 ) => OutboxRow;
 
-/** The transport on which `registered:` functions wait: theirs are tasks like any worker's. */
-const registeredTransport = 'pull';
-
 export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): OutboxRowOf {
   return (origin, send, model) => {
     const channel = model?.channels.get(send.channel);
-    const transport = send.registeredName === null ? channel?.transport : registeredTransport;
+    // `registered:` functions fetch tasks like any worker.
+    const transport = send.registeredName === null ? channel?.transport : pull.name;
     if (model === undefined || transport === undefined) {
       throw new Error(
         `deployment ${send.deploymentId} sends to channel ${send.channel}, which it does not declare`,
