@@ -8,16 +8,17 @@ export const elementNotes: Readonly<Record<string, string>> = {
   process: '`isExecutable="false"`: documentation, with a warning; without the attribute it is executed',
   definitions: '`expressionLanguage`: FEEL, or a language that no expression of the file is in',
   extensionElements:
-    'elements of the namespace `urn:sutra:q:1.0` are executed; those of modelers that we know are translated: [models.md](models.md); others are not read',
+    'elements of the namespace `urn:sutra:q:1.0` are executed; those of known modelers are translated ([models.md](models.md)); others are ignored',
   message:
     'its `name` is the channel of an event or task without `q:source` or `q:send`; with these, messages are told apart by channel and type',
   signal: 'its `name` is what is thrown and caught, in all instances',
   error: 'its `errorCode` is what is thrown and caught',
   escalation: 'its `escalationCode` is what is thrown and caught',
-  association: 'joins a compensation boundary event with its activity; any other one is drawing',
+  association:
+    'joins a compensation boundary event with its activity; any other association is documentation',
   conditionExpression: 'FEEL; on flows out of exclusive, inclusive and complex gateways and of activities',
   startEvent:
-    'none, or what the rows below say; a process and a sub-process can do without one (implicit start)',
+    'without a trigger, or with one from the rows below; a process or sub-process may omit it (implicit start)',
   intermediateCatchEvent:
     'several definitions: the first trigger that occurs; all of them with `parallelMultiple`',
   intermediateThrowEvent: 'several definitions: all of them, in the order of the file',
@@ -26,18 +27,20 @@ export const elementNotes: Readonly<Record<string, string>> = {
   timeDuration: 'ISO-8601 without years and months, or FEEL',
   timeDate: 'ISO-8601 with an offset, or FEEL',
   timeCycle: '`R[n]/<duration>`, or FEEL that yields its text',
-  condition: 'FEEL; looked at when variables change',
-  compensateEventDefinition: 'without `activityRef` all of the scope, in reverse order of completion',
+  condition: 'FEEL; evaluated when variables change',
+  compensateEventDefinition:
+    'without `activityRef`, compensates the whole scope in reverse order of completion',
   linkEventDefinition: 'found by `name` in its own scope; `source` and `target` are not needed',
   task: 'done as soon as it is reached',
   manualTask: 'done as soon as it is reached',
   serviceTask:
     '`implementation="channel:<name>"` or `registered:<name>`; without one, data associations: a data task',
   businessRuleTask:
-    '`implementation="decision:<id or name>"`: a decision of `rules/`, made at once; else as a service task, on whatever decides',
+    '`implementation="decision:<id or name>"`: a decision of `rules/`, evaluated at once; otherwise it is called like a service task',
   sendTask: 'with `q:send`, or on the channel of its message',
   receiveTask: 'with `q:source`, or on the channel of its message; `instantiate="true"` starts instances',
-  userTask: 'completed by its route, or by the message of its `q:source`; `rendering` and roles document',
+  userTask:
+    'completed over the API, or by the message of its `q:source`; `rendering` and roles are documentation',
   scriptTask: 'FEEL; its value goes to the variable of `q:output`, else a context becomes variables',
   callActivity: 'runs the process that `calledElement` names (an id, or FEEL after `=`), or `q:dispatch`',
   subProcess: '`triggeredByEvent="true"`: an event sub-process',
@@ -46,11 +49,13 @@ export const elementNotes: Readonly<Record<string, string>> = {
   standardLoopCharacteristics: 'with a `loopCondition` or `loopMaximum`, or both',
   multiInstanceLoopCharacteristics:
     'with a `loopCardinality`, a `loopDataInputRef` or `q:loop`; any activity, parallel or sequential',
-  loopDataInputRef: "the id of data, or the name of a variable; a task's own data input is what fills it",
-  loopDataOutputRef: "the id of data, or the name of a variable; a task's own data output is where it goes",
+  loopDataInputRef:
+    "the id of data, or the name of a variable; if it names the task's own data input, that supplies the collection",
+  loopDataOutputRef:
+    "the id of data, or the name of a variable; if it names the task's own data output, that receives the results",
   inputDataItem: 'a variable of each instance',
   outputDataItem: 'a variable of each instance',
-  completionCondition: 'FEEL; asked after each instance, or each activity of an ad hoc sub-process',
+  completionCondition: 'FEEL; evaluated after each instance, or each activity of an ad hoc sub-process',
   complexGateway: 'fires when its `activationCondition` holds, and is reset when all its tokens have come',
   eventBasedGateway:
     '`instantiate="true"` without an incoming flow starts instances; then also `eventGatewayType="Parallel"`',
@@ -60,20 +65,20 @@ export const elementNotes: Readonly<Record<string, string>> = {
   dataStore: 'its name is that of the store; `capacity` and `isUnlimited` are not read',
   dataStoreReference:
     'a record, by `q:store`; without that only documentation, and refused where an association uses it',
-  property:
-    'a variable: of a process or sub-process for all inside, of a task for itself; of an event documentation',
-  ioSpecification: 'of tasks and calls; of a process its data are variables; input and output sets document',
+  property: 'a variable, visible inside its process, sub-process or task; on an event it is documentation',
+  ioSpecification:
+    'on tasks and calls; on a process its data are variables; input and output sets are documentation',
   dataInput: 'a variable of the activity when an association fills it; else documentation',
   dataOutput: 'a variable of the activity when an association takes it; else documentation',
   dataInputAssociation:
     'run when the activity begins; one without a source or target is a drawing, with a warning',
   dataOutputAssociation:
-    'run when the activity is done; on events that catch those with assignments; one without a source or target is a drawing, with a warning',
-  transformation: 'FEEL; the sources are seen by their names',
+    'run when the activity is done; on a catching event, only if it has assignments; one without a source or target is a drawing, with a warning',
+  transformation: 'FEEL; it refers to its sources by name',
   to: 'a variable, a dotted path into one, or the id of data',
   laneSet: 'lanes change nothing that runs',
   collaboration: 'pools and message flows change nothing that runs',
-  potentialOwner: 'who may do a task is not decided here',
+  potentialOwner: 'not enforced',
   itemDefinition: 'variables have the types of their values',
   extension: 'see `mustUnderstand`',
 };
@@ -97,7 +102,7 @@ export const restrictedAttributes: readonly RestrictedAttribute[] = [
   {
     attribute: 'calledElement',
     on: 'callActivity',
-    refused: 'what is neither the id of a process nor FEEL after `=`; the id of a global task',
+    refused: 'a value that is neither a process id nor FEEL after `=`; the id of a global task',
     sample: `${toN}<callActivity id="n" calledElement="my process"/>`,
   },
   {
@@ -122,7 +127,7 @@ export const restrictedAttributes: readonly RestrictedAttribute[] = [
   {
     attribute: 'implementation',
     on: 'businessRuleTask',
-    refused: '`decision:` with what is the id or the name of no decision of the package, or of several',
+    refused: '`decision:` with an id or name that matches no decision of the package, or several',
     sample: `${toN}<businessRuleTask id="n" implementation="decision:price"/>`,
   },
   {
@@ -146,7 +151,7 @@ export const restrictedAttributes: readonly RestrictedAttribute[] = [
   {
     attribute: 'loopMaximum',
     on: 'standardLoopCharacteristics',
-    refused: 'what is no whole number from 1',
+    refused: 'anything but a positive integer',
     sample: `${toN}<task id="n"><standardLoopCharacteristics loopMaximum="0"/></task>`,
   },
   {

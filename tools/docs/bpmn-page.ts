@@ -14,19 +14,19 @@ export function bpmnPage(): string {
   );
   return (
     [
-      '# What of BPMN runs',
+      '# BPMN support',
       GENERATED,
-      `Every element of BPMN 2.0.2 is in this table (${counts.join(', ')}), then every event at every position that
-BPMN gives it, then every attribute of which a value is refused. It is written from the compiler's own table and
-from what the compiler answers to small models, so it says what this version does.
+      `The table lists every element of BPMN 2.0.2 (${counts.join(', ')}), then every event type at every
+position, then the attribute values that are refused. It is generated from the compiler, so it describes this version exactly.
 
-- **executed**: it means what BPMN says.
-- **documentation**: it may be there and changes nothing that runs.
-- **refused**: the package is not deployed. The finding has a code ([errors.md](errors.md)), file, line and column, and
-  says what to do instead. Nothing that would change what runs is ever left out in silence. What is not in BPMN at all,
-  an unknown element or attribute, or an event where BPMN has none of its kind, is refused too.
+- **executed**: it behaves as BPMN specifies.
+- **documentation**: it is allowed, and has no effect on execution.
+- **refused**: the package is not deployed. The finding has a code ([errors.md](errors.md)), a file, line and column, and a remedy.
 
-Expressions are FEEL. What the \`q:\` elements say is in [packages.md](packages.md).`,
+Nothing that would affect execution is silently ignored. Unknown elements and attributes are refused, and so are events at
+positions where BPMN does not allow them.
+
+Expressions are FEEL. [packages.md](packages.md) describes the \`q:\` elements.`,
       [
         line('BPMN', 'where', 'what we do', 'notes'),
         line('---', '---', '---', '---'),

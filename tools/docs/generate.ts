@@ -47,11 +47,11 @@ function configPage(): string {
     [
       '# Configuration',
       GENERATED,
-      `A setting is taken from the environment, else from the file, else its default. \`sutra config\` prints every
-setting, its value and where it came from.
+      `An environment variable overrides the configuration file, which overrides the default. \`sutra config\` prints every
+setting with its value and its source.
 
-The file is YAML: \`SUTRA_CONFIG\` names it, else \`sutra.yaml\` in the working directory is read if it is there.
-Keys are nested or dotted, as one likes:
+The file is YAML. The engine reads the file that \`SUTRA_CONFIG\` names, else \`sutra.yaml\` in the working directory if it exists.
+Keys can be nested or dotted:
 
 \`\`\`yaml
 sutra:
@@ -65,14 +65,14 @@ at the working directory. Secrets are references, \`env:NAME\` or \`secret:NAME\
 variable of a secret must not begin with \`SUTRA_\`.
 
 The engine does not start with an unknown \`sutra.*\` key, an unknown \`SUTRA_*\` variable, a value outside its bounds
-or two values that contradict each other; it lists every fault at once.`,
+or two values that contradict each other. It reports all errors at once.`,
       [
         line('key', 'environment', 'default', 'value', 'meaning'),
         line('---', '---', '---', '---', '---'),
         ...rows,
       ].join('\n'),
       '## Pairs that are checked against each other',
-      `A default counts as well: lowering a ceiling below a default is a contradiction until the default is set too.`,
+      `Defaults are checked too. If you lower a ceiling below the default of its partner, lower that setting as well.`,
       rules.join('\n'),
     ].join('\n\n') + '\n'
   );
@@ -115,10 +115,10 @@ async function errorsPage(): Promise<string> {
     [
       '# Error codes',
       GENERATED,
-      `Every error answer is \`application/problem+json\` and carries one of these codes; findings of \`sutra lint\`, refused
-deployments and failed instances carry them too. Codes are stable: programs match on them, never on the text. The
-sections are the parts of the engine that raise them. *Same again?* says whether repeating the same request can
-help: at any time, never, or once what the last column names was done.`,
+      `Every error response is \`application/problem+json\` and has one of these codes. So do lint findings, refused deployments and
+failed instances. Codes are stable, so match on them and never on the message. Each section is a part of the engine.
+
+*Same again?* says whether repeating the request can help: yes, no, or after the change that the last column describes.`,
       ...sections,
     ].join('\n\n') + '\n'
   );

@@ -41,11 +41,11 @@ const inGraph: readonly Mistake[] = [
       ),
     ],
     codes: ['SUTRA.BPMN.REFERENCE_DANGLING'],
-    remedy: 'Lead the flow to a node that is there.',
+    remedy: 'Point the flow at an existing node.',
   },
   {
     title: 'A flow node that nothing leads to',
-    text: 'A token never comes here. Often two nodes were connected the wrong way round, or the flow was lost when something between was deleted.',
+    text: 'No token can reach this node. Often two nodes were connected the wrong way round, or the flow was lost when a node between them was deleted.',
     edits: [
       inModel(
         '<bpmn:endEvent id="rejected" name="Order rejected" />',
@@ -57,10 +57,10 @@ const inGraph: readonly Mistake[] = [
       ),
     ],
     codes: ['SUTRA.BPMN.NODE_UNREACHABLE'],
-    remedy: 'Lead a flow to the node, or remove it.',
+    remedy: 'Connect the node, or remove it.',
   },
   {
-    title: 'A way out without a condition',
+    title: 'An outgoing flow without a condition',
     text: 'An exclusive gateway takes the first flow whose condition holds, so a flow without one has to be its default.',
     edits: [
       inModel(
@@ -88,11 +88,11 @@ const inGraph: readonly Mistake[] = [
       ),
     ],
     codes: ['SUTRA.LINT.DEFAULT_MISSING'],
-    remedy: 'Make the flow that is meant for all the rest the default, without a condition.',
+    remedy: 'Make one flow the default, without a condition.',
   },
   {
     title: 'A dead end',
-    text: 'The path of late payments stops at a task, whereas the others lead to an end event. It looks forgotten, and what was to come is not done.',
+    text: 'The path of late payments stops at a task, whereas the others lead to an end event. Its outgoing flow was probably forgotten.',
     edits: [
       inModel(
         flow('expired', 'late', 'rejected'),
@@ -101,7 +101,7 @@ const inGraph: readonly Mistake[] = [
       ),
     ],
     codes: ['SUTRA.LINT.DEAD_END'],
-    remedy: 'Lead a flow from the last node to what comes next, or to an end event.',
+    remedy: 'Connect the last node to the next step, or to an end event.',
   },
   {
     title: 'A join that can never fire',
@@ -120,11 +120,11 @@ const inGraph: readonly Mistake[] = [
       inModel('<bpmn:parallelGateway id="join" />', '▮<bpmn:parallelGateway id="join" />'),
     ],
     codes: ['SUTRA.LINT.JOIN_NEVER_FIRES'],
-    remedy: 'Join with the kind of gateway that splits: alternatives with an exclusive one.',
+    remedy: 'Join with the same kind of gateway that splits: here, an exclusive one.',
   },
   {
     title: 'Parallel branches that meet at an exclusive gateway',
-    text: 'An exclusive gateway lets every token pass, so that what follows runs once for each branch: here the order is rated, paid and confirmed twice.',
+    text: 'An exclusive gateway lets every token pass, so the following steps run once for each branch: here the order is rated, paid and confirmed twice.',
     edits: [inModel('<bpmn:parallelGateway id="join" />', '▮<bpmn:exclusiveGateway id="join" />')],
     codes: ['SUTRA.LINT.BRANCHES_NOT_JOINED'],
     remedy: 'Join the branches with a parallel gateway.',
@@ -134,7 +134,7 @@ const inGraph: readonly Mistake[] = [
 const inEvents: readonly Mistake[] = [
   {
     title: 'A timer that is not ISO-8601',
-    text: 'Durations are written as in ISO-8601, and nothing guesses what else could be meant.',
+    text: 'Durations must be ISO-8601. The engine does not guess at other formats.',
     edits: [
       inModel('<bpmn:timeDuration>P3D</bpmn:timeDuration>', '<bpmn:timeDuration>▮3 days</bpmn:timeDuration>'),
     ],
@@ -143,7 +143,7 @@ const inEvents: readonly Mistake[] = [
   },
   {
     title: 'A boundary event on the wrong host',
-    text: 'A boundary event belongs to an activity: a gateway and an event are passed at once, and nothing can interrupt them.',
+    text: 'A boundary event must be attached to an activity. Gateways and events cannot be interrupted.',
     edits: [
       inModel(
         '<bpmn:boundaryEvent id="late" name="Not paid" attachedToRef="pay">',
@@ -155,7 +155,7 @@ const inEvents: readonly Mistake[] = [
   },
   {
     title: 'A boundary event that cannot occur',
-    text: 'What only evaluates is done at once, in one step. No timer can be due while it runs.',
+    text: 'An activity that only evaluates expressions finishes in one step, so no timer can fire while it runs.',
     edits: [
       inModel(
         `<bpmn:receiveTask id="pay" name="Wait for the payment">
@@ -184,7 +184,7 @@ const inEvents: readonly Mistake[] = [
   },
   {
     title: 'A wait that nobody can answer',
-    text: 'What comes on a `local` channel is what the processes of the module send, and none of them sends payments.',
+    text: 'A `local` channel carries only messages from processes of the same module, and none of them sends payments.',
     edits: [
       inModel(
         '<q:source channel="payments" name="payment" />',
@@ -201,7 +201,7 @@ const inEvents: readonly Mistake[] = [
   },
   {
     title: 'An alias that is the same in every instance',
-    text: 'The expression is a text, not the id in the payment. As soon as two orders wait, a payment is found to be for both, and is refused (422).',
+    text: 'The expression is a string constant, not the id in the payment. Once two orders wait, a payment matches both and is refused (422).',
     edits: [
       inModel(
         '<q:alias name="orderId" expression="payment.orderId" />',
@@ -216,7 +216,7 @@ const inEvents: readonly Mistake[] = [
 const inChannels: readonly Mistake[] = [
   {
     title: 'A channel that is not declared',
-    text: 'The model and `channels.yaml` write the name in different ways.',
+    text: 'The model and `channels.yaml` spell the name differently.',
     edits: [
       inModel(
         '<bpmn:serviceTask id="score" name="Score the order" implementation="channel:score-request">',
@@ -228,7 +228,7 @@ const inChannels: readonly Mistake[] = [
   },
   {
     title: 'A channel that nothing uses',
-    text: 'Nothing sends to it or takes from it. If it is bound to a path, whoever posts there is refused.',
+    text: 'No process sends to it or receives from it. If it is bound to a path, messages posted there are refused.',
     edits: [
       {
         file: CHANNELS,
@@ -241,22 +241,22 @@ const inChannels: readonly Mistake[] = [
     remedy: 'Remove it, or use it in a model.',
   },
   {
-    title: 'A timeout before the second try',
-    text: 'The lock of a worker that dies runs out after ten minutes, and the call has been given up five minutes before: the retries of the channel are never used.',
+    title: 'A timeout before the second attempt',
+    text: 'If a worker dies, its lock expires after ten minutes, but the call times out after five. The task is never retried.',
     edits: [
       inModel('<bpmn:serviceTask id="score"', '▮<bpmn:serviceTask id="score"'),
       inModel('<q:timeout duration="PT1H" />', '<q:timeout duration="PT5M" />'),
       { file: CHANNELS, right: 'lock-duration: PT30S', wrong: 'lock-duration: PT10M' },
     ],
     codes: ['SUTRA.LINT.TIMEOUT_TOO_SHORT'],
-    remedy: 'Give the call more time than a try takes, or shorten the lock.',
+    remedy: 'Give the call more time than one attempt takes, or shorten the lock.',
   },
 ];
 
 const inOperation: readonly Mistake[] = [
   {
     title: 'More than the operator allows',
-    text: 'The operator has set ceilings, here those that hold unless the configuration says otherwise. They are known to a deployment, and to `sutra lint --config <file>`.',
+    text: 'The value exceeds one of the ceilings that the operator sets, here a default one. A deployment checks them, and so does `sutra lint --config <file>`.',
     edits: [{ file: CHANNELS, right: 'lock-duration: PT30S', wrong: 'lock-duration: ▮PT2H' }],
     codes: ['SUTRA.CHANNELS.CEILING_EXCEEDED'],
     remedy: 'Stay below the ceiling; a worker that needs longer extends its lock.',
@@ -265,22 +265,22 @@ const inOperation: readonly Mistake[] = [
 
 const inData: readonly Mistake[] = [
   {
-    title: 'A name that nothing makes',
-    text: 'FEEL gives null for a name that it does not know, and for what is computed with null; so no rating is ever above 50.',
+    title: 'An undefined name',
+    text: 'In FEEL an unknown name is null, and so is any calculation with null. No rating is ever above 50.',
     edits: [inModel('=score.value - order.amount / 100', '=score.value - ▮oder.amount / 100')],
     codes: ['SUTRA.FEEL.NAME_UNKNOWN'],
     remedy: 'Correct the name.',
   },
   {
-    title: 'A number compared with a text',
-    text: 'The schema of the channel says that the amount is a number. A text is neither less nor greater than a number: the comparison gives null.',
+    title: 'A number compared with a string',
+    text: 'The schema of the channel says that the amount is a number. Comparing a number with a string gives null.',
     edits: [inModel('=rating &gt; 50', '=rating &gt; 50 and ▮order.amount &lt; "1000"')],
     codes: ['SUTRA.FEEL.TYPE_MISMATCH'],
-    remedy: 'Compare values of one kind.',
+    remedy: 'Compare values of the same type.',
   },
   {
     title: 'A transient variable that is read after a wait',
-    text: 'A transient variable is not kept when the instance waits. After the score has come the order is null: it cannot be rated, and is confirmed without its id.',
+    text: 'A transient variable is not kept when the instance waits. When the score arrives, the order is null. It cannot be rated, and is confirmed without its id.',
     edits: [
       inModel(
         '<q:variable name="order" sensitive="true" />',
@@ -296,7 +296,7 @@ const inData: readonly Mistake[] = [
       ),
     ],
     codes: ['SUTRA.LINT.TRANSIENT_LOST', 'SUTRA.LINT.TRANSIENT_LOST'],
-    remedy: 'Keep the variable. `sensitive` alone hides it wherever it could be shown.',
+    remedy: 'Do not make the variable transient. To hide its value, `sensitive` is enough.',
   },
   {
     title: 'A variable that nothing reads',
@@ -309,7 +309,7 @@ const inData: readonly Mistake[] = [
       inModel('=rating &gt; 50', '=score.value &gt; 50'),
     ],
     codes: ['SUTRA.LINT.VARIABLE_UNUSED'],
-    remedy: 'Read the variable where it was meant to be read, or take out what writes it.',
+    remedy: 'Use the variable, or remove the step that writes it.',
   },
 ];
 

@@ -143,27 +143,25 @@ const INTRODUCTION = `# Lint
 
 ${GENERATED}
 
-\`sutra lint <path…>\` checks packages as a deployment would, and finds besides what a deployment lets through: paths that
-stop, joins that never fire, waits that nothing can answer. Each finding has a place, a code ([errors.md](errors.md)), a
-sentence that says what is wrong, and what to do about it.
+\`sutra lint <path…>\` reports everything that a deployment would refuse. It also reports likely mistakes, such as dead ends,
+joins that never fire and waits that nothing can answer. Each finding has a place, a code ([errors.md](errors.md)), a message and a remedy.
 
 ## What to check
 
-- **A folder** is a package: all its files, its scenarios too, and how they fit together.
-- **A file** is checked by itself, wherever it is: \`.bpmn\`, \`.dmn\`, a flow in YAML, \`channels.yaml\`, \`package.yaml\`. Nothing is
-  said that another file of its package could put right: whether channels, schemas, decisions and called processes are
-  there and fit, whether a bind has the labels of the package, whether a decision model that is imported is in the same
-  folder. Where \`package.yaml\` decides (\`unbound-tasks\`, \`listeners\`), its defaults hold.
-- **Several** are checked one after the other, and listed together.
+- **A folder** is checked as a package: all its files, including scenarios, and the references between them.
+- **A file** is checked alone: a \`.bpmn\` or \`.dmn\` file, a flow, \`channels.yaml\` or \`package.yaml\`. Lint then skips the checks
+  that need other files: references to channels, schemas, decisions, imported decision models and called processes, and the
+  package's labels in a bind. It assumes the defaults of \`unbound-tasks\` and \`listeners\`.
+- **Several paths** are checked in order, and their findings are listed together.
 
-\`--config <file>\` names the configuration of the engine that the package is meant for; then packages are held against
-its ceilings too. Which registered functions the engine has, only the deployment knows.
+With \`--config <file>\`, lint also checks packages against the ceilings in that engine configuration. It cannot know which
+functions an engine has registered; only a deployment checks those.
 
-## What comes out
+## Output
 
-\`--format text\`, the default: one line a finding, \`file:line:column severity code [element] sentence\`, below it the remedy of
-the code where that says more, and in the end how many errors and warnings there are. Lines and columns begin at 1;
-columns count characters. Colours are for terminals only, and not when \`NO_COLOR\` is set.
+\`--format text\` is the default. Each finding is a line, \`file:line:column severity code [element] message\`, followed by the
+code's remedy if that adds something. The last line counts errors and warnings. Lines and columns start at 1, and columns count
+characters. Output is coloured only in a terminal, and not if \`NO_COLOR\` is set.
 
 \`--format json\`:
 
@@ -175,11 +173,12 @@ columns count characters. Colours are for terminals only, and not when \`NO_COLO
 | \`severity\` | \`error\`: a deployment refuses the package; \`warning\`: it does not |
 | \`message\` | text |
 | \`remedy\` | text, or null when there is nothing more to say |
-| \`place\` | \`file\` from the working directory, \`line\`, \`column\`, \`elementId\`, as far as there are such |
+| \`place\` | \`file\` from the working directory, \`line\`, \`column\`, \`elementId\`, where they apply |
 
-\`--format sarif\`: SARIF 2.1.0, which code scanners and editors read. The codes are its rules.
+\`--format sarif\`: SARIF 2.1.0, for code scanners and editors. Each code is a rule.
 
-**Exit code** 0: no errors, and no more warnings than \`--max-warnings\` (0); 1: there are more; 2: the configuration is wrong.
+The **exit code** is 1 if there is an error, or more warnings than \`--max-warnings\` (default 0). It is 2 if the configuration
+is invalid, and otherwise 0.
 
 \`\`\`
 sutra lint packages/orders packages/billing --format sarif > lint.sarif
@@ -188,6 +187,5 @@ sutra lint bpmn/orders.bpmn --max-warnings 5
 
 ## Twenty typical mistakes
 
-They are made, one after the other, in a package whose process takes an order, has it scored and the goods reserved at the
-same time, rates it, waits for the payment and confirms it. What is printed is what \`sutra lint .\` prints in the folder of
-the package; what was there before the mistake stands below it.`;
+Each example makes one mistake in the same package. Its process takes an order, scores it and reserves the goods in parallel,
+rates it, waits for the payment and confirms it. An example shows the mistake, the output of \`sutra lint .\`, and the correction.`;

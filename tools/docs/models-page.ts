@@ -25,15 +25,15 @@ export function modelsPage(): string {
     [
       '# Models of other engines',
       GENERATED,
-      `Files that the modelers of Camunda 8 (Zeebe), Camunda 7 and its forks write are deployed as they are: what their
-extensions say is translated into BPMN and the \`q:\` vocabulary before the file is read, and every finding names the place
-of what the author wrote. What cannot be translated is refused, with a code ([errors.md](errors.md)), a place and what to do
-instead; it is never left out in silence. A name that the vendor does not know is a warning.
+      `You can deploy files from the modelers of Camunda 8 (Zeebe), Camunda 7 and its forks unchanged. Sutra translates their
+extensions into BPMN and its own \`q:\` vocabulary; findings still point at the line that the author wrote. An extension that
+cannot be translated is refused with a code ([errors.md](errors.md)), a place and a remedy. A name that the vendor does not
+define gives a warning. The tables below give each extension one of these statuses:
 
-- **executed**: it means here what it means there.
-- **kept**: it is for people and tools. It stays in the file, and the engine does not read it.
-- **accepted**: what it asks for is so anyway, or cannot matter here.
-- **code**: of another engine; refused, or an external task when the package says so (below).
+- **executed**: it has the same meaning as in the vendor's engine.
+- **kept**: it is meant for people and tools. It stays in the file, and the engine does not read it.
+- **accepted**: it has no effect, because Sutra already behaves that way or the setting does not apply.
+- **code**: it names code for another engine. It is refused, or becomes an external task if the package allows that.
 - **refused**: the package is not deployed.
 
 ${BEHAVIOUR}`,
@@ -45,9 +45,9 @@ ${BEHAVIOUR}`,
 
 const BEHAVIOUR = `## Work
 
-A topic or a job type is a pull channel of that name ([external-tasks.md](external-tasks.md)): a worker fetches, locks and
-completes, over the same routes as for any other task. A channel that \`channels.yaml\` does not declare is added, with the
-operator's defaults, and a warning says so (\`SUTRA.PACKAGE.CHANNEL_ADDED\`).
+A topic or job type becomes a pull channel of the same name, which workers use like any other
+([external-tasks.md](external-tasks.md)). If \`channels.yaml\` does not declare the channel, Sutra adds it with the operator's
+defaults and warns with \`SUTRA.PACKAGE.CHANNEL_ADDED\`.
 
 Java classes, beans and scripts in other languages are not run. A task that needs one is refused, unless \`package.yaml\` says
 
@@ -57,16 +57,17 @@ unbound-tasks: external-task
 listeners: ignore
 \`\`\`
 
-\`unbound-tasks: external-task\` makes external tasks of these, and of tasks whose file does not say who does them: on the channel
-of the class or the bean, else on \`<process id>.<element id>\`. Each is a warning that names the channel; the work is done when a
-worker on that channel does it, and until then the task waits. \`listeners: ignore\` leaves listeners out, each with a warning:
-what they did is not done. The default of both is \`refuse\`. Fields of a class go to the worker as headers; those that are code
-themselves do not, each with a warning.
+Both settings default to \`refuse\`.
+
+- \`unbound-tasks: external-task\` turns such tasks, and tasks without an implementation, into external tasks. The channel is
+  named after the class or bean, else \`<process id>.<element id>\`. A warning names each channel. The task waits until a worker
+  completes it. The fields of a class become task headers; a field that is itself code is left out, with a warning.
+- \`listeners: ignore\` skips listeners, with a warning for each. Their code does not run.
 
 ## Messages
 
-A message event or receive task without \`q:source\` waits on the channel of its message's name (spaces are \`-\`), and one that
-sends, without \`q:send\`, sends there. Without a declaration in \`channels.yaml\` that channel is
+A message event or task without \`q:source\` or \`q:send\` uses the channel with its message's name, with \`-\` for each space.
+If \`channels.yaml\` does not declare that channel, Sutra adds one:
 
 | the package's models      | the channel                                                                  |
 | ------------------------- | ---------------------------------------------------------------------------- |
@@ -74,29 +75,33 @@ sends, without \`q:send\`, sends there. Without a declaration in \`channels.yaml
 | only send it              | pull: a worker takes it to whom it is for                                    |
 | do both                   | local, from process to process of the module                                 |
 
-The properties of its payload become variables. A waiting instance is found by the \`correlationKey\` of Zeebe's subscription, which
-the message brings in the header \`correlation-key\` or in the property \`correlationKey\` of its payload; without a subscription
-by the variable \`businessKey\`, which the message brings in the header \`business-key\` or in the property \`businessKey\`. A process
-with a start event without a trigger is started by its id: \`POST /sutra/processes/<id>/start\`, with variables and a business key.
-An instance of a file of Camunda 7 has the alias \`businessKey\` from its start on, when it has such a variable.
+The properties of the message's payload become variables. A message finds its waiting instance in one of two ways:
 
-A receive task of Camunda 7 without a message waits, as there, until somebody triggers it: it is completed as a user task.
+- With a Zeebe subscription, by its \`correlationKey\`. The message carries the value in the header \`correlation-key\` or the
+  payload property \`correlationKey\`.
+- Otherwise, by the variable \`businessKey\`. The message carries the value in the header \`business-key\` or the payload
+  property \`businessKey\`.
+
+To start a process whose start event has no trigger, call \`POST /sutra/processes/<id>/start\` with variables and a business key.
+An instance of a Camunda 7 model that starts with a \`businessKey\` variable gets an alias of that name.
+
+A Camunda 7 receive task without a message waits until it is triggered. Complete it like a user task.
 
 ## Errors
 
-In a file of Camunda 7 or a fork an \`errorRef\` that names no \`bpmn:error\` is the code itself, for what throws and what
-catches, as there. References to messages and signals must name one, as there.
+In a model of Camunda 7 or a fork, an \`errorRef\` that matches no \`bpmn:error\` is taken as the error code itself, both for
+throwing and for catching. References to messages and signals must match an element. Camunda 7 has the same rules.
 
 ## Expressions
 
-Zeebe's are FEEL. JUEL (\`\${…}\`, \`#{…}\`) of Camunda 7 is translated into FEEL where FEEL can say the same: operators,
-properties, elements and some methods. What calls a bean or a Java class is refused at its place. \`nrOfInstances\`,
-\`nrOfActiveInstances\` and \`nrOfCompletedInstances\` are seen by completion conditions only, and \`loopCounter\` counts from 0 there.
-\`language="http://www.w3.org/1999/XPath"\` of a file of Camunda 7 is not heeded, as there.
+Zeebe's expressions are already FEEL. Camunda 7's JUEL (\`\${…}\`, \`#{…}\`) is translated into FEEL where FEEL has an equivalent:
+operators, properties, indexes and some methods. An expression that calls a bean or a Java class is refused. \`nrOfInstances\`,
+\`nrOfActiveInstances\` and \`nrOfCompletedInstances\` are visible only in completion conditions. In JUEL, \`loopCounter\` counts from 0.
+As in Camunda 7, \`language="http://www.w3.org/1999/XPath"\` is ignored.
 
-A file is one of Camunda 7 when it declares a namespace of it or of a fork; else when \`modeler:executionPlatform\` is
-\`Camunda Platform\`, when its target namespace is one of activiti.org, flowable.org or operaton.org, or when it has conditions
-in \`\${…}\`, and it declares no namespace of Zeebe. A file that declares \`urn:sutra:q:1.0\` is none.
+A file counts as a Camunda 7 model if it declares a namespace of Camunda 7 or a fork. A file that declares no Zeebe namespace
+also counts if its \`modeler:executionPlatform\` is \`Camunda Platform\`, if its target namespace is at activiti.org, flowable.org
+or operaton.org, or if it has conditions in \`\${…}\`. A file that declares \`urn:sutra:q:1.0\` never counts.
 
 ## Data
 
@@ -118,21 +123,21 @@ function publicModelsSection(): string {
   });
   return [
     '## How many public models run',
-    `The tests deploy ${readPublicModels().length} files that other projects publish: engines, modelers, linters and the
-interchange tests of the BPMN Model Interchange Working Group. ${withDecisions.of} of them say that they are executable. Of these deploy`,
+    `The tests deploy ${readPublicModels().length} files published by engines, modelers, linters and the BPMN Model Interchange Working
+Group ([sources](../CONTRIBUTING.md#the-public-corpus)). ${withDecisions.of} of them are marked as executable. This many of those deploy:`,
     [
       line('', 'models', 'share'),
       line('---', '---', '---'),
-      share('in a package that allows nothing', alone),
+      share('with the default package settings', alone),
       share('with `unbound-tasks: external-task` and `listeners: ignore`', allowed),
-      share('with stand-ins, besides, for decisions whose DMN files are not there', withDecisions),
+      share('the same, with stand-ins for decisions whose DMN files are missing', withDecisions),
       share(
-        '… of those that the engine they were made for runs: no negative tests, no drawings',
+        'the same, not counting negative tests and drawings, which their own engine does not run',
         runElsewhere,
       ),
     ].join('\n'),
-    `The others are refused, each finding with its place. What keeps them from being deployed
-([test/definitions/bpmn/corpus-refusals.tsv](../${REFUSALS_FILE}) has the reason of each):`,
+    `The others are refused for these reasons. In the repository, \`${REFUSALS_FILE}\` has the model-labelled
+reason for each file.`,
     [line('class', 'models', 'what it means'), line('---', '---', '---'), ...classes].join('\n'),
   ].join('\n\n');
 }

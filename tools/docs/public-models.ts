@@ -10,13 +10,12 @@ import { ROOT_DIR } from './code-tables.ts';
 
 /** What keeps a model from being deployed, and what that means. */
 export const REFUSAL_CLASSES = {
-  'negative test': 'its project keeps it to be refused by its own engine',
-  drawing:
-    'it leaves open what BPMN needs to run it (conditions, messages, timers): somebody decides by hand, or code does',
-  'other language': 'conditions or values in JavaScript, Groovy, Java, MVEL, XPath or JSONPath',
-  'code of the host': 'conditions, names or values from beans and functions of the program around the engine',
+  'negative test': 'its project uses it to test that invalid models are refused',
+  drawing: 'it lacks conditions, messages or timers that it would need to run',
+  'other language': 'it has conditions or values in JavaScript, Groovy, Java, MVEL, XPath or JSONPath',
+  'code of the host': 'it gets conditions, names or values from beans or functions of the host application',
   'other file missing': 'it needs a file that its project keeps elsewhere',
-  'not executed here': 'it asks for something that this engine does not have, or that BPMN does not allow',
+  'not executed here': 'it uses a feature that Sutra lacks, or that BPMN does not allow',
 } as const;
 
 export type RefusalClass = keyof typeof REFUSAL_CLASSES;
