@@ -1,0 +1,55 @@
+/** The README and the tutorial work as written. Their commands need `curl`; `--require programs` fails without it. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { projectDir } from './command.ts';
+import { PageSession, stepsOf, type PageStep } from './page-session.ts';
+
+const read = (path: string): string => readFileSync(join(projectDir, path), 'utf8');
+const hasCurl = spawnSync('curl', ['--version']).status === 0;
+
+/** Follows the steps, and gives the history of the newest instance as text. */
+async function follow(steps: readonly PageStep[]): Promise<string> {
+  const session = await PageSession.open();
+  try {
+    for (const step of steps) await session.follow(step);
+    const listed = await fetch(`${session.url}/sutra/instances`);
+    const { instances } = (await listed.json()) as { instances: { id: string }[] };
+    return await (await fetch(`${session.url}/sutra/instances/${instances[0]?.id}/history`)).text();
+  } finally {
+    await session.close();
+  }
+}
+
+describe('the manual', () => {
+  it('has a row for every page in the table of the README', () => {
+    const rows = [...read('README.md').matchAll(/^\| \[[^\]]+\]\(docs\/([^)#]+)\)/gm)].map(
+      ([, page]) => page,
+    );
+    const pages = readdirSync(join(projectDir, 'docs')).filter((name) => name.endsWith('.md'));
+    assert.ok(pages.includes('tutorial.md'));
+    assert.deepEqual(
+      pages.filter((page) => !rows.includes(page)),
+      [],
+    );
+  });
+
+  if (hasCurl) {
+    it("runs an order through the README's flow, with the README's commands", async () => {
+      const [flow, create, ...rest] = stepsOf(read('README.md'));
+      assert.ok(flow?.kind === 'file' && create !== undefined);
+      // The flow stands first on the page, and replaces the one that `create` writes.
+      const history = await follow([create, flow, ...rest]);
+      assert.match(history, /"call-checks"/);
+      assert.match(history, /"end-accepted"/);
+    });
+
+    it('breaks and repairs an order as the tutorial says', async () => {
+      const history = await follow(stepsOf(read('docs/tutorial.md')));
+      assert.match(history, /no rule for amounts over 1000/);
+      assert.match(history, /"end-rejected"/);
+    });
+  }
+});

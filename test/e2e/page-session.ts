@@ -1,0 +1,133 @@
+/**
+ * Follows a page of the manual as a reader would, in an empty folder. The page says what to do with each code block:
+ *
+ * - An `sh` block is run by `sh`, and must succeed. `<!-- test: skip -->` before it leaves it out. `<!-- test: background -->`
+ *   leaves it running, as in another terminal.
+ * - A `text` or `yaml` block after an `sh` block is its output. The lines must appear in that order; `…` matches anything, and
+ *   the width of white space does not count.
+ * - A block after `<!-- file: path -->` is saved under that path.
+ *
+ * Only two things differ from a reader's run: the port is a free one, not 8080, and `npx sutra` is this checkout's command.
+ */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { freePort, sutraCommand } from '../support/engine-process.ts';
+
+export type PageStep =
+  | { readonly kind: 'file'; readonly path: string; readonly text: string }
+  | { readonly kind: 'run' | 'background'; readonly script: string; readonly output: string };
+
+export function stepsOf(page: string): PageStep[] {
+  const blocks = [...page.matchAll(/(?:<!-- (file|test): (\S+) -->\n+)?```(\w*)\n(.*?)```/gs)].map(
+    ([, marker, value = '', language = '', text = '']) => ({ marker, value, language, text }),
+  );
+  return blocks.flatMap(({ marker, value, language, text }, index): PageStep[] => {
+    if (marker === 'file') return [{ kind: 'file', path: value, text }];
+    if (language !== 'sh' || value === 'skip') return [];
+    const next = blocks[index + 1];
+    const isOutput = next?.marker === undefined && ['text', 'yaml'].includes(next?.language ?? '');
+    const output = isOutput ? (next?.text ?? '') : '';
+    return [{ kind: value === 'background' ? 'background' : 'run', script: text, output }];
+  });
+}
+
+/** Commands that only look. A reader repeats them until the engine has caught up. */
+const LOOKS_ONLY = /^(?:npx sutra (?:instances|tasks|incidents)\b.*\n)+$/;
+const LIMIT_MS = 60_000;
+
+const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
+const squeezed = (line: string): string => line.trim().replaceAll(/\s+/g, ' ');
+
+function hasLines(output: string, expected: string): boolean {
+  const patterns = expected
+    .split('\n')
+    .map(squeezed)
+    .filter((line) => line !== '')
+    .map((line) => new RegExp(`^${line.replaceAll(/[$()*+.?[\\\]^{|}]/g, '\\$&').replaceAll('…', '.*')}$`));
+  let matchedCount = 0;
+  for (const line of output.split('\n')) if (patterns[matchedCount]?.test(squeezed(line))) matchedCount += 1;
+  return matchedCount === patterns.length;
+}
+
+export class PageSession {
+  readonly #folder: string;
+  readonly #port: number;
+  readonly #stops: (() => Promise<void>)[] = [];
+
+  private constructor(folder: string, port: number) {
+    this.#folder = folder;
+    this.#port = port;
+  }
+
+  static async open(): Promise<PageSession> {
+    return new PageSession(await mkdtemp(join(tmpdir(), 'sutra-page-')), await freePort());
+  }
+
+  get url(): string {
+    return `http://127.0.0.1:${this.#port}`;
+  }
+
+  async follow(step: PageStep): Promise<void> {
+    if (step.kind === 'file') return writeFile(join(this.#folder, step.path), step.text);
+    const expected = this.#withPort(step.output);
+    const deadline = performance.now() + LIMIT_MS;
+    const said = (output: string): string => `${step.script}printed\n${output}\nThe page says\n${expected}`;
+    if (step.kind === 'background') {
+      const run = this.#start(step.script);
+      while (!run.output.includes(' is ready') || !hasLines(run.output, expected)) {
+        assert.ok(!run.isOver && performance.now() < deadline, said(run.output));
+        await delay(50);
+      }
+      return;
+    }
+    for (;;) {
+      const run = this.#start(step.script);
+      assert.equal(await run.exitCode, 0, said(run.output));
+      if (hasLines(run.output, expected)) return;
+      assert.ok(LOOKS_ONLY.test(step.script) && performance.now() < deadline, said(run.output));
+      await delay(1_000);
+    }
+  }
+
+  /** Ctrl+C in each terminal, the latest first. */
+  async close(): Promise<void> {
+    for (const stop of this.#stops.toReversed()) await stop();
+    await rm(this.#folder, { recursive: true, force: true });
+  }
+
+  #withPort(text: string): string {
+    return text.replaceAll(/(?:localhost|127\.0\.0\.1):8080/g, `127.0.0.1:${this.#port}`);
+  }
+
+  #start(script: string) {
+    // The working directory is outside the project, where Node would not find the loader by its name.
+    const args = sutraCommand.map((arg) => (arg === 'tsx' ? import.meta.resolve('tsx') : arg));
+    const sutra = [process.execPath, ...args].map(quoted).join(' ');
+    const npx = `npx() { [ "$1" = sutra ]; shift; [ "$1" != deploy ] || set -- "$@" --url ${this.url}; ${sutra} "$@"; }`;
+    const child = spawn('sh', ['-ec', `${npx}\n${this.#withPort(script)}`], {
+      cwd: this.#folder,
+      env: { PATH: process.env['PATH'], SUTRA_HTTP_PORT: String(this.#port), ENGINE_URL: this.url },
+      stdio: ['ignore', 'pipe', 'pipe'],
+      detached: true,
+    });
+    const run = {
+      output: '',
+      isOver: false,
+      exitCode: once(child, 'close').then(([code]) => code as unknown),
+    };
+    child.once('exit', () => (run.isOver = true));
+    for (const stream of [child.stdout, child.stderr]) {
+      stream.setEncoding('utf8').on('data', (chunk: string) => (run.output += chunk));
+    }
+    this.#stops.push(async () => {
+      if (!run.isOver && child.pid !== undefined) process.kill(-child.pid, 'SIGINT');
+      await run.exitCode;
+    });
+    return run;
+  }
+}
