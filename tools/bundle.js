@@ -1,12 +1,14 @@
 /**
- * The last step of `npm run build`: what would otherwise be done again at every start.
+ * The last step of `npm run build`. It does three things:
  *
- * - What `sutra` runs, as few files instead of hundreds. Node takes about a millisecond of the processor to find, read and
- *   link a module. Only our own code: packages stay where they are installed. Whoever imports the library gets the single
- *   files.
- * - The embedded database, initialised. See engine/store/embedded/initial-database.ts.
+ * - Removes output whose source is gone. The compiler leaves it, and it would be shipped.
+ * - Bundles the `sutra` command into a few files, because Node takes about a millisecond to load each module. Only our own
+ *   code is bundled. Programs that import the library get the separate files.
+ * - Initialises the embedded database, so that a first start only unpacks it. See engine/store/embedded/initial-database.ts.
+ *
+ * The build writes no source maps: the package does not contain the sources that they would point at.
  */
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { PGlite } from '@electric-sql/pglite';
 import { build } from 'esbuild';
 import { pgliteVersion } from '../dist/engine/store/embedded/initial-database.js';
@@ -15,6 +17,13 @@ const outdir = 'dist/bin';
 
 // Names of chunks change with what is in them.
 rmSync(outdir, { recursive: true, force: true });
+
+const COMPILED = /\.(?:js|d\.ts)$/;
+for (const path of readdirSync('dist', { recursive: true })) {
+  const hasNoSource = COMPILED.test(path) && !existsSync(path.replace(COMPILED, '.ts'));
+  if (hasNoSource || path.endsWith('.map')) rmSync(`dist/${path}`);
+}
+
 await build({
   // The thread of the embedded database is started by its file name, beside whoever starts it.
   entryPoints: ['dist/cli/sutra.js', 'dist/engine/store/embedded/embedded-worker.js'],
@@ -24,7 +33,6 @@ await build({
   platform: 'node',
   target: 'node20',
   format: 'esm',
-  sourcemap: true,
   outdir,
   entryNames: '[name]',
   chunkNames: 'chunk-[hash]',

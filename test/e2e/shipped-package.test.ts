@@ -1,0 +1,115 @@
+/** What `npm pack` puts into the package. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, posix } from 'node:path';
+import { before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { projectDir } from './command.ts';
+
+interface Manifest {
+  readonly files: readonly string[];
+  readonly bin: Readonly<Record<string, string>>;
+  readonly exports: Readonly<Record<string, string | Readonly<Record<string, string>>>>;
+}
+
+const read = (path: string): string => readFileSync(join(projectDir, path), 'utf8');
+const manifest = JSON.parse(read('package.json')) as Manifest;
+
+/** Packs a copy without scripts: npm 10 runs `prepare` despite `--ignore-scripts`, which would rebuild under other tests. */
+async function shippedPaths(): Promise<string[]> {
+  const copy = await mkdtemp(join(tmpdir(), 'sutra-pack-'));
+  try {
+    for (const path of ['README.md', ...manifest.files.filter((entry) => !entry.startsWith('!'))]) {
+      await cp(join(projectDir, path), join(copy, path), { recursive: true, dereference: true });
+    }
+    await writeFile(join(copy, 'package.json'), JSON.stringify({ ...manifest, scripts: {} }));
+    const { stdout } = await promisify(execFile)('npm', ['pack', '--dry-run', '--json', '--offline'], {
+      cwd: copy,
+      maxBuffer: 16_000_000,
+    });
+    const [{ files }] = JSON.parse(stdout) as [{ files: { path: string }[] }];
+    return files.map(({ path }) => path);
+  } finally {
+    await rm(copy, { recursive: true, force: true });
+  }
+}
+
+const withoutCodeBlocks = (page: string): string => page.replaceAll(/^ *```.*?^ *```$/gms, '');
+
+/** The anchors that GitHub gives a page's headings. */
+function anchorsOf(page: string): Set<string> {
+  const anchors = new Set<string>();
+  for (const [, heading = ''] of withoutCodeBlocks(page).matchAll(/^#+ (.*)$/gm)) {
+    const plain = heading.replaceAll(/\]\([^)]*\)/g, '').toLowerCase();
+    const slug = plain.replaceAll(/[^\p{L}\p{N} _-]/gu, '').replaceAll(' ', '-');
+    let anchor = slug;
+    for (let count = 1; anchors.has(anchor); count += 1) anchor = `${slug}-${count}`;
+    anchors.add(anchor);
+  }
+  return anchors;
+}
+
+/** The relative links of `page`, which lies at `path`, that lead to no shipped file, folder or heading. */
+function deadLinks(path: string, page: string, shipped: readonly string[]): string[] {
+  const prose = withoutCodeBlocks(page).replaceAll(/`[^`\n]*`/g, '');
+  const links = [...prose.matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = '']) => link);
+  return links.filter((link) => {
+    if (/^[a-z]+:/.test(link)) return false;
+    const [file = '', anchor] = link.split('#');
+    const target = file === '' ? path : posix.join(posix.dirname(path), file).replace(/\/$/, '');
+    if (file !== '' && !shipped.some((one) => one === target || one.startsWith(`${target}/`))) return true;
+    return anchor !== undefined && !anchorsOf(target === path ? page : read(target)).has(anchor);
+  });
+}
+
+describe('the shipped package', () => {
+  let shipped: string[] = [];
+  before(async () => {
+    shipped = await shippedPaths();
+  });
+
+  it('has its command, its exports, its templates and the initialised database', () => {
+    const exported = Object.values(manifest.exports).flatMap((target) =>
+      typeof target === 'string' ? [target] : Object.values(target),
+    );
+    const needed = [...Object.values(manifest.bin), ...exported, 'cli/templates/package/package.yaml'];
+    assert.deepEqual(
+      needed.filter((path) => !shipped.includes(posix.normalize(path))),
+      [],
+    );
+    assert.ok(shipped.some((path) => /^dist\/embedded-database-.*\.tar\.gz$/.test(path)));
+  });
+
+  it('has no generators, tests, benchmarks, build info or source maps', () => {
+    const unwanted =
+      /^(?:dist\/)?(?:tools|test|bench)\/(?!README\.md$)|^docs\/.*\.[jt]s$|\.(?:map|tsbuildinfo)$/;
+    assert.deepEqual(
+      shipped.filter((path) => unwanted.test(path)),
+      [],
+    );
+    const built = shipped.filter((path) => path.startsWith('dist/') && path.endsWith('.js'));
+    assert.deepEqual(
+      built.filter((path) => /^\/\/# sourceMappingURL=/m.test(read(path))),
+      [],
+    );
+  });
+
+  it('has no dead link in its pages', () => {
+    const pages = shipped.filter((path) => path.endsWith('.md'));
+    assert.ok(pages.includes('README.md') && pages.includes('docs/tutorial.md'));
+    const dead = pages.flatMap((path) =>
+      deadLinks(path, read(path), shipped).map((link) => `${path}: ${link}`),
+    );
+    assert.deepEqual(dead, []);
+  });
+
+  it('would have a dead link reported', () => {
+    const dead = ['missing.md', '../test/run.ts', 'tutorial.md#missing', '#missing'];
+    const alive = ['../examples/workers', 'tutorial.md#next-steps', '#the-q-words', 'https://example.com/'];
+    const page = ['# The `q:` words', ...[...dead, ...alive].map((link) => `[\`a\`](${link})`)].join('\n');
+    assert.deepEqual(deadLinks('docs/page.md', page, shipped), dead);
+  });
+});
