@@ -15,8 +15,8 @@ import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { setTimeout as delay } from 'node:timers/promises';
 import { freePort, sutraCommand } from '../support/engine-process.ts';
+import { eventually } from '../support/eventually.ts';
 
 export type PageStep =
   | { readonly kind: 'file'; readonly path: string; readonly text: string }
@@ -38,7 +38,6 @@ export function stepsOf(page: string): PageStep[] {
 
 /** Commands that only look. A reader repeats them until the engine has caught up. */
 const LOOKS_ONLY = /^(?:npx sutra (?:instances|tasks|incidents)\b.*\n)+$/;
-const LIMIT_MS = 60_000;
 
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 const squeezed = (line: string): string => line.trim().replaceAll(/\s+/g, ' ');
@@ -75,23 +74,24 @@ export class PageSession {
   async follow(step: PageStep): Promise<void> {
     if (step.kind === 'file') return writeFile(join(this.#folder, step.path), step.text);
     const expected = this.#withPort(step.output);
-    const deadline = performance.now() + LIMIT_MS;
-    const said = (output: string): string => `${step.script}printed\n${output}\nThe page says\n${expected}`;
+    let run = this.#start(step.script);
+    const said = (): string => `${step.script}printed\n${run.output}\nThe page says\n${expected}`;
     if (step.kind === 'background') {
-      const run = this.#start(step.script);
-      while (!run.output.includes(' is ready') || !hasLines(run.output, expected)) {
-        assert.ok(!run.isOver && performance.now() < deadline, said(run.output));
-        await delay(50);
-      }
+      await eventually(() => {
+        assert.ok(!run.isOver, said());
+        return run.output.includes(' is ready') && hasLines(run.output, expected);
+      }, said);
       return;
     }
-    for (;;) {
-      const run = this.#start(step.script);
-      assert.equal(await run.exitCode, 0, said(run.output));
-      if (hasLines(run.output, expected)) return;
-      assert.ok(LOOKS_ONLY.test(step.script) && performance.now() < deadline, said(run.output));
-      await delay(1_000);
-    }
+    let isRepeat = false;
+    await eventually(async () => {
+      if (isRepeat) run = this.#start(step.script);
+      isRepeat = true;
+      assert.equal(await run.exitCode, 0, said());
+      const isAsWritten = hasLines(run.output, expected);
+      assert.ok(isAsWritten || LOOKS_ONLY.test(step.script), said());
+      return isAsWritten;
+    }, said);
   }
 
   /** Ctrl+C in each terminal, the latest first. */
