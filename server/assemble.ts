@@ -1,22 +1,16 @@
-/**
- * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
- * names concrete components.
- */
 import { randomUUID } from 'node:crypto';
 import { createHttpTransport, type HttpTransport } from '../channels/http/http-transport.ts';
 import { createLocalTransport } from '../channels/local/local-transport.ts';
-import { createPullTransport, type PullTransport } from '../channels/pull/pull-transport.ts';
+import { createPullTransport } from '../channels/pull/pull-transport.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
-import { toPlainJson } from '../definitions/values/plain-json.ts';
 import type { DirectSinks } from '../engine/commit/write/outgoing.ts';
 import type { Written } from '../engine/commit/write/write.ts';
 import { Deployer } from '../engine/deployments/deployer.ts';
 import { FolderWatch } from '../engine/deployments/folder-watch.ts';
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
-import type { LiveDeployment } from '../engine/deployments/routing.ts';
 import { Intake } from '../engine/intake/intake.ts';
-import type { ChannelEndpoint, Transport } from '../engine/ports/transport.ts';
+import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
 import { SignalLoop } from '../engine/scheduler/signal-loop.ts';
@@ -28,12 +22,20 @@ import type { Database } from '../engine/store/driver/database.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import type { HttpServer } from './api/http/http-server.ts';
-import type { Services } from './api/rest/services.ts';
-import { compatSurfaces } from './compat-surfaces.ts';
+import type { Services } from './api/services.ts';
+/**
+ * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
+ * names concrete components.
+ */
+import { bindTransports } from './bind-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
 import { deadLetterCommands } from './dead-letter-commands.ts';
 import { deliveryCommands } from './delivery-commands.ts';
-import { RegisteredWorker, type RegisteredFunction } from './registered-worker.ts';
+import {
+  RegisteredWorker,
+  type RegisteredFunction,
+  type RegisteredWorkerOptions,
+} from './registered-worker.ts';
 import { startCommands } from './start-commands.ts';
 
 export interface EngineDeps {
@@ -57,7 +59,7 @@ export interface Components {
   readonly vacuum: VacuumLoop | null;
   readonly folderWatch: FolderWatch | null;
   readonly registeredWorker: RegisteredWorker;
-  readonly pull: PullTransport;
+  readonly transports: readonly Transport[];
   readonly server: HttpServer;
 }
 
@@ -65,7 +67,7 @@ export interface Components {
 const registeredConcurrency = 16;
 
 export function assemble(deps: EngineDeps): Components {
-  const { settings, functions, database, log, isReady } = deps;
+  const { settings, database, log, isReady } = deps;
   const metrics = createMetrics({ log });
   const { meter } = metrics;
   const replicaId = randomUUID();
@@ -80,35 +82,27 @@ export function assemble(deps: EngineDeps): Components {
   };
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
   const intake = new Intake({ ...intakeParts, sinks: () => sinks });
-  const pull = createPullTransport({
-    database,
-    settings,
-    completions: intake,
-    writeJson: toPlainJson,
-    meter,
-    log,
-    replicaId,
-  });
-  const http = httpTransport(deps, intake, meter);
+  const pull = createPullTransport({ database, settings, completions: intake, meter, log, replicaId });
+  const http = httpTransport(deps, meter);
   const transports: readonly Transport[] = [http.transport, pull.transport, createLocalTransport()];
   const sinks = directSinks(transports);
   const relay = new Relay({ database, transports, loopback: intake, settings: settings.outbox, meter, log });
   const timerLoop = new TimerLoop({ database, timers: intake, meter, log });
   const startTimerLoop = new StartTimerLoop({ database, starts: intake.starts, meter, log });
   const signals = new SignalLoop({ database, signals: intake.starts, meter, log });
-  const wakeSignals = (): void => signals.wake();
   const deployer = createDeployer(deps, registry, transports, () => startTimerLoop.wake());
   const services: Services = {
     settings,
     database,
-    pull: pull.operations,
+    tasks: pull.tasks,
     instances: intake.commands,
-    starts: startCommands({ database, registry, starts: intake.starts, wakeSignals }),
+    starts: startCommands({ database, registry, starts: intake.starts, wakeSignals: () => signals.wake() }),
     deployments: deploymentCommands(deployer, registry),
     deliveries: deliveryCommands({ database, log, wake: (transport) => relay.wake(new Set([transport])) }),
     deadLetters: deadLetterCommands({ database, letters: intake.deadLetters, meter, log }),
     httpChannel: http.intake,
     inbound: intake,
+    transports,
     metrics,
     log,
     isReady,
@@ -123,18 +117,28 @@ export function assemble(deps: EngineDeps): Components {
     retention: new Retention({ database, settings, log }),
     vacuum: createVacuumLoop({ database, log }),
     folderWatch: folderWatch(deps, deployer),
-    registeredWorker: new RegisteredWorker({
-      functions,
-      pull: pull.operations,
-      failures: intake,
-      deployments: registry,
-      workerId: `registered-${replicaId}`,
-      concurrency: registeredConcurrency,
-      log,
-    }),
-    pull,
-    server: createHttpServer(services, compatSurfaces(services, pull.operations)),
+    registeredWorker: createRegisteredWorker(
+      deps,
+      { tasks: pull.tasks, failures: intake, deployments: registry },
+      replicaId,
+    ),
+    transports,
+    server: createHttpServer(services),
   };
+}
+
+function createRegisteredWorker(
+  { functions, log }: EngineDeps,
+  engine: Pick<RegisteredWorkerOptions, 'tasks' | 'failures' | 'deployments'>,
+  replicaId: string,
+): RegisteredWorker {
+  return new RegisteredWorker({
+    ...engine,
+    functions,
+    workerId: `registered-${replicaId}`,
+    concurrency: registeredConcurrency,
+    log,
+  });
 }
 
 function directSinks(transports: readonly Transport[]): DirectSinks {
@@ -152,13 +156,7 @@ function createRegistry(
     database,
     pollIntervalMs: settings.deployments.pollIntervalMs,
     log,
-    changed: (deployments) => {
-      for (const transport of transports()) {
-        transport.bind(
-          deployments.flatMap((deployment) => endpointsOf(deployment, transport.name, registeredNames)),
-        );
-      }
-    },
+    changed: (deployments) => bindTransports(transports(), deployments, registeredNames),
   });
 }
 
@@ -181,14 +179,9 @@ function createDeployer(
 
 function httpTransport(
   { settings, secrets, log }: EngineDeps,
-  inbound: Intake,
   meter: Services['metrics']['meter'],
 ): HttpTransport {
   return createHttpTransport({
-    inbound,
-    admit: () => {
-      inbound.admit();
-    },
     maxHoldMs: settings.http.maxHoldMs,
     maxPayloadBytes: settings.codec.maxPayloadBytes,
     log,
@@ -218,36 +211,4 @@ function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): S
     drain: (deploymentId) => deployer.drain(deploymentId),
     model: (deploymentId) => registry.model(deploymentId),
   };
-}
-
-/** The deployment's channels of one transport; for `pull` also those on which registered functions wait. */
-export function endpointsOf(
-  deployment: LiveDeployment,
-  transport: string,
-  registeredNames: readonly string[],
-): ChannelEndpoint[] {
-  const { tenant, module, version } = deployment.model.identity;
-  const base = { deploymentId: deployment.id, tenant, module, version };
-  const declared = [...deployment.model.channels.values()]
-    .filter((channel) => channel.transport === transport)
-    .map(({ name, direction, bind, ackMode, payloadCapBytes, auth }) => ({
-      name,
-      direction,
-      bind,
-      ackMode,
-      payloadCapBytes,
-      auth,
-      ...base,
-    }));
-  if (transport !== 'pull') return declared;
-  const registered = registeredNames.map((name) => ({
-    ...base,
-    name: `registered:${name}`,
-    direction: 'both' as const,
-    bind: `registered:${name}`,
-    ackMode: 'on-persist' as const,
-    payloadCapBytes: null,
-    auth: null,
-  }));
-  return [...declared, ...registered];
 }

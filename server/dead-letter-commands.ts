@@ -4,7 +4,7 @@ import type { DeadLetters } from '../engine/intake/dead-letters.ts';
 import { deleteDeadLetters, resolveDeadLetterIncidents } from '../engine/store/dead-letters.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import type { Log, Meter } from '../engine/telemetry/observe.ts';
-import type { DeadLetterCommands } from './api/rest/services.ts';
+import type { DeadLetterCommands } from './api/services.ts';
 
 export interface DeadLetterCommandOptions {
   readonly database: Database;

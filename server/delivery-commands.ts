@@ -5,7 +5,7 @@ import { discardDelivery, requeueDelivery } from '../engine/store/outbox/repair.
 import { readDeliveryState } from '../engine/store/queries/deliveries.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import type { ServerCode } from './api/errors/codes.ts';
-import type { DeliveryCommands } from './api/rest/services.ts';
+import type { DeliveryCommands } from './api/services.ts';
 
 export interface DeliveryCommandOptions {
   readonly database: Database;

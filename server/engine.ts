@@ -1,10 +1,11 @@
 /**
- * A whole engine in this process. Start order: database, migrations, deployments, intake, relay and timers,
+ * A whole engine in this process. Start order: database, migrations, deployments, transports, intake, relay and timers,
  * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
  */
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
 import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
+import type { Transport } from '../engine/ports/transport.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { migrate } from '../engine/store/migrate.ts';
@@ -75,30 +76,24 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
 }
 
 async function start(components: Components, database: Database): Promise<number> {
-  const { registry, intake, relay, timerLoop, startTimerLoop, signals, retention, vacuum, folderWatch } =
-    components;
-  const { registeredWorker, pull, server } = components;
+  const { registry, transports, intake, relay, timerLoop, startTimerLoop, signals } = components;
+  const { folderWatch, registeredWorker, retention, vacuum, server } = components;
   await registry.start();
   await database.listen(DEPLOYMENTS_CHANGED, () => {
     registry.notify();
   });
-  await pull.dispatcher.start();
-  await intake.start();
-  await relay.start();
-  await timerLoop.start();
-  await startTimerLoop.start();
-  await signals.start();
-  await folderWatch?.start();
-  await registeredWorker.start();
-  await retention.start();
-  await vacuum?.start();
+  const loops = [relay, timerLoop, startTimerLoop, signals, folderWatch, registeredWorker, retention, vacuum];
+  for (const service of [...transports, intake, ...loops]) await service?.start();
+  for (const { source } of transports) source?.open(intake);
   return server.start();
 }
 
 function stopSteps(components: Components, database: Database): ShutdownStep[] {
-  const { registry, intake, relay, timerLoop, startTimerLoop, signals, retention, vacuum, folderWatch } =
-    components;
-  const { registeredWorker, pull, server } = components;
+  const { registry, transports, intake, relay, timerLoop, startTimerLoop, signals } = components;
+  const { folderWatch, registeredWorker, retention, vacuum, server } = components;
+  const each = (act: (transport: Transport) => Promise<void> | undefined) => async (): Promise<void> => {
+    for (const transport of transports) await act(transport);
+  };
   return [
     {
       name: 'stop-accepting',
@@ -108,7 +103,7 @@ function stopSteps(components: Components, database: Database): ShutdownStep[] {
       },
     },
     { name: 'registered-worker', run: () => registeredWorker.stop() },
-    { name: 'waiting-fetches', run: () => pull.dispatcher.stop() },
+    { name: 'waiting-fetches', run: each(({ source }) => source?.drain()) },
     { name: 'folder-watch', run: () => folderWatch?.stop() ?? Promise.resolve() },
     { name: 'start-clock', run: () => startTimerLoop.stop() },
     { name: 'clock', run: () => timerLoop.stop() },
@@ -116,6 +111,7 @@ function stopSteps(components: Components, database: Database): ShutdownStep[] {
     { name: 'relay', run: () => relay.stop() },
     { name: 'intake', run: () => intake.stop() },
     { name: 'requests', run: () => server.drained() },
+    { name: 'transports', run: each((transport) => transport.stop()) },
     { name: 'retention', run: () => retention.stop() },
     { name: 'vacuum', run: () => vacuum?.stop() ?? Promise.resolve() },
     { name: 'registry', run: () => registry.stop() },

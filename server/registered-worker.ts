@@ -10,14 +10,17 @@
  * W3 A fetch that fails is tried again with a growing delay; `stop` waits for the functions under way.
  */
 import { EngineError } from '../base/engine-error.ts';
+import type { TaskService } from '../channels/pull/task-service.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
+import type { TaskCompletion } from '../engine/ports/task-completion.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import type { CallFailurePort } from '../engine/turns/ports.ts';
 import { codeRegistry } from './api/errors/code-registry.ts';
-import type { PullOperations } from './api/rest/services.ts';
+import { jsonResult } from './api/json-result.ts';
+import { encodeTask } from './api/rest/tasks/task-json.ts';
 import { FUNCTION_FAILED, hasRetry } from './call-retry.ts';
-import { bpmnErrorFields } from './thrown-bpmn-error.ts';
+import { bpmnErrorOf, isBpmnError } from './thrown-bpmn-error.ts';
 
 export interface RegisteredTask {
   readonly taskId: string;
@@ -33,7 +36,7 @@ export type RegisteredFunction = (input: unknown, task: RegisteredTask) => unkno
 
 export interface RegisteredWorkerOptions {
   readonly functions: Readonly<Record<string, RegisteredFunction>>;
-  readonly pull: PullOperations;
+  readonly tasks: TaskService;
   readonly failures: CallFailurePort;
   readonly deployments: Pick<DeploymentRegistry, 'loadedModel'>;
   readonly workerId: string;
@@ -98,17 +101,23 @@ export class RegisteredWorker implements Service {
     }
   }
 
-  async #fetch(maxTasks: number): Promise<readonly FetchedTask[]> {
-    const { pull, workerId } = this.#options;
-    const fetched = await pull.fetchAndLock(
-      { workerId, channels: this.#channels, maxTasks },
-      this.#stopping.signal,
-    );
-    // Through JSON text, as any worker would see it: a function can change nothing that is ours.
-    const answer = JSON.parse(jsonText(fetched.answer)) as {
-      readonly tasks: readonly (FetchedTask & { readonly id: string })[];
+  async #fetch(free: number): Promise<readonly FetchedTask[]> {
+    const { tasks, workerId } = this.#options;
+    const { limits } = tasks;
+    const maxTasks = Math.min(free, limits.maxTasks.max);
+    const demand = {
+      workerId,
+      channels: this.#channels,
+      maxTasks,
+      lockDurationMs: null,
+      waitMs: limits.wait.max,
     };
-    return answer.tasks.map((task) => ({ ...task, taskId: task.id }));
+    const fetched = await tasks.fetch(demand, this.#stopping.signal);
+    // Through JSON, as any worker sees a task: a function can change nothing that is ours.
+    return fetched.tasks.map((task) => ({
+      ...(JSON.parse(encodeTask(task)) as FetchedTask),
+      taskId: task.id,
+    }));
   }
 
   #run(task: FetchedTask): void {
@@ -121,7 +130,7 @@ export class RegisteredWorker implements Service {
   }
 
   async #execute(task: FetchedTask): Promise<void> {
-    const { pull, failures, deployments, workerId } = this.#options;
+    const { tasks, failures, deployments, workerId } = this.#options;
     const fault = await this.#runAndComplete(task);
     if (fault === null) return;
     const { taskId, lockToken } = task;
@@ -129,13 +138,21 @@ export class RegisteredWorker implements Service {
       const failure = { code: codeOf(fault), message: messageOf(fault) };
       await failures.failTask({ taskId, workerId, lockToken }, failure);
     } else {
-      await pull.fail(taskId, { workerId, lockToken, errorMessage: messageOf(fault) });
+      await tasks.fail({
+        taskId,
+        workerId,
+        lockToken,
+        message: messageOf(fault),
+        details: null,
+        retries: null,
+        retryTimeoutMs: null,
+      });
     }
   }
 
   /** Null, or why the task failed: what the function threw, or why its outcome is refused for good. */
   async #runAndComplete(task: FetchedTask): Promise<unknown> {
-    const { functions, pull } = this.#options;
+    const { functions, tasks } = this.#options;
     const name = task.channel.slice('registered:'.length);
     let result: unknown;
     try {
@@ -143,12 +160,11 @@ export class RegisteredWorker implements Service {
       if (registered === undefined) throw new Error(`no function ${name} is registered`);
       result = await registered(task.body, task);
     } catch (error) {
-      const bpmnError = bpmnErrorFields(error);
-      if (bpmnError !== null)
-        return this.#settle(task, (id, lock) => pull.bpmnError(id, { ...lock, ...bpmnError }));
+      if (isBpmnError(error))
+        return this.#settle(task, (lock) => tasks.raiseError({ ...lock, ...bpmnErrorOf(error) }));
       return error ?? new Error(`the function ${name} threw nothing that could be kept`);
     }
-    return this.#settle(task, (id, lock) => pull.complete(id, { ...lock, result: result ?? {} }));
+    return this.#settle(task, (lock) => tasks.complete({ ...lock, result: jsonResult(result ?? {}) }));
   }
 
   /**
@@ -158,14 +174,14 @@ export class RegisteredWorker implements Service {
    */
   async #settle(
     task: FetchedTask,
-    report: (id: string, lock: Readonly<Record<string, string>>) => Promise<unknown>,
+    report: (lock: Omit<TaskCompletion, 'result'>) => Promise<unknown>,
   ): Promise<unknown> {
     const { workerId, log } = this.#options;
     const { taskId, lockToken, attempts } = task;
     const completionId = `${taskId}-${String(attempts)}`;
     for (let failures = 1; ; failures += 1) {
       try {
-        await report(taskId, { workerId, lockToken, completionId });
+        await report({ taskId, workerId, lockToken, completionId });
         return null;
       } catch (error) {
         if (!isPassing(error)) return error;
@@ -196,11 +212,6 @@ export class RegisteredWorker implements Service {
 function isPassing(error: unknown): boolean {
   if (!(error instanceof EngineError)) return false;
   return error.attributes['retryable'] === true || codeRegistry.get(error.code)?.retry === 'safe';
-}
-
-function jsonText(answer: unknown): string {
-  if (typeof answer === 'string') return answer;
-  return Buffer.isBuffer(answer) ? answer.toString('utf8') : JSON.stringify(answer);
 }
 
 /** The code of the error, as Node's own have one, tells `nonRetryableCodes` what it is. */

@@ -4,7 +4,7 @@ import { conditionalStartsOf, processToStart, tenantOf } from '../engine/deploym
 import type { ProcessStarts } from '../engine/intake/process-starts.ts';
 import { throwSignal } from '../engine/intake/throw-signal.ts';
 import type { Database } from '../engine/store/driver/database.ts';
-import type { StartCommands } from './api/rest/services.ts';
+import type { StartCommands } from './api/services.ts';
 
 export interface StartCommandOptions {
   readonly database: Database;

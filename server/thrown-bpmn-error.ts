@@ -1,4 +1,8 @@
 /** How a `registered:` function says that its work has ended in a BPMN error of the process, which is no failure. */
+import { invalidField } from '../channels/pull/task-limits.ts';
+import type { TaskBpmnError } from '../engine/ports/task-completion.ts';
+import { isJsonObject } from './api/http/parse-request.ts';
+import { jsonResult } from './api/json-result.ts';
 
 /**
  * To be thrown by a registered function: the call throws the BPMN error `bpmnErrorCode`. Any object with a
@@ -18,14 +22,28 @@ export class BpmnError extends Error {
   }
 }
 
-/** The fields of the call that reports it, beside who reports; null: what was thrown is no BPMN error. */
-export function bpmnErrorFields(thrown: unknown): Readonly<Record<string, unknown>> | null {
-  if (typeof thrown !== 'object' || thrown === null || !('bpmnErrorCode' in thrown)) return null;
-  const message = 'message' in thrown ? thrown.message : '';
-  const variables = 'variables' in thrown ? thrown.variables : null;
+interface Thrown {
+  readonly bpmnErrorCode: unknown;
+  readonly message?: unknown;
+  readonly variables?: unknown;
+}
+
+export function isBpmnError(thrown: unknown): thrown is Thrown {
+  return typeof thrown === 'object' && thrown !== null && 'bpmnErrorCode' in thrown;
+}
+
+/** @throws EngineError SUTRA.EXTERNAL_TASK.REQUEST_INVALID */
+export function bpmnErrorOf({
+  bpmnErrorCode: code,
+  message,
+  variables = null,
+}: Thrown): Pick<TaskBpmnError, 'code' | 'message' | 'variables'> {
+  if (typeof code !== 'string') throw invalidField('errorCode', 'must be a string');
+  if (variables !== null && !isJsonObject(variables))
+    throw invalidField('variables', 'must be a plain object');
   return {
-    errorCode: thrown.bpmnErrorCode,
-    ...(typeof message === 'string' && message !== '' ? { errorMessage: message } : {}),
-    ...(variables === null || variables === undefined ? {} : { variables }),
+    code,
+    message: typeof message === 'string' && message !== '' ? message : null,
+    variables: variables === null ? null : jsonResult(variables).body,
   };
 }

@@ -1,5 +1,5 @@
 /** The HTTP transport: requests on bound paths come in, deliveries to bound URLs go out. */
-import type { ChannelEndpoint, InboundPort, Transport } from '../../engine/ports/transport.ts';
+import { connectionless, type ChannelEndpoint, type Transport } from '../../engine/ports/transport.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { ResolveSecret } from './credentials.ts';
 import { resolveCredentials } from './credentials.ts';
@@ -7,9 +7,6 @@ import { BoundHttpIntake, type HttpIntake } from './intake.ts';
 import { HttpSink } from './sink.ts';
 
 export interface HttpTransportOptions {
-  readonly inbound: InboundPort;
-  /** As `HttpIntakeOptions.admit`. */
-  readonly admit?: () => void;
   readonly maxHoldMs: number;
   readonly maxPayloadBytes: number;
   readonly log: Log;
@@ -34,7 +31,7 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
     intake.bind(endpoints);
     sink.bind(endpoints);
   };
-  return { transport: { name: 'http', sink, bind }, intake };
+  return { transport: { ...connectionless, name: 'http', sink, source: intake, bind }, intake };
 }
 
 function reportUnresolved(endpoint: ChannelEndpoint, options: HttpTransportOptions): void {

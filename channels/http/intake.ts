@@ -10,10 +10,11 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
 import type {
+  AdmittingInboundPort,
   ChannelEndpoint,
   InboundOutcome,
-  InboundPort,
   InstanceOutcome,
+  Source,
 } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindPaths, type PathBinding } from './bindings.ts';
@@ -22,17 +23,15 @@ import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';
 
 /** What the server found under a path: hand it back to `handle`. */
 export interface HttpIntakeMatch {
-  /** The methods that the path takes, for `Allow`. */
-  readonly methods: readonly string[];
   readonly binding: PathBinding;
 }
 
 export interface HttpIntakeRequest {
   readonly headers: IncomingHttpHeaders;
   /** Aborts when the sender hangs up. */
-  readonly disconnected: AbortSignal;
+  readonly signal: AbortSignal;
   /** The body, refused with the server's own code when it has more than `maxBytes`. */
-  readonly readBody: (maxBytes: number) => Promise<Uint8Array>;
+  readBody(maxBytes: number): Promise<Uint8Array>;
 }
 
 export type HttpIntakeAnswer =
@@ -66,9 +65,6 @@ export interface HttpIntake {
 }
 
 export interface HttpIntakeOptions {
-  readonly inbound: InboundPort;
-  /** Asked before a body is read. Default: all are let in. @throws EngineError when a message would not be taken now */
-  readonly admit?: () => void;
   /** How long an on-complete request is held: `sutra.http.max-hold`. */
   readonly maxHoldMs: number;
   /** The cap of every channel; one may declare a smaller one. */
@@ -81,12 +77,23 @@ export interface HttpIntakeOptions {
 const ACCEPTED = Object.freeze({ result: 'accepted' });
 const DUPLICATE = Object.freeze({ result: 'duplicate' });
 
-export class BoundHttpIntake implements HttpIntake {
+export class BoundHttpIntake implements HttpIntake, Source {
   readonly #options: HttpIntakeOptions;
   #bindings: ReadonlyMap<string, PathBinding> = new Map();
+  #inbound: AdmittingInboundPort | null = null;
 
   constructor(options: HttpIntakeOptions) {
     this.#options = options;
+  }
+
+  open(inbound: AdmittingInboundPort): void {
+    this.#inbound = inbound;
+  }
+
+  /** Requests under way go on; the server waits for their answers. */
+  drain(): Promise<void> {
+    this.#inbound = null;
+    return Promise.resolve();
   }
 
   /** Replaces all bindings at once: a request sees the old set or the new one. */
@@ -96,7 +103,7 @@ export class BoundHttpIntake implements HttpIntake {
 
   match(path: string): HttpIntakeMatch | null {
     const binding = this.#bindings.get(path);
-    return binding === undefined ? null : { methods: ['POST'], binding };
+    return binding === undefined ? null : { binding };
   }
 
   async handle(match: HttpIntakeMatch, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
@@ -110,10 +117,13 @@ export class BoundHttpIntake implements HttpIntake {
     }
     const { endpoint } = binding;
     checkCredentials(binding.credentials, request.headers);
-    this.#options.admit?.();
+    const inbound = this.#inbound;
+    if (inbound === null)
+      throw new EngineError('SUTRA.SHUTTING_DOWN', 'this replica is stopping; send the request again');
+    inbound.admit();
     const capBytes = Math.min(endpoint.payloadCapBytes ?? Infinity, this.#options.maxPayloadBytes);
     const body = await request.readBody(capBytes);
-    const outcome = await this.#options.inbound.deliver({
+    const outcome = await inbound.deliver({
       tenant: endpoint.tenant,
       module: endpoint.module,
       channel: endpoint.name,
@@ -127,7 +137,7 @@ export class BoundHttpIntake implements HttpIntake {
       outcome.isDuplicate ? DUPLICATE : ACCEPTED,
     );
     if (outcome.ackMode === 'on-persist') return persisted(outcome);
-    const settled = await outcome.settled(this.#options.maxHoldMs, request.disconnected);
+    const settled = await outcome.settled(this.#options.maxHoldMs, request.signal);
     return settledAnswer(outcome, settled);
   }
 }

@@ -2,11 +2,13 @@
  * The loopback transport: what is sent on a `local` channel comes in on the same channel of the same engine.
  * The relay does the work; each delivery becomes a turn that deletes its outbox row in its own commit.
  */
-import type { Transport } from '../../engine/ports/transport.ts';
+import { connectionless, type Transport } from '../../engine/ports/transport.ts';
 
 export function createLocalTransport(): Transport {
   return {
+    ...connectionless,
     name: 'local',
+    source: null,
     sink: { kind: 'loopback' },
     // Local channels need no listener: the inbound path finds them by name.
     bind: () => {},

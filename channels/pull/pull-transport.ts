@@ -1,6 +1,6 @@
 /**
  * The pull transport: the last hop of a channel whose workers come and get their work. Deliveries are
- * parked as tasks by the relay; workers fetch, complete and fail them through the operations.
+ * parked as tasks by the relay; workers fetch, complete and fail them through the task service.
  */
 import type { Settings } from '../../config/settings.ts';
 import type { TaskCompletionPort } from '../../engine/ports/task-completion.ts';
@@ -8,15 +8,14 @@ import type { Transport } from '../../engine/ports/transport.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { parkTasks } from '../../engine/store/tasks/tasks.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
-import { PullOperations, type PullOperationsOptions } from '../../server/api/rest/tasks/handlers.ts';
 import { TaskDispatcher } from './dispatch/dispatcher.ts';
 import { HandOff } from './dispatch/hand-off.ts';
+import { TaskService } from './task-service.ts';
 
 export interface PullTransportOptions {
   readonly database: Database;
   readonly settings: Pick<Settings, 'externalTask'>;
   readonly completions: TaskCompletionPort;
-  readonly writeJson: PullOperationsOptions['writeJson'];
   readonly meter: Meter;
   readonly log: Log;
   /** Unique among the replicas that share the database. */
@@ -25,13 +24,12 @@ export interface PullTransportOptions {
 
 export interface PullTransport {
   readonly transport: Transport;
-  /** To be started and stopped with the engine. */
   readonly dispatcher: TaskDispatcher;
-  readonly operations: PullOperations;
+  readonly tasks: TaskService;
 }
 
 export function createPullTransport(options: PullTransportOptions): PullTransport {
-  const { database, settings, completions, writeJson, meter, log, replicaId } = options;
+  const { database, settings, completions, meter, log, replicaId } = options;
   const { defaultLockDurationMs, maxAttempts } = settings.externalTask;
   const dispatcher = new TaskDispatcher({
     database,
@@ -42,12 +40,11 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     log,
   });
   const handOff = new HandOff({ dispatcher, defaultLockDurationMs, meter });
-  const operations = new PullOperations({
+  const tasks = new TaskService({
     database,
     settings: settings.externalTask,
     completions,
     dispatcher,
-    writeJson,
     meter,
     log,
   });
@@ -60,9 +57,17 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
         move: (runner, limit) => parkTasks(runner, limit),
         moved: (counts) => dispatcher.parked(counts),
       },
+      // Results come in through `completions`, so there is nothing to open. Draining answers the waiting fetches.
+      source: { open: () => {}, drain: () => dispatcher.stop() },
       bind: (endpoints) => dispatcher.bind(endpoints),
+      start: () => dispatcher.start(),
+      stop: () => dispatcher.stop(),
+      health: () =>
+        dispatcher.isStopped
+          ? { isUp: false, detail: 'it hands out no more tasks' }
+          : { isUp: true, detail: null },
     },
     dispatcher,
-    operations,
+    tasks,
   };
 }

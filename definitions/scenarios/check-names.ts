@@ -54,7 +54,7 @@ function checkAnswer({ outcome, place }: Answer, answerer: Answerer, refuse: Ref
   if (outcome.kind !== 'failure') return;
   only('code', outcome.code, 'a function');
   only('retries', outcome.retries, 'a worker', 'a function');
-  only('retry-after', outcome.retryAfter, 'a worker', 'a function');
+  only('retry-after', outcome.retryAfterMs, 'a worker', 'a function');
 }
 
 /**

@@ -67,7 +67,7 @@ function readOutcome(entry: YamlEntry): AnswerOutcome {
       kind: 'failure',
       message: failure ?? '',
       retries,
-      retryAfter: readRetryAfter(entry),
+      retryAfterMs: readRetryAfter(entry),
       code: entry.text('code') ?? null,
     };
   }
@@ -123,9 +123,11 @@ function readResult(entry: YamlEntry): AnswerResult {
   return { kind: 'nothing' };
 }
 
-function readRetryAfter(entry: YamlEntry): string | null {
+function readRetryAfter(entry: YamlEntry): number | null {
   const text = entry.text('retry-after');
-  if (text === undefined || parseDuration(text).ok) return text ?? null;
+  if (text === undefined) return null;
+  const parsed = parseDuration(text);
+  if (parsed.ok) return parsed.ms;
   const message = `retry-after is ${quoteText(text)}; it must be an ISO-8601 duration such as PT10S`;
   entry.error(entry.file.codes.valueInvalid, message, 'retry-after');
   return null;

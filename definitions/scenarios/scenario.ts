@@ -83,8 +83,8 @@ export type AnswerOutcome =
       readonly message: string;
       /** The budget that is left; null: one less. */
       readonly retries: number | null;
-      /** ISO-8601; null: as the channel says. */
-      readonly retryAfter: string | null;
+      /** Null: as the channel says. */
+      readonly retryAfterMs: number | null;
       /** Of what a registered function throws; null: as one without a code. */
       readonly code: string | null;
     }

@@ -7,6 +7,7 @@
  * T2 A *network* sink is dialled outside any transaction, under a visibility timeout on the row; it may
  *    see the same delivery again, with the same idempotency key.
  */
+import type { Service } from './service.ts';
 import type { StatementRunner } from './statement-runner.ts';
 
 /** One row of the outbox on its way out. */
@@ -167,10 +168,39 @@ export interface AddressedInboundPort extends InboundPort {
   deliverTo(instanceId: string, delivery: InboundDelivery): Promise<InboundOutcome>;
 }
 
-export interface Transport {
-  readonly name: string;
-  /** Null: this transport takes nothing out (or brings nothing in). */
-  readonly sink: Sink | null;
-  /** Called with all endpoints of live deployments whenever that set changes. */
-  bind(endpoints: readonly ChannelEndpoint[]): void;
+/**
+ * The inbound half of a transport. It acknowledges a message to its sender after `deliver` has resolved, or when the refusal
+ * was kept as a dead letter. It pauses while `admit` throws, lets the sender repeat after any other retryable refusal, and
+ * passes the sender's message id as the idempotency key.
+ */
+export interface Source {
+  /** Messages go to `inbound` from now on. Called after the intake has started. */
+  open(inbound: AdmittingInboundPort): void;
+  /** Begins no more deliveries, and lets waiting clients go. Called before the intake stops; legal before `open`. */
+  drain(): Promise<void>;
 }
+
+export interface AdmittingInboundPort extends InboundPort {
+  /** Asked before a body is read. @throws EngineError when a message would not be taken now */
+  admit(): void;
+}
+
+/** Started before the intake and the relay, and stopped after them. */
+export interface Transport extends Service {
+  readonly name: string;
+  /** Null: it sends nothing. */
+  readonly sink: Sink | null;
+  /** Null: nothing comes in from outside. */
+  readonly source: Source | null;
+  /** The wanted state: all its endpoints of live deployments, whenever that set changes. May come before `start`. */
+  bind(endpoints: readonly ChannelEndpoint[]): void;
+  /** A replica with a transport that is down is not ready. `detail` says why, without secrets. */
+  health(): { readonly isUp: boolean; readonly detail: string | null };
+}
+
+/** The life cycle of a transport that holds no connection of its own. */
+export const connectionless: Pick<Transport, 'start' | 'stop' | 'health'> = {
+  start: () => Promise.resolve(),
+  stop: () => Promise.resolve(),
+  health: () => ({ isUp: true, detail: null }),
+};

@@ -11,7 +11,7 @@ import {
   readInstance,
   type HistoryTurnRow,
 } from '../../engine/store/queries/instances.ts';
-import { entriesOf } from '../api/rest/views/timeline.ts';
+import { entriesOf } from '../api/views/timeline.ts';
 
 export interface FoundInstance {
   readonly id: string;

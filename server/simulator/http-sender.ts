@@ -62,7 +62,7 @@ export class HttpSender {
     });
     const handled = this.#options.intake().handle(match, {
       headers: { ...step.headers, 'content-type': step.contentType, ...credentialsOf(match) },
-      disconnected: leave.signal,
+      signal: leave.signal,
       readBody: () => Promise.resolve(step.body),
     });
     // Refused before or by the engine: then this is what rejects.

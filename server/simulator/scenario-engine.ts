@@ -1,3 +1,15 @@
+import { createHttpTransport, type HttpTransport } from '../../channels/http/http-transport.ts';
+import { createLocalTransport } from '../../channels/local/local-transport.ts';
+import { createPullTransport, type PullTransport } from '../../channels/pull/pull-transport.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import { registeredNamesOf } from '../../definitions/scenarios/check-names.ts';
+import { Deployer } from '../../engine/deployments/deployer.ts';
+import { DeploymentRegistry } from '../../engine/deployments/registry.ts';
+import { Intake } from '../../engine/intake/intake.ts';
+import type { InboundPort, Transport } from '../../engine/ports/transport.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { silentLog, silentMeter } from '../../engine/telemetry/observe.ts';
 /**
  * One engine for one scenario: the parts of a real one, without a port and without loops. Nothing here happens by
  * itself: the run asks for each pass, so that a scenario takes the same way every time.
@@ -5,20 +17,7 @@
  * E1 Messages come in through the real HTTP intake and the real inbound path; what is refused is refused as there.
  * E2 The relay's own passes take deliveries out; peers are dialled through the real sink, by the scenario's `fetch`.
  */
-import { createHttpTransport, type HttpTransport } from '../../channels/http/http-transport.ts';
-import { createLocalTransport } from '../../channels/local/local-transport.ts';
-import { createPullTransport, type PullTransport } from '../../channels/pull/pull-transport.ts';
-import type { Settings } from '../../config/settings.ts';
-import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { registeredNamesOf } from '../../definitions/scenarios/check-names.ts';
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
-import { Deployer } from '../../engine/deployments/deployer.ts';
-import { DeploymentRegistry } from '../../engine/deployments/registry.ts';
-import { Intake } from '../../engine/intake/intake.ts';
-import type { InboundPort, Transport } from '../../engine/ports/transport.ts';
-import type { Database } from '../../engine/store/driver/database.ts';
-import { silentLog, silentMeter } from '../../engine/telemetry/observe.ts';
-import { endpointsOf } from '../assemble.ts';
+import { bindTransports } from '../bind-transports.ts';
 
 export interface ScenarioEngineOptions {
   readonly database: Database;
@@ -46,7 +45,7 @@ export class ScenarioEngine {
   readonly #registeredNames: readonly string[];
 
   constructor(options: ScenarioEngineOptions) {
-    const { database, settings, nowMs, model, inbound } = options;
+    const { database, settings, nowMs, model } = options;
     this.#options = options;
     this.#registeredNames = registeredNamesOf(model);
     this.registry = this.#createRegistry();
@@ -63,12 +62,10 @@ export class ScenarioEngine {
       database,
       settings,
       completions: this.intake,
-      writeJson: toPlainJson,
       replicaId: 'scenario',
       ...observed,
     });
     this.http = createHttpTransport({
-      inbound: inbound(this.intake),
       maxHoldMs: HOLD_MS,
       maxPayloadBytes: settings.codec.maxPayloadBytes,
       resolveSecret: () => SCENARIO_SECRET,
@@ -80,11 +77,14 @@ export class ScenarioEngine {
 
   async start(): Promise<void> {
     await this.intake.start();
+    const inbound = this.#options.inbound(this.intake);
+    // A scenario sends one message at a time, so there is always room.
+    this.http.transport.source?.open({ deliver: (delivery) => inbound.deliver(delivery), admit: () => {} });
   }
 
   async stop(): Promise<void> {
     await this.intake.stop();
-    await this.pull.dispatcher.stop();
+    for (const transport of this.transports) await transport.stop();
     await this.registry.stop();
   }
 
@@ -109,13 +109,7 @@ export class ScenarioEngine {
       database,
       pollIntervalMs: settings.deployments.pollIntervalMs,
       log: silentLog,
-      changed: (deployments) => {
-        for (const transport of this.transports) {
-          transport.bind(
-            deployments.flatMap((live) => endpointsOf(live, transport.name, this.#registeredNames)),
-          );
-        }
-      },
+      changed: (deployments) => bindTransports(this.transports, deployments, this.#registeredNames),
     });
   }
 }

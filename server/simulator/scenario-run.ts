@@ -1,3 +1,5 @@
+import { EngineError } from '../../base/engine-error.ts';
+import type { Settings } from '../../config/settings.ts';
 /**
  * One run of one scenario: its steps in order, and after each everything that follows from it.
  *
@@ -6,8 +8,7 @@
  * R2 Time passes only by `after`, from one due time to the next, so that what comes due first happens first.
  * R3 A run ends: rounds and due times are bounded.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import type { Settings } from '../../config/settings.ts';
+import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { CompleteStep, Scenario, ScenarioStep, SendStep } from '../../definitions/scenarios/scenario.ts';
 import { processToStart } from '../../engine/deployments/start-points.ts';
@@ -93,7 +94,7 @@ export class ScenarioRun {
     this.#due = new DueWork({ database, timers: intake, starts: intake.starts, report });
     this.#workers = new ScriptedWorkers({
       database,
-      pull: pull.operations,
+      tasks: pull.tasks,
       failures: intake,
       book,
       model,
@@ -200,7 +201,9 @@ export class ScenarioRun {
     const { channels, identity } = this.#options.model;
     const channel = channels.get(step.channel);
     const sent =
-      channel?.transport === 'http' ? await this.#sender.send(channel, step, this.#clock.nowMs) : null;
+      channel !== undefined && transportKindOf(channel)?.isRemote === true
+        ? await this.#sender.send(channel, step, this.#clock.nowMs)
+        : null;
     if (sent !== null) return sent;
     const outcome = await this.#engine.intake.deliver({
       tenant: identity.tenant,

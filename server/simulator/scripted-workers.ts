@@ -4,32 +4,25 @@
  * W1 Only channels with an answer left are fetched from; other tasks stay open.
  * W2 A task that was fetched and finds no answer, or is to be left open, stays locked beyond the scenario's end.
  */
-import { randomUUID } from 'node:crypto';
-import { hashToken } from '../../channels/pull/dispatch/claim-plan.ts';
+import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
+import { checkField, countViolation, durationViolation } from '../../channels/pull/task-limits.ts';
+import type { TaskService } from '../../channels/pull/task-service.ts';
+import { type LockProof } from '../../channels/pull/task-service.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { REGISTERED } from '../../definitions/scenarios/check-names.ts';
-import type {
-  Answer,
-  AnswerOutcome,
-  AnswerResult,
-  BpmnErrorOutcome,
-} from '../../definitions/scenarios/scenario.ts';
+import type { Answer, AnswerOutcome, AnswerResult } from '../../definitions/scenarios/scenario.ts';
+import type { TaskCompletion } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
-import {
-  fetchAndLock,
-  nextVisibleAt,
-  type FetchedTask,
-  type LivePair,
-} from '../../engine/store/tasks/fetch.ts';
+import { nextVisibleAt, type LivePair } from '../../engine/store/tasks/fetch.ts';
 import type { CallFailurePort } from '../../engine/turns/ports.ts';
-import type { PullOperations } from '../api/rest/tasks/handlers.ts';
+import { jsonResult } from '../api/json-result.ts';
 import { FUNCTION_FAILED, hasRetry } from '../call-retry.ts';
 import type { AnswerBook, AskedFor } from './answer-book.ts';
 import { answerRefused, type Mismatch } from './mismatch.ts';
 
 export interface ScriptedWorkersOptions {
   readonly database: Database;
-  readonly pull: PullOperations;
+  readonly tasks: TaskService;
   readonly book: AnswerBook;
   readonly failures: CallFailurePort;
   readonly model: PackageModel;
@@ -39,14 +32,8 @@ export interface ScriptedWorkersOptions {
 const WORKER_ID = 'scenario';
 /** 100 years: a lock never expires in a scenario, so that a task left open is not fetched again. */
 const LOCK_MS = 100 * 366 * 86_400_000;
-const MAX_BODY_BYTES = 32 * 1024 * 1024;
 
 type Failure = Extract<AnswerOutcome, { readonly kind: 'failure' }>;
-
-interface Locked {
-  readonly task: FetchedTask;
-  readonly lockToken: string;
-}
 
 export class ScriptedWorkers {
   readonly #options: ScriptedWorkersOptions;
@@ -76,40 +63,21 @@ export class ScriptedWorkers {
     return this.#options.book.channels().map((channel) => ({ channel, deploymentId }));
   }
 
-  async #fetch(): Promise<Locked | null> {
-    const pairs = this.#pairs();
-    if (pairs.length === 0) return null;
-    const lockToken = randomUUID();
-    const { tasks } = await fetchAndLock(this.#options.database, {
-      pairs: pairs.map((pair) => ({ ...pair, wanted: 1 })),
-      shares: pairs.map(({ channel }) => ({ channel, group: 0, shareIndex: 0, shareCount: 1 })),
-      slots: [
-        {
-          group: 0,
-          position: 1,
-          workerId: WORKER_ID,
-          tokenHash: hashToken(lockToken),
-          lockDurationMs: LOCK_MS,
-        },
-      ],
-      exceptIds: [],
-      maxBodyBytes: MAX_BODY_BYTES,
-      maxAttempts: null,
-      incidentIds: [],
-      defaultLockDurationMs: LOCK_MS,
-    });
-    const [task] = tasks;
-    return task === undefined ? null : { task, lockToken };
+  async #fetch(): Promise<LockedTask | null> {
+    const channels = this.#options.book.channels();
+    if (channels.length === 0) return null;
+    const demand = { workerId: WORKER_ID, channels, maxTasks: 1, lockDurationMs: LOCK_MS, waitMs: 0 };
+    const { tasks } = await this.#options.tasks.fetch(demand, new AbortController().signal);
+    return tasks[0] ?? null;
   }
 
-  async #answer(locked: Locked): Promise<void> {
-    const { task } = locked;
+  async #answer(task: LockedTask): Promise<void> {
     const { channel, contentType, body, headers, generation: attempt, elementId } = task;
     const asked: AskedFor = { channel, contentType, body, headers, attempt, elementId };
     let answer: Answer | null = null;
     try {
       answer = this.#options.book.take(asked);
-      if (answer !== null) await this.#give(locked, answer, asked);
+      if (answer !== null) await this.#give(task, answer, asked);
     } catch (error) {
       const refused = answerRefused(error, asked, answer?.place ?? this.#options.book.placeOf(channel));
       if (refused === null) throw error;
@@ -117,56 +85,51 @@ export class ScriptedWorkers {
     }
   }
 
-  async #give({ task, lockToken }: Locked, { outcome }: Answer, asked: AskedFor): Promise<void> {
-    const proof = { workerId: WORKER_ID, lockToken };
+  async #give(task: LockedTask, { outcome }: Answer, asked: AskedFor): Promise<unknown> {
+    const { tasks } = this.#options;
+    const lock = { taskId: task.id, workerId: WORKER_ID, lockToken: task.lockToken };
     switch (outcome.kind) {
       case 'left-open':
-        return;
+        return null;
       case 'failure':
-        return this.#fail(task, lockToken, outcome);
-      case 'bpmn-error':
-        await this.#options.pull.bpmnError(task.id, { ...proof, ...bpmnErrorFields(outcome) });
-        return;
+        return this.#fail(task, lock, outcome);
+      case 'bpmn-error': {
+        const { code, message, variables } = outcome;
+        const written = variables === null ? null : jsonResult(variables).body;
+        return tasks.raiseError({ ...lock, completionId: null, code, message, variables: written });
+      }
       case 'result':
-        await this.#options.pull.complete(task.id, { ...proof, ...this.#resultOf(outcome.result, asked) });
+        return tasks.complete({ ...lock, completionId: null, result: this.#resultOf(outcome.result, asked) });
     }
   }
 
   /** A function that fails where the call has `q:retry` fails an attempt of the call, as in `registered-worker.ts`. */
-  async #fail({ id: taskId, ...task }: FetchedTask, lockToken: string, failure: Failure): Promise<void> {
-    const { message, retries, retryAfter, code } = failure;
-    const proof = { workerId: WORKER_ID, lockToken };
-    if (task.channel.startsWith(REGISTERED) && hasRetry(this.#options.model, task)) {
-      await this.#options.failures.failTask({ taskId, ...proof }, { code: code ?? FUNCTION_FAILED, message });
-      return;
+  #fail(
+    task: LockedTask,
+    lock: LockProof & { readonly lockToken: string },
+    failure: Failure,
+  ): Promise<unknown> {
+    const { tasks, model, failures } = this.#options;
+    const { message, retries, retryAfterMs, code } = failure;
+    if (task.channel.startsWith(REGISTERED) && hasRetry(model, task)) {
+      return failures.failTask(lock, { code: code ?? FUNCTION_FAILED, message });
     }
-    await this.#options.pull.fail(taskId, {
-      ...proof,
-      errorMessage: message,
-      ...(retries === null ? {} : { retries }),
-      ...(retryAfter === null ? {} : { retryTimeout: retryAfter }),
-    });
+    if (retries !== null) checkField('retries', countViolation(retries, tasks.limits.retries));
+    if (retryAfterMs !== null)
+      checkField('retry-after', durationViolation(retryAfterMs, tasks.limits.retryTimeout));
+    return tasks.fail({ ...lock, message, details: null, retries, retryTimeoutMs: retryAfterMs });
   }
 
-  /** As a worker writes it. */
-  #resultOf(result: AnswerResult, asked: AskedFor): Readonly<Record<string, unknown>> {
+  #resultOf(result: AnswerResult, asked: AskedFor): TaskCompletion['result'] {
     switch (result.kind) {
       case 'value':
-        return { result: result.value };
+        return jsonResult(result.value);
       case 'expression':
-        return { result: this.#options.book.evaluate(result.expression, asked) };
+        return jsonResult(this.#options.book.evaluate(result.expression, asked));
       case 'text':
-        return { result: result.text, contentType: 'text/plain' };
+        return { contentType: 'text/plain', body: Buffer.from(result.text) };
       case 'nothing':
-        return { result: {} };
+        return jsonResult({});
     }
   }
-}
-
-function bpmnErrorFields({ code, message, variables }: BpmnErrorOutcome): Readonly<Record<string, unknown>> {
-  return {
-    errorCode: code,
-    ...(message === null ? {} : { errorMessage: message }),
-    ...(variables === null ? {} : { variables }),
-  };
 }

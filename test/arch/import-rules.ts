@@ -27,6 +27,14 @@ const foundation = [
 const transport = ['base', 'config', 'engine/ports', 'engine/telemetry/observe.ts'];
 /** What an API needs of the product. It does not see the composition root, which hands it its services. */
 const api = ['base', 'config', 'definitions', 'engine', 'channels', 'server/api/errors'];
+/** One wire protocol. It does not see another. */
+const protocol = [
+  ...api,
+  'server/api/http',
+  'server/api/views',
+  'server/api/services.ts',
+  'server/api/json-result.ts',
+];
 const developmentOnly = ['test', 'bench', 'tools'];
 
 /** From the bottom up: a zone imports only zones that come before it. */
@@ -67,12 +75,14 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'channels/http': { ours: transport, packages: ['node:'] },
   'channels/local': { ours: transport, packages: ['node:'] },
-  'channels/pull': { ours: [...transport, 'engine/store', 'server/api/rest'], packages: ['node:'] },
+  'channels/pull': { ours: [...transport, 'engine/store'], packages: ['node:'] },
   'server/api/errors': { ours: api, packages: ['node:'] },
-  'server/api/http': { ours: [...api, 'server'], packages: ['express', 'zod', 'node:'] },
-  'server/api/camunda': { ours: [...api, 'server/api/http', 'server/api/rest'], packages: ['zod', 'node:'] },
-  'server/api/rest': { ours: [...api, 'server/api/http'], packages: ['zod', 'node:'] },
-  server: { ours: [...api, 'server/api'], packages: ['express', 'node:'] },
+  'server/api/http': { ours: api, packages: ['express', 'zod', 'node:'] },
+  'server/api/views': { ours: [...api, 'server/api/http/media-type.ts'], packages: ['node:'] },
+  'server/api/camunda': { ours: protocol, packages: ['zod', 'node:'] },
+  'server/api/rest': { ours: protocol, packages: ['zod', 'node:'] },
+  'server/api': { ours: [...api, 'server/api'], packages: [] },
+  server: { ours: [...api, 'server/api'], packages: ['node:'] },
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   worker: { ours: [], packages: [] },
   console: { ours: [], packages: [], importedBy: ['server'], isPlanned: true },

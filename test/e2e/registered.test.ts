@@ -25,7 +25,12 @@ for (const target of testDatabases()) {
       store = await target.create();
       engine = await TestEngine.start({
         database: await store.open(),
-        env: { SUTRA_EXTERNAL_TASK_RETRIES: '2', SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT0S' },
+        env: {
+          SUTRA_EXTERNAL_TASK_RETRIES: '2',
+          SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT0S',
+          // Below the number of functions that may run at once: the worker must fetch within this ceiling.
+          SUTRA_EXTERNAL_TASK_MAX_TASKS: '5',
+        },
         log,
         registered: {
           once: async (_input, { instanceId }) => {

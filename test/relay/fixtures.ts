@@ -4,14 +4,15 @@ import { after, before } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import type { StatementRunner } from '../../engine/ports/statement-runner.ts';
-import type {
-  Delivery,
-  DeliveryResult,
-  NetworkSink,
-  Sink,
-  Parking,
-  TransactionalSink,
-  Transport,
+import {
+  connectionless,
+  type Delivery,
+  type DeliveryResult,
+  type NetworkSink,
+  type Parking,
+  type Sink,
+  type TransactionalSink,
+  type Transport,
 } from '../../engine/ports/transport.ts';
 import type { DialLimits } from '../../engine/relay/network-pass.ts';
 import { defaultDialLimits } from '../../engine/relay/network-pass.ts';
@@ -311,7 +312,7 @@ export class RecordingLoopback implements LoopbackPort {
 }
 
 export function transport(name: string, sink: Sink | null): Transport {
-  return { name, sink, bind: () => {} };
+  return { ...connectionless, source: null, name, sink, bind: () => {} };
 }
 
 export interface RelayParts {

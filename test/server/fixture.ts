@@ -6,16 +6,17 @@ import addFormats from 'ajv-formats';
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { EngineError } from '../../base/engine-error.ts';
 import type { HttpIntake } from '../../channels/http/intake.ts';
+import { taskLimits } from '../../channels/pull/task-limits.ts';
 import type { Settings } from '../../config/settings.ts';
 import { defaultCostLimits } from '../../definitions/feel.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { createMetrics } from '../../engine/telemetry/metrics.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
 import type { HttpServer, HttpTimeouts } from '../../server/api/http/http-server.ts';
-import { openApiDocument } from '../../server/api/http/openapi.ts';
-import type { Route } from '../../server/api/http/route.ts';
-import { allRoutes } from '../../server/api/rest/all-routes.ts';
-import type { Services } from '../../server/api/rest/services.ts';
+import { openApiDocument } from '../../server/api/rest/openapi.ts';
+import type { RestRoute } from '../../server/api/rest/rest-route.ts';
+import { restRoutes } from '../../server/api/route-table.ts';
+import type { Services } from '../../server/api/services.ts';
 import { createHttpServer } from '../../server/create-http-server.ts';
 
 export const testSettings: Settings = {
@@ -92,22 +93,29 @@ export const noInstanceCommands: Services['instances'] = {
   previewMigration: () => Promise.reject(unexpected('previewMigration')),
 };
 
+export const noTasks = { tasks: [], release: () => Promise.resolve() };
+
+/** The least that a fetch must say. */
+export const fetchBody = { workerId: 'w', channels: ['c'] };
+
 export function testDeps(overrides: Partial<Services> = {}): Services {
   return {
     settings: testSettings,
     database: noDatabase,
-    pull: {
-      fetchAndLock: () =>
-        Promise.resolve({ answer: Buffer.from('{"tasks":[]}'), undelivered: () => Promise.resolve() }),
+    tasks: {
+      limits: taskLimits(testSettings.externalTask),
+      fetch: () => Promise.resolve(noTasks),
       complete: () => Promise.reject(unexpected('complete')),
-      fail: () => Promise.reject(unexpected('failure')),
-      bpmnError: () => Promise.reject(unexpected('bpmnError')),
-      extendLock: () => Promise.reject(unexpected('extendLock')),
+      completeMany: () => Promise.reject(unexpected('completeMany')),
+      fail: () => Promise.reject(unexpected('fail')),
+      failMany: () => Promise.reject(unexpected('failMany')),
+      raiseError: () => Promise.reject(unexpected('raiseError')),
+      extend: () => Promise.reject(unexpected('extend')),
       unlock: () => Promise.reject(unexpected('unlock')),
       progress: () => Promise.reject(unexpected('progress')),
+      lock: () => Promise.reject(unexpected('lock')),
+      adjust: () => Promise.reject(unexpected('adjust')),
       topics: () => Promise.reject(unexpected('topics')),
-      completeMany: () => Promise.reject(unexpected('completeMany')),
-      failMany: () => Promise.reject(unexpected('failMany')),
       rearm: () => Promise.reject(unexpected('rearm')),
       discard: () => Promise.reject(unexpected('discard')),
     },
@@ -135,6 +143,7 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       deliver: () => Promise.reject(unexpected('deliver')),
       deliverTo: () => Promise.reject(unexpected('deliverTo')),
     },
+    transports: [],
     metrics: createMetrics({ log: silentLog, isStrict: true, hasProcessMetrics: false }),
     log: silentLog,
     isReady: () => true,
@@ -155,7 +164,7 @@ export async function startTestServer(
   timeouts: Partial<HttpTimeouts> = {},
 ): Promise<TestServer> {
   const deps = testDeps(overrides);
-  const server = createHttpServer(deps, [], timeouts);
+  const server = createHttpServer(deps, timeouts);
   const port = await server.start();
   const url = `http://127.0.0.1:${String(port)}`;
   return { port, url, server, call: checkedCall(url), stop: () => server.close() };
@@ -183,7 +192,7 @@ export type CheckedCall = (method: string, path: string, init?: CallInit) => Pro
  * documented status, the exact content type, a body that fits its schema; every error a problem document.
  */
 export function checkedCall(url: string): CheckedCall {
-  const description = new DescriptionCheck(allRoutes(testDeps()));
+  const description = new DescriptionCheck(restRoutes(testDeps()));
   return async (method, path, init = {}) => {
     const body = init.json === undefined ? init.body : JSON.stringify(init.json);
     const response = await fetch(`${url}${path}`, {
@@ -212,7 +221,7 @@ class DescriptionCheck {
   }>;
   readonly #ajv: Ajv2020;
 
-  constructor(routes: readonly Route[]) {
+  constructor(routes: readonly RestRoute[]) {
     this.#routes = routes.map(({ method, path }) => ({
       method,
       path,

@@ -1,14 +1,15 @@
 /**
- * The waiting fetches of one replica, and the claims made for them.
+ * The task dispatcher: the waiting fetches of one replica, and the claims made for them.
  *
- * A fetch that arrives looks at once, unless older fetches already wait idle on all its channels, or these were just found
- * empty (`empty-channels.ts`): then there was nothing a moment ago, and what comes wakes the oldest. An idle fetch costs
- * its memory and one timer; it is woken by a park here or on another replica, by a lock or retry time coming due, by a
- * released lock, by a deployment that becomes live, and by the tick of the wake clock.
+ * A new fetch polls at once, unless older fetches already wait idle on all its channels or these were just found empty
+ * (`empty-channels.ts`). An idle fetch costs its memory and one timer. It is woken by a park here or on another replica,
+ * by a lock or retry time coming due, by a released lock, by a new deployment, and by the tick of the wake timer.
  *
- * D1 First come, first served per channel: wakes take the oldest idle fetch, and a claim deals to the
- *    oldest first.
- * D2 A park of k tasks wakes at most k fetches here; what nobody here waits for is passed on to the others. A notification of several
+ * A task gets locked in three ways: by a claim, by a hand-off in the commit that parks it (`hand-off.ts`), and by its id
+ * (`TaskService.lock`). A rule about who may have a task, or when, must guard all three.
+ *
+ * D1 First come, first served per channel: wakes take the oldest idle fetch, and a claim deals to the oldest first.
+ * D2 A park of k tasks wakes at most k fetches here; other replicas are notified of the rest. A notification of several
  *    tasks wakes more (`withThoseBehind`).
  * D3 One claim is under way at a time; what comes due meanwhile is claimed together in the next.
  * D4 No wake is lost. It stands until a fetch is claimed for; a claim that left tasks behind wakes
@@ -53,7 +54,7 @@ export interface TaskDispatcherOptions {
   readonly log: Log;
   /** Default: 20,000, of which each costs about 4.5 KB. */
   readonly maxWaiting?: number;
-  /** Default: `TICK_MS` of the wake clock. */
+  /** Default: `TICK_MS` of the wake timer. */
   readonly tickMs?: number;
   /** Default: `MAX_BODY_BYTES` of the claim plan. */
   readonly maxBodyBytes?: number;
@@ -69,7 +70,7 @@ export interface FetchDemand extends FetchTerms {
 /** A fetch that waits, until it is answered. */
 export interface OpenFetch extends WaitingFetch {
   state: FetchState;
-  /** It waits long enough for the wake clock to look for it, so it can rely on what is known as empty. */
+  /** It waits long enough for the wake timer to look for it, so it can rely on what is known as empty. */
   readonly isPatient: boolean;
   /** Its time is up: it is answered after the claim that it is due for. */
   isExpired: boolean;
@@ -112,7 +113,7 @@ export class TaskDispatcher implements Service {
   readonly #due = new Set<OpenFetch>();
   readonly #empty = new EmptyChannels();
   readonly #wakes = new Wakes();
-  readonly #clock: WakeTimer;
+  readonly #wakeTimer: WakeTimer;
   readonly #notifier: TaskNotifier;
   #sequence = 0;
   #working: Promise<void> | null = null;
@@ -140,7 +141,7 @@ export class TaskDispatcher implements Service {
       maxAttempts,
       maxBodyBytes,
     };
-    this.#clock = new WakeTimer({
+    this.#wakeTimer = new WakeTimer({
       look: () => this.#look(),
       hasIdleFetches: () => this.#waiting.size > 0,
       log,
@@ -170,7 +171,11 @@ export class TaskDispatcher implements Service {
     }
     await this.#working;
     await Promise.all(this.#releasing);
-    await Promise.all([this.#clock.stop(), this.#notifier.stop()]);
+    await Promise.all([this.#wakeTimer.stop(), this.#notifier.stop()]);
+  }
+
+  get isStopped(): boolean {
+    return this.#isStopped;
   }
 
   /** How many fetches wait. */
@@ -208,7 +213,7 @@ export class TaskDispatcher implements Service {
   /** Answers a reserved fetch with tasks that were locked for it; if it has gone, the locks are given back. */
   handOver(fetch: OpenFetch, tasks: readonly LockedTask[]): void {
     this.#hand(fetch, tasks);
-    this.#clock.expect(Math.min(...tasks.map(({ lockMs }) => lockMs)));
+    this.#wakeTimer.expect(Math.min(...tasks.map(({ lockMs }) => lockMs)));
   }
 
   /** The tasks of reserved fetches do not come: they look for themselves. */
@@ -222,7 +227,7 @@ export class TaskDispatcher implements Service {
     if (delayMs <= 0) {
       this.parked(new Map([[channel, 1]]));
     } else if (this.#waiting.idleCount(channel) > 0) {
-      this.#clock.expect(delayMs);
+      this.#wakeTimer.expect(delayMs);
     }
   }
 
@@ -430,10 +435,10 @@ export class TaskDispatcher implements Service {
       taskCount > 0 && !isContended && fetch.channels.some((channel) => leftover.has(channel));
     this.#putBack(unserved, hasMore);
     if (firstExpiryMs !== null) {
-      this.#clock.expect(firstExpiryMs);
+      this.#wakeTimer.expect(firstExpiryMs);
     }
     if (isContended) {
-      this.#clock.expect(CONTENTION_DELAY_MS * 2 ** Math.min(this.#fruitlessCount, 5));
+      this.#wakeTimer.expect(CONTENTION_DELAY_MS * 2 ** Math.min(this.#fruitlessCount, 5));
     } else {
       this.#spare(
         new Set(unserved.filter((fetch) => !hasMore(fetch)).map(({ groupKey }) => groupKey)),
@@ -470,7 +475,7 @@ export class TaskDispatcher implements Service {
     const isFirst = fetch.channels.some((channel) => this.#waiting.idleCount(channel) === 0);
     this.#waiting.move(fetch, 'idle');
     if (isFirst) {
-      this.#clock.expect(FIRST_LOOK_DELAY_MS);
+      this.#wakeTimer.expect(FIRST_LOOK_DELAY_MS);
     }
   }
 
@@ -508,7 +513,7 @@ export class TaskDispatcher implements Service {
       fetch.fail(error);
     }
     // Their wakes are spent; the look finds what they were for.
-    this.#clock.expect(Infinity);
+    this.#wakeTimer.expect(Infinity);
   }
 
   /** One statement for all idle fetches: wakes one on each channel that has a task to fetch. */

@@ -1,30 +1,43 @@
 /**
- * Who may use the admin routes.
+ * Who is calling, and what they may do. Everybody has every grant except `admin`, which needs the admin key.
  *
- * A1 Without a configured key they answer 503, except on a surface that the operator opened on loopback.
- * A2 The open surface serves only this machine, addressed by a loopback name, and no web page of another
+ * A1 Without a configured key admin routes answer 503, unless the operator opened them on loopback.
+ * A2 Open admin routes serve only this machine, addressed by a loopback name, and no web page of another
  *    origin: a browser on the machine must not become the attacker's hand (DNS rebinding, cross-site posts).
  * A3 The key is compared in constant time and appears in no answer and no log.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
-import type { IncomingHttpHeaders } from 'node:http';
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Settings } from '../../../config/settings.ts';
 
-interface Caller {
-  readonly headers: IncomingHttpHeaders;
-  readonly remoteAddress: string | null;
+export type Grant = 'public' | 'read' | 'tasks:work' | 'messages:send' | 'instances:write' | 'admin';
+
+export interface Caller {
+  /** @throws EngineError SUTRA.ADMIN.* unless the caller has the grant */
+  authorize(grant: Grant): void;
 }
+
+export type Authenticate = (request: IncomingMessage) => Caller;
 
 const LOOPBACK_ADDRESS = /^(?:127\.\d+\.\d+\.\d+|::1|::ffff:127\.\d+\.\d+\.\d+)$/;
 const LOOPBACK_NAME = /^(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])(?::\d+)?$/i;
 
+export function authenticator(settings: Settings['admin']): Authenticate {
+  const checkAdmin = adminCheck(settings);
+  return (request) => ({
+    authorize: (grant) => {
+      if (grant === 'admin') checkAdmin(request);
+    },
+  });
+}
+
 /** @returns a check that throws EngineError SUTRA.ADMIN.DISABLED, KEY_REQUIRED, KEY_INVALID, ORIGIN_REFUSED. */
-export function adminAccess(settings: Settings['admin']): (caller: Caller) => void {
+function adminCheck(settings: Settings['admin']): (request: IncomingMessage) => void {
   if (settings.apiKey !== null) {
     const expected = digest(Buffer.from(settings.apiKey, 'utf8'));
-    return (caller) => {
-      checkKey(caller.headers, expected);
+    return ({ headers }) => {
+      checkKey(headers, expected);
     };
   }
   if (settings.isOpen) return checkLocalCaller;
@@ -61,9 +74,9 @@ function digest(key: Buffer): Buffer {
   return createHash('sha256').update(key).digest();
 }
 
-function checkLocalCaller({ headers, remoteAddress }: Caller): void {
+function checkLocalCaller({ headers, socket }: IncomingMessage): void {
   const isLocal =
-    LOOPBACK_ADDRESS.test(remoteAddress ?? '') &&
+    LOOPBACK_ADDRESS.test(socket.remoteAddress ?? '') &&
     (headers.host === undefined || LOOPBACK_NAME.test(headers.host));
   const isOtherOrigin = headers.origin !== undefined && headers.origin !== `http://${headers.host ?? ''}`;
   const site = headers['sec-fetch-site'];

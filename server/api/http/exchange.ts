@@ -8,33 +8,14 @@
  *    the connection's: whoever listens to it stops doing so when it has answered.
  * E3 An answer's `undelivered` is called once if that answer was not handed over whole, else never.
  */
-import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { toPlainJson } from '../../../definitions/values/plain-json.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
-import { encodeProblem, problemOf, PROBLEM_CONTENT_TYPE, type ProblemAnswer } from '../errors/problem.ts';
+import { problemOf } from '../errors/problem.ts';
+import type { Answer, AnswerBody } from './answer.ts';
 import type { Connection } from './connection.ts';
+import type { Protocol } from './protocol.ts';
 import { ClientGoneError, discardBody, readBody } from './read-body.ts';
-
-export type AnswerBody =
-  | { readonly kind: 'json'; readonly value: unknown }
-  | { readonly kind: 'bytes'; readonly contentType: string; readonly bytes: Uint8Array }
-  /** Neither a body nor a word about one. */
-  | { readonly kind: 'none' };
-
-export interface Answer {
-  readonly status: number;
-  readonly body: AnswerBody;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly undelivered?: (() => Promise<void>) | undefined;
-}
-
-export function jsonAnswer(
-  status: number,
-  value: unknown,
-  headers: Readonly<Record<string, string>> = {},
-): Answer {
-  return { status, body: { kind: 'json', value }, headers };
-}
 
 /** Nothing here may be cached or sniffed: every answer is the state of a moment, for a program. */
 const COMMON_HEADERS: Readonly<Record<string, string>> = {
@@ -79,6 +60,7 @@ function contentTypeOf(body: AnswerBody): string | null {
 export interface ExchangeOptions {
   readonly log: Log;
   readonly isClosing: () => boolean;
+  readonly protocolOf: (path: string) => Protocol;
   /** The `Keep-Alive` header of an answer whose connection stays open. */
   readonly keepAlive: string;
 }
@@ -89,10 +71,12 @@ export class Exchange {
   readonly path: string;
   readonly query: string;
   /** The route's template, for metrics. */
-  route = 'unknown';
+  route: string;
+  /** Words the refusals. */
+  readonly protocol: Protocol;
   /** By the monotonic clock. */
   readonly startedAt = performance.now();
-  readonly #link: Connection;
+  readonly #connection: Connection;
   readonly #options: ExchangeOptions;
   #state: 'open' | 'answering' | 'finished' | 'gone' = 'open';
   #undelivered: Answer['undelivered'];
@@ -101,27 +85,21 @@ export class Exchange {
     request: IncomingMessage,
     response: ServerResponse,
     target: { readonly path: string; readonly query: string },
-    link: Connection,
+    connection: Connection,
     options: ExchangeOptions,
   ) {
     this.request = request;
     this.response = response;
     this.path = target.path;
     this.query = target.query;
-    this.#link = link;
+    this.protocol = options.protocolOf(target.path);
+    this.route = this.protocol.prefix || 'unknown';
+    this.#connection = connection;
     this.#options = options;
   }
 
   get disconnected(): AbortSignal {
-    return this.#link.closed;
-  }
-
-  get headers(): IncomingHttpHeaders {
-    return this.request.headers;
-  }
-
-  get isOpen(): boolean {
-    return this.#state === 'open';
+    return this.#connection.closed;
   }
 
   readBody(maxBytes: number): Promise<Buffer> {
@@ -133,9 +111,14 @@ export class Exchange {
       this.#giveBack(answer.undelivered);
       return;
     }
-    const { body } = answer;
     // Before the state changes: a value that JSON cannot hold must still be answered, as our own fault.
-    const content = contentOf(body);
+    let content: string | Uint8Array;
+    try {
+      content = contentOf(answer.body);
+    } catch (error) {
+      this.#giveBack(answer.undelivered);
+      throw error;
+    }
     this.#state = 'answering';
     this.#undelivered = answer.undelivered;
     const canGoOn = this.request.complete || (await discardBody(this.request));
@@ -149,15 +132,12 @@ export class Exchange {
         problemOf(thrown, this.#options.log);
       return;
     }
-    return this.answerProblem(problemOf(thrown, this.#options.log));
-  }
-
-  answerProblem({ problem, headers }: ProblemAnswer): Promise<void> {
-    const bytes = encodeProblem(problem);
+    const { problem, headers } = problemOf(thrown, this.#options.log);
+    const refusal = this.protocol.refuse(problem, this.path);
     return this.answer({
-      status: problem.status,
-      headers,
-      body: { kind: 'bytes', contentType: PROBLEM_CONTENT_TYPE, bytes },
+      status: refusal.status,
+      body: refusal.body,
+      headers: { ...headers, ...refusal.headers },
     });
   }
 

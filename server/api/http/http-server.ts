@@ -1,9 +1,5 @@
 /**
- * The one HTTP server: what comes over its sockets, and what becomes of it.
- *
- * Order of a request: a facade's prefix, a hot route, a bound channel path, Express. All but the last bypass Express,
- * which costs 0.1 ms of CPU a request, a third of the whole unit's cost; limits, body reading and problem
- * documents are the same for all three.
+ * The one HTTP server: sockets, timeouts and request metrics. It hands each request to the router.
  *
  * N1 Every request is answered with a documented body, or its socket is closed; none is left hanging.
  * N2 Slow senders are bounded in time, bodies in bytes, pipelined requests of one socket in number.
@@ -12,29 +8,22 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
-import type { Router } from 'express';
 import { EngineError } from '../../../base/engine-error.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
-import type { HttpIntake, HttpIntakeAnswer, HttpIntakeMatch } from '../../../channels/http/intake.ts';
-import type { Meter } from '../../../engine/telemetry/observe.ts';
-import { createColdRouter, routeRefusal, runCold } from '../../cold-router.ts';
-import { runSurface, surfaceOf, type SurfaceRunner } from '../../run-surface.ts';
+import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
 import type { ServerCode } from '../errors/codes.ts';
-import { makeProblem } from '../errors/problem.ts';
 import { answerClientError, answerRaw } from './client-error.ts';
 import { Connection } from './connection.ts';
-import { Exchange, jsonAnswer, type ExchangeOptions } from './exchange.ts';
+import { Exchange, type ExchangeOptions } from './exchange.ts';
 import { RequestBatch } from './request-batch.ts';
-import type { Route } from './route.ts';
-import { isReservedPath, RouteTable } from './router.ts';
-import { decodeParams, runRoute } from './run-route.ts';
+import type { Router } from './router.ts';
 
-export interface HttpServerOptions extends SurfaceRunner {
+export interface HttpServerOptions {
   readonly host: string;
   /** 0: any free port. */
   readonly port: number;
-  readonly routes: readonly Route[];
-  readonly intake: HttpIntake;
+  readonly router: Router;
+  readonly log: Log;
   readonly meter: Meter;
   readonly timeouts?: Partial<HttpTimeouts>;
 }
@@ -67,11 +56,8 @@ interface RequestLabels {
 
 export class HttpServer {
   readonly #options: HttpServerOptions;
-  readonly #table: RouteTable;
-  /** Made for the first request that needs it: to load Express is a tenth of a start-up. */
-  #coldRouter: Router | null = null;
   readonly #server: Server;
-  readonly #links = new Map<Socket, Connection<Exchange>>();
+  readonly #connections = new Map<Socket, Connection<Exchange>>();
   /** Constants for the meter, by route: as many as there are routes, methods and statuses. */
   readonly #labels = new Map<string, readonly RequestLabels[]>();
   readonly #batch = new RequestBatch();
@@ -84,12 +70,12 @@ export class HttpServer {
 
   constructor(options: HttpServerOptions) {
     this.#options = options;
-    this.#table = new RouteTable(options.routes);
     const timeouts = { ...DEFAULT_TIMEOUTS, ...options.timeouts };
     this.#keepAliveMs = timeouts.keepAliveMs;
     this.#exchangeOptions = {
       log: options.log,
       isClosing: () => this.#isClosing,
+      protocolOf: (path) => options.router.protocolOf(path),
       keepAlive: `timeout=${Math.floor(timeouts.keepAliveMs / 1000)}`,
     };
     this.#server = createServer({
@@ -104,7 +90,7 @@ export class HttpServer {
     });
     this.#listenForEvents();
     options.meter.gauge('sutra_http_requests_open', () => this.#openCount);
-    options.meter.gauge('sutra_http_connections_open', () => this.#links.size);
+    options.meter.gauge('sutra_http_connections_open', () => this.#connections.size);
   }
 
   /** Resolves with the port once connections are taken. */
@@ -144,7 +130,7 @@ export class HttpServer {
   async close(): Promise<void> {
     this.stopAccepting();
     this.#server.closeAllConnections();
-    for (const socket of this.#links.keys()) socket.destroy();
+    for (const socket of this.#connections.keys()) socket.destroy();
     await this.drained();
   }
 
@@ -172,7 +158,7 @@ export class HttpServer {
     });
     server.on('clientError', (error: NodeJS.ErrnoException, socket: Socket) => {
       // Bytes behind a request that is whole: its own answer comes first on the wire, or none does.
-      const isAnswerOwed = (this.#links.get(socket)?.open ?? []).some(
+      const isAnswerOwed = (this.#connections.get(socket)?.open ?? []).some(
         ({ request, response }) => request.complete || response.headersSent,
       );
       answerClientError(error, socket, isAnswerOwed);
@@ -180,11 +166,11 @@ export class HttpServer {
   }
 
   #trackSocket(socket: Socket): void {
-    const link = new Connection<Exchange>();
-    this.#links.set(socket, link);
+    const connection = new Connection<Exchange>();
+    this.#connections.set(socket, connection);
     socket.once('close', () => {
-      this.#links.delete(socket);
-      for (const exchange of link.close()) {
+      this.#connections.delete(socket);
+      for (const exchange of connection.close()) {
         exchange.gone();
         this.#settle();
       }
@@ -192,26 +178,26 @@ export class HttpServer {
   }
 
   #closeIdle(): void {
-    for (const [socket, link] of this.#links) {
-      if (link.countIdle(socket.bytesRead) >= IDLE_CHECKS) socket.destroy();
+    for (const [socket, connection] of this.#connections) {
+      if (connection.countIdle(socket.bytesRead) >= IDLE_CHECKS) socket.destroy();
     }
   }
 
   #open(request: IncomingMessage, response: ServerResponse): Exchange {
-    const link = this.#links.get(request.socket) ?? new Connection<Exchange>();
+    const connection = this.#connections.get(request.socket) ?? new Connection<Exchange>();
     const exchange = new Exchange(
       request,
       response,
       splitTarget(request.url ?? ''),
-      link,
+      connection,
       this.#exchangeOptions,
     );
-    link.open.push(exchange);
+    connection.open.push(exchange);
     this.#openCount += 1;
     response.on('finish', () => {
       exchange.finished();
       this.#measure(exchange, performance.now() - exchange.startedAt);
-      if (link.remove(exchange)) this.#settle();
+      if (connection.remove(exchange)) this.#settle();
     });
     return exchange;
   }
@@ -252,43 +238,8 @@ export class HttpServer {
   #take(request: IncomingMessage, response: ServerResponse): void {
     const exchange = this.#open(request, response);
     const refusal = this.#refusalOf(exchange);
-    this.#batch.add(() => this.#handle(exchange, refusal));
-  }
-
-  #handle(exchange: Exchange, refusal: EngineError | null): void {
-    const { request } = exchange;
-    const surface = surfaceOf(this.#options.surfaces, exchange.path);
-    if (surface !== null) {
-      void runSurface(this.#options, surface, exchange, refusal);
-      return;
-    }
-    if (refusal !== null) {
-      void exchange.fail(refusal);
-      return;
-    }
-    const method = request.method ?? '';
-    const hot = this.#table.matchHot(method, exchange.path);
-    if (hot !== null) {
-      void this.#runHot(hot.route, hot.rawParams, exchange);
-      return;
-    }
-    const channel = isReservedPath(exchange.path) ? null : this.#options.intake.match(exchange.path);
-    if (channel !== null) {
-      void this.#runChannel(channel, exchange);
-      return;
-    }
-    this.#runCold(exchange);
-  }
-
-  #runCold(exchange: Exchange): void {
-    try {
-      // It reads files, which a process cannot when its connections have taken all descriptors.
-      this.#coldRouter ??= createColdRouter(this.#table, this.#options);
-    } catch (error) {
-      void exchange.fail(error);
-      return;
-    }
-    runCold(this.#coldRouter, this.#table, exchange);
+    if (refusal === null) this.#batch.add(() => this.#options.router.serve(exchange));
+    else this.#batch.add(() => void exchange.fail(refusal));
   }
 
   #refusalOf(exchange: Exchange): EngineError | null {
@@ -302,36 +253,13 @@ export class HttpServer {
     if (!path.startsWith('/') && request.method !== 'OPTIONS') {
       return new EngineError('SUTRA.HTTP.URL_INVALID', 'the request target is not a path');
     }
-    if ((this.#links.get(request.socket)?.open.length ?? 0) > MAX_PIPELINED) {
+    if ((this.#connections.get(request.socket)?.open.length ?? 0) > MAX_PIPELINED) {
       return new EngineError(
         'SUTRA.HTTP.PIPELINE_TOO_DEEP',
         `more than ${String(MAX_PIPELINED)} requests of this connection wait for their answers`,
       );
     }
     return null;
-  }
-
-  #runHot(route: Route, rawParams: Readonly<Record<string, string>>, exchange: Exchange): Promise<void> {
-    let params: Readonly<Record<string, string>>;
-    try {
-      params = exchange.path.includes('%') ? decodeParams(rawParams) : rawParams;
-    } catch (error) {
-      return exchange.fail(error);
-    }
-    return runRoute(this.#options, route, params, exchange);
-  }
-
-  async #runChannel(match: HttpIntakeMatch, exchange: Exchange): Promise<void> {
-    // Not the path: authors choose it, and a metric's labels must stay few.
-    exchange.route = 'http-channel';
-    try {
-      const refusal = routeRefusal(match.methods, exchange.request.method ?? '', exchange.path);
-      if (refusal !== null) throw refusal;
-      const answer = await this.#options.intake.handle(match, exchange);
-      await answerChannel(answer, exchange);
-    } catch (error) {
-      await exchange.fail(error);
-    }
   }
 }
 
@@ -344,23 +272,6 @@ const KNOWN_METHODS: ReadonlySet<string> = new Set([
   'HEAD',
   'OPTIONS',
 ]);
-
-function answerChannel(answer: HttpIntakeAnswer, exchange: Exchange): Promise<void> {
-  switch (answer.kind) {
-    case 'json':
-      return exchange.answer(jsonAnswer(answer.status, answer.value, answer.headers));
-    case 'reply':
-      return exchange.answer({
-        status: answer.status,
-        headers: answer.headers,
-        body: { kind: 'bytes', contentType: answer.contentType, bytes: answer.body },
-      });
-    case 'problem':
-      return exchange.answerProblem(
-        makeProblem(answer.status, answer.code, answer.detail, answer.attributes),
-      );
-  }
-}
 
 /** Path and query of a request target; an absolute one (`GET http://host/path`) loses its origin. */
 function splitTarget(url: string): { readonly path: string; readonly query: string } {

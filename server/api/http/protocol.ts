@@ -1,56 +1,29 @@
-/**
- * What a facade of another system is to the HTTP server: it takes what comes under its prefix and answers in its own
- * shape, errors included.
- *
- * S1 Everything under the prefix is the facade's: what it does not know it refuses in its own shape.
- * S2 A facade is given the problem that any route would answer, and words it: with the status that clients of the other
- *    system know for it, where that differs from ours.
- */
-import type { IncomingHttpHeaders } from 'node:http';
+/** A protocol is one API's way to word refusals: problem documents for our own, and the shapes of Camunda 7 and 8. */
+import { EngineError } from '../../../base/engine-error.ts';
+import { encodeProblem, PROBLEM_CONTENT_TYPE, type Problem } from '../errors/problem.ts';
+import { bytesAnswer, type Answer } from './answer.ts';
 
-export interface SurfaceRequest {
-  readonly method: string;
-  /** What follows the prefix, split at `/` and decoded: `/engine-rest/external-task/count` is `['external-task', 'count']`. */
-  readonly segments: readonly string[];
-  readonly query: URLSearchParams;
-  readonly headers: IncomingHttpHeaders;
-  /** Aborts when the client hangs up. */
-  readonly disconnected: AbortSignal;
-  /** The body within the cap of all bodies. @throws EngineError SUTRA.HTTP.BODY_TOO_LARGE */
-  readonly readBody: () => Promise<Uint8Array>;
-  /** For what only operators may do. @throws EngineError SUTRA.ADMIN.* */
-  readonly checkAdmin: () => void;
-}
-
-export interface SurfaceAnswer {
-  readonly status: number;
-  /** Null: the answer has no body. */
-  readonly content: { readonly type: string; readonly bytes: Uint8Array } | null;
-  readonly headers?: Readonly<Record<string, string>>;
-  /** Called once when the answer could not be handed over whole. */
-  readonly undelivered?: () => Promise<void>;
-}
-
-/** A problem as our own routes answer it. */
-export interface SurfaceProblem {
-  readonly status: number;
-  readonly title: string;
-  /** Of the registry of codes. */
-  readonly code: string;
-  readonly detail: string;
-  readonly attributes: Readonly<Record<string, unknown>>;
-}
-
-export interface CompatSurface {
-  /** Such as `/engine-rest`; no `/` at the end. */
+export interface Protocol {
+  /** Every path below it is this protocol's, whether it has a route or not. No `/` at the end. */
   readonly prefix: string;
-  /** @throws EngineError any; it comes back to `refuse` as a problem. */
-  handle(request: SurfaceRequest): Promise<SurfaceAnswer>;
-  /**
-   * The problem in the facade's own shape. `Retry-After` and its kind are the server's to add.
-   * @param path of the request, prefix included, as it came
-   */
-  refuse(problem: SurfaceProblem, path: string): SurfaceAnswer;
-  /** The template of the path, for metrics: as few values as there are routes. */
-  routeOf(request: Pick<SurfaceRequest, 'method' | 'segments'>): string;
+  /** The server adds `Retry-After` and the like. @param path of the request, as it came */
+  readonly refuse: (problem: Problem, path: string) => Answer;
+  /** The error for a request without a route. `allow`: the methods that its path has routes for. */
+  readonly noRoute: (method: string, path: string, allow: readonly string[]) => EngineError;
+  /** The label in metrics of such a request. `nearest`: the path of a route for another method. */
+  readonly noRouteLabel: (nearest: string | null) => string;
 }
+
+export const nativeProtocol: Protocol = {
+  prefix: '',
+  refuse: (problem) => bytesAnswer(problem.status, PROBLEM_CONTENT_TYPE, encodeProblem(problem)),
+  noRoute: (method, path, allow) =>
+    allow.length === 0
+      ? new EngineError('SUTRA.HTTP.ROUTE_UNKNOWN', `there is no route ${JSON.stringify(path.slice(0, 200))}`)
+      : new EngineError(
+          'SUTRA.HTTP.METHOD_NOT_ALLOWED',
+          `${method} is not possible here; the path takes ${allow.join(', ')}`,
+          { attributes: { allow } },
+        ),
+  noRouteLabel: () => 'unknown',
+};

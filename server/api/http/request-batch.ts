@@ -1,7 +1,7 @@
 /**
  * Requests that arrived in one round of I/O events are handled together at its end. They then go through each stage side
  * by side, while its code is in the processor's caches; one by one, the whole way from the socket to the queue of turns
- * is too long for these. Source: Larus and Parkes, "Using RequestBatch Scheduling to Enhance Server Performance", 2002.
+ * is too long for these. Source: Larus and Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002.
  *
  * C1 Each is begun exactly once, in the order of arrival.
  * C2 Fewer than `MAX_BATCH_SIZE` wait: under a flood a round does not end.

@@ -1,100 +1,50 @@
-/**
- * What a route is: one row that serves the request, validates its query, and documents itself. The hot
- * table, Express and `/openapi.json` are all built from the same rows, so they cannot disagree.
- */
+/** A route is one row of data. The router, the access check, request parsing and OpenAPI all read the same row. */
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Answer } from './exchange.ts';
-import { parseQuery, type QueryParameters, type QueryValues, type Schema } from './query-parameters.ts';
+import type { ZodType } from 'zod';
+import type { Caller, Grant } from './access.ts';
+import type { Answer } from './answer.ts';
+import type { Exchange } from './exchange.ts';
+import type { Protocol } from './protocol.ts';
 
-export type Method = 'GET' | 'POST' | 'PUT' | 'DELETE';
+export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 
-export interface RouteRequest {
-  /** Decoded path parameters by name. */
-  readonly params: Readonly<Record<string, string>>;
+/** An authorised and parsed request. */
+export interface Call<Params = unknown, Query = unknown, Body = unknown> {
+  /** For a check that depends on data; the route's own grant is checked already. */
+  readonly caller: Caller;
+  readonly params: Params;
+  readonly query: Query;
+  readonly body: Body;
   readonly headers: IncomingHttpHeaders;
-  /** The peer's address as the socket knows it. */
-  readonly remoteAddress: string | null;
-  /** Aborts when the client hangs up before it has its answer. */
-  readonly disconnected: AbortSignal;
-  /** The JSON body. @throws SUTRA.HTTP.* when there is none, or it is not JSON, or it is too large. */
-  readJson(): Promise<unknown>;
-  /** As `readJson`, but `undefined` for an empty body. */
-  readOptionalJson(): Promise<unknown>;
-  /** The raw body, if its media type is one of `mediaTypes`. */
-  readBytes(mediaTypes: readonly string[]): Promise<{ readonly mediaType: string; readonly body: Buffer }>;
+  /** Aborts when the client hangs up. */
+  readonly signal: AbortSignal;
+  /** For a route without a `body`, whose handler decides whether to read it and how much. */
+  readBody(maxBytes: number): Promise<Buffer>;
 }
 
-export interface BodyDoc {
-  readonly isRequired: boolean;
-  readonly content: Readonly<Record<string, Schema>>;
+export interface BodyReader<Body> {
+  /** Checks the content type, then reads and decodes. @throws EngineError */
+  readonly read: (exchange: Exchange, maxBytes: number) => Promise<unknown>;
+  /** Holds what was read against the route's schema. @throws EngineError */
+  readonly parse: (decoded: unknown) => Body;
 }
 
-export interface AnswerDoc {
-  readonly description: string;
-  /** Null: no body. */
-  readonly contentType: string | null;
-  readonly schema: Schema | null;
-}
-
-export interface Route {
+export interface Route<Params = unknown, Query = unknown, Body = unknown> {
   readonly method: Method;
-  /** With parameters in braces: `/sutra/instances/{id}`. */
+  /** With parameters in braces: `/sutra/instances/{id}`. Also the route's label in metrics. */
   readonly path: string;
-  /** Served by the exact table in front of Express. At most one parameter in the path. */
-  readonly isHot: boolean;
-  readonly access: 'open' | 'admin';
-  readonly operationId: string;
-  readonly tag:
-    | 'health'
-    | 'deployments'
-    | 'instances'
-    | 'starts'
-    | 'external tasks'
-    | 'deliveries'
-    | 'dead letters'
-    | 'incidents'
-    | 'data stores'
-    | 'admin'
-    | 'service';
-  readonly summary: string;
-  readonly query: QueryParameters;
-  readonly body: BodyDoc | null;
-  readonly answers: Readonly<Record<number, AnswerDoc>>;
-  /** The codes that this route can answer beside those that every route can. */
-  readonly codes: readonly string[];
-  readonly handle: (request: RouteRequest, query: URLSearchParams) => Promise<Answer>;
+  /** Found by a map in front of Express: for what workers and probes call. At most one parameter in the path. */
+  readonly isHot?: true;
+  /** What the caller needs. There is no default, so that no route is open by accident. */
+  readonly grant: Grant;
+  readonly protocol: Protocol;
+  /** Gets the decoded path parameters by name. */
+  readonly params: ZodType<Params>;
+  /** Gets the query parameters by name, a repeated one as an array. Null: the query is ignored. */
+  readonly query: ZodType<Query> | null;
+  readonly body: BodyReader<Body> | null;
+  handle(call: Call<Params, Query, Body>): Promise<Answer>;
 }
 
-interface RouteInit<Q extends QueryParameters> extends Omit<
-  Route,
-  'handle' | 'query' | 'isHot' | 'access' | 'body' | 'codes'
-> {
-  readonly isHot?: boolean;
-  readonly access?: Route['access'];
-  readonly body?: BodyDoc;
-  readonly codes?: readonly string[];
-  readonly query?: Q;
-  readonly handle: (request: RouteRequest, query: QueryValues<Q>) => Promise<Answer>;
-}
-
-/** Completes a row: an undeclared query parameter is refused, a declared one arrives typed. */
-export function defineRoute<const Q extends QueryParameters = QueryParameters>(init: RouteInit<Q>): Route {
-  const query = init.query ?? ({} as Q);
-  return {
-    ...init,
-    isHot: init.isHot ?? false,
-    access: init.access ?? 'open',
-    body: init.body ?? null,
-    codes: init.codes ?? [],
-    query,
-    handle: (request, given) => init.handle(request, parseQuery(query, given)),
-  };
-}
-
-export function jsonDoc(description: string, schema: Schema): AnswerDoc {
-  return { description, contentType: 'application/json', schema };
-}
-
-export function schemaRef(name: string): Schema {
-  return { $ref: `#/components/schemas/${name}` };
-}
+/** Matches `{name}` in a route's path. */
+export const PATH_PARAMETER = /\{([A-Za-z]+)\}/g;

@@ -1,98 +1,154 @@
 /**
- * Which route a method and a path mean. Hot routes are found by one map look-up and one suffix look-up;
- * the others are Express's, and this table only knows which methods their paths take.
+ * Finds the route of a request and runs it. Hot routes and the paths of HTTP channels are found in maps, because Express
+ * costs 0.1 ms a request, a third of a whole task. Express's router gets every other request.
+ *
+ * R1 Where several routes fit a path, the one with the most literal segments wins.
+ * R2 A request without a route is refused in the protocol of its path, with the methods that the path has.
  */
+import type * as Express from 'express';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
-import type { Route } from './route.ts';
+import { commonJs } from '../../../base/load-package.ts';
+import type { HttpIntake } from '../../../channels/http/intake.ts';
+import { channelRoute } from './channel-route.ts';
+import type { Exchange } from './exchange.ts';
+import { nativeProtocol, type Protocol } from './protocol.ts';
+import { PATH_PARAMETER, type Route } from './route.ts';
+import { runRoute, urlInvalid, type Pipeline } from './run-route.ts';
 
-export interface RouteMatch {
-  readonly route: Route;
-  /** Still percent-encoded. */
-  readonly rawParams: Readonly<Record<string, string>>;
-}
-
-/** A hot path is exact, or `prefix{name}suffix`. */
-interface HotPath {
-  readonly methods: Map<string, Route>;
-  readonly parameter: string | null;
-}
-
-interface Template {
-  readonly pattern: RegExp;
-  readonly route: Route;
-}
-
-const PARAMETER = /\{([A-Za-z]+)\}/g;
-/** Everything of our own is below these; no channel is served there, whatever it is bound to. */
+/** No channel is served below these, whatever it is bound to. */
 const RESERVED = /^\/(?:sutra|admin|metrics|openapi\.json)(?:\/|$)/;
 
 export function isReservedPath(path: string): boolean {
   return RESERVED.test(path);
 }
 
-export class RouteTable {
+export interface RouterOptions extends Pipeline {
   readonly routes: readonly Route[];
-  readonly #exact = new Map<string, HotPath>();
-  /** By prefix, then by suffix. Prefixes end in a slash, parameters hold none. */
-  readonly #parametric = new Map<string, Map<string, HotPath>>();
-  readonly #templates: readonly Template[];
+  readonly channels: HttpIntake;
+}
 
-  constructor(routes: readonly Route[]) {
-    this.routes = routes;
-    this.#templates = routes.map((route) => ({ route, pattern: patternOf(route.path) }));
-    for (const route of routes) {
-      if (route.isHot) this.#hotPath(route).methods.set(route.method, route);
+/** The hot routes of one path. */
+interface HotPath {
+  readonly routes: Route[];
+  /** Empty: the path has none. */
+  readonly parameter: string;
+}
+
+interface Routing {
+  readonly exchange: Exchange;
+  /** Routes that fit the path but not the method. */
+  readonly others: Route[];
+}
+
+export class Router {
+  readonly #options: RouterOptions;
+  readonly #protocols: readonly Protocol[];
+  readonly #channelRoute: Route;
+  readonly #exact = new Map<string, HotPath>();
+  /** By what stands before the parameter, then by what follows it. */
+  readonly #parametric = new Map<string, Map<string, HotPath>>();
+  /** A router and no application, which would change the prototypes of Node's request and response. */
+  readonly #express = (commonJs('express') as typeof Express).Router({ caseSensitive: true, strict: true });
+  readonly #routings = new WeakMap<object, Routing>();
+
+  constructor(options: RouterOptions) {
+    this.#options = options;
+    this.#protocols = [...new Set(options.routes.map((route) => route.protocol))].filter(
+      ({ prefix }) => prefix !== '',
+    );
+    this.#channelRoute = channelRoute(options.channels);
+    for (const route of options.routes.toSorted((one, other) => literalCount(other) - literalCount(one))) {
+      if (route.isHot === true) this.#addHot(route);
+      // For all methods, or Express would answer HEAD and OPTIONS by itself.
+      this.#express.all(route.path.replace(PATH_PARAMETER, ':$1'), (request, _response, next) => {
+        const routing = this.#routings.get(request);
+        if (routing !== undefined && request.method === route.method) {
+          return runRoute(options, route, request.params, routing.exchange);
+        }
+        routing?.others.push(route);
+        return next();
+      });
     }
   }
 
-  /** Null: not a hot path for this method. */
-  matchHot(method: string, path: string): RouteMatch | null {
-    const exact = this.#exact.get(path)?.methods.get(method);
-    if (exact !== undefined) return { route: exact, rawParams: {} };
+  /** The protocol in which a request of that path is refused. */
+  protocolOf(path: string): Protocol {
+    for (const protocol of this.#protocols) {
+      if (path.startsWith(protocol.prefix) && (path[protocol.prefix.length] ?? '/') === '/') return protocol;
+    }
+    return nativeProtocol;
+  }
+
+  /** Answers the exchange, by its route or with a refusal. */
+  serve(exchange: Exchange): void {
+    if (this.#serveHot(exchange)) return;
+    const { path, request, response, protocol } = exchange;
+    const isChannel =
+      protocol === nativeProtocol && !isReservedPath(path) && this.#options.channels.match(path) !== null;
+    if (isChannel) {
+      exchange.route = this.#channelRoute.path;
+      if (request.method === this.#channelRoute.method)
+        void runRoute(this.#options, this.#channelRoute, { path }, exchange);
+      else void exchange.fail(protocol.noRoute(request.method ?? '', path, [this.#channelRoute.method]));
+      return;
+    }
+    const others: Route[] = [];
+    this.#routings.set(request, { exchange, others });
+    this.#express(request as Express.Request, response as Express.Response, (error?: unknown) => {
+      if (error === undefined || error === null) refuse(exchange, others);
+      else void exchange.fail(error instanceof URIError ? urlInvalid() : error);
+    });
+  }
+
+  #serveHot(exchange: Exchange): boolean {
+    const { path } = exchange;
+    const isOfMethod = (route: Route): boolean => route.method === exchange.request.method;
+    const exact = this.#exact.get(path)?.routes;
+    const route = exact?.find(isOfMethod);
+    if (route !== undefined) {
+      void runRoute(this.#options, route, {}, exchange);
+      return true;
+    }
+    // In our own API the word `complete` is never a task's id. Camunda's takes any word for one.
+    if (exact !== undefined && exchange.protocol === nativeProtocol) {
+      refuse(exchange, exact);
+      return true;
+    }
     for (const [prefix, suffixes] of this.#parametric) {
       if (!path.startsWith(prefix)) continue;
-      const end = path.indexOf('/', prefix.length);
-      if (end <= prefix.length) continue;
-      const hot = suffixes.get(path.slice(end));
-      const route = hot?.methods.get(method);
-      if (route === undefined || hot === undefined || hot.parameter === null) continue;
-      const rawParams: Record<string, string> = {};
-      rawParams[hot.parameter] = path.slice(prefix.length, end);
-      return { route, rawParams };
+      const slash = path.indexOf('/', prefix.length);
+      const end = slash === -1 ? path.length : slash;
+      const hot = end === prefix.length ? undefined : suffixes.get(path.slice(end));
+      const found = hot?.routes.find(isOfMethod);
+      if (hot === undefined || found === undefined) continue;
+      const params: Record<string, string> = {};
+      const raw = path.slice(prefix.length, end);
+      // Express decodes it.
+      if (raw.includes('%')) return false;
+      params[hot.parameter] = raw;
+      void runRoute(this.#options, found, params, exchange);
+      return true;
     }
-    return null;
+    return false;
   }
 
-  /** The methods that the path takes; empty when it is no route's. An exact hot path hides templates. */
-  methodsOf(path: string): readonly string[] {
-    const exact = this.#exact.get(path);
-    if (exact !== undefined) return [...exact.methods.keys()];
-    const methods = this.#templates
-      .filter((template) => template.pattern.test(path))
-      .map((template) => template.route.method);
-    return [...new Set(methods)];
-  }
-
-  #hotPath(route: Route): HotPath {
-    const names = [...route.path.matchAll(PARAMETER)];
-    const [first] = names;
-    if (names.length > 1) throw new InvariantError(`hot path ${route.path} has more than one parameter`);
-    if (first === undefined)
-      return getOrAdd(this.#exact, route.path, () => ({ methods: new Map(), parameter: null }));
-    const prefix = route.path.slice(0, first.index);
-    const suffix = route.path.slice(first.index + first[0].length);
-    const suffixes = getOrAdd(this.#parametric, prefix, () => new Map<string, HotPath>());
-    return getOrAdd(suffixes, suffix, () => ({ methods: new Map(), parameter: first[1] ?? null }));
+  #addHot(route: Route): void {
+    const [prefix = '', parameter = '', suffix = '', ...more] = route.path.split(PATH_PARAMETER);
+    if (more.length > 0) throw new InvariantError(`hot path ${route.path} has more than one parameter`);
+    const paths =
+      parameter === '' ? this.#exact : getOrAdd(this.#parametric, prefix, () => new Map<string, HotPath>());
+    getOrAdd(paths, parameter === '' ? prefix : suffix, () => ({ routes: [], parameter })).routes.push(route);
   }
 }
 
-function patternOf(path: string): RegExp {
-  const escaped = path.replace(/[.*+?^$()|[\]\\]/g, String.raw`\$&`);
-  return new RegExp(`^${escaped.replace(PARAMETER, '[^/]+')}$`);
+function literalCount({ path }: Route): number {
+  return path.split('/').filter((segment) => !segment.startsWith('{')).length;
 }
 
-/** The same path in Express's notation. */
-export function expressPath(path: string): string {
-  return path.replace(PARAMETER, ':$1');
+function refuse(exchange: Exchange, others: readonly Route[]): void {
+  const { protocol, request, path } = exchange;
+  exchange.route = protocol.noRouteLabel(others[0]?.path ?? null);
+  const allow = [...new Set(others.map(({ method }) => method))];
+  void exchange.fail(protocol.noRoute(request.method ?? '', path, allow));
 }

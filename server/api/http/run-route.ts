@@ -1,92 +1,87 @@
-/** Runs one route for one exchange: access, query, body, handler, answer. The same for hot and cold routes. */
+/** The one pipeline of every route of every API: authenticate, authorise, parse, handle, word the error. */
 import { EngineError } from '../../../base/engine-error.ts';
+import type { Authenticate, Caller } from './access.ts';
 import type { Exchange } from './exchange.ts';
-import { contentTypeRefusal, mediaTypeOf, readJsonBody } from './json-body.ts';
-import type { Route, RouteRequest } from './route.ts';
+import { parseWith, type FieldError } from './parse-request.ts';
+import type { Call, Route } from './route.ts';
 
-export interface RouteRunner {
+export interface Pipeline {
+  readonly authenticate: Authenticate;
   readonly maxPayloadBytes: number;
-  /** @throws EngineError SUTRA.ADMIN.* */
-  readonly checkAdmin: (request: Pick<RouteRequest, 'headers' | 'remoteAddress'>) => void;
 }
 
 /** Never rejects: whatever is thrown becomes the answer. */
 export async function runRoute(
-  runner: RouteRunner,
+  { authenticate, maxPayloadBytes }: Pipeline,
   route: Route,
-  params: Readonly<Record<string, string>>,
+  params: Readonly<Record<string, unknown>>,
   exchange: Exchange,
 ): Promise<void> {
   exchange.route = route.path;
   try {
-    const request = new ExchangeRequest(exchange, params, runner.maxPayloadBytes);
-    if (route.access === 'admin') runner.checkAdmin(request);
-    await exchange.answer(await route.handle(request, parseQueryString(exchange.query)));
+    const call = new ExchangeCall(exchange, authenticate(exchange.request));
+    call.caller.authorize(route.grant);
+    if (route.query !== null) call.query = parseQuery(route.query, exchange.query);
+    call.params = route.params.parse(params);
+    if (route.body !== null) call.body = route.body.parse(await route.body.read(exchange, maxPayloadBytes));
+    await exchange.answer(await route.handle(call));
   } catch (error) {
     await exchange.fail(error);
   }
 }
 
-/** @throws EngineError SUTRA.HTTP.URL_INVALID for an escape that is not UTF-8. */
-export function decodeParams(rawParams: Readonly<Record<string, string>>): Record<string, string> {
-  return Object.fromEntries(Object.entries(rawParams).map(([name, raw]) => [name, decodeComponent(raw)]));
+export function urlInvalid(): EngineError {
+  return new EngineError('SUTRA.HTTP.URL_INVALID', 'the path has a percent escape that is not UTF-8');
 }
 
-/** @throws EngineError SUTRA.HTTP.URL_INVALID for an escape that is not UTF-8. */
-export function decodeComponent(raw: string): string {
+/** @throws EngineError SUTRA.HTTP.URL_INVALID, SUTRA.HTTP.QUERY_INVALID */
+export function parseQuery(schema: NonNullable<Route['query']>, query: string): unknown {
+  return parseWith(schema, query === '' ? {} : queryValues(query), queryInvalid);
+}
+
+function queryValues(query: string): Readonly<Record<string, string | string[]>> {
   try {
-    return decodeURIComponent(raw);
+    // URLSearchParams would replace what it cannot decode.
+    decodeURIComponent(query);
   } catch {
-    throw new EngineError('SUTRA.HTTP.URL_INVALID', 'the path has a percent escape that is not UTF-8');
+    throw urlInvalid();
   }
+  const values = new Map<string, string | string[]>();
+  for (const [name, value] of new URLSearchParams(query)) {
+    const before = values.get(name);
+    if (Array.isArray(before)) before.push(value);
+    else values.set(name, before === undefined ? value : [before, value]);
+  }
+  return Object.fromEntries(values);
 }
 
-const noQuery = new URLSearchParams();
-
-/** @throws EngineError SUTRA.HTTP.URL_INVALID for an escape that is not UTF-8. */
-export function parseQueryString(query: string): URLSearchParams {
-  if (query === '') return noQuery;
-  // URLSearchParams would replace what it cannot decode.
-  if (query.includes('%')) decodeComponent(query);
-  return new URLSearchParams(query);
+function queryInvalid({ field, reason }: FieldError): EngineError {
+  return new EngineError('SUTRA.HTTP.QUERY_INVALID', `query parameter ${JSON.stringify(field)} ${reason}`, {
+    attributes: { parameter: field },
+  });
 }
 
-class ExchangeRequest implements RouteRequest {
-  readonly params: Readonly<Record<string, string>>;
+class ExchangeCall implements Call {
+  readonly caller: Caller;
+  params: unknown;
+  query: unknown;
+  body: unknown;
   readonly #exchange: Exchange;
-  readonly #maxPayloadBytes: number;
 
-  constructor(exchange: Exchange, params: Readonly<Record<string, string>>, maxPayloadBytes: number) {
+  constructor(exchange: Exchange, caller: Caller) {
     this.#exchange = exchange;
-    this.params = params;
-    this.#maxPayloadBytes = maxPayloadBytes;
+    this.caller = caller;
   }
 
-  get headers(): RouteRequest['headers'] {
+  get headers(): Call['headers'] {
     return this.#exchange.request.headers;
   }
 
-  get remoteAddress(): string | null {
-    return this.#exchange.request.socket.remoteAddress ?? null;
-  }
-
-  get disconnected(): AbortSignal {
+  get signal(): AbortSignal {
     return this.#exchange.disconnected;
   }
 
-  readJson(): Promise<unknown> {
-    return readJsonBody(this.#exchange, this.#maxPayloadBytes, 'required');
-  }
-
-  readOptionalJson(): Promise<unknown> {
-    return readJsonBody(this.#exchange, this.#maxPayloadBytes, 'optional');
-  }
-
-  async readBytes(mediaTypes: readonly string[]): Promise<{ mediaType: string; body: Buffer }> {
-    const mediaType = mediaTypeOf(this.headers['content-type']);
-    if (mediaType === null || !mediaTypes.includes(mediaType)) {
-      throw contentTypeRefusal(this.headers['content-type'], mediaTypes.join(' or '));
-    }
-    return { mediaType, body: await this.#exchange.readBody(this.#maxPayloadBytes) };
+  readBody(maxBytes: number): Promise<Buffer> {
+    return this.#exchange.readBody(maxBytes);
   }
 }

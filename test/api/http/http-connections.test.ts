@@ -3,23 +3,24 @@ import { connect } from 'node:net';
 import { describe, it } from 'node:test';
 import { createMetrics } from '../../../engine/telemetry/metrics.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
-import { signalled, startTestServer, testDeps } from '../../server/fixture.ts';
+import { fetchBody, noTasks, signalled, startTestServer, testDeps } from '../../server/fixture.ts';
 
 const FETCH = '/sutra/external-tasks/fetch-and-lock';
+const RAW_FETCH = `POST ${FETCH} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: ${JSON.stringify(fetchBody).length}\r\n\r\n${JSON.stringify(fetchBody)}`;
 
 describe('the HTTP server notices clients that hang up', () => {
   const held = signalled<AbortSignal>();
-  const fetchRequest = `POST ${FETCH} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}`;
+  const fetchRequest = RAW_FETCH;
 
   it('aborts a waiting fetch when its socket closes', async () => {
     const server = await startTestServer({
-      pull: {
-        ...testDeps().pull,
-        fetchAndLock: (_body, disconnected) => {
+      tasks: {
+        ...testDeps().tasks,
+        fetch: (_body, disconnected) => {
           held.fire(disconnected);
           return new Promise((resolve) => {
             disconnected.addEventListener('abort', () => {
-              resolve({ answer: Buffer.from('{"tasks":[]}'), undelivered: () => Promise.resolve() });
+              resolve(noTasks);
             });
           });
         },
@@ -45,14 +46,14 @@ describe('the HTTP server notices clients that hang up', () => {
     const locked = signalled();
     const givenBack = signalled();
     const server = await startTestServer({
-      pull: {
-        ...testDeps().pull,
-        fetchAndLock: async (_body, disconnected) => {
+      tasks: {
+        ...testDeps().tasks,
+        fetch: async (_body, disconnected) => {
           waiting.fire(disconnected);
           await locked.promise;
           return {
-            answer: Buffer.from('{"tasks":[{}]}'),
-            undelivered: () => {
+            tasks: [],
+            release: () => {
               givenBack.fire();
               return Promise.resolve();
             },
@@ -79,9 +80,9 @@ describe('the HTTP server notices clients that hang up', () => {
     const both = signalled();
     const givenBack = signalled();
     const server = await startTestServer({
-      pull: {
-        ...testDeps().pull,
-        fetchAndLock: (_body, disconnected) => {
+      tasks: {
+        ...testDeps().tasks,
+        fetch: (_body, disconnected) => {
           signals.push(disconnected);
           if (signals.length === 1) return new Promise(() => {});
           // The second has its tasks at once, but its answer cannot be written before the first.
@@ -89,8 +90,8 @@ describe('the HTTP server notices clients that hang up', () => {
             both.fire();
           });
           return Promise.resolve({
-            answer: Buffer.from('{"tasks":[{}]}'),
-            undelivered: () => {
+            tasks: [],
+            release: () => {
               givenBack.fire();
               return Promise.resolve();
             },
@@ -116,19 +117,19 @@ describe('the HTTP server notices clients that hang up', () => {
   it('does not give back what was delivered', async () => {
     let givenBackCount = 0;
     const server = await startTestServer({
-      pull: {
-        ...testDeps().pull,
-        fetchAndLock: () =>
+      tasks: {
+        ...testDeps().tasks,
+        fetch: () =>
           Promise.resolve({
-            answer: Buffer.from('{"tasks":[]}'),
-            undelivered: () => {
+            tasks: [],
+            release: () => {
               givenBackCount += 1;
               return Promise.resolve();
             },
           }),
       },
     });
-    await server.call('POST', FETCH, { json: {} });
+    await server.call('POST', FETCH, { json: fetchBody });
     await server.stop();
     assert.equal(givenBackCount, 0);
   });
@@ -141,16 +142,16 @@ describe('the HTTP server stops in order', () => {
     const metrics = createMetrics({ log: silentLog, isStrict: true, hasProcessMetrics: false });
     const server = await startTestServer({
       metrics,
-      pull: {
-        ...testDeps().pull,
-        fetchAndLock: async () => {
+      tasks: {
+        ...testDeps().tasks,
+        fetch: async () => {
           waiting.fire();
           await release.promise;
-          return { answer: Buffer.from('{"tasks":[]}'), undelivered: () => Promise.resolve() };
+          return noTasks;
         },
       },
     });
-    const pending = server.call('POST', FETCH, { json: {} });
+    const pending = server.call('POST', FETCH, { json: fetchBody });
     await waiting.promise;
     server.server.stopAccepting();
     let isDrained = false;
@@ -172,12 +173,12 @@ describe('the HTTP server stops in order', () => {
     const waiting = signalled();
     const release = signalled();
     const server = await startTestServer({
-      pull: {
-        ...testDeps().pull,
-        fetchAndLock: async () => {
+      tasks: {
+        ...testDeps().tasks,
+        fetch: async () => {
           waiting.fire();
           await release.promise;
-          return { answer: Buffer.from('{"tasks":[]}'), undelivered: () => Promise.resolve() };
+          return noTasks;
         },
       },
     });
@@ -185,7 +186,7 @@ describe('the HTTP server stops in order', () => {
     const chunks: Buffer[] = [];
     socket.on('data', (chunk) => chunks.push(chunk));
     const closed = new Promise((resolve) => socket.on('close', resolve));
-    const post = `POST ${FETCH} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}`;
+    const post = RAW_FETCH;
     socket.write(post);
     await waiting.promise;
     server.server.stopAccepting();

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { IncomingMessage, ServerResponse } from 'node:http';
 import { after, before, describe, it } from 'node:test';
@@ -7,15 +8,18 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
 import {
   assertProblem,
+  fetchBody,
+  noInstanceCommands,
+  noTasks,
   rawExchange,
   signalled,
   startTestServer,
   testDeps,
   type TestServer,
-  noInstanceCommands,
 } from '../../server/fixture.ts';
 
 const FETCH = '/sutra/external-tasks/fetch-and-lock';
+const RAW_FETCH = `POST ${FETCH} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: ${JSON.stringify(fetchBody).length}\r\n\r\n${JSON.stringify(fetchBody)}`;
 const INSTANCE = '018f0000-0000-7000-8000-000000000001';
 const CANCEL = `/sutra/instances/${INSTANCE}/cancel`;
 const JSON_TYPE = { 'content-type': 'application/json' } as const;
@@ -25,25 +29,17 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
   const seen: unknown[] = [];
   before(async () => {
     server = await startTestServer({
-      pull: {
-        fetchAndLock: (body) => {
-          seen.push(body);
+      tasks: {
+        ...testDeps().tasks,
+        complete: (completion) => {
+          seen.push(completion.result?.body);
           return Promise.resolve({
-            answer: Buffer.from('{"tasks":[]}'),
-            undelivered: () => Promise.resolve(),
+            taskId: completion.taskId,
+            channel: 'c',
+            instanceId: INSTANCE,
+            outcome: 'ACCEPTED',
           });
         },
-        complete: (id, body) => Promise.resolve({ taskId: id, body }),
-        fail: () => Promise.reject(new Error('boom: password=hunter2')),
-        bpmnError: () => Promise.reject(new Error('not asked')),
-        extendLock: () => Promise.reject(new Error('not asked')),
-        unlock: () => Promise.reject(new Error('not asked')),
-        progress: () => Promise.reject(new Error('not asked')),
-        topics: () => Promise.reject(new Error('not asked')),
-        completeMany: () => Promise.reject(new Error('not asked')),
-        failMany: () => Promise.reject(new Error('not asked')),
-        rearm: () => Promise.reject(new Error('not asked')),
-        discard: () => Promise.reject(new Error('not asked')),
       },
       instances: {
         ...noInstanceCommands,
@@ -99,7 +95,10 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
   ];
   for (const [type, isTaken] of types) {
     it(`${isTaken ? 'takes' : 'refuses'} the content type ${type}`, async () => {
-      const answer = await server.call('POST', FETCH, { body: '{}', headers: { 'content-type': type } });
+      const answer = await server.call('POST', FETCH, {
+        body: JSON.stringify(fetchBody),
+        headers: { 'content-type': type },
+      });
       if (isTaken) assert.equal(answer.status, 200);
       else assertProblem(answer, 415, 'SUTRA.HTTP.CONTENT_TYPE_UNSUPPORTED');
     });
@@ -134,8 +133,7 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
   });
 
   it('takes a body of exactly the cap and refuses one byte more', async () => {
-    const frame = JSON.stringify({ a: '' }).length;
-    const sized = (bytes: number): string => JSON.stringify({ a: 'x'.repeat(bytes - frame) });
+    const sized = (bytes: number): string => JSON.stringify(fetchBody).padEnd(bytes);
     const atCap = await server.call('POST', FETCH, { body: sized(10_485_760), headers: JSON_TYPE });
     assert.equal(atCap.status, 200);
     const over = await server.call('POST', FETCH, { body: sized(10_485_761), headers: JSON_TYPE });
@@ -166,17 +164,16 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
     const answer = await rawExchange(
       server.port,
       `POST ${FETCH} HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Type: application/json\r\n` +
-        'Content-Length: 2\r\nExpect: 100-continue\r\n\r\n{}',
+        `Content-Length: ${JSON.stringify(fetchBody).length}\r\nExpect: 100-continue\r\n\r\n${JSON.stringify(fetchBody)}`,
     );
     assert.match(answer, /^HTTP\/1\.1 100 Continue\r\n\r\nHTTP\/1\.1 200 /);
   });
 
   it('keeps a __proto__ key as data and touches no prototype', async () => {
-    const body = '{"__proto__":{"polluted":true},"workerId":"w"}';
-    await server.call('POST', FETCH, { body, headers: JSON_TYPE });
-    const last = seen.at(-1);
-    assert.ok(typeof last === 'object' && last !== null);
-    assert.deepEqual(Object.keys(last), ['__proto__', 'workerId']);
+    const result = '{"__proto__":{"polluted":true}}';
+    const body = `{"workerId":"w","result":${result}}`;
+    await server.call('POST', `/sutra/external-tasks/${INSTANCE}/complete`, { body, headers: JSON_TYPE });
+    assert.equal(String(seen.at(-1)), result);
     assert.equal('polluted' in {}, false);
     const cancel = await server.call('POST', CANCEL, {
       body: '{"__proto__":{"reason":"x"}}',
@@ -333,16 +330,24 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
   it('answers pipelined requests in their order', async () => {
     const request = (id: string): string =>
       `POST /sutra/external-tasks/${id}/complete HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\n` +
-      'Content-Length: 2\r\n\r\n{}';
+      'Content-Length: 16\r\n\r\n{"workerId":"w"}';
+    const [one, two] = [randomUUID(), randomUUID()];
     const last = 'GET /sutra/health/live HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n';
-    const answer = await rawExchange(server.port, request('one') + request('two') + last);
+    const answer = await rawExchange(server.port, request(one) + request(two) + last);
     const bodies = answer
       .split('\r\n\r\n')
       .filter((part) => part.startsWith('{'))
       .map((part) => part.split('HTTP/')[0]);
     assert.deepEqual(bodies, [
-      '{"taskId":"one","body":{}}',
-      '{"taskId":"two","body":{}}',
+      ...[one, two].map((taskId) =>
+        JSON.stringify({
+          taskId,
+          channel: 'c',
+          instanceId: INSTANCE,
+          status: 'COMPLETED',
+          outcome: 'ACCEPTED',
+        }),
+      ),
       '{"status":"live"}',
     ]);
   });
@@ -353,7 +358,7 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
       ['GET', '/sutra/health/live'],
       ['GET', '/openapi.json'],
     ] as const) {
-      const answer = await server.call(method, path, method === 'POST' ? { json: {} } : {});
+      const answer = await server.call(method, path, method === 'POST' ? { json: fetchBody } : {});
       assert.equal(answer.headers.get('content-type'), 'application/json');
       assert.equal(answer.headers.get('cache-control'), 'no-store');
     }
@@ -362,14 +367,16 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
   it('hides what an unexpected error says, and logs it under the id of the answer', async () => {
     const logged: { event: string; fields: unknown }[] = [];
     const loud = await startTestServer({
-      pull: {
-        ...testDeps().pull,
+      tasks: {
+        ...testDeps().tasks,
         fail: () => Promise.reject(new Error('boom: password=hunter2')),
       },
       log: { ...silentLog, error: (event, fields) => logged.push({ event, fields }) },
     });
     try {
-      const answer = await loud.call('POST', `/sutra/external-tasks/${INSTANCE}/failure`, { json: {} });
+      const answer = await loud.call('POST', `/sutra/external-tasks/${INSTANCE}/failure`, {
+        json: { workerId: 'w', errorMessage: 'x' },
+      });
       assertProblem(answer, 500, 'SUTRA.INTERNAL');
       assert.doesNotMatch(answer.text, /hunter2|boom|\.ts/);
       const attributes = answer.json['attributes'] as Record<string, unknown>;
@@ -386,13 +393,10 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
 
   it('hides it among the verdicts on many tasks too, and asks for the longest wait of them', async () => {
     const logged: string[] = [];
-    const refused = (reason: unknown): { taskId: string; verdict: PromiseRejectedResult } => ({
-      taskId: INSTANCE,
-      verdict: { status: 'rejected', reason },
-    });
+    const refused = (reason: unknown): PromiseRejectedResult => ({ status: 'rejected', reason });
     const loud = await startTestServer({
-      pull: {
-        ...testDeps().pull,
+      tasks: {
+        ...testDeps().tasks,
         failMany: () =>
           Promise.resolve([
             refused(
@@ -405,7 +409,9 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
       log: { ...silentLog, error: (event) => logged.push(event) },
     });
     try {
-      const answer = await loud.call('POST', '/sutra/external-tasks/failure', { json: {} });
+      const answer = await loud.call('POST', '/sutra/external-tasks/failure', {
+        json: { workerId: 'w', tasks: [1, 2, 3].map(() => ({ id: randomUUID(), errorMessage: 'x' })) },
+      });
       assert.deepEqual([answer.status, answer.headers.get('retry-after')], [200, '7']);
       assert.doesNotMatch(answer.text, /hunter2|boom|\.ts/);
       const errors = (answer.json['tasks'] as { error: { status: number; code: string } }[]).map(
@@ -424,10 +430,12 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
 
   it('answers a value that JSON cannot hold as a fault of its own', async () => {
     const odd = await startTestServer({
-      pull: { ...testDeps().pull, complete: () => Promise.resolve({ count: 1n }) },
+      tasks: { ...testDeps().tasks, complete: () => Promise.resolve({ channel: 1n } as never) },
     });
     try {
-      const answer = await odd.call('POST', `/sutra/external-tasks/${INSTANCE}/complete`, { json: {} });
+      const answer = await odd.call('POST', `/sutra/external-tasks/${INSTANCE}/complete`, {
+        json: { workerId: 'w' },
+      });
       assertProblem(answer, 500, 'SUTRA.INTERNAL');
     } finally {
       await odd.stop();
@@ -473,17 +481,14 @@ describe('the HTTP server bounds what a client can hold', () => {
     const fetchAndLock = async () => {
       await delay(1_500);
       answeredAt = performance.now();
-      return { answer: Buffer.from('{"tasks":[]}'), undelivered: () => Promise.resolve() };
+      return noTasks;
     };
     const server = await startTestServer(
-      { pull: { ...testDeps().pull, fetchAndLock } },
+      { tasks: { ...testDeps().tasks, fetch: fetchAndLock } },
       { keepAliveMs: 1_100 },
     );
     try {
-      const text = await rawExchange(
-        server.port,
-        `POST ${FETCH} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}`,
-      );
+      const text = await rawExchange(server.port, RAW_FETCH);
       assert.match(text, /^HTTP\/1\.1 200 [^]*\r\nkeep-alive: timeout=1\r\n/);
       assert.ok(performance.now() - answeredAt >= 1_000);
     } finally {
@@ -491,14 +496,14 @@ describe('the HTTP server bounds what a client can hold', () => {
     }
   });
 
-  it('X1: leaves the request and the response of a route that is not hot as Node made them', async () => {
+  it('gives Express the real request of a route that is not hot, and keeps the prototypes that Node gave', async () => {
     const seen: unknown[] = [];
     const onFinish = (message: unknown): void => {
       const { request, response } = message as { request: object; response: object };
       seen.push(
         Object.getPrototypeOf(request) === IncomingMessage.prototype,
         Object.getPrototypeOf(response) === ServerResponse.prototype,
-        !('params' in request),
+        'params' in request,
       );
     };
     const server = await startTestServer({});
@@ -516,9 +521,9 @@ describe('the HTTP server bounds what a client can hold', () => {
     const release = signalled();
     let heldCount = 0;
     const server = await startTestServer({
-      pull: {
-        ...testDeps().pull,
-        fetchAndLock: async () => {
+      tasks: {
+        ...testDeps().tasks,
+        fetch: async () => {
           heldCount += 1;
           // The rest of the burst is in the same read: it is refused before this fires.
           if (heldCount === 64) {
@@ -527,12 +532,12 @@ describe('the HTTP server bounds what a client can hold', () => {
             });
           }
           await release.promise;
-          return { answer: Buffer.from('{"tasks":[]}'), undelivered: () => Promise.resolve() };
+          return noTasks;
         },
       },
     });
     try {
-      const fetchOne = `POST ${FETCH} HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{}`;
+      const fetchOne = RAW_FETCH;
       const last = 'GET /sutra/health/live HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n';
       const text = await rawExchange(server.port, fetchOne.repeat(65) + last);
       assert.equal(text.match(/HTTP\/1\.1 200 /g)?.length, 64);

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
+import type { IncomingMessage } from 'node:http';
 import { describe, it } from 'node:test';
 import { strToU8, zipSync } from 'fflate';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
-import { adminAccess } from '../../../server/api/http/access.ts';
-import { packageFromJson, packageFromZip } from '../../../server/api/rest/package-upload.ts';
+import { authenticator } from '../../../server/api/http/access.ts';
+import { packageBody, packageOf } from '../../../server/api/rest/package-upload.ts';
 import {
   adminHeaders,
   assertProblem,
@@ -87,10 +88,11 @@ describe('the admin routes', () => {
   });
 
   it('refuse an open surface to another machine', () => {
-    const check = adminAccess({ apiKey: null, isOpen: true });
+    const authenticate = authenticator({ apiKey: null, isOpen: true });
     assert.throws(
       () => {
-        check({ headers: { host: 'localhost' }, remoteAddress: '10.0.0.1' });
+        const request = { headers: { host: 'localhost' }, socket: { remoteAddress: '10.0.0.1' } };
+        authenticate(request as IncomingMessage).authorize('admin');
       },
       { code: 'SUTRA.ADMIN.ORIGIN_REFUSED' },
     );
@@ -189,19 +191,19 @@ describe('the admin routes', () => {
     await server.stop();
   });
 
-  it('pass re-arming and discarding on to the pull surface', async () => {
+  it('pass re-arming and discarding on to the task service', async () => {
     const seen: unknown[] = [];
-    const task = { taskId: INSTANCE, channel: 'score-request', instanceId: INSTANCE };
+    const task = { channel: 'score-request', instanceId: INSTANCE };
     const server = await startTestServer({
-      pull: {
-        ...testDeps().pull,
+      tasks: {
+        ...testDeps().tasks,
         rearm: (id, body) => {
           seen.push([id, body]);
-          return Promise.resolve({ ...task, retries: 3, status: 'PENDING' });
+          return Promise.resolve({ ...task, retries: 3 });
         },
         discard: (id) => {
           seen.push([id]);
-          return Promise.resolve({ ...task, status: 'DISCARDED' });
+          return Promise.resolve(task);
         },
       },
     });
@@ -209,7 +211,7 @@ describe('the admin routes', () => {
     await server.call('POST', `${path}/retries`, { json: { retries: 3 }, headers: adminHeaders });
     await server.call('POST', `${path}/retries`, { headers: adminHeaders });
     await server.call('DELETE', path, { headers: adminHeaders });
-    assert.deepEqual(seen, [[INSTANCE, { retries: 3 }], [INSTANCE, undefined], [INSTANCE]]);
+    assert.deepEqual(seen, [[INSTANCE, 3], [INSTANCE, null], [INSTANCE]]);
     await server.stop();
   });
 });
@@ -232,7 +234,7 @@ describe('an uploaded package', () => {
   ];
   for (const [title, body, code] of refusesJson) {
     it(`is refused with ${title}`, () => {
-      assert.throws(() => packageFromJson(body), { code });
+      assert.throws(() => packageBody.parse(body), { code });
     });
   }
 
@@ -241,13 +243,13 @@ describe('an uploaded package', () => {
       'acme--shop--1.0.0/channels.yaml': strToU8('a'),
       'acme--shop--1.0.0/bpmn/o.bpmn': strToU8('b'),
     });
-    const wrapped = packageFromZip(zip, null);
+    const wrapped = packageOf(Buffer.from(zip), null);
     assert.deepEqual(
       wrapped.files.map((file) => file.path),
       ['bpmn/o.bpmn', 'channels.yaml'],
     );
     assert.equal(wrapped.folderName, 'acme--shop--1.0.0');
-    assert.equal(packageFromZip(zip, 'other--shop--1.0.0').folderName, 'other--shop--1.0.0');
+    assert.equal(packageOf(Buffer.from(zip), 'other--shop--1.0.0').folderName, 'other--shop--1.0.0');
   });
 
   const refusesZip: readonly [title: string, bytes: Uint8Array<ArrayBuffer>, code: string][] = [

@@ -390,6 +390,19 @@ describe('readiness', () => {
     await server.stop();
   });
 
+  it('is refused while a transport is down, and says which and why', async () => {
+    const server = await startTestServer({
+      transports: [{ name: 'pull', health: () => ({ isUp: false, detail: 'stopped' }) }],
+    });
+    const answer = await server.call('GET', '/sutra/health/ready');
+    assertProblem(answer, 503, 'SUTRA.HEALTH.NOT_READY');
+    assert.deepEqual(
+      [answer.json['detail'], answer.json['attributes']],
+      ['the pull transport is down: stopped', { reason: 'transport' }],
+    );
+    await server.stop();
+  });
+
   it('is refused when the database cannot be asked, and comes back with it', async () => {
     let isAway = true;
     const away = new EngineError('SUTRA.PERSISTENCE_UNAVAILABLE', 'away');

@@ -72,14 +72,13 @@ async function withServer(
   admit: () => void = () => {},
 ): Promise<void> {
   const { transport, intake } = createHttpTransport({
-    inbound: port,
-    admit,
     maxHoldMs: 1_000,
     maxPayloadBytes: 1_000,
     log: silentLog,
     meter: silentMeter,
     resolveSecret: (reference) => secrets[reference] ?? null,
   });
+  transport.source?.open({ deliver: (delivery) => port.deliver(delivery), admit });
   transport.bind(endpoints);
   const server = await startTestServer({ httpChannel: intake });
   try {
@@ -329,7 +328,6 @@ describe('an HTTP channel takes messages in', () => {
 
   it('on the paths of the latest bind alone', async () => {
     const { transport, intake } = createHttpTransport({
-      inbound: inbound(ended).port,
       maxHoldMs: 1,
       maxPayloadBytes: 1,
       log: silentLog,

@@ -10,6 +10,7 @@ import type { TaskCompleted, TaskCompletion } from '../../../engine/ports/task-c
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
+import { nativeCalls } from '../../support/native-calls.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 
 const MINUTE_MS = 60_000;
@@ -24,7 +25,6 @@ const limits = {
   retryTimeoutMs: 10_000,
   maxRetryTimeoutMs: 24 * 60 * MINUTE_MS,
 };
-const never = new AbortController().signal;
 
 interface TaskView extends Record<string, unknown> {
   readonly id: string;
@@ -46,6 +46,7 @@ for (const target of testDatabases()) {
   describe(`pull operations on ${target.name}`, { timeout: 120_000 }, () => {
     let database: Database;
     let pull: PullTransport;
+    let calls: ReturnType<typeof nativeCalls>;
     const completions: TaskCompletion[] = [];
     const completeTask = (completion: TaskCompletion): Promise<TaskCompleted> => {
       completions.push(completion);
@@ -68,11 +69,11 @@ for (const target of testDatabases()) {
           completeTasks: (many) => Promise.allSettled(many.map(completeTask)),
           raiseBpmnError: () => Promise.reject(new Error('is not asked here')),
         },
-        writeJson: JSON.stringify,
         meter: silentMeter,
         log: silentLog,
         replicaId: 'here',
       });
+      calls = nativeCalls(pull.tasks);
       pull.transport.bind([
         {
           deploymentId: 'dep-1',
@@ -89,7 +90,9 @@ for (const target of testDatabases()) {
       ]);
     });
     after(async () => {
-      await pull.dispatcher.stop();
+      assert.equal(pull.transport.health().isUp, true);
+      await pull.transport.stop();
+      assert.equal(pull.transport.health().isUp, false);
       await database.close();
     });
     afterEach(async () => {
@@ -99,7 +102,7 @@ for (const target of testDatabases()) {
 
     const request = { workerId: 'w', channels: ['score'], asyncResponseTimeout: 'PT0S' };
     async function fetch(changes: Record<string, unknown> = {}): Promise<readonly TaskView[]> {
-      const { answer } = await pull.operations.fetchAndLock({ ...request, ...changes }, never);
+      const { answer } = await calls.fetchAndLock({ ...request, ...changes });
       return (JSON.parse(answer.toString('utf8')) as { tasks: TaskView[] }).tasks;
     }
 
@@ -214,10 +217,7 @@ for (const target of testDatabases()) {
       ];
       for (const [title, body, words] of table) {
         test(title, async () => {
-          await assert.rejects(
-            pull.operations.fetchAndLock(body, never),
-            refusedAs('REQUEST_INVALID', ...words),
-          );
+          await assert.rejects(calls.fetchAndLock(body), refusedAs('REQUEST_INVALID', ...words));
         });
       }
     });
@@ -240,7 +240,7 @@ for (const target of testDatabases()) {
 
     test('an answer that could not be written gives the locks back', async () => {
       await seedTasks(database);
-      const answer = await pull.operations.fetchAndLock(request, never);
+      const answer = await calls.fetchAndLock(request);
       assert.equal(answer.tasks.length, 1);
       await answer.undelivered();
       assert.equal((await fetch())[0]?.['attempts'], 2);
@@ -285,7 +285,7 @@ for (const target of testDatabases()) {
       ];
       for (const [title, fields, result] of table) {
         test(title, async () => {
-          const answer = await pull.operations.complete(id.toUpperCase(), { ...proof, ...fields });
+          const answer = await calls.complete(id.toUpperCase(), { ...proof, ...fields });
           assert.deepEqual(answer, {
             taskId: id,
             channel: 'score',
@@ -356,10 +356,7 @@ for (const target of testDatabases()) {
       ];
       for (const [title, taskId, body, words] of refused) {
         test(`is refused ${title}`, async () => {
-          await assert.rejects(
-            pull.operations.complete(taskId, body),
-            refusedAs('REQUEST_INVALID', ...words),
-          );
+          await assert.rejects(calls.complete(taskId, body), refusedAs('REQUEST_INVALID', ...words));
           assert.deepEqual(completions, []);
         });
       }
@@ -380,7 +377,7 @@ for (const target of testDatabases()) {
             ...fields,
             ...(isOwn ? { workerId } : {}),
           };
-          const judged = await pull.operations.completeMany({
+          const judged = await calls.completeMany({
             workerId,
             tasks: [{ id: before, result: 1 }, entry, { id: after }],
           });
@@ -406,7 +403,7 @@ for (const target of testDatabases()) {
     describe('a failure', () => {
       test('spends a retry and says what is left', async () => {
         const task = await lockedTask();
-        const answer = await pull.operations.fail(task.id, {
+        const answer = await calls.fail(task.id, {
           workerId: 'w',
           lockToken: task.lockToken,
           errorMessage: 'x',
@@ -422,7 +419,7 @@ for (const target of testDatabases()) {
 
       test('without a wait can be fetched at once', async () => {
         const task = await lockedTask();
-        await pull.operations.fail(task.id, {
+        await calls.fail(task.id, {
           workerId: 'w',
           errorMessage: '',
           retryTimeout: 'PT0S',
@@ -434,13 +431,13 @@ for (const target of testDatabases()) {
 
       test('of the whole budget is terminal, and a terminal task can be re-armed', async () => {
         const task = await lockedTask();
-        const answer = await pull.operations.fail(task.id, { workerId: 'w', errorMessage: 'x', retries: 0 });
+        const answer = await calls.fail(task.id, { workerId: 'w', errorMessage: 'x', retries: 0 });
         assert.equal(answer.status, 'TERMINAL');
         await assert.rejects(
-          pull.operations.fail(task.id, { workerId: 'w', errorMessage: 'x' }),
+          calls.fail(task.id, { workerId: 'w', errorMessage: 'x' }),
           refusedAs('TERMINAL'),
         );
-        const rearmed = await pull.operations.rearm(task.id, { retries: 5 });
+        const rearmed = await calls.rearm(task.id, { retries: 5 });
         assert.deepEqual(rearmed, {
           taskId: task.id,
           channel: 'score',
@@ -453,14 +450,14 @@ for (const target of testDatabases()) {
 
       test('keeps diagnostics of exactly the bound whole, and cuts longer ones with a mark', async () => {
         const exact = await lockedTask();
-        const whole = await pull.operations.fail(exact.id, {
+        const whole = await calls.fail(exact.id, {
           workerId: 'w',
           errorMessage: 'm'.repeat(4_000),
           errorDetails: 'd'.repeat(100_000),
         });
         assert.equal(whole.truncated, undefined);
         const long = await lockedTask();
-        const cut = await pull.operations.fail(long.id, {
+        const cut = await calls.fail(long.id, {
           workerId: 'w',
           errorMessage: '\u0000\ud800',
           errorDetails: 'd'.repeat(100_001),
@@ -496,7 +493,7 @@ for (const target of testDatabases()) {
         test(`is refused ${title}, and nothing is spent`, async () => {
           const task = await lockedTask();
           const body = JSON.parse(JSON.stringify({ workerId: 'w', errorMessage: 'x', ...fields })) as unknown;
-          await assert.rejects(pull.operations.fail(task.id, body), refusedAs('REQUEST_INVALID', ...words));
+          await assert.rejects(calls.fail(task.id, body), refusedAs('REQUEST_INVALID', ...words));
           const rows = await query<{ retries: number }>(database, 'SELECT retries FROM external_task');
           assert.deepEqual(rows, [{ retries: 3 }]);
         });
@@ -507,7 +504,7 @@ for (const target of testDatabases()) {
           const entry = (id: string, changes: object): unknown =>
             JSON.parse(JSON.stringify({ id, errorMessage: 'x', ...changes }));
           const tasks = ids.map((id, index) => entry(id, index === 1 ? fields : {}));
-          const judged = await pull.operations.failMany({ workerId: 'w', tasks });
+          const judged = await calls.failMany({ workerId: 'w', tasks });
           assert.deepEqual(
             judged.map(({ taskId, verdict }) => [taskId, verdict.status]),
             ids.map((id, index) => [id, index === 1 ? 'rejected' : 'fulfilled']),
@@ -528,7 +525,7 @@ for (const target of testDatabases()) {
 
       test('is taken at the ceilings of retries and retryTimeout', async () => {
         const task = await lockedTask();
-        const answer = await pull.operations.fail(task.id, {
+        const answer = await calls.fail(task.id, {
           workerId: 'w',
           errorMessage: 'x',
           retries: 1_000,
@@ -555,7 +552,7 @@ for (const target of testDatabases()) {
           const task = await lockedTask();
           await query(database, change);
           await assert.rejects(
-            pull.operations.fail(task.id, { workerId: 'w', errorMessage: 'x', ...fields }),
+            calls.fail(task.id, { workerId: 'w', errorMessage: 'x', ...fields }),
             refusedAs(code, task.id),
           );
         });
@@ -565,32 +562,26 @@ for (const target of testDatabases()) {
     describe('an operator', () => {
       test('re-arms with the default budget when none is given', async () => {
         const task = await lockedTask({ retries: 0 });
-        await pull.operations.fail(task.id, { workerId: 'w', errorMessage: 'x' });
-        assert.equal((await pull.operations.rearm(task.id, undefined)).retries, 3);
+        await calls.fail(task.id, { workerId: 'w', errorMessage: 'x' });
+        assert.equal((await calls.rearm(task.id, undefined)).retries, 3);
       });
 
       test('is refused a re-arm of a task that is not terminal, or not there, or over the ceiling', async () => {
         const task = await lockedTask();
-        await assert.rejects(pull.operations.rearm(task.id, {}), refusedAs('NOT_TERMINAL', task.id));
-        await assert.rejects(pull.operations.rearm(randomUUID(), {}), refusedAs('NOT_FOUND'));
-        await assert.rejects(
-          pull.operations.rearm(task.id, { retries: 0 }),
-          refusedAs('REQUEST_INVALID', '0'),
-        );
-        await assert.rejects(
-          pull.operations.rearm(task.id, { retries: 1_001 }),
-          refusedAs('REQUEST_INVALID', '1001'),
-        );
+        await assert.rejects(calls.rearm(task.id, {}), refusedAs('NOT_TERMINAL', task.id));
+        await assert.rejects(calls.rearm(randomUUID(), {}), refusedAs('NOT_FOUND'));
+        await assert.rejects(calls.rearm(task.id, { retries: 0 }), refusedAs('REQUEST_INVALID', '0'));
+        await assert.rejects(calls.rearm(task.id, { retries: 1_001 }), refusedAs('REQUEST_INVALID', '1001'));
       });
 
       test('discards a task once, and its worker is told that it was withdrawn', async () => {
         const task = await lockedTask();
-        assert.equal((await pull.operations.discard(task.id)).status, 'DISCARDED');
-        await assert.rejects(pull.operations.discard(task.id), refusedAs('WITHDRAWN'));
-        await assert.rejects(pull.operations.discard(randomUUID()), refusedAs('NOT_FOUND'));
-        await assert.rejects(pull.operations.discard('1'), refusedAs('REQUEST_INVALID', 'UUID'));
+        assert.equal((await calls.discard(task.id)).status, 'DISCARDED');
+        await assert.rejects(calls.discard(task.id), refusedAs('WITHDRAWN'));
+        await assert.rejects(calls.discard(randomUUID()), refusedAs('NOT_FOUND'));
+        await assert.rejects(calls.discard('1'), refusedAs('REQUEST_INVALID', 'UUID'));
         await assert.rejects(
-          pull.operations.fail(task.id, { workerId: 'w', errorMessage: 'x' }),
+          calls.fail(task.id, { workerId: 'w', errorMessage: 'x' }),
           refusedAs('WITHDRAWN'),
         );
       });

@@ -1,4 +1,4 @@
-/** A lock by the task's id, and an operator's changes: what the facades do with tasks, as operations. */
+/** A lock by the task's id, and an operator's changes: what the Camunda APIs ask of the task service. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, test } from 'node:test';
@@ -6,12 +6,13 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { pullCodes } from '../../../channels/pull/codes.ts';
 import { hashToken } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
+import { TaskService, type TaskChange } from '../../../channels/pull/task-service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { reportFailure } from '../../../engine/store/tasks/failure.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
-import { LockOperations } from '../../../server/api/rest/tasks/lock-handlers.ts';
 import { testSettings } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
+import { nativeCalls } from '../../support/native-calls.ts';
 import { clearTasks, query, seedTasks, type Seed } from './parked-tasks.ts';
 
 const { externalTask: settings } = testSettings;
@@ -43,7 +44,7 @@ for (const target of testDatabases()) {
   describe(`an operator's locks on ${target.name}`, { timeout: 120_000 }, () => {
     let database: Database;
     let dispatcher: TaskDispatcher;
-    let locks: LockOperations;
+    let locks: TaskService;
     before(async () => {
       database = await target.open();
       dispatcher = new TaskDispatcher({
@@ -57,11 +58,13 @@ for (const target of testDatabases()) {
         tickMs: 60_000,
       });
       dispatcher.bind([{ name: 'score', deploymentId: 'dep-1' }]);
-      locks = new LockOperations({
+      const notAsked = () => Promise.reject(new Error('is not asked here'));
+      const completions = { completeTask: notAsked, completeTasks: notAsked, raiseBpmnError: notAsked };
+      locks = new TaskService({
         database,
         settings,
         dispatcher,
-        writeJson: JSON.stringify,
+        completions,
         meter: silentMeter,
         log: silentLog,
       });
@@ -73,8 +76,9 @@ for (const target of testDatabases()) {
     afterEach(() => clearTasks(database));
 
     const seedOne = async (seed: Seed = {}): Promise<string> => (await seedTasks(database, seed))[0] ?? '';
-    const lock = (id: string, workerId = 'w', lockDuration = 'PT1M'): ReturnType<LockOperations['lock']> =>
-      locks.lock(id, { workerId, lockDuration });
+    const lock = (id: string, workerId = 'w') => locks.lock(id, workerId, 60_000);
+    const adjust = (id: string, given: Partial<TaskChange>) =>
+      locks.adjust(id, { retries: null, priority: null, lockDurationMs: null, ...given });
     const change = (assignment: string): Promise<unknown> =>
       query(database, `UPDATE external_task SET ${assignment}`);
     async function row(): Promise<Row> {
@@ -93,26 +97,29 @@ for (const target of testDatabases()) {
     describe('a lock by id', () => {
       test('is a new generation with a token of its own, and the proof of all later calls', async () => {
         const id = await seedOne();
-        const { lockToken, lockExpiresAt, ...rest } = await lock(id.toUpperCase());
-        assert.deepEqual(Object.keys(rest).sort(), ['channel', 'instanceId', 'taskId']);
-        assert.deepEqual([rest.taskId, rest.channel], [id, 'score']);
+        const { lockToken, lockExpiresAt, ...rest } = await lock(id);
+        assert.deepEqual(Object.keys(rest).sort(), ['channel', 'instanceId']);
+        assert.equal(rest.channel, 'score');
         const now = await row();
         assert.deepEqual([now.owner, now.generation, now.lost], ['w', 1, 0]);
         assert.deepEqual(now.hash, hashToken(lockToken));
         assert.ok(now.left_ms > 30_000 && now.left_ms <= 60_000);
-        assert.equal(lockExpiresAt, new Date(lockExpiresAt).toISOString());
-        assert.equal((await locks.unlock(id, { workerId: 'w', lockToken })).status, 'PENDING');
+        assert.ok(lockExpiresAt instanceof Date);
+        assert.equal(
+          (await nativeCalls(locks).unlock(id, { workerId: 'w', lockToken }))['status'],
+          'PENDING',
+        );
       });
 
       test('of the same worker replaces its own, whose token is worth nothing then', async () => {
         const id = await seedOne();
         const older = await lock(id);
-        await locks.progress(id, { workerId: 'w', progress: 1 });
+        await nativeCalls(locks).progress(id, { workerId: 'w', progress: 1 });
         const newer = await lock(id);
         const now = await row();
         assert.deepEqual([now.generation, now.lost, now.progress], [2, 0, null]);
         const asOf = ({ lockToken }: { lockToken: string }): Promise<unknown> =>
-          locks.extendLock(id, { workerId: 'w', lockToken, lockDuration: 'PT1M' });
+          nativeCalls(locks).extendLock(id, { workerId: 'w', lockToken, lockDuration: 'PT1M' });
         await assert.rejects(asOf(older), refusedAs('LOCK_HELD'));
         await asOf(newer);
       });
@@ -147,18 +154,6 @@ for (const target of testDatabases()) {
         });
       }
 
-      for (const [title, id, body, words] of [
-        ['without a lockDuration', randomUUID(), { workerId: 'w' }, ['lockDuration', 'required']],
-        ['over the ceiling', randomUUID(), { workerId: 'w', lockDuration: 'P1D' }, ['P1D', 'PT1H']],
-        ['without a workerId', randomUUID(), { lockDuration: 'PT1M' }, ['workerId']],
-        ['with a token', randomUUID(), { workerId: 'w', lockToken: 'x' }, ['lockToken', 'unknown']],
-        ['with an id that is none', 'x', { workerId: 'w', lockDuration: 'PT1M' }, ['UUID']],
-      ] as const) {
-        test(`is refused ${title}`, async () => {
-          await assert.rejects(locks.lock(id, body), refusedAs('REQUEST_INVALID', ...words));
-        });
-      }
-
       test('of many at once goes to one', async () => {
         const id = await seedOne();
         const names = Array.from({ length: 8 }, (_, index) => `w${index}`);
@@ -174,18 +169,18 @@ for (const target of testDatabases()) {
       test('to no retries ends the lock, makes the task terminal and raises one incident', async () => {
         const id = await seedOne();
         await lock(id);
-        const answer = await locks.adjust(id, { retries: 0 });
-        assert.deepEqual(Object.keys(answer).sort(), ['channel', 'instanceId', 'taskId']);
-        await locks.adjust(id, { retries: 0 });
+        const answer = await adjust(id, { retries: 0 });
+        assert.deepEqual(Object.keys(answer).sort(), ['channel', 'instanceId']);
+        await adjust(id, { retries: 0 });
         const now = await row();
         assert.deepEqual([now.state, now.owner, now.retries, now.failed], ['failed', null, 0, true]);
         assert.deepEqual(await incidents(), [{ open: true, message: 'an operator set its retries to 0' }]);
-        await assert.rejects(locks.unlock(id, { workerId: 'w' }), refusedAs('TERMINAL'));
+        await assert.rejects(nativeCalls(locks).unlock(id, { workerId: 'w' }), refusedAs('TERMINAL'));
       });
 
       test('of a bound task to no retries tells the instance, and raises no incident', async () => {
         const id = await seedOne({ policy: { terminalWaitId: 7, terminalPartId: null } });
-        await locks.adjust(id, { retries: 0 });
+        await adjust(id, { retries: 0 });
         assert.deepEqual(await incidents(), []);
         assert.deepEqual(await query(database, 'SELECT wait_id AS wait FROM timer'), [{ wait: 7 }]);
       });
@@ -207,7 +202,7 @@ for (const target of testDatabases()) {
         const demand = { channels: ['score'], maxTasks: 1, lockDurationMs: null, waitMs: 20_000 };
         const waiting = dispatcher.fetch({ workerId: 'w', ...demand }, new AbortController().signal);
         await new Promise((resolve) => setTimeout(resolve, 100));
-        await locks.adjust(id, { retries: 5, priority: 9 });
+        await adjust(id, { retries: 5, priority: 9 });
         const [task] = await waiting;
         assert.deepEqual([task?.id, task?.retries, task?.priority], [id, 5, 9]);
         assert.deepEqual(await incidents(), [{ open: false, message: 'no' }]);
@@ -215,49 +210,33 @@ for (const target of testDatabases()) {
 
       test('of retries and priority leaves the lock and the retry time as they are', async () => {
         const id = await seedOne({ visibleInMs: 60_000 });
-        await locks.adjust(id, { retries: 7, priority: -2_147_483_648 });
+        await adjust(id, { retries: 7, priority: -2_147_483_648 });
         const now = await row();
         assert.deepEqual([now.retries, now.priority, now.owner], [7, -2_147_483_648, null]);
         assert.ok(now.left_ms > 30_000, 'it waits on');
         await lock(id);
-        await locks.adjust(id, { retries: 1, priority: 2_147_483_647 });
+        await adjust(id, { retries: 1, priority: 2_147_483_647 });
         assert.deepEqual([(await row()).owner, (await row()).priority], ['w', 2_147_483_647]);
       });
 
       test('of the lock duration extends it, to the deadline at most', async () => {
         const id = await seedOne({ deadlineInMs: 600_000 });
         await lock(id);
-        await locks.adjust(id, { lockDuration: 'PT5M' });
+        await adjust(id, { lockDurationMs: 300_000 });
         assert.ok((await row()).left_ms > 200_000);
-        await locks.adjust(id, { lockDuration: 'PT1H' });
+        await adjust(id, { lockDurationMs: 3_600_000 });
         assert.ok((await row()).left_ms <= 600_000);
       });
 
       test('of a lock that is not there is refused, and changes nothing else', async () => {
         const id = await seedOne();
-        const both = { lockDuration: 'PT5M', retries: 9 };
-        await assert.rejects(locks.adjust(id, both), refusedAs('LOCK_LOST', id));
+        const both = { lockDurationMs: 300_000, retries: 9 };
+        await assert.rejects(adjust(id, both), refusedAs('LOCK_LOST', id));
         await change(`state = 'failed', failed_at = now()`);
-        await assert.rejects(locks.adjust(id, both), refusedAs('LOCK_LOST', id));
+        await assert.rejects(adjust(id, both), refusedAs('LOCK_LOST', id));
         assert.equal((await row()).retries, 3);
-        await assert.rejects(locks.adjust(randomUUID(), { retries: 1 }), refusedAs('NOT_FOUND'));
+        await assert.rejects(adjust(randomUUID(), { retries: 1 }), refusedAs('NOT_FOUND'));
       });
-
-      for (const [title, body, words] of [
-        ['of nothing', {}, ['none of', 'retries']],
-        ['of retries over the ceiling', { retries: 1_001 }, ['1001', 'max-retries', '1000']],
-        ['of negative retries', { retries: -1 }, ['-1', '0']],
-        ['of retries as a string', { retries: '1' }, ['retries', 'a string']],
-        ['of a priority that is no integer', { priority: 1.5 }, ['priority', '1.5']],
-        ['of a priority that no row can hold', { priority: 2_147_483_648 }, ['priority', '2147483648']],
-        ['of a lock over the ceiling', { lockDuration: 'PT2H' }, ['PT2H', 'PT1H']],
-        ['of a lock that the same change ends', { lockDuration: 'PT1M', retries: 0 }, ['lockDuration', '0']],
-        ['of something else', { workerId: 'w' }, ['workerId', 'unknown']],
-      ] as const) {
-        test(`${title} is refused`, async () => {
-          await assert.rejects(locks.adjust(randomUUID(), body), refusedAs('REQUEST_INVALID', ...words));
-        });
-      }
     });
   });
 }

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { keepDiagnostic } from '../../../channels/pull/diagnostics.ts';
 import type { LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
-import { keepDiagnostic } from '../../../server/api/rest/tasks/diagnostics.ts';
 import { encodeFetchAnswer } from '../../../server/api/rest/tasks/task-json.ts';
 
 function taskOf(contentType: string, body: Uint8Array): LockedTask {

@@ -5,14 +5,15 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import type { LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
 import type { FetchDemand } from '../../../channels/pull/dispatch/dispatcher.ts';
+import { TaskService } from '../../../channels/pull/task-service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { writeTurns } from '../../../engine/store/instances/writes.ts';
 import { parkTasks } from '../../../engine/store/tasks/tasks.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
-import { LockOperations } from '../../../server/api/rest/tasks/lock-handlers.ts';
 import { testSettings } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
 import type { TestDatabase } from '../../support/database.ts';
+import { nativeCalls } from '../../support/native-calls.ts';
 import { noWrites } from '../../support/turn-writes.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 
@@ -96,15 +97,16 @@ for (const target of testDatabases()) {
       const waiting = fetch(target.name === 'postgresql' ? 1 : 0, { workerId: 'two' });
       // Its first look has found nothing, or it looks while the task is given back; in both cases it gets the task.
       await new Promise((resolve) => setTimeout(resolve, 200));
-      const locks = new LockOperations({
+      const notAsked = () => Promise.reject(new Error('is not asked here'));
+      const tasks = new TaskService({
         database: first(),
         settings: testSettings.externalTask,
         dispatcher,
-        writeJson: JSON.stringify,
+        completions: { completeTask: notAsked, completeTasks: notAsked, raiseBpmnError: notAsked },
         meter: silentMeter,
         log: silentLog,
       });
-      const answer = await locks.unlock(id, { workerId: 'one', lockToken: mine.lockToken });
+      const answer = await nativeCalls(tasks).unlock(id, { workerId: 'one', lockToken: mine.lockToken });
       assert.equal(answer.status, 'PENDING');
       assert.deepEqual(
         (await waiting).map((task) => [task.id, task.generation]),

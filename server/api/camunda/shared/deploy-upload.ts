@@ -9,26 +9,30 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import type { Deployed } from '../../../../engine/deployments/deployer.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
+import type { Services } from '../../services.ts';
 import { packageOfFiles, type LeftOutFile, type PackageRequest } from './package-of-files.ts';
-import type { CompatPorts, DeployedPackage } from './ports.ts';
 
 export interface DeployedUpload {
-  readonly deployed: DeployedPackage;
+  readonly deployed: Deployed;
   readonly model: PackageModel;
   readonly leftOut: readonly LeftOutFile[];
 }
 
-type DeployPorts = Pick<CompatPorts, 'database' | 'deploy' | 'drain' | 'model' | 'log'>;
+type DeployServices = Pick<Services, 'database' | 'deployments' | 'log'>;
 
 /** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED, SUTRA.COMPAT.PROCESS_SHARED, SUTRA.DEPLOYMENT.* */
-export async function deployUpload(ports: DeployPorts, request: PackageRequest): Promise<DeployedUpload> {
+export async function deployUpload(
+  services: DeployServices,
+  request: PackageRequest,
+): Promise<DeployedUpload> {
   const { files, folderName, model: compiled, leftOut } = packageOfFiles(request);
-  const superseded = compiled === null ? [] : await supersededBy(ports, compiled);
-  const deployed = await ports.deploy(files, folderName);
-  for (const id of superseded) await drain(ports, id, deployed.deploymentId);
-  const model = compiled ?? (await ports.model(deployed.deploymentId));
+  const superseded = compiled === null ? [] : await supersededBy(services, compiled);
+  const deployed = await services.deployments.deploy(files, folderName);
+  for (const id of superseded) await drain(services, id, deployed.deploymentId);
+  const model = compiled ?? (await services.deployments.model(deployed.deploymentId));
   if (model === null)
     throw new Error(`the deployment ${deployed.deploymentId} was stored and cannot be read`);
   return { deployed, model, leftOut };
@@ -36,13 +40,13 @@ export async function deployUpload(ports: DeployPorts, request: PackageRequest):
 
 /** The active deployments of other modules that the upload leaves nothing to start. @throws EngineError (L1) */
 async function supersededBy(
-  ports: DeployPorts,
+  services: DeployServices,
   { identity, processes }: PackageModel,
 ): Promise<readonly string[]> {
   const superseded: string[] = [];
-  for (const { id, tenant, module, state } of await listLiveDeployments(ports.database)) {
+  for (const { id, tenant, module, state } of await listLiveDeployments(services.database)) {
     if (state !== 'active' || tenant !== identity.tenant || module === identity.module) continue;
-    const others = [...((await ports.model(id))?.processes.keys() ?? [])];
+    const others = [...((await services.deployments.model(id))?.processes.keys() ?? [])];
     const shared = others.filter((processId) => processes.has(processId));
     if (shared.length === 0) continue;
     if (shared.length < others.length) throw processShared(shared, others, module);
@@ -51,10 +55,10 @@ async function supersededBy(
   return superseded;
 }
 
-async function drain(ports: DeployPorts, deploymentId: string, supersededBy: string): Promise<void> {
+async function drain(services: DeployServices, deploymentId: string, supersededBy: string): Promise<void> {
   try {
-    await ports.drain(deploymentId);
-    ports.log.info('compat.superseded', { deploymentId, supersededBy });
+    await services.deployments.drain(deploymentId);
+    services.log.info('compat.superseded', { deploymentId, supersededBy });
   } catch (error) {
     // Another upload was faster, or it has retired meanwhile: it starts nothing either way.
     if (!(error instanceof EngineError) || error.code !== 'SUTRA.DEPLOYMENT.NOT_FOUND') throw error;

@@ -14,7 +14,7 @@ import type { Database } from '../../../../engine/store/driver/database.ts';
 import { listNumberedDeployments } from '../../../../engine/store/queries/compat-deployments.ts';
 import { listDeployments, type DeploymentRow } from '../../../../engine/store/queries/deployments.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import type { CompatPorts } from './ports.ts';
+import type { Services } from '../../services.ts';
 
 export interface LiveDefinition {
   readonly process: ProcessDefinition;
@@ -49,12 +49,12 @@ export async function allDeployments(database: Database): Promise<readonly Deplo
 
 /** Of active and draining deployments; the newest first, and in each in the order of process ids. */
 export async function liveDefinitions(
-  ports: Pick<CompatPorts, 'database' | 'model'>,
+  services: Pick<Services, 'database' | 'deployments'>,
 ): Promise<readonly LiveDefinition[]> {
   const seen = new Set<string>();
   const definitions: LiveDefinition[] = [];
-  for (const { versionNumber, ...deployment } of await listNumberedDeployments(ports.database)) {
-    const model = await ports.model(deployment.id);
+  for (const { versionNumber, ...deployment } of await listNumberedDeployments(services.database)) {
+    const model = await services.deployments.model(deployment.id);
     if (model === null) continue;
     for (const process of [...model.processes.values()].sort((one, other) => (one.id < other.id ? -1 : 1))) {
       const key = JSON.stringify([deployment.tenant, process.id]);
@@ -68,14 +68,14 @@ export async function liveDefinitions(
 
 /** The latest definitions of a process (D2), one for each tenant that has it. */
 export async function latestDefinitions(
-  ports: Pick<CompatPorts, 'database' | 'model'>,
+  services: Pick<Services, 'database' | 'deployments'>,
   processId: string,
 ): Promise<readonly StartableDefinition[]> {
   const latest = new Map<string, StartableDefinition>();
   // The oldest first: a later one takes the place of those before.
-  for (const deployment of await listLiveDeployments(ports.database)) {
+  for (const deployment of await listLiveDeployments(services.database)) {
     if (deployment.state !== 'active') continue;
-    const model = await ports.model(deployment.id);
+    const model = await services.deployments.model(deployment.id);
     const process = model?.processes.get(processId);
     if (model !== null && process !== undefined)
       latest.set(deployment.tenant, { process, model, deployment });

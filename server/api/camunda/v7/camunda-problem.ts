@@ -5,7 +5,8 @@
  *    clients choose between "gone", "lost" and "failed".
  * C2 Our own code goes along in the header `sutra-code`.
  */
-import type { SurfaceAnswer, SurfaceProblem } from '../../http/protocol.ts';
+import type { Problem } from '../../errors/problem.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { camundaTypes, parseDetails } from './engine-errors.ts';
 
 interface Wording {
@@ -37,7 +38,7 @@ const typesOfStatuses: Readonly<Record<number, string>> = {
 /** Exceptions of the engine itself have a number beside their type: 0 is that of all that have none of their own. */
 const ENGINE_EXCEPTIONS: ReadonlySet<string> = new Set(['RestException', 'ProcessEngineException']);
 
-export function camundaProblem(problem: SurfaceProblem): SurfaceAnswer {
+export function camundaProblem(problem: Problem): Answer {
   const { status, type } = taskWordings[problem.code] ?? {
     status: statusOf(problem),
     type: typeOf(problem),
@@ -49,19 +50,16 @@ export function camundaProblem(problem: SurfaceProblem): SurfaceAnswer {
     code: ENGINE_EXCEPTIONS.has(type) ? 0 : null,
     ...(details === null ? {} : { details }),
   };
-  return {
-    status,
-    content: { type: 'application/json', bytes: Buffer.from(JSON.stringify(body)) },
-    headers: { 'sutra-code': problem.code },
-  };
+  // No charset in the content type: with one the JavaScript client reads no body.
+  return jsonAnswer(status, body, { 'sutra-code': problem.code });
 }
 
 /** Camunda has one status for what is refused as it is: clients know no 409 and no 422. */
-function statusOf({ status }: SurfaceProblem): number {
+function statusOf({ status }: Problem): number {
   return status === 409 || status === 422 ? 400 : status;
 }
 
-function typeOf({ code, status }: SurfaceProblem): string {
+function typeOf({ code, status }: Problem): string {
   const own = camundaTypes[code] ?? typesOfStatuses[status];
   return own ?? (status >= 500 ? 'ProcessEngineException' : 'RestException');
 }

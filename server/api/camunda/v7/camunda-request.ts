@@ -1,24 +1,17 @@
 /**
- * Requests and answers of the facade: strict reading of what clients of Camunda 7 send, and the one content type that all
- * of them read.
+ * Strict reading of what clients of Camunda 7 send.
  *
  * Q1 `null` is as good as absent: clients in Java and Python write what they do not say as `null`.
  * Q2 What is unknown is refused by its name: a filter that is passed over answers another question.
- * Q3 The content type of an answer is exactly `application/json`: with a charset the JavaScript client reads no body.
  */
+import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
-
-export type WriteJson = (value: unknown) => string;
-
-export function jsonAnswer(writeJson: WriteJson, value: unknown, status = 200): SurfaceAnswer {
-  return { status, content: { type: 'application/json', bytes: Buffer.from(writeJson(value)) } };
-}
-
-export const noContent: SurfaceAnswer = { status: 204, content: null };
+import { isJsonObject } from '../../http/parse-request.ts';
+import type { BodyReader } from '../../http/route.ts';
+import { bodyOf } from '../shared/camunda-route.ts';
 
 export function requestInvalid(field: string, reason: string): EngineError {
   const code: CompatCode = 'SUTRA.COMPAT.REQUEST_INVALID';
@@ -31,10 +24,8 @@ export function notFound(message: string): EngineError {
 }
 
 /** Null for an empty body, and for the JSON text `null`. @throws EngineError SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
-export async function readJson(request: SurfaceRequest): Promise<unknown> {
-  const bytes = await request.readBody();
+function decodeJson(bytes: Buffer, contentType = ''): unknown {
   if (bytes.length === 0) return null;
-  const contentType = request.headers['content-type'] ?? '';
   if (!/^\s*application\/(?:json|[^;/\s]+\+json)\s*(?:;|$)/i.test(contentType)) {
     const code: CompatCode = 'SUTRA.COMPAT.MEDIA_TYPE';
     throw new EngineError(code, `the body is ${quoteText(contentType.slice(0, 100))}; send application/json`);
@@ -42,6 +33,33 @@ export async function readJson(request: SurfaceRequest): Promise<unknown> {
   const parsed = parseExactJson(bytes);
   if (!parsed.ok) throw requestInvalid('the body', `cannot be taken as JSON: ${parsed.message}`);
   return parsed.value;
+}
+
+/** Any JSON value; null when the body is empty. */
+export const anyJson = bodyOf(decodeJson, z.unknown());
+
+/** An empty body has no fields. */
+export function bodyFields(known: readonly string[]): BodyReader<CamundaFields> {
+  return bodyOf(
+    decodeJson,
+    z.unknown().transform((value) => new CamundaFields(value ?? {}, known)),
+  );
+}
+
+export function requiredFields(known: readonly string[]): BodyReader<CamundaFields> {
+  const read = (value: unknown): CamundaFields => {
+    if (value === null) throw requestInvalid('the body', 'is missing: send a JSON object');
+    return new CamundaFields(value, known);
+  };
+  return bodyOf(decodeJson, z.unknown().transform(read));
+}
+
+export function queryFields(known: readonly string[]): z.ZodType<CamundaFields> {
+  return z.custom<object>().transform((values) => {
+    const repeated = Object.entries(values).find(([, value]) => Array.isArray(value));
+    if (repeated !== undefined) throw requestInvalid(repeated[0], 'is given more than once');
+    return new CamundaFields(values, known);
+  });
 }
 
 const UNSTORABLE = 'holds a NUL character or half of a surrogate pair';
@@ -64,20 +82,11 @@ export class CamundaFields {
 
   /** `place` names the object in messages, such as `modifications.`; empty: the body. */
   constructor(value: unknown, known: readonly string[], place = '') {
-    if (!isObject(value)) throw requestInvalid(place === '' ? 'the body' : place, 'must be a JSON object');
+    if (!isJsonObject(value))
+      throw requestInvalid(place === '' ? 'the body' : place, 'must be a JSON object');
     this.#fields = new Map(Object.entries(value));
     this.#place = place;
     this.#refuseUnknown(known);
-  }
-
-  static ofQuery(query: URLSearchParams, known: readonly string[]): CamundaFields {
-    const fields: Record<string, unknown> = Object.create(null) as Record<string, unknown>;
-    for (const name of query.keys()) {
-      const values = query.getAll(name);
-      if (values.length > 1) throw requestInvalid(name, 'is given more than once');
-      fields[name] = values[0];
-    }
-    return new CamundaFields({ ...fields }, known);
   }
 
   has(name: string): boolean {
@@ -145,10 +154,4 @@ export class CamundaFields {
       );
     }
   }
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
-  const prototype: unknown = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
 }

@@ -1,17 +1,20 @@
 /** `process-definition`: what is deployed, and starting it. */
 import type { Context } from '../../../../definitions/values/value.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
+import { readInstanceStates } from '../shared/instance-reading.ts';
 import {
   latestDefinitions,
   liveDefinitions,
   type LiveDefinition,
   type StartableDefinition,
 } from '../shared/live-definitions.ts';
-import type { CompatPorts } from '../shared/ports.ts';
 import { BUSINESS_KEY, businessKeyOf, withBusinessKey } from './business-key.ts';
-import { CamundaFields, jsonAnswer, notFound, readJson } from './camunda-request.ts';
-import type { CamundaRoute, PathParams } from './camunda-route.ts';
+import type { CamundaFields } from './camunda-request.ts';
+import { bodyFields, notFound, queryFields } from './camunda-request.ts';
 import { definitionView } from './definition-view.ts';
 import { definitionIdOf, hrefOf, NO_TENANT, parseDefinitionId, type DefinitionKey } from './engine-ids.ts';
 import {
@@ -23,9 +26,10 @@ import {
   TENANT_PARAMETERS,
 } from './engine-queries.ts';
 import { instanceView } from './instance-view.ts';
+import { route } from './protocol.ts';
 import { readVariables, writeVariables } from './variables.ts';
 
-type Finder<Found> = (ports: CompatPorts, params: PathParams) => Promise<Found>;
+type Finder<Found> = (services: Services, params: PathParams) => Promise<Found>;
 
 interface Finders {
   readonly show: Finder<LiveDefinition>;
@@ -42,63 +46,59 @@ const PATHS: Readonly<Record<string, Finders>> = {
   'process-definition/key/{key}/tenant-id/{tenantId}': byKey,
 };
 
-export function definitionRoutes(ports: CompatPorts): readonly CamundaRoute[] {
-  const found = Object.entries(PATHS).flatMap(([path, finders]): CamundaRoute[] => [
-    {
-      method: 'GET',
-      path,
-      handle: async (_request, params) =>
-        jsonAnswer(ports.writeJson, definitionView(await finders.show(ports, params))),
-    },
-    {
-      method: 'GET',
-      path: `${path}/xml`,
-      handle: async (_request, params) =>
-        jsonAnswer(ports.writeJson, xmlView(await finders.show(ports, params))),
-    },
-    {
-      method: 'POST',
-      path: `${path}/start`,
-      handle: async (request, params) => start(ports, request, await finders.start(ports, params)),
-    },
+export function definitionRoutes(services: Services): readonly Route[] {
+  const grant = 'read';
+  const found = Object.entries(PATHS).flatMap(([path, finders]) => [
+    route('GET', path, { grant }, async ({ params }) =>
+      jsonAnswer(200, definitionView(await finders.show(services, params))),
+    ),
+    route('GET', `${path}/xml`, { grant }, async ({ params }) =>
+      jsonAnswer(200, xmlView(await finders.show(services, params))),
+    ),
+    route('POST', `${path}/start`, { grant: 'messages:send', body: bodyFields(START_FIELDS) }, async (call) =>
+      start(services, call, await finders.start(services, call.params)),
+    ),
   ]);
+  const listQuery = queryFields([...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]);
   return [
-    { method: 'GET', path: 'process-definition', handle: (request) => list(ports, request) },
-    { method: 'GET', path: 'process-definition/count', handle: (request) => count(ports, request) },
+    route('GET', 'process-definition', { grant, query: listQuery }, ({ query }) => list(services, query)),
+    route('GET', 'process-definition/count', { grant, query: queryFields(FILTERS) }, async ({ query }) =>
+      jsonAnswer(200, { count: (await matching(services, query)).length }),
+    ),
     ...found,
   ];
 }
 
-async function showById(ports: CompatPorts, { id = '' }: PathParams): Promise<LiveDefinition> {
+async function showById(services: Services, { id = '' }: PathParams): Promise<LiveDefinition> {
   const wanted = parseDefinitionId(id);
-  const found = (await liveDefinitions(ports)).find((definition) => isOf(definition, wanted));
+  const found = (await liveDefinitions(services)).find((definition) => isOf(definition, wanted));
   if (found !== undefined) return found;
   throw idUnknown(id);
 }
 
-async function showByKey(ports: CompatPorts, { key = '', tenantId }: PathParams): Promise<LiveDefinition> {
-  const latest = (await liveDefinitions(ports)).filter(
+async function showByKey(services: Services, { key = '', tenantId }: PathParams): Promise<LiveDefinition> {
+  const latest = (await liveDefinitions(services)).filter(
     ({ process, isLatest }) => isLatest && process.id === key,
   );
   return ofTenant(latest, key, tenantId);
 }
 
-async function startableById(ports: CompatPorts, { id = '' }: PathParams): Promise<StartableDefinition> {
+async function startableById(services: Services, { id = '' }: PathParams): Promise<StartableDefinition> {
   const wanted = parseDefinitionId(id);
-  const latest = wanted === null ? [] : await latestDefinitions(ports, wanted.processId);
+  const latest = wanted === null ? [] : await latestDefinitions(services, wanted.processId);
   const found = latest.find((definition) => isOf(definition, wanted));
   if (found !== undefined) return found;
-  const { process, deployment } = await showById(ports, { id });
+  const { process, deployment } = await showById(services, { id });
   throw notFound(
     `The deployment ${deployment.id} starts no more instances of ${process.id}: a later version is active`,
   );
 }
 
 async function startableByKey(
-  ports: CompatPorts,
+  services: Services,
   { key = '', tenantId }: PathParams,
 ): Promise<StartableDefinition> {
-  return ofTenant(await latestDefinitions(ports, key), key, tenantId);
+  return ofTenant(await latestDefinitions(services, key), key, tenantId);
 }
 
 function isOf({ process, deployment }: StartableDefinition, wanted: DefinitionKey | null): boolean {
@@ -151,7 +151,7 @@ const FILTERS = [
   ...['latestVersion', 'active', 'suspended', ...TENANT_PARAMETERS],
 ];
 
-async function matching(ports: CompatPorts, fields: CamundaFields): Promise<readonly LiveDefinition[]> {
+async function matching(services: Services, fields: CamundaFields): Promise<readonly LiveDefinition[]> {
   const ids = fields.texts('processDefinitionIdIn');
   const keys = fields.texts('keysIn');
   const tenants = tenantsOf(fields);
@@ -160,7 +160,7 @@ async function matching(ports: CompatPorts, fields: CamundaFields): Promise<read
   // Nothing is suspended here.
   if (fields.flag('suspended') === true) return [];
   const equal = (name: string, value: string): boolean => (fields.text(name) ?? value) === value;
-  return (await liveDefinitions(ports)).filter((definition) => {
+  return (await liveDefinitions(services)).filter((definition) => {
     const { id, key, name, deploymentId, versionTag } = definitionView(definition);
     return (
       equal('processDefinitionId', id) &&
@@ -177,9 +177,8 @@ async function matching(ports: CompatPorts, fields: CamundaFields): Promise<read
   });
 }
 
-async function list(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  const fields = CamundaFields.ofQuery(request.query, [...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]);
-  const definitions = sorted(fields, await matching(ports, fields), {
+async function list(services: Services, fields: CamundaFields): Promise<Answer> {
+  const definitions = sorted(fields, await matching(services, fields), {
     id: (definition) => definitionView(definition).id,
     key: ({ process }) => process.id,
     name: ({ process }) => process.name ?? '',
@@ -188,12 +187,7 @@ async function list(ports: CompatPorts, request: SurfaceRequest): Promise<Surfac
     deployTime: ({ deployment }) => deployment.deployedAt.getTime(),
     tenantId: ({ deployment }) => deployment.tenant,
   });
-  return jsonAnswer(ports.writeJson, pageOf(fields, definitions).map(definitionView));
-}
-
-async function count(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  const found = await matching(ports, CamundaFields.ofQuery(request.query, FILTERS));
-  return jsonAnswer(ports.writeJson, { count: found.length });
+  return jsonAnswer(200, pageOf(fields, definitions).map(definitionView));
 }
 
 const START_FIELDS = [
@@ -209,36 +203,39 @@ const START_FIELDS = [
 ];
 
 async function start(
-  ports: CompatPorts,
-  request: SurfaceRequest,
+  services: Services,
+  request: CamundaCall<CamundaFields>,
   definition: StartableDefinition,
-): Promise<SurfaceAnswer> {
-  const fields = new CamundaFields((await readJson(request)) ?? {}, START_FIELDS);
+): Promise<Answer> {
+  const fields = request.body;
   refuseUnsupported(fields);
   const variables = withBusinessKey(
     readVariables(fields.raw('variables') ?? {}, 'variables'),
     businessKeyOf(fields),
   );
   const { process, deployment } = definition;
-  const wish = { processId: process.id, tenant: deployment.tenant, module: deployment.module };
-  const { instanceId } = await ports.startProcess(wish, variables, idempotencyHeaderOf(request.headers));
-  const view = await startedView(ports, request, { definition, instanceId, variables, fields });
-  return jsonAnswer(ports.writeJson, view);
+  const wanted = { processId: process.id, tenant: deployment.tenant, module: deployment.module };
+  const { instanceId } = await services.starts.startProcess(
+    wanted,
+    variables,
+    idempotencyHeaderOf(request.headers),
+  );
+  const view = await startedView(services, request, { definition, instanceId, variables });
+  return jsonAnswer(200, view);
 }
 
 interface Started {
   readonly definition: StartableDefinition;
   readonly instanceId: string;
   readonly variables: Context;
-  readonly fields: CamundaFields;
 }
 
 async function startedView(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  { definition, instanceId, variables, fields }: Started,
+  services: Services,
+  request: CamundaCall<CamundaFields>,
+  { definition, instanceId, variables }: Started,
 ): Promise<Record<string, unknown>> {
-  const [reading] = await ports.instances([instanceId]);
+  const [reading] = await readInstanceStates(services, [instanceId]);
   const { process, model, deployment } = definition;
   const { tenant } = deployment;
   const definitionId = definitionIdOf({ processId: process.id, deploymentId: deployment.id }, model.identity);
@@ -254,7 +251,7 @@ async function startedView(
       isEnded: reading === undefined || reading.summary.endedAt !== null,
     }),
     links: [{ method: 'GET', href: hrefOf(request, `process-instance/${instanceId}`), rel: 'self' }],
-    ...(fields.flag('withVariablesInReturn') === true
+    ...(request.body.flag('withVariablesInReturn') === true
       ? { variables: writeVariables(reading?.variables ?? variables) }
       : {}),
   };

@@ -4,13 +4,15 @@ import {
   readDeployment,
   type DeploymentRow,
 } from '../../../../engine/store/queries/deployments.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import { formParts, type CamundaCall } from '../shared/camunda-route.ts';
 import { deployUpload, type DeployedUpload } from '../shared/deploy-upload.ts';
 import { allDeployments, liveDefinitions } from '../shared/live-definitions.ts';
-import { readMultipart, textOf, type FormPart } from '../shared/multipart.ts';
-import type { CompatPorts } from '../shared/ports.ts';
-import { CamundaFields, jsonAnswer, notFound, requestInvalid } from './camunda-request.ts';
-import type { CamundaRoute, PathParams } from './camunda-route.ts';
+import { textOf, type FormPart } from '../shared/multipart.ts';
+import type { CamundaFields } from './camunda-request.ts';
+import { notFound, queryFields, requestInvalid } from './camunda-request.ts';
 import { definitionView } from './definition-view.ts';
 import { camundaDate, hrefOf, tenantIdOf, tenantOf } from './engine-ids.ts';
 import {
@@ -21,6 +23,7 @@ import {
   tenantsOf,
   TENANT_PARAMETERS,
 } from './engine-queries.ts';
+import { route } from './protocol.ts';
 
 const FIELDS = [
   'deployment-name',
@@ -35,19 +38,21 @@ type Field = (typeof FIELDS)[number];
 /** As long as names of packages may be. A guess. */
 const MAX_FIELD_CHARACTERS = 255;
 
-export function deploymentRoutes(ports: CompatPorts): readonly CamundaRoute[] {
+export function deploymentRoutes(services: Services): readonly Route[] {
+  const grant = 'read';
+  const listQuery = queryFields([...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]);
   return [
-    { method: 'POST', path: 'deployment/create', handle: (request) => create(ports, request) },
-    { method: 'GET', path: 'deployment', handle: (request) => list(ports, request) },
-    { method: 'GET', path: 'deployment/count', handle: (request) => count(ports, request) },
-    { method: 'GET', path: 'deployment/{id}', handle: (request, params) => get(ports, request, params) },
+    route('POST', 'deployment/create', { grant: 'admin', body: formParts }, (call) => create(services, call)),
+    route('GET', 'deployment', { grant, query: listQuery }, ({ query }) => list(services, query)),
+    route('GET', 'deployment/count', { grant, query: queryFields(FILTERS) }, async ({ query }) =>
+      jsonAnswer(200, { count: (await matching(services, query)).length }),
+    ),
+    route('GET', 'deployment/{id}', { grant }, (call) => get(services, call)),
   ];
 }
 
-async function create(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  request.checkAdmin();
-  const parts = readMultipart(request.headers['content-type'], await request.readBody());
-  const fields = new UploadFields(parts);
+async function create(services: Services, request: CamundaCall<readonly FormPart[]>): Promise<Answer> {
+  const fields = new UploadFields(request.body);
   const name = fields.text('deployment-name');
   const source = fields.text('deployment-source');
   const isFiltering = fields.flag('enable-duplicate-filtering') || fields.flag('deploy-changed-only');
@@ -57,20 +62,17 @@ async function create(ports: CompatPorts, request: SurfaceRequest): Promise<Surf
       'is not supported: a deployment is active when it is stored',
     );
   }
-  const upload = await deployUpload(ports, {
+  const upload = await deployUpload(services, {
     files: fields.files,
     tenant: tenantOf(fields.text('tenant-id')),
     deploymentName: name,
   });
-  return jsonAnswer(
-    ports.writeJson,
-    await createdView(ports, request, upload, { name, source, isFiltering }),
-  );
+  return jsonAnswer(200, await createdView(services, request, upload, { name, source, isFiltering }));
 }
 
 async function createdView(
-  ports: CompatPorts,
-  request: SurfaceRequest,
+  services: Services,
+  request: CamundaCall,
   { deployed, leftOut }: DeployedUpload,
   {
     name,
@@ -78,8 +80,8 @@ async function createdView(
     isFiltering,
   }: { readonly name: string | null; readonly source: string | null; readonly isFiltering: boolean },
 ): Promise<Record<string, unknown>> {
-  const row = await requireDeployment(ports, deployed.deploymentId);
-  const definitions = (await liveDefinitions(ports)).filter(({ deployment }) => deployment.id === row.id);
+  const row = await requireDeployment(services, deployed.deploymentId);
+  const definitions = (await liveDefinitions(services)).filter(({ deployment }) => deployment.id === row.id);
   // As there: what a filter has found to be deployed already is not deployed by this request.
   const isNothingNew = isFiltering && !deployed.isNew;
   const views = definitions.map((definition) => definitionView(definition));
@@ -116,7 +118,7 @@ function deploymentView({ id, module, deployedAt, tenant }: DeploymentRow): Reco
 
 const FILTERS = ['id', 'name', ...TENANT_PARAMETERS];
 
-async function matching({ database }: CompatPorts, fields: CamundaFields): Promise<readonly DeploymentRow[]> {
+async function matching({ database }: Services, fields: CamundaFields): Promise<readonly DeploymentRow[]> {
   const [id, name, tenants] = [fields.text('id'), fields.text('name'), tenantsOf(fields)];
   return (await allDeployments(database)).filter(
     (row) =>
@@ -126,30 +128,24 @@ async function matching({ database }: CompatPorts, fields: CamundaFields): Promi
   );
 }
 
-async function list(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  const fields = CamundaFields.ofQuery(request.query, [...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]);
-  const rows = sorted(fields, await matching(ports, fields), {
+async function list(services: Services, fields: CamundaFields): Promise<Answer> {
+  const rows = sorted(fields, await matching(services, fields), {
     id: (row) => row.id,
     name: (row) => row.module,
     deploymentTime: (row) => row.deployedAt.getTime(),
     tenantId: (row) => row.tenant,
   });
-  return jsonAnswer(ports.writeJson, pageOf(fields, rows).map(deploymentView));
+  return jsonAnswer(200, pageOf(fields, rows).map(deploymentView));
 }
 
-async function count(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  const rows = await matching(ports, CamundaFields.ofQuery(request.query, FILTERS));
-  return jsonAnswer(ports.writeJson, { count: rows.length });
-}
-
-async function get(ports: CompatPorts, request: SurfaceRequest, params: PathParams): Promise<SurfaceAnswer> {
-  const { id = '' } = params;
-  const row = await requireDeployment(ports, id);
+async function get(services: Services, request: CamundaCall): Promise<Answer> {
+  const { id = '' } = request.params;
+  const row = await requireDeployment(services, id);
   const links = [{ method: 'GET', href: hrefOf(request, `deployment/${id}`), rel: 'self' }];
-  return jsonAnswer(ports.writeJson, { links, ...deploymentView(row) });
+  return jsonAnswer(200, { links, ...deploymentView(row) });
 }
 
-async function requireDeployment({ database }: CompatPorts, id: string): Promise<DeploymentRow> {
+async function requireDeployment({ database }: Services, id: string): Promise<DeploymentRow> {
   const row = isDeploymentId(id) ? await readDeployment(database, id) : null;
   if (row !== null) return row;
   throw notFound(`Deployment with id '${id.slice(0, 100)}' does not exist`);

@@ -1,5 +1,5 @@
 /** How refusals of the engine half are named in Camunda's errors. What is not here is a `RestException`. */
-import type { SurfaceProblem } from '../../http/protocol.ts';
+import type { Problem } from '../../errors/problem.ts';
 
 /** The exception of Camunda by our code. */
 export const camundaTypes: Readonly<Record<string, string>> = {
@@ -27,10 +27,7 @@ interface ResourceReport {
  * The `details` of a `ParseException`: by file, what is wrong where. Null: the problem is no refused deployment.
  * Source: the findings of `SUTRA.DEPLOYMENT.INVALID`.
  */
-export function parseDetails({
-  code,
-  attributes,
-}: SurfaceProblem): Readonly<Record<string, ResourceReport>> | null {
+export function parseDetails({ code, attributes }: Problem): Readonly<Record<string, ResourceReport>> | null {
   const { findings } = attributes;
   if (code !== 'SUTRA.DEPLOYMENT.INVALID' || !Array.isArray(findings)) return null;
   const byFile = new Map<string, unknown[]>();

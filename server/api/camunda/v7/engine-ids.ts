@@ -10,7 +10,7 @@
  * | no tenant               | the tenant `default`                                          |
  */
 import type { PackageIdentity } from '../../../../definitions/model/package-model.ts';
-import type { SurfaceRequest } from '../../http/protocol.ts';
+import type { Call } from '../../http/route.ts';
 
 /** Where the facade is. */
 export const PREFIX = '/engine-rest';
@@ -55,6 +55,6 @@ export function camundaDate(at: Date): string {
 }
 
 /** What follows the prefix, as a URL under the name by which the client has reached this server. */
-export function hrefOf({ headers }: Pick<SurfaceRequest, 'headers'>, path: string): string {
+export function hrefOf({ headers }: Pick<Call, 'headers'>, path: string): string {
   return `http://${headers.host ?? 'localhost'}${PREFIX}/${path}`;
 }

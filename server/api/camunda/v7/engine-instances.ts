@@ -1,5 +1,6 @@
 /** `process-instance`: the live ones. One that has ended is not found, as there. */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { isUuid } from '../../../../base/new-id.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import {
   anyLiveInstance,
@@ -12,75 +13,77 @@ import {
   type LiveInstanceOrder,
 } from '../../../../engine/store/queries/compat-instances.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
-import type { CompatPorts, InstanceReading } from '../shared/ports.ts';
+import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import type { PathParams } from '../shared/camunda-route.ts';
+import { readInstanceStates, type InstanceReading } from '../shared/instance-reading.ts';
 import { BUSINESS_KEY } from './business-key.ts';
-import { CamundaFields, jsonAnswer, noContent, notFound, readJson } from './camunda-request.ts';
-import type { CamundaRoute, PathParams } from './camunda-route.ts';
+import { bodyFields, CamundaFields, notFound, queryFields } from './camunda-request.ts';
 import { definitionIdOf, parseDefinitionId } from './engine-ids.ts';
 import { MAX_RESULTS, PAGE_PARAMETERS, readPage, tenantsOf, TENANT_PARAMETERS } from './engine-queries.ts';
 import { instanceView } from './instance-view.ts';
+import { route } from './protocol.ts';
 import { readConditions, type VariableCondition } from './variable-conditions.ts';
 
 /** Instances that are read whole to be compared by their variables, which are in no index. A guess: some megabytes. */
 export const MAX_COMPARED = 500;
 
-const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
-
-export function instanceRoutes(ports: CompatPorts): readonly CamundaRoute[] {
+export function instanceRoutes(services: Services): readonly Route[] {
+  const [grant, path] = ['read', 'process-instance'] as const;
   return [
-    {
-      method: 'GET',
-      path: 'process-instance',
-      handle: async (request) => list(ports, ofQuery(request, LIST, true)),
-    },
-    {
-      method: 'POST',
-      path: 'process-instance',
-      handle: async (request) => list(ports, await ofBody(request, LIST, true)),
-    },
-    {
-      method: 'GET',
-      path: 'process-instance/count',
-      handle: async (request) => count(ports, ofQuery(request, FILTERS, false)),
-    },
-    {
-      method: 'POST',
-      path: 'process-instance/count',
-      handle: async (request) => count(ports, await ofBody(request, FILTERS, false)),
-    },
-    { method: 'GET', path: 'process-instance/{id}', handle: (_request, params) => get(ports, params) },
-    {
-      method: 'DELETE',
-      path: 'process-instance/{id}',
-      handle: (request, params) => remove(ports, request, params),
-    },
+    route('GET', path, { grant, query: queryFields([...LIST, ...PAGE_PARAMETERS]) }, ({ query }) =>
+      list(services, { fields: query, page: query }),
+    ),
+    // The filter is in the body, the page in the query.
+    route(
+      'POST',
+      path,
+      { grant, query: queryFields(PAGE_PARAMETERS), body: bodyFields(LIST) },
+      ({ query, body }) => list(services, { fields: body, page: query }),
+    ),
+    route('GET', `${path}/count`, { grant, query: queryFields(FILTERS) }, ({ query }) =>
+      count(services, { fields: query, page: query }),
+    ),
+    route(
+      'POST',
+      `${path}/count`,
+      { grant, query: queryFields([]), body: bodyFields(FILTERS) },
+      ({ query, body }) => count(services, { fields: body, page: query }),
+    ),
+    route('GET', `${path}/{id}`, { grant }, ({ params }) => get(services, params)),
+    route(
+      'DELETE',
+      `${path}/{id}`,
+      { grant: 'instances:write', query: queryFields(REMOVE) },
+      ({ params, query }) => remove(services, params, query),
+    ),
   ];
 }
 
 /** The live instance. @throws EngineError SUTRA.COMPAT.NOT_FOUND */
 export async function requireLive(
-  ports: CompatPorts,
+  services: Services,
   id: string,
   what = 'Process instance',
 ): Promise<InstanceReading> {
-  const [reading] = UUID.test(id) ? await ports.instances([id.toLowerCase()]) : [];
+  const [reading] = isUuid(id) ? await readInstanceStates(services, [id.toLowerCase()]) : [];
   if (reading !== undefined && reading.summary.endedAt === null) return reading;
   throw notFound(`${what} with id ${id.slice(0, 100)} does not exist`);
 }
 
 /** Live instances as Camunda shows them, in their order. */
 export async function instanceViews(
-  ports: CompatPorts,
+  services: Services,
   instances: readonly LiveInstance[],
 ): Promise<readonly Record<string, unknown>[]> {
   const keys = await businessKeysOf(
-    ports.database,
+    services.database,
     instances.map(({ id }) => id),
   );
   const models = new Map<string, PackageModel | null>();
   for (const { deploymentId } of instances) {
-    if (!models.has(deploymentId)) models.set(deploymentId, await ports.model(deploymentId));
+    if (!models.has(deploymentId)) models.set(deploymentId, await services.deployments.model(deploymentId));
   }
   return instances.map(({ id, deploymentId, processId, tenant }) => {
     const version = models.get(deploymentId)?.identity.version ?? 'unknown';
@@ -115,17 +118,6 @@ const FILTERS = [
 ];
 const LIST = [...FILTERS, 'sorting', 'sortBy', 'sortOrder'];
 
-function ofQuery({ query }: SurfaceRequest, known: readonly string[], isPaged: boolean): Query {
-  const fields = CamundaFields.ofQuery(query, isPaged ? [...known, ...PAGE_PARAMETERS] : known);
-  return { fields, page: fields };
-}
-
-/** The page stands in the URL here, too. */
-async function ofBody(request: SurfaceRequest, known: readonly string[], isPaged: boolean): Promise<Query> {
-  const page = CamundaFields.ofQuery(request.query, isPaged ? PAGE_PARAMETERS : []);
-  return { fields: new CamundaFields((await readJson(request)) ?? {}, known), page };
-}
-
 interface Query {
   readonly fields: CamundaFields;
   readonly page: CamundaFields;
@@ -159,7 +151,7 @@ function readSearch(fields: CamundaFields): Search {
   const isImpossible = fields.flag('suspended') === true || (definition !== null && wanted === null);
   const filter: LiveInstanceFilter = {
     ...anyLiveInstance,
-    ids: ids === null ? null : ids.filter((id) => UUID.test(id)).map((id) => id.toLowerCase()),
+    ids: ids === null ? null : ids.filter((id) => isUuid(id)).map((id) => id.toLowerCase()),
     tenants: tenantsOf(fields),
     processIds: inAll(keys),
     notProcessIds: fields.texts('processDefinitionKeyNotIn'),
@@ -178,45 +170,45 @@ function inAll(lists: readonly (readonly string[] | null)[]): readonly string[] 
   }, null);
 }
 
-async function list(ports: CompatPorts, { fields, page: pageFields }: Query): Promise<SurfaceAnswer> {
+async function list(services: Services, { fields, page: pageFields }: Query): Promise<Answer> {
   const { offset, limit } = readPage(pageFields);
   const { filter, conditions } = readSearch(fields);
   const orders = readOrders(fields);
-  if (filter === null) return jsonAnswer(ports.writeJson, []);
+  if (filter === null) return jsonAnswer(200, []);
   if (conditions.length > 0) {
-    const found = await compared(ports, filter, conditions, orders);
+    const found = await compared(services, filter, conditions, orders);
     const page = found.slice(offset, limit === null ? undefined : offset + limit);
-    return jsonAnswer(ports.writeJson, await instanceViews(ports, page));
+    return jsonAnswer(200, await instanceViews(services, page));
   }
   const page = { orders, offset, limit: limit ?? MAX_RESULTS + 1 };
-  const found = await listLiveInstances(ports.database, filter, page);
+  const found = await listLiveInstances(services.database, filter, page);
   if (found.length > MAX_RESULTS) {
     throw tooWide(
       `more than ${String(MAX_RESULTS)} process instances match; ask for pages with firstResult and maxResults`,
     );
   }
-  return jsonAnswer(ports.writeJson, await instanceViews(ports, found));
+  return jsonAnswer(200, await instanceViews(services, found));
 }
 
-async function count(ports: CompatPorts, { fields }: Query): Promise<SurfaceAnswer> {
+async function count(services: Services, { fields }: Query): Promise<Answer> {
   const { filter, conditions } = readSearch(fields);
   const number =
     filter === null
       ? 0
       : conditions.length > 0
-        ? (await compared(ports, filter, conditions, [])).length
-        : await countLiveInstances(ports.database, filter);
-  return jsonAnswer(ports.writeJson, { count: number });
+        ? (await compared(services, filter, conditions, [])).length
+        : await countLiveInstances(services.database, filter);
+  return jsonAnswer(200, { count: number });
 }
 
 /** Those whose variables fit, too. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
 async function compared(
-  ports: CompatPorts,
+  services: Services,
   filter: LiveInstanceFilter,
   conditions: readonly VariableCondition[],
   orders: readonly LiveInstanceOrder[],
 ): Promise<readonly LiveInstance[]> {
-  const candidates = await listLiveInstances(ports.database, filter, {
+  const candidates = await listLiveInstances(services.database, filter, {
     orders,
     offset: 0,
     limit: MAX_COMPARED + 1,
@@ -226,7 +218,10 @@ async function compared(
       `more than ${String(MAX_COMPARED)} process instances would have to be compared by their variables; narrow the query by a definition, a tenant or a business key`,
     );
   }
-  const readings = await ports.instances(candidates.map(({ id }) => id));
+  const readings = await readInstanceStates(
+    services,
+    candidates.map(({ id }) => id),
+  );
   const fitting = new Set(
     readings
       .filter(({ variables }) => conditions.every((condition) => condition.holds(variables ?? {})))
@@ -265,23 +260,18 @@ function isOrder(text: string): text is LiveInstanceOrder['by'] {
   return Object.hasOwn(LIVE_INSTANCE_ORDERS, text);
 }
 
-async function get(ports: CompatPorts, { id = '' }: PathParams): Promise<SurfaceAnswer> {
-  const { summary } = await requireLive(ports, id);
-  const [view] = await instanceViews(ports, [summary]);
-  return jsonAnswer(ports.writeJson, view);
+async function get(services: Services, { id = '' }: PathParams): Promise<Answer> {
+  const { summary } = await requireLive(services, id);
+  const [view] = await instanceViews(services, [summary]);
+  return jsonAnswer(200, view);
 }
 
 const REMOVE = ['skipCustomListeners', 'skipIoMappings', 'skipSubprocesses', 'failIfNotExists'];
 
-async function remove(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  { id = '' }: PathParams,
-): Promise<SurfaceAnswer> {
-  const fields = CamundaFields.ofQuery(request.query, REMOVE);
+async function remove(services: Services, { id = '' }: PathParams, fields: CamundaFields): Promise<Answer> {
   try {
-    const { summary } = await requireLive(ports, id);
-    await ports.cancel(summary.id, 'deleted by a client of Camunda 7');
+    const { summary } = await requireLive(services, id);
+    await services.instances.cancel(summary.id, 'deleted by a client of Camunda 7');
   } catch (error) {
     const isGone = error instanceof EngineError && GONE.has(error.code);
     if (!isGone || fields.flag('failIfNotExists') !== false) throw error;

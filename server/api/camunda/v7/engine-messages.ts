@@ -9,15 +9,19 @@
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
 import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
+import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import type { CamundaCall } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
-import type { CompatPorts } from '../shared/ports.ts';
+import { readInstanceStates } from '../shared/instance-reading.ts';
 import { businessKeyOf, withBusinessKey } from './business-key.ts';
-import { CamundaFields, jsonAnswer, noContent, readJson, requestInvalid } from './camunda-request.ts';
-import type { CamundaRoute } from './camunda-route.ts';
+import type { CamundaFields } from './camunda-request.ts';
+import { bodyFields, requestInvalid } from './camunda-request.ts';
 import { NO_TENANT, tenantIdOf } from './engine-ids.ts';
 import { instanceViews } from './engine-instances.ts';
 import {
@@ -28,6 +32,7 @@ import {
   type FoundWait,
   type LiveModel,
 } from './engine-receivers.ts';
+import { route } from './protocol.ts';
 import { readVariables, writeVariables } from './variables.ts';
 
 const FIELDS = [
@@ -47,23 +52,29 @@ type Result = {
   readonly tenant: string;
 };
 
-export function messageRoutes(ports: CompatPorts): readonly CamundaRoute[] {
-  return [{ method: 'POST', path: 'message', handle: (request) => correlate(ports, request) }];
+export function messageRoutes(services: Services): readonly Route[] {
+  return [
+    route('POST', 'message', { grant: 'messages:send', body: bodyFields(FIELDS) }, (call) =>
+      correlate(services, call),
+    ),
+  ];
 }
 
-async function correlate(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  const fields = new CamundaFields((await readJson(request)) ?? {}, FIELDS);
-  const wanted = readCorrelation(fields, idempotencyHeaderOf(request.headers));
+async function correlate(
+  services: Services,
+  { body: fields, headers }: CamundaCall<CamundaFields>,
+): Promise<Answer> {
+  const wanted = readCorrelation(fields, idempotencyHeaderOf(headers));
   const isResultWanted = fields.flag('resultEnabled') === true;
   const areVariablesWanted = fields.flag('variablesInResultEnabled') === true;
   if (areVariablesWanted && !isResultWanted) {
     throw fields.refuse('variablesInResultEnabled', 'needs resultEnabled');
   }
-  const results = await deliverAll(ports, wanted);
+  const results = await deliverAll(services, wanted);
   if (!isResultWanted) return noContent;
   const views = [];
-  for (const result of results) views.push(await resultView(ports, result, areVariablesWanted));
-  return jsonAnswer(ports.writeJson, views);
+  for (const result of results) views.push(await resultView(services, result, areVariablesWanted));
+  return jsonAnswer(200, views);
 }
 
 function readCorrelation(fields: CamundaFields, idempotencyKey: string | null): Correlation {
@@ -92,15 +103,15 @@ function readCorrelation(fields: CamundaFields, idempotencyKey: string | null): 
   };
 }
 
-async function deliverAll(ports: CompatPorts, wanted: Correlation): Promise<readonly Result[]> {
-  const models = await modelsOf(ports, wanted);
-  const waits = await findWaits(ports, models, wanted);
+async function deliverAll(services: Services, wanted: Correlation): Promise<readonly Result[]> {
+  const models = await modelsOf(services, wanted);
+  const waits = await findWaits(services, models, wanted);
   const starts =
     wanted.processInstanceId !== null ? [] : models.filter((live) => startsOn(live, wanted.channel));
   if (wanted.isForAll) {
     const results: Result[] = [];
-    for (const wait of waits) results.push(...(await tryTo(() => deliverToWait(ports, wait, wanted))));
-    for (const live of starts) results.push(...(await tryTo(() => deliverToStart(ports, live, wanted))));
+    for (const wait of waits) results.push(...(await tryTo(() => deliverToWait(services, wait, wanted))));
+    for (const live of starts) results.push(...(await tryTo(() => deliverToStart(services, live, wanted))));
     return results;
   }
   const found = waits.length > 0 ? waits.length : starts.length;
@@ -108,36 +119,35 @@ async function deliverAll(ports: CompatPorts, wanted: Correlation): Promise<read
   const [wait] = waits;
   const [start] = starts;
   try {
-    if (wait !== undefined) return [await deliverToWait(ports, wait, wanted)];
-    return start === undefined ? [] : [await deliverToStart(ports, start, wanted)];
+    if (wait !== undefined) return [await deliverToWait(services, wait, wanted)];
+    return start === undefined ? [] : [await deliverToStart(services, start, wanted)];
   } catch (error) {
     throw isNotThere(error) ? mismatch(wanted, 0, 'executions', error) : error;
   }
 }
 
 async function deliverToWait(
-  ports: CompatPorts,
+  services: Services,
   { instanceId, tenant, module }: FoundWait,
   { channel, variables }: Correlation,
 ): Promise<Result> {
-  await ports.deliverTo(instanceId, deliveryOf(ports, { tenant, module, channel }, variables, null));
+  await services.inbound.deliverTo(instanceId, deliveryOf({ tenant, module, channel }, variables, null));
   return { kind: 'Execution', instanceId, tenant };
 }
 
 /** What the message is correlated by belongs to the instance that it starts. */
 async function deliverToStart(
-  ports: CompatPorts,
+  services: Services,
   { row: { tenant, module } }: LiveModel,
   { channel, keys, variables, businessKey, idempotencyKey }: Correlation,
 ): Promise<Result> {
   const all = withBusinessKey({ ...keys, ...variables }, businessKey);
-  const delivery = deliveryOf(ports, { tenant, module, channel }, all, idempotencyKey);
-  const { instanceId }: InboundOutcome = await ports.deliver(delivery);
+  const delivery = deliveryOf({ tenant, module, channel }, all, idempotencyKey);
+  const { instanceId }: InboundOutcome = await services.inbound.deliver(delivery);
   return { kind: 'ProcessDefinition', instanceId, tenant };
 }
 
 function deliveryOf(
-  { writeJson }: CompatPorts,
   address: Pick<InboundDelivery, 'tenant' | 'module' | 'channel'>,
   payload: Context,
   idempotencyKey: string | null,
@@ -146,7 +156,7 @@ function deliveryOf(
     ...address,
     headers: idempotencyKey === null ? {} : { 'idempotency-key': idempotencyKey },
     contentType: 'application/json',
-    body: Buffer.from(writeJson(payload)),
+    body: Buffer.from(toPlainJson(payload)),
   };
 }
 
@@ -189,14 +199,14 @@ function mismatch({ messageName }: Correlation, found: number, what: string, cau
 }
 
 async function resultView(
-  ports: CompatPorts,
+  services: Services,
   { kind, instanceId, tenant }: Result,
   areVariablesWanted: boolean,
 ): Promise<Record<string, unknown>> {
-  const [reading] = await ports.instances([instanceId]);
+  const [reading] = await readInstanceStates(services, [instanceId]);
   const isEnded = reading === undefined || reading.summary.endedAt !== null;
   const [instance = null] =
-    kind === 'Execution' || reading === undefined ? [] : await instanceViews(ports, [reading.summary]);
+    kind === 'Execution' || reading === undefined ? [] : await instanceViews(services, [reading.summary]);
   return {
     resultType: kind,
     execution:

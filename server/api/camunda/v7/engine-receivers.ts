@@ -8,7 +8,8 @@ import {
   listInvolvedInstances,
   listLiveInstances,
 } from '../../../../engine/store/queries/compat-instances.ts';
-import type { CompatPorts, InstanceReading } from '../shared/ports.ts';
+import type { Services } from '../../services.ts';
+import { readInstanceStates, type InstanceReading } from '../shared/instance-reading.ts';
 import { MAX_COMPARED, tooWide } from './engine-instances.ts';
 import { equalToAll } from './variable-conditions.ts';
 import { isNote } from './variables.ts';
@@ -40,13 +41,13 @@ export interface FoundWait {
 
 /** The live deployments that have the message's channel. */
 export async function modelsOf(
-  ports: CompatPorts,
+  services: Services,
   { tenant, channel }: Correlation,
 ): Promise<readonly LiveModel[]> {
   const models: LiveModel[] = [];
-  for (const row of await listLiveDeployments(ports.database)) {
+  for (const row of await listLiveDeployments(services.database)) {
     if (tenant !== null && row.tenant !== tenant) continue;
-    const model = await ports.model(row.id);
+    const model = await services.deployments.model(row.id);
     if (model?.channels.has(channel) === true) models.push({ row, model });
   }
   return models;
@@ -77,25 +78,25 @@ function waitsOn({ model }: LiveModel, channel: string): boolean {
 
 /** One entry for each wait that fits. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
 export async function findWaits(
-  ports: CompatPorts,
+  services: Services,
   models: readonly LiveModel[],
   { channel, processInstanceId, businessKey, tenant, keys }: Correlation,
 ): Promise<readonly FoundWait[]> {
   const waiting = models.filter((live) => waitsOn(live, channel));
   if (waiting.length === 0 || (processInstanceId !== null && !isUuid(processInstanceId))) return [];
   const ids = await candidatesOf(
-    ports,
+    services,
     waiting.map(({ row }) => row.id),
     { processInstanceId, businessKey, tenant },
   );
-  const readings = await ports.instances(ids);
+  const readings = await readInstanceStates(services, ids);
   const moduleOf = new Map(waiting.map(({ row }) => [row.id, row.module]));
   return readings.flatMap((reading) => waitsOf(reading, { channel, keys, moduleOf }));
 }
 
 /** Who may wait. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
 async function candidatesOf(
-  { database }: CompatPorts,
+  { database }: Services,
   deploymentIds: readonly string[],
   {
     processInstanceId,

@@ -7,20 +7,16 @@
  * V3 What is written is written as `POST /sutra/instances/{id}/variables` does: a turn, with a reason in the history.
  */
 import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
-import { readMultipart, textOf } from '../shared/multipart.ts';
-import type { CompatPorts, InstanceReading } from '../shared/ports.ts';
-import {
-  CamundaFields,
-  isStorable,
-  jsonAnswer,
-  noContent,
-  notFound,
-  readJson,
-  requestInvalid,
-} from './camunda-request.ts';
-import type { CamundaRoute, PathParams } from './camunda-route.ts';
+import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import { formParts, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
+import type { InstanceReading } from '../shared/instance-reading.ts';
+import { textOf, type FormPart } from '../shared/multipart.ts';
+import type { CamundaFields } from './camunda-request.ts';
+import { anyJson, bodyFields, isStorable, notFound, queryFields, requestInvalid } from './camunda-request.ts';
 import { requireLive } from './engine-instances.ts';
+import { route } from './protocol.ts';
 import { fileOf, isNote, noteOf, readVariables, writeVariableOf, writeVariables } from './variables.ts';
 
 const REASON = 'set by a client of Camunda 7';
@@ -31,53 +27,41 @@ const PLACES = [
   'execution/{id}/variables',
 ];
 
-export function variableRoutes(ports: CompatPorts): readonly CamundaRoute[] {
-  return PLACES.flatMap((path): CamundaRoute[] => [
-    { method: 'GET', path, handle: (request, params) => getAll(ports, request, params) },
-    { method: 'POST', path, handle: (request, params) => modify(ports, request, params) },
-    { method: 'GET', path: `${path}/{name}`, handle: (request, params) => getOne(ports, request, params) },
-    { method: 'PUT', path: `${path}/{name}`, handle: (request, params) => putOne(ports, request, params) },
-    { method: 'DELETE', path: `${path}/{name}`, handle: (_request, params) => deleteOne(ports, params) },
-    { method: 'GET', path: `${path}/{name}/data`, handle: (_request, params) => getData(ports, params) },
-    {
-      method: 'POST',
-      path: `${path}/{name}/data`,
-      handle: (request, params) => postData(ports, request, params),
-    },
+export function variableRoutes(services: Services): readonly Route[] {
+  const [read, grant] = ['read', 'instances:write'] as const;
+  return PLACES.flatMap((path) => [
+    route('GET', path, { grant: read, query: queryFields(['deserializeValues']) }, ({ params }) =>
+      getAll(services, params),
+    ),
+    route('POST', path, { grant, body: bodyFields(MODIFY) }, (call) => modify(services, call)),
+    route('GET', `${path}/{name}`, { grant: read, query: queryFields(['deserializeValue']) }, ({ params }) =>
+      getOne(services, params),
+    ),
+    route('PUT', `${path}/{name}`, { grant, body: anyJson }, (call) => putOne(services, call)),
+    route('DELETE', `${path}/{name}`, { grant }, ({ params }) => deleteOne(services, params)),
+    route('GET', `${path}/{name}/data`, { grant: read }, ({ params }) => getData(services, params)),
+    route('POST', `${path}/{name}/data`, { grant, body: formParts }, (call) => postData(services, call)),
   ]);
 }
 
-async function getAll(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  { id = '' }: PathParams,
-): Promise<SurfaceAnswer> {
-  CamundaFields.ofQuery(request.query, ['deserializeValues']);
-  const variables = ofProcess(await requireLive(ports, id, 'Execution'));
-  return jsonAnswer(ports.writeJson, writeVariables(variables));
+async function getAll(services: Services, { id = '' }: PathParams): Promise<Answer> {
+  const variables = ofProcess(await requireLive(services, id, 'Execution'));
+  return jsonAnswer(200, writeVariables(variables));
 }
 
-async function getOne(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  params: PathParams,
-): Promise<SurfaceAnswer> {
-  CamundaFields.ofQuery(request.query, ['deserializeValue']);
-  const { name, variables } = await requireVariable(ports, params);
-  return jsonAnswer(ports.writeJson, writeVariableOf(variables, name));
+async function getOne(services: Services, params: PathParams): Promise<Answer> {
+  const { name, variables } = await requireVariable(services, params);
+  return jsonAnswer(200, writeVariableOf(variables, name));
 }
 
-async function getData(ports: CompatPorts, params: PathParams): Promise<SurfaceAnswer> {
-  const { name, variables } = await requireVariable(ports, params);
+async function getData(services: Services, params: PathParams): Promise<Answer> {
+  const { name, variables } = await requireVariable(services, params);
   const file = fileOf(ownProperty(variables, name));
   if (file === null) throw requestInvalid(name, 'is neither a file nor bytes: its value is in its JSON');
   const { bytes, mimetype, encoding, filename } = file;
   const type = `${mimetype ?? 'application/octet-stream'}${encoding === null ? '' : `; charset=${encoding}`}`;
-  return {
-    status: 200,
-    content: { type: headerText(type) ?? 'application/octet-stream', bytes },
-    headers: filename === null ? {} : { 'content-disposition': dispositionOf(filename) },
-  };
+  const headers = filename === null ? {} : { 'content-disposition': dispositionOf(filename) };
+  return bytesAnswer(200, headerText(type) ?? 'application/octet-stream', bytes, headers);
 }
 
 /** Null: it cannot be a header's value. */
@@ -95,13 +79,11 @@ function dispositionOf(filename: string): string {
 }
 
 async function putOne(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  { id = '', name = '' }: PathParams,
-): Promise<SurfaceAnswer> {
-  const { summary } = await requireLive(ports, id, 'Execution');
-  const typed = (await readJson(request)) ?? {};
-  return write(ports, summary.id, readVariables({ [checkName(name)]: typed }, 'the body'));
+  services: Services,
+  { params: { id = '', name = '' }, body }: CamundaCall,
+): Promise<Answer> {
+  const { summary } = await requireLive(services, id, 'Execution');
+  return write(services, summary.id, readVariables({ [checkName(name)]: body ?? {} }, 'the body'));
 }
 
 /** As long as Camunda's column is. */
@@ -115,9 +97,9 @@ function checkName(name: string): string {
 }
 
 /** A deleted variable is null from then on, which is all that an expression can tell. */
-async function deleteOne(ports: CompatPorts, { id = '', name = '' }: PathParams): Promise<SurfaceAnswer> {
-  const { summary } = await requireLive(ports, id, 'Execution');
-  return write(ports, summary.id, deleted(name));
+async function deleteOne(services: Services, { id = '', name = '' }: PathParams): Promise<Answer> {
+  const { summary } = await requireLive(services, id, 'Execution');
+  return write(services, summary.id, deleted(name));
 }
 
 function deleted(name: string): Context {
@@ -128,25 +110,21 @@ function deleted(name: string): Context {
 const MODIFY = ['modifications', 'deletions', 'workerId'];
 
 async function modify(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  { id = '' }: PathParams,
-): Promise<SurfaceAnswer> {
-  const { summary } = await requireLive(ports, id, 'Execution');
-  const fields = new CamundaFields((await readJson(request)) ?? {}, MODIFY);
+  services: Services,
+  { params: { id = '' }, body: fields }: CamundaCall<CamundaFields>,
+): Promise<Answer> {
+  const { summary } = await requireLive(services, id, 'Execution');
   const gone = (fields.texts('deletions') ?? []).flatMap((name) => Object.entries(deleted(name)));
   const modified = readVariables(fields.raw('modifications') ?? {}, 'modifications');
-  return write(ports, summary.id, { ...Object.fromEntries(gone), ...modified });
+  return write(services, summary.id, { ...Object.fromEntries(gone), ...modified });
 }
 
 /** A file or bytes as a form's part `data`, with its type in the part `valueType`. */
 async function postData(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  { id = '', name = '' }: PathParams,
-): Promise<SurfaceAnswer> {
-  const { summary } = await requireLive(ports, id, 'Execution');
-  const parts = readMultipart(request.headers['content-type'], await request.readBody());
+  services: Services,
+  { params: { id = '', name = '' }, body: parts }: CamundaCall<readonly FormPart[]>,
+): Promise<Answer> {
+  const { summary } = await requireLive(services, id, 'Execution');
   const data = parts.find((part) => part.name === 'data');
   const valueType = parts.find((part) => part.name === 'valueType');
   if (data === undefined || parts.length > (valueType === undefined ? 1 : 2)) {
@@ -157,15 +135,16 @@ async function postData(
   const valueInfo = { filename: data.fileName ?? name, mimetype: mediaTypeOf(data.contentType) };
   const typed = /^file$/i.test(type) ? { type, value, valueInfo } : { type, value };
   if (!/^(?:file|bytes)$/i.test(type)) throw requestInvalid('valueType', 'must be File or Bytes');
-  return write(ports, summary.id, readVariables({ [checkName(name)]: typed }, 'data'));
+  return write(services, summary.id, readVariables({ [checkName(name)]: typed }, 'data'));
 }
 
 function mediaTypeOf(contentType: string | null): string {
   return contentType?.split(';')[0]?.trim() ?? 'application/octet-stream';
 }
 
-async function write(ports: CompatPorts, instanceId: string, variables: Context): Promise<SurfaceAnswer> {
-  if (Object.keys(variables).length > 0) await ports.setVariables(instanceId, null, variables, REASON);
+async function write(services: Services, instanceId: string, variables: Context): Promise<Answer> {
+  if (Object.keys(variables).length > 0)
+    await services.instances.setVariables(instanceId, null, variables, REASON);
   return noContent;
 }
 
@@ -177,10 +156,10 @@ interface FoundVariable {
 
 /** @throws EngineError SUTRA.COMPAT.NOT_FOUND */
 async function requireVariable(
-  ports: CompatPorts,
+  services: Services,
   { id = '', name = '' }: PathParams,
 ): Promise<FoundVariable> {
-  const reading = await requireLive(ports, id, 'Execution');
+  const reading = await requireLive(services, id, 'Execution');
   const own = ofProcess(reading);
   if (isNote(name)) throw variableNotFound(name);
   if (Object.hasOwn(own, name)) return { name, variables: own };

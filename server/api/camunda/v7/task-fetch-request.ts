@@ -5,10 +5,10 @@
  *    tasks that are not for it. What says nothing (`null`, `false`, `[]`, `{}`) is how clients leave it out, and is taken.
  * Q2 Over a ceiling is refused, in the client's own field and milliseconds; nothing is lowered.
  */
-import type { Settings } from '../../../../config/settings.ts';
+import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import { CamundaFields, requestInvalid } from './camunda-request.ts';
 import { readTopicFilter, TOPIC_FILTERS, type TopicFilter } from './task-filters.ts';
-import { requiredInteger, requiredText } from './task-request.ts';
+import { optionalInteger, requiredInteger, requiredText } from './task-request.ts';
 
 export interface TopicRequest {
   readonly topicName: string;
@@ -30,55 +30,47 @@ export interface TopicFetchRequest {
 }
 
 const MAX_TOPICS = 100;
-const FIELDS = ['workerId', 'maxTasks', 'usePriority', 'sorting', 'asyncResponseTimeout', 'topics'] as const;
+export const FETCH_FIELDS = [
+  'workerId',
+  'maxTasks',
+  'usePriority',
+  'sorting',
+  'asyncResponseTimeout',
+  'topics',
+] as const;
 
 /** Whatever is asked, the answer is the same: there are no local variables, extension properties or Java objects here. */
 const ANY_VALUE = ['localVariables', 'includeExtensionProperties', 'deserializeValues'] as const;
 const TOPIC_FIELDS = ['topicName', 'lockDuration', 'variables', ...ANY_VALUE, ...TOPIC_FILTERS] as const;
 
 /** @throws EngineError SUTRA.COMPAT.REQUEST_INVALID */
-export function readTopicFetch(body: unknown, settings: Settings['externalTask']): TopicFetchRequest {
-  const fields = new CamundaFields(body, FIELDS);
+export function readTopicFetch(fields: CamundaFields, limits: TaskLimits): TopicFetchRequest {
   checkOrder(fields);
   const topics = fields.raw('topics');
   if (!Array.isArray(topics) || topics.length === 0 || topics.length > MAX_TOPICS) {
     throw requestInvalid('topics', `must be an array of 1 to ${String(MAX_TOPICS)} topics`);
   }
-  const wishes = topics.map((topic: unknown, index) => readTopic(topic, index, settings));
+  const wanted = topics.map((topic: unknown, index) => readTopic(topic, index, limits));
   const names = new Set<string>();
-  for (const { topicName } of wishes) {
+  for (const { topicName } of wanted) {
     if (names.has(topicName)) throw requestInvalid('topics', `has ${topicName} twice`);
     names.add(topicName);
   }
   return {
     workerId: requiredText(fields, 'workerId').trim(),
-    maxTasks: requiredInteger(fields, 'maxTasks', {
-      min: 1,
-      max: settings.maxTasks,
-      maxKey: 'sutra.external-task.max-tasks',
-    }),
-    waitMs: fields.has('asyncResponseTimeout')
-      ? requiredInteger(fields, 'asyncResponseTimeout', {
-          min: 0,
-          max: settings.maxAsyncResponseTimeoutMs,
-          maxKey: 'sutra.external-task.max-async-response-timeout',
-        })
-      : 0,
-    topics: wishes,
+    maxTasks: requiredInteger(fields, 'maxTasks', limits.maxTasks),
+    waitMs: optionalInteger(fields, 'asyncResponseTimeout', limits.wait) ?? 0,
+    topics: wanted,
   };
 }
 
-function readTopic(topic: unknown, index: number, settings: Settings['externalTask']): TopicRequest {
+function readTopic(topic: unknown, index: number, limits: TaskLimits): TopicRequest {
   const fields = new CamundaFields(topic, TOPIC_FIELDS, `topics[${String(index)}].`);
   for (const name of ANY_VALUE) fields.flag(name);
   const variables = fields.texts('variables');
   return {
     topicName: requiredText(fields, 'topicName'),
-    lockDurationMs: requiredInteger(fields, 'lockDuration', {
-      min: 1,
-      max: settings.maxLockDurationMs,
-      maxKey: 'sutra.external-task.max-lock-duration',
-    }),
+    lockDurationMs: requiredInteger(fields, 'lockDuration', limits.lockDuration),
     variables: variables === null ? null : new Set(variables),
     filter: readTopicFilter(fields),
     fields,

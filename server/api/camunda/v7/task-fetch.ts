@@ -1,20 +1,23 @@
 /**
- * `POST external-task/fetchAndLock`: the fetch of the pull surface with Camunda's fields around it.
+ * `POST external-task/fetchAndLock`: the fetch of the task service with Camunda's fields around it.
  *
  * F1 A poll without `asyncResponseTimeout` is answered at once; every other ends by that time.
  * F2 A lock whose task does not reach the client is given back.
  */
-import { formatDuration } from '../../../../base/iso8601.ts';
+import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../../../../definitions/values/value.ts';
 import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
 import { readTaskErrors, type TaskErrors } from '../../../../engine/store/queries/compat-tasks.ts';
+import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
-import type { CompatPorts } from '../shared/ports.ts';
-import { jsonAnswer, readJson } from './camunda-request.ts';
-import { readTopicFetch, type TopicFetchRequest } from './task-fetch-request.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import { requiredFields } from './camunda-request.ts';
+import { route } from './protocol.ts';
+import { FETCH_FIELDS, readTopicFetch, type TopicFetchRequest } from './task-fetch-request.ts';
 import { findBarren, isMatch } from './task-filters.ts';
 import { taskView } from './task-view.ts';
 import { writeVariables } from './variables.ts';
@@ -22,55 +25,63 @@ import { writeVariables } from './variables.ts';
 /** A channel that no package can declare: names do not begin with white space. */
 const NO_CHANNEL = ' nothing';
 
-/** @throws EngineError SUTRA.COMPAT.REQUEST_INVALID, or as the fetch of the pull surface. */
-export async function fetchAndLock(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  const { pull, settings, writeJson } = ports;
-  const wish = readTopicFetch(await readJson(request), settings.externalTask);
+export function fetchRoute(services: Services): Route {
+  const options = { grant: 'tasks:work', isHot: true, body: requiredFields(FETCH_FIELDS) } as const;
+  return route('POST', 'external-task/fetchAndLock', options, ({ body, signal }) =>
+    fetchAndLock(services, readTopicFetch(body, services.tasks.limits), signal),
+  );
+}
+
+async function fetchAndLock(
+  services: Services,
+  request: TopicFetchRequest,
+  signal: AbortSignal,
+): Promise<Answer> {
+  const { workerId, maxTasks, waitMs, topics } = request;
   const barren = await findBarren(
-    ports,
-    wish.topics.flatMap(({ topicName, fields, filter }) =>
+    services,
+    topics.flatMap(({ topicName, fields, filter }) =>
       filter === null ? [] : [{ topicName, fields, filter }],
     ),
   );
-  const channels = wish.topics
-    .filter(({ topicName }) => !barren.has(topicName))
-    .map(({ topicName, lockDurationMs }) => ({
-      name: topicName,
-      lockDuration: formatDuration(lockDurationMs),
-    }));
-  const { tasks, undelivered } = await pull.fetchAndLock(
-    {
-      workerId: wish.workerId,
-      channels: channels.length === 0 ? [NO_CHANNEL] : channels,
-      maxTasks: wish.maxTasks,
-      asyncResponseTimeout: formatDuration(wish.waitMs),
-    },
-    request.disconnected,
-  );
+  const terms = new Map<string, ChannelTerms | null>();
+  for (const { topicName, lockDurationMs } of topics) {
+    if (!barren.has(topicName)) terms.set(topicName, { lockDurationMs, maxTasks: null });
+  }
+  if (terms.size === 0) terms.set(NO_CHANNEL, null);
+  const demand = {
+    workerId,
+    waitMs,
+    channels: [...terms.keys()],
+    ...simplifyTerms(terms, { maxTasks, lockDurationMs: null }),
+  };
+  const { tasks, release } = await services.tasks.fetch(demand, signal);
   try {
-    const wanted = await unlockOthers(ports, wish, tasks);
-    return { ...jsonAnswer(writeJson, await lockedViews(ports, wish, wanted)), undelivered };
+    const matching = await unlockOthers(services, request, tasks);
+    return { undelivered: release, ...jsonAnswer(200, await lockedViews(services, request, matching)) };
   } catch (error) {
-    await undelivered();
+    await release();
     throw error;
   }
 }
 
 /** Without those that match no filter: their definition became live while the poll waited. */
 async function unlockOthers(
-  { pull }: CompatPorts,
+  services: Services,
   { workerId, topics }: TopicFetchRequest,
   tasks: readonly LockedTask[],
 ): Promise<readonly LockedTask[]> {
   const filters = new Map(topics.map(({ topicName, filter }) => [topicName, filter]));
   const others = tasks.filter((task) => !isMatch(filters.get(task.channel) ?? null, task));
   if (others.length === 0) return tasks;
-  await Promise.all(others.map(({ id, lockToken }) => pull.unlock(id, { workerId, lockToken })));
+  await Promise.all(
+    others.map(({ id, lockToken }) => services.tasks.unlock({ taskId: id, workerId, lockToken })),
+  );
   return tasks.filter((task) => !others.includes(task));
 }
 
 async function lockedViews(
-  { database }: CompatPorts,
+  { database }: Services,
   { workerId, topics }: TopicFetchRequest,
   tasks: readonly LockedTask[],
 ): Promise<readonly unknown[]> {

@@ -15,8 +15,8 @@
 import { quoteText } from '../../../../base/quote-text.ts';
 import { TurnBudget } from '../../../../definitions/feel.ts';
 import type { FlowNode, ProcessDefinition, SendDefinition } from '../../../../definitions/model/model.ts';
+import type { Services } from '../../services.ts';
 import { liveDefinitions } from '../shared/live-definitions.ts';
-import type { CompatPorts } from '../shared/ports.ts';
 import type { CamundaFields } from './camunda-request.ts';
 import { NO_TENANT, definitionIdOf } from './engine-ids.ts';
 
@@ -83,12 +83,12 @@ export interface FilteredTopic {
 
 /** The topics of which nothing can come now. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID when some of it could. */
 export async function findBarren(
-  ports: CompatPorts,
+  services: Services,
   topics: readonly FilteredTopic[],
 ): Promise<ReadonlySet<string>> {
   const barren = new Set<string>();
   if (topics.length === 0) return barren;
-  const definitions = await liveDefinitions(ports);
+  const definitions = await liveDefinitions(services);
   for (const { topicName, fields, filter } of topics) {
     const origins = definitions
       .filter(({ process }) => canSendTo(process, topicName))

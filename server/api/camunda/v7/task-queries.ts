@@ -1,5 +1,6 @@
 /** External tasks as clients look for them: one, lists, counts, topics. Filters that cannot be kept exactly are refused. */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { isUuid } from '../../../../base/new-id.ts';
 import type { PullCode } from '../../../../channels/pull/codes.ts';
 import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
 import {
@@ -14,12 +15,13 @@ import {
   type CompatTaskOrder,
 } from '../../../../engine/store/queries/compat-tasks.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
-import type { CompatPorts } from '../shared/ports.ts';
-import { CamundaFields, jsonAnswer, noContent, readJson } from './camunda-request.ts';
-import type { PathParams } from './camunda-route.ts';
+import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { NO_TENANT, parseDefinitionId } from './engine-ids.ts';
 import { MAX_RESULTS, PAGE_PARAMETERS, readPage } from './engine-queries.ts';
+import { route } from './protocol.ts';
 import { taskIdOf } from './task-request.ts';
 import { taskView } from './task-view.ts';
 import { readCamundaDate } from './typed-values.ts';
@@ -52,21 +54,49 @@ const FILTERS = [
   ],
 ];
 const QUERY_ORDER = ['sortBy', 'sortOrder'];
-const UUID = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 const PRIORITIES = { min: -(2 ** 31), max: 2 ** 31 - 1 };
 
-export async function getTask(
-  ports: CompatPorts,
-  _request: SurfaceRequest,
-  params: PathParams,
-): Promise<SurfaceAnswer> {
-  const task = await readTask(ports, taskIdOf(params));
-  const [view] = await views(ports, [task]);
-  return jsonAnswer(ports.writeJson, view);
+export function taskQueryRoutes(services: Services): readonly Route[] {
+  const grant = 'read';
+  const filter = bodyFields([...FILTERS, 'sorting']);
+  const listQuery = queryFields([...FILTERS, ...QUERY_ORDER, ...PAGE_PARAMETERS]);
+  const topicQuery = queryFields(['withLockedTasks', 'withUnlockedTasks', 'withRetriesLeft']);
+  return [
+    route('GET', 'external-task/{id}/errorDetails', { grant }, ({ params }) =>
+      getErrorDetails(services, taskIdOf(params)),
+    ),
+    route('GET', 'external-task/{id}', { grant }, ({ params }) => getTask(services, taskIdOf(params))),
+    route('GET', 'external-task', { grant, query: listQuery }, ({ query }) =>
+      answerList(services, query, query, ordersOfQuery(query)),
+    ),
+    // The filter is in the body, the page in the query.
+    route(
+      'POST',
+      'external-task',
+      { grant, query: queryFields(PAGE_PARAMETERS), body: filter },
+      ({ query, body }) => answerList(services, body, query, ordersOfBody(body)),
+    ),
+    route(
+      'GET',
+      'external-task/count',
+      { grant, query: queryFields([...FILTERS, ...QUERY_ORDER]) },
+      ({ query }) => answerCount(services, query),
+    ),
+    route('POST', 'external-task/count', { grant, body: filter }, ({ body }) => answerCount(services, body)),
+    route('GET', 'external-task/topic-names', { grant, query: topicQuery }, ({ query }) =>
+      listTopicNames(services, query),
+    ),
+  ];
+}
+
+async function getTask(services: Services, id: string): Promise<Answer> {
+  const task = await readTask(services, id);
+  const [view] = await views(services, [task]);
+  return jsonAnswer(200, view);
 }
 
 /** @throws EngineError SUTRA.EXTERNAL_TASK.NOT_FOUND */
-export async function readTask({ database }: CompatPorts, id: string): Promise<CompatTask> {
+export async function readTask({ database }: Services, id: string): Promise<CompatTask> {
   const [task] = await listCompatTasks(
     database,
     { ...anyTask, ids: [id] },
@@ -77,12 +107,7 @@ export async function readTask({ database }: CompatPorts, id: string): Promise<C
   throw new EngineError(code, `External task with id ${id} does not exist`);
 }
 
-export async function getErrorDetails(
-  { database }: CompatPorts,
-  _request: SurfaceRequest,
-  params: PathParams,
-): Promise<SurfaceAnswer> {
-  const id = taskIdOf(params);
+async function getErrorDetails({ database }: Services, id: string): Promise<Answer> {
   const errors = (await readTaskErrors(database, [id])).get(id);
   if (errors === undefined) {
     const code: PullCode = 'SUTRA.EXTERNAL_TASK.NOT_FOUND';
@@ -90,66 +115,35 @@ export async function getErrorDetails(
   }
   const { lastErrorDetails } = errors;
   if (lastErrorDetails === null) return noContent;
-  return {
-    status: 200,
-    content: { type: 'text/plain; charset=utf-8', bytes: Buffer.from(lastErrorDetails) },
-  };
+  return bytesAnswer(200, 'text/plain; charset=utf-8', Buffer.from(lastErrorDetails));
 }
 
-export function listTasks(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  const fields = CamundaFields.ofQuery(request.query, [...FILTERS, ...QUERY_ORDER, ...PAGE_PARAMETERS]);
-  return answerList(ports, fields, fields, ordersOfQuery(fields));
-}
-
-/** The filter is the body, the page in the query. */
-export async function queryTasks(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  const page = CamundaFields.ofQuery(request.query, PAGE_PARAMETERS);
-  const fields = new CamundaFields((await readJson(request)) ?? {}, [...FILTERS, 'sorting']);
-  return answerList(ports, fields, page, ordersOfBody(fields));
-}
-
-export async function countTasks(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  return answerCount(ports, CamundaFields.ofQuery(request.query, [...FILTERS, ...QUERY_ORDER]));
-}
-
-export async function queryTaskCount(ports: CompatPorts, request: SurfaceRequest): Promise<SurfaceAnswer> {
-  return answerCount(ports, new CamundaFields((await readJson(request)) ?? {}, [...FILTERS, 'sorting']));
-}
-
-export async function listTopicNames(
-  { database, writeJson }: CompatPorts,
-  request: SurfaceRequest,
-): Promise<SurfaceAnswer> {
-  const fields = CamundaFields.ofQuery(request.query, [
-    'withLockedTasks',
-    'withUnlockedTasks',
-    'withRetriesLeft',
-  ]);
+async function listTopicNames({ database }: Services, fields: CamundaFields): Promise<Answer> {
   const [isLocked, isUnlocked] = [
     fields.flag('withLockedTasks') === true,
     fields.flag('withUnlockedTasks') === true,
   ];
   // A task is never both.
-  if (isLocked && isUnlocked) return jsonAnswer(writeJson, []);
+  if (isLocked && isUnlocked) return jsonAnswer(200, []);
   const topics = await listCompatTopics(database, {
     ...anyTask,
     isLocked: isLocked ? true : isUnlocked ? false : null,
     hasRetries: fields.flag('withRetriesLeft') === true ? true : null,
   });
-  return jsonAnswer(writeJson, topics);
+  return jsonAnswer(200, topics);
 }
 
 /** Over `MAX_RESULTS` without a page is refused: a list that ends where nobody said is a wrong one. */
 async function answerList(
-  ports: CompatPorts,
+  services: Services,
   fields: CamundaFields,
   pageFields: CamundaFields,
   orders: readonly CompatTaskOrder[],
-): Promise<SurfaceAnswer> {
+): Promise<Answer> {
   const { offset, limit } = readPage(pageFields);
   const filter = readFilter(fields);
-  if (filter === null || limit === 0) return jsonAnswer(ports.writeJson, []);
-  const tasks = await listCompatTasks(ports.database, filter, {
+  if (filter === null || limit === 0) return jsonAnswer(200, []);
+  const tasks = await listCompatTasks(services.database, filter, {
     orders,
     offset,
     limit: limit ?? MAX_RESULTS + 1,
@@ -159,18 +153,15 @@ async function answerList(
     const message = `there are more than ${String(MAX_RESULTS)} external tasks, as many as one answer holds; ask for pages with firstResult and maxResults`;
     throw new EngineError(code, message, { attributes: { field: 'maxResults', limit: MAX_RESULTS } });
   }
-  return jsonAnswer(ports.writeJson, await views(ports, tasks));
+  return jsonAnswer(200, await views(services, tasks));
 }
 
-async function answerCount(
-  { database, writeJson }: CompatPorts,
-  fields: CamundaFields,
-): Promise<SurfaceAnswer> {
+async function answerCount({ database }: Services, fields: CamundaFields): Promise<Answer> {
   const filter = readFilter(fields);
-  return jsonAnswer(writeJson, { count: filter === null ? 0 : await countCompatTasks(database, filter) });
+  return jsonAnswer(200, { count: filter === null ? 0 : await countCompatTasks(database, filter) });
 }
 
-async function views({ database }: CompatPorts, tasks: readonly CompatTask[]): Promise<readonly unknown[]> {
+async function views({ database }: Services, tasks: readonly CompatTask[]): Promise<readonly unknown[]> {
   const keys = await businessKeysOf(database, [...new Set(tasks.map(({ instanceId }) => instanceId))]);
   return tasks.map((task) =>
     taskView({
@@ -242,7 +233,7 @@ function common(one: readonly string[] | null, other: readonly string[]): readon
 
 /** Without what can be the id of nothing. */
 function uuids(list: readonly string[] | null): readonly string[] | null {
-  return list?.filter((id) => UUID.test(id)) ?? null;
+  return list?.filter((id) => isUuid(id)) ?? null;
 }
 
 /** The tenant that stands for none is nobody's id. */

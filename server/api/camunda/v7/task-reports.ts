@@ -1,43 +1,83 @@
 /**
- * What workers and operators say of one external task: the calls of the pull surface with Camunda's fields around them.
+ * What workers and operators say about one external task, in Camunda 7's fields.
  *
- * R1 Verdicts are those of the pull surface; task-problems.ts words them.
- * R2 A failure says what Camunda's says: without `retries` there are none left, without `retryTimeout` the task can be
- *    fetched at once. What it cannot carry here, variables, is refused when there are some.
+ * A failure means what Camunda's means: without `retries` there are none left, and without `retryTimeout` the task can be
+ * fetched at once. It cannot carry variables here, so one that has some is refused.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
-import { formatDuration } from '../../../../base/iso8601.ts';
 import type { PullCode } from '../../../../channels/pull/codes.ts';
+import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
+import type { Failure, LockProof } from '../../../../channels/pull/task-service.ts';
 import { mergeContext } from '../../../../definitions/values/value.ts';
+import type { TaskBpmnError, TaskCompletion } from '../../../../engine/ports/task-completion.ts';
 import { readTaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
-import type { CompatPorts } from '../shared/ports.ts';
-import { CamundaFields, noContent, readJson } from './camunda-request.ts';
-import type { PathParams } from './camunda-route.ts';
+import { noContent, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import { jsonResult } from '../../json-result.ts';
+import type { Services } from '../../services.ts';
+import type { CamundaCall } from '../shared/camunda-route.ts';
+import type { CamundaFields } from './camunda-request.ts';
+import { bodyFields, requiredFields } from './camunda-request.ts';
+import { route } from './protocol.ts';
 import { readTask } from './task-queries.ts';
-import { optionalInteger, readFields, requiredInteger, requiredText, taskIdOf } from './task-request.ts';
+import { optionalInteger, requiredInteger, requiredText, taskIdOf } from './task-request.ts';
 import { readVariables } from './variables.ts';
 
-type Handler = (ports: CompatPorts, request: SurfaceRequest, params: PathParams) => Promise<SurfaceAnswer>;
+export function workerRoutes(services: Services): readonly Route[] {
+  const { tasks } = services;
+  const report = (
+    name: string,
+    fields: readonly string[],
+    act: (lock: LockProof, body: CamundaFields) => Promise<unknown>,
+  ): Route => {
+    const body = requiredFields(['workerId', ...fields]);
+    return route(
+      'POST',
+      `external-task/{id}/${name}`,
+      { grant: 'tasks:work', isHot: true, body },
+      async (call) => {
+        const workerId = requiredText(call.body, 'workerId').trim();
+        await act({ taskId: taskIdOf(call.params), workerId, lockToken: null }, call.body);
+        return noContent;
+      },
+    );
+  };
+  return [
+    report('complete', ['variables', 'localVariables'], (lock, body) =>
+      tasks.complete(completionOf(lock, body)),
+    ),
+    report(
+      'failure',
+      ['errorMessage', 'errorDetails', 'retries', 'retryTimeout', 'variables', 'localVariables'],
+      (lock, body) => tasks.fail(failureOf(lock, body, tasks.limits)),
+    ),
+    report('bpmnError', ['errorCode', 'errorMessage', 'variables'], (lock, body) =>
+      tasks.raiseError(bpmnErrorOf(lock, body)),
+    ),
+    report('lock', ['lockDuration'], ({ taskId, workerId }, body) =>
+      tasks.lock(taskId, workerId, requiredInteger(body, 'lockDuration', tasks.limits.lockDuration)),
+    ),
+    report('extendLock', ['newDuration'], (lock, body) =>
+      tasks.extend(lock, requiredInteger(body, 'newDuration', tasks.limits.lockDuration)),
+    ),
+    // Clients send nothing, or the text `null`.
+    route(
+      'POST',
+      'external-task/{id}/unlock',
+      { grant: 'tasks:work', isHot: true, body: bodyFields([]) },
+      ({ params }) => unlock(services, taskIdOf(params)),
+    ),
+  ];
+}
 
-const MAX_INTEGER = 2 ** 31 - 1;
-
-/** The result is the variables, and nothing but them: an empty one is `{}`, not the request again. */
-export const complete: Handler = async (ports, request, params) => {
-  const fields = await readFields(request, ['workerId', 'variables', 'localVariables']);
-  const workerId = requiredText(fields, 'workerId');
+/** The result is the variables and nothing else: an empty one is `{}`, not the request again. */
+function completionOf(lock: LockProof, fields: CamundaFields): TaskCompletion {
   const variables = readVariables(fields.raw('variables'), 'variables');
   const local = readVariables(fields.raw('localVariables'), 'localVariables');
-  await ports.pull.complete(taskIdOf(params), { workerId, result: mergeContext(variables, local) });
-  return noContent;
-};
+  return { completionId: null, result: jsonResult(mergeContext(variables, local)), ...lock };
+}
 
-export const fail: Handler = async (ports, request, params) => {
-  const { settings, pull } = ports;
-  const fields = await readFields(request, [
-    ...['workerId', 'errorMessage', 'errorDetails', 'retries', 'retryTimeout'],
-    ...['variables', 'localVariables'],
-  ]);
+function failureOf(lock: LockProof, fields: CamundaFields, limits: TaskLimits): Failure {
   for (const name of ['variables', 'localVariables']) {
     if (Object.keys(readVariables(fields.raw(name), name)).length === 0) continue;
     throw fields.refuse(
@@ -45,141 +85,97 @@ export const fail: Handler = async (ports, request, params) => {
       'cannot be set by a failure here: complete the task with them, or put them into errorDetails',
     );
   }
-  const { maxRetries, maxRetryTimeoutMs } = settings.externalTask;
-  const retries = { min: 0, max: maxRetries, maxKey: 'sutra.external-task.max-retries' };
-  const timeout = { min: 0, max: maxRetryTimeoutMs, maxKey: 'sutra.external-task.max-retry-timeout' };
-  const errorDetails = anyText(fields, 'errorDetails');
-  await pull.fail(taskIdOf(params), {
-    workerId: requiredText(fields, 'workerId'),
-    errorMessage: anyText(fields, 'errorMessage') ?? '',
-    ...(errorDetails === null ? {} : { errorDetails }),
-    retries: optionalInteger(fields, 'retries', retries) ?? 0,
-    retryTimeout: formatDuration(optionalInteger(fields, 'retryTimeout', timeout) ?? 0),
-  });
-  return noContent;
-};
+  return {
+    message: anyText(fields, 'errorMessage') ?? '',
+    details: anyText(fields, 'errorDetails'),
+    retries: optionalInteger(fields, 'retries', limits.retries) ?? 0,
+    retryTimeoutMs: optionalInteger(fields, 'retryTimeout', limits.retryTimeout) ?? 0,
+    ...lock,
+  };
+}
 
-export const bpmnError: Handler = async (ports, request, params) => {
-  const fields = await readFields(request, ['workerId', 'errorCode', 'errorMessage', 'variables']);
-  const errorMessage = anyText(fields, 'errorMessage');
-  await ports.pull.bpmnError(taskIdOf(params), {
-    workerId: requiredText(fields, 'workerId'),
-    errorCode: requiredText(fields, 'errorCode'),
-    ...(errorMessage === null || errorMessage === '' ? {} : { errorMessage }),
-    variables: readVariables(fields.raw('variables'), 'variables'),
-  });
-  return noContent;
-};
+function bpmnErrorOf(lock: LockProof, fields: CamundaFields): TaskBpmnError {
+  return {
+    completionId: null,
+    code: requiredText(fields, 'errorCode'),
+    message: anyText(fields, 'errorMessage') || null,
+    variables: jsonResult(readVariables(fields.raw('variables'), 'variables')).body,
+    ...lock,
+  };
+}
 
-export const lock: Handler = async (ports, request, params) => {
-  const fields = await readFields(request, ['workerId', 'lockDuration']);
-  const workerId = requiredText(fields, 'workerId');
-  await ports.pull.lock(taskIdOf(params), {
-    workerId,
-    lockDuration: lockDuration(ports, fields, 'lockDuration'),
-  });
+/** Names no worker: whoever holds the task loses it. */
+async function unlock(services: Services, taskId: string): Promise<Answer> {
+  const { workerId } = await readTaskHolder(services.database, taskId);
+  // A task that nobody holds only has to exist.
+  if (workerId === null) await readTask(services, taskId);
+  else await services.tasks.unlock({ taskId, workerId, lockToken: null }).catch(ignoreLostLock);
   return noContent;
-};
+}
 
-export const extendLock: Handler = async (ports, request, params) => {
-  const fields = await readFields(request, ['workerId', 'newDuration']);
-  const workerId = requiredText(fields, 'workerId');
-  await ports.pull.extendLock(taskIdOf(params), {
-    workerId,
-    lockDuration: lockDuration(ports, fields, 'newDuration'),
-  });
-  return noContent;
-};
-
-/** Says no worker: whoever holds the task loses it. Clients send nothing, or the text `null`. */
-export const unlock: Handler = async (ports, request, params) => {
-  const body = await readJson(request);
-  if (body !== null) new CamundaFields(body, []);
-  const id = taskIdOf(params);
-  const { workerId } = await readTaskHolder(ports.database, id);
-  // One that nobody holds is as it should be.
-  if (workerId === null) await readTask(ports, id);
-  else await ports.pull.unlock(id, { workerId }).catch(ignoreLostLock);
-  return noContent;
-};
-
-/** The lock has ended since it was looked at. */
+/** The lock has ended since it was read. */
 function ignoreLostLock(error: unknown): void {
   const code: PullCode = 'SUTRA.EXTERNAL_TASK.LOCK_LOST';
   if (!(error instanceof EngineError) || error.code !== code) throw error;
 }
 
-export const setRetries: Handler = async (ports, request, params) => {
-  const fields = await readFields(request, ['retries']);
-  await adjustRetries(ports, request, [taskIdOf(params)], retriesOf(ports, fields));
-  return noContent;
-};
+const TASK_QUERIES = [
+  'processInstanceIds',
+  'externalTaskQuery',
+  'processInstanceQuery',
+  'historicProcessInstanceQuery',
+];
 
-/** One after the other: those before one that cannot be changed are changed. */
-export const setRetriesOfMany: Handler = async (ports, request) => {
-  const fields = await readFields(request, [
-    ...['retries', 'externalTaskIds', 'processInstanceIds'],
-    ...['externalTaskQuery', 'processInstanceQuery', 'historicProcessInstanceQuery'],
-  ]);
-  for (const name of [
-    'processInstanceIds',
-    'externalTaskQuery',
-    'processInstanceQuery',
-    'historicProcessInstanceQuery',
-  ]) {
-    if (fields.has(name))
-      throw fields.refuse(name, 'is not supported here: name the tasks in externalTaskIds');
-  }
+export function operatorRoutes({ tasks, database }: Services): readonly Route[] {
+  const grant = 'instances:write';
+  /** One after the other: those before a task that cannot be changed are changed. */
+  const setRetries = async (
+    { body, caller }: CamundaCall<CamundaFields>,
+    ids: readonly string[],
+  ): Promise<Answer> => {
+    const retries = requiredInteger(body, 'retries', tasks.limits.retries);
+    for (const id of ids) {
+      // Reopening a terminal task needs the admin key in our own API too.
+      if ((await readTaskHolder(database, id)).isTerminal) caller.authorize('admin');
+      await tasks.adjust(id, { retries, priority: null, lockDurationMs: null });
+    }
+    return noContent;
+  };
+  return [
+    route('PUT', 'external-task/{id}/retries', { grant, body: requiredFields(['retries']) }, (call) =>
+      setRetries(call, [taskIdOf(call.params)]),
+    ),
+    route(
+      'PUT',
+      'external-task/retries',
+      { grant, body: requiredFields(['retries', 'externalTaskIds', ...TASK_QUERIES]) },
+      (call) => setRetries(call, taskIdsOf(call.body, tasks.limits.maxTasks.max)),
+    ),
+    route(
+      'PUT',
+      'external-task/{id}/priority',
+      { grant, body: requiredFields(['priority']) },
+      async ({ params, body }) => {
+        const id = taskIdOf(params);
+        const priority = requiredInteger(body, 'priority', tasks.limits.priority);
+        await tasks.adjust(id, { retries: null, priority, lockDurationMs: null });
+        return noContent;
+      },
+    ),
+  ];
+}
+
+function taskIdsOf(fields: CamundaFields, maxCount: number): readonly string[] {
+  const query = TASK_QUERIES.find((name) => fields.has(name));
+  if (query !== undefined)
+    throw fields.refuse(query, 'is not supported here: name the tasks in externalTaskIds');
   const ids = fields.texts('externalTaskIds') ?? [];
-  const { maxTasks } = ports.settings.externalTask;
-  if (ids.length === 0 || ids.length > maxTasks) {
-    throw fields.refuse('externalTaskIds', `must be an array of 1 to ${String(maxTasks)} ids`);
-  }
-  await adjustRetries(
-    ports,
-    request,
-    ids.map((id) => taskIdOf({ id })),
-    retriesOf(ports, fields),
-  );
-  return noContent;
-};
-
-export const setPriority: Handler = async (ports, request, params) => {
-  const fields = await readFields(request, ['priority']);
-  const rule = { min: -MAX_INTEGER - 1, max: MAX_INTEGER, maxKey: null };
-  await ports.pull.adjust(taskIdOf(params), { priority: requiredInteger(fields, 'priority', rule) });
-  return noContent;
-};
-
-async function adjustRetries(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  ids: readonly string[],
-  retries: number,
-): Promise<void> {
-  for (const id of ids) {
-    // To bring back what had given up is an operator's decision, over our own surface too.
-    if ((await readTaskHolder(ports.database, id)).isTerminal) request.checkAdmin();
-    await ports.pull.adjust(id, { retries });
-  }
+  if (ids.length === 0 || ids.length > maxCount)
+    throw fields.refuse('externalTaskIds', `must be an array of 1 to ${maxCount} ids`);
+  return ids.map((id) => taskIdOf({ id }));
 }
 
-function retriesOf({ settings }: CompatPorts, fields: CamundaFields): number {
-  const { maxRetries } = settings.externalTask;
-  return requiredInteger(fields, 'retries', {
-    min: 0,
-    max: maxRetries,
-    maxKey: 'sutra.external-task.max-retries',
-  });
-}
-
-function lockDuration({ settings }: CompatPorts, fields: CamundaFields, name: string): string {
-  const { maxLockDurationMs } = settings.externalTask;
-  const rule = { min: 1, max: maxLockDurationMs, maxKey: 'sutra.external-task.max-lock-duration' };
-  return formatDuration(requiredInteger(fields, name, rule));
-}
-
-/** A text of any kind: what is too long or cannot be stored is for the pull surface to cut. */
+/** Any string: the task service cuts what is too long or cannot be stored. */
 function anyText(fields: CamundaFields, name: string): string | null {
   const value = fields.raw(name);
   if (value === null || typeof value === 'string') return value;

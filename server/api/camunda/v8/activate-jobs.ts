@@ -1,21 +1,28 @@
 /**
  * `POST /v2/jobs/activation`: a fetch-and-lock in other words.
  *
- * A1 Ceilings are those of the worker surface and are refused, never applied in silence.
+ * A1 Ceilings are those of our own API and are refused, never applied in silence.
  * A2 Without `tenantIds` jobs of all tenants are handed out, as by our own fetch. With them, only when no live package
  *    of another tenant has the channel: else refused, and nothing stays locked.
  */
-import { formatDuration } from '../../../../base/iso8601.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import type { FetchDemand } from '../../../../channels/pull/dispatch/dispatcher.ts';
+import {
+  checkField,
+  countViolation,
+  durationViolation,
+  nameViolation,
+  type TaskLimits,
+} from '../../../../channels/pull/task-limits.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
-import type { FetchAnswer } from '../../rest/tasks/handlers.ts';
-import type { CompatPorts } from '../shared/ports.ts';
-import { jsonAnswer, type Camunda8Route } from './camunda8-route.ts';
+import { bytesAnswer, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import type { CamundaCall } from '../shared/camunda-route.ts';
 import type { Definitions } from './definitions.ts';
 import { jobJson } from './job-json.ts';
-import { inTheirWords } from './native-words.ts';
-import { invalidRequest, readBody, type RequestBody } from './request-body.ts';
+import { route } from './protocol.ts';
+import { invalidRequest, requiredBody, type RequestBody } from './request-body.ts';
 import { tenantOf } from './tenants.ts';
 
 const FIELDS = [
@@ -36,57 +43,51 @@ export const NAMELESS_WORKER = 'camunda8';
 /** A guess: more variables, or tenants, than anyone names one by one. */
 const MAX_NAMES = 1_000;
 
-export function activateJobsRoute(ports: CompatPorts, definitions: Definitions): Camunda8Route {
-  return {
-    method: 'POST',
-    path: 'jobs/activation',
-    handle: async (request) => activateJobs({ ports, definitions }, request, await readBody(request, FIELDS)),
-  };
+export function activateJobsRoute(services: Services, definitions: Definitions): Route {
+  const options = { grant: 'tasks:work', isHot: true, body: requiredBody(FIELDS) } as const;
+  return route('POST', 'jobs/activation', options, (call) => activateJobs(services, definitions, call));
 }
 
 async function activateJobs(
-  { ports, definitions }: { readonly ports: CompatPorts; readonly definitions: Definitions },
-  { disconnected }: SurfaceRequest,
-  body: RequestBody,
-): Promise<SurfaceAnswer> {
+  services: Services,
+  definitions: Definitions,
+  { body, signal }: CamundaCall<RequestBody>,
+): Promise<Answer> {
   const type = body.text('type');
-  const worker = body.optionalText('worker')?.trim() || NAMELESS_WORKER;
-  const wish = {
-    workerId: worker,
-    channels: [type],
-    lockDuration: formatDuration(positive(body, 'timeout')),
-    maxTasks: positive(body, 'maxJobsToActivate'),
-    ...waitOf(body),
-  };
+  const demand = demandOf(body, type, services.tasks.limits);
   const wording = {
-    worker,
+    worker: demand.workerId,
     fetchVariables: namesOrAll(body.optionalTexts('fetchVariable', MAX_NAMES)),
     withLease: body.optionalBoolean('withLease') ?? false,
-    writeJson: ports.writeJson,
   };
   const tenants = tenantsOf(body);
-  if (tenants !== null) await checkTenants(ports, type, tenants);
-  const fetched = await inTheirWords(() => ports.pull.fetchAndLock(wish, disconnected));
-  return handedOver(fetched, async ({ tasks }) => {
-    for (const { tenant } of tasks) {
-      if (tenants !== null && !tenants.includes(tenant)) throw otherTenants(type);
-    }
-    const jobs = await Promise.all(tasks.map((task) => worded(definitions, task, wording)));
-    return jsonAnswer(`{"jobs":[${jobs.join(',')}]}`);
-  });
-}
-
-/** What is locked and cannot be handed over is given back. */
-async function handedOver(
-  fetched: FetchAnswer,
-  word: (fetched: FetchAnswer) => Promise<SurfaceAnswer>,
-): Promise<SurfaceAnswer> {
+  if (tenants !== null) await checkTenants(services, type, tenants);
+  const { tasks, release } = await services.tasks.fetch(demand, signal);
   try {
-    return { ...(await word(fetched)), undelivered: fetched.undelivered };
+    if (tenants !== null && tasks.some(({ tenant }) => !tenants.includes(tenant))) throw otherTenants(type);
+    const jobs = await Promise.all(tasks.map((task) => worded(definitions, task, wording)));
+    return {
+      undelivered: release,
+      ...bytesAnswer(200, 'application/json', Buffer.from(`{"jobs":[${jobs.join(',')}]}`)),
+    };
   } catch (error) {
-    await fetched.undelivered();
+    await release();
     throw error;
   }
+}
+
+function demandOf(body: RequestBody, type: string, limits: TaskLimits): FetchDemand {
+  const workerId = body.optionalText('worker')?.trim() || NAMELESS_WORKER;
+  const lockDurationMs = positive(body, 'timeout');
+  const maxTasks = positive(body, 'maxJobsToActivate');
+  // 0, or none: as long as the operator allows. Less: no wait.
+  const waitMs = Math.max(body.optionalInteger('requestTimeout') || limits.wait.max, 0);
+  checkField('worker', nameViolation(workerId));
+  checkField('type', nameViolation(type));
+  checkField('timeout', durationViolation(lockDurationMs, limits.lockDuration));
+  checkField('maxJobsToActivate', countViolation(maxTasks, limits.maxTasks));
+  checkField('requestTimeout', durationViolation(waitMs, limits.wait));
+  return { workerId, channels: [type], lockDurationMs, maxTasks, waitMs };
 }
 
 async function worded(
@@ -102,13 +103,6 @@ function positive(body: RequestBody, field: string): number {
   const value = body.integer(field);
   if (value > 0) return value;
   throw body.refusal(field, `is ${value}, but must be greater than 0`);
-}
-
-/** 0, or none: as long as the operator allows. Less: no wait. */
-function waitOf(body: RequestBody): { readonly asyncResponseTimeout?: string } {
-  const requestTimeoutMs = body.optionalInteger('requestTimeout') ?? 0;
-  if (requestTimeoutMs === 0) return {};
-  return { asyncResponseTimeout: formatDuration(Math.max(requestTimeoutMs, 0)) };
 }
 
 function namesOrAll(names: readonly string[] | null): readonly string[] | null {
@@ -127,11 +121,11 @@ function tenantsOf(body: RequestBody): readonly string[] | null {
   return tenantIds.map((tenantId, index) => tenantOf(`tenantIds[${index}]`, tenantId));
 }
 
-async function checkTenants(ports: CompatPorts, type: string, tenants: readonly string[]): Promise<void> {
-  const live = await listLiveDeployments(ports.database);
+async function checkTenants(services: Services, type: string, tenants: readonly string[]): Promise<void> {
+  const live = await listLiveDeployments(services.database);
   for (const { id, tenant } of live) {
     if (tenants.includes(tenant)) continue;
-    const model = await ports.model(id);
+    const model = await services.deployments.model(id);
     if (model?.channels.has(type) === true) throw otherTenants(type);
   }
 }

@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { readInstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import type { CompatPorts } from '../shared/ports.ts';
+import type { Services } from '../../services.ts';
 import { keyOf } from './keys.ts';
 
 /** Guesses: a process of tasks that others do ends within tens of milliseconds, or much later. */
@@ -16,10 +16,10 @@ const LAST_LOOK_MS = 500;
 
 /** Resolves when it has completed. @throws SUTRA.COMPAT.COMPLETION_TIMEOUT, SUTRA.COMPAT.NOT_COMPLETED */
 export async function awaitEnd(
-  { database }: Pick<CompatPorts, 'database'>,
+  { database }: Pick<Services, 'database'>,
   instanceId: string,
   waitMs: number,
-  disconnected: AbortSignal,
+  signal: AbortSignal,
 ): Promise<void> {
   const endsAt = performance.now() + waitMs;
   for (let pauseMs = FIRST_LOOK_MS; ; pauseMs = Math.min(pauseMs * 1.5, LAST_LOOK_MS)) {
@@ -29,7 +29,7 @@ export async function awaitEnd(
     if (standing.status !== 'running') throw notCompleted(instanceId, standing.status, standing.failureCode);
     const leftMs = endsAt - performance.now();
     if (leftMs <= 0) throw timedOut(instanceId, waitMs);
-    await delay(Math.min(pauseMs, leftMs), undefined, { signal: disconnected, ref: false });
+    await delay(Math.min(pauseMs, leftMs), undefined, { signal: signal, ref: false });
   }
 }
 

@@ -7,8 +7,8 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
+import type { Services } from '../../services.ts';
 import { allDeployments, versionNumbers } from '../shared/live-definitions.ts';
-import type { CompatPorts } from '../shared/ports.ts';
 import { definitionKeyOf, definitionPlaceOf } from './keys.ts';
 import { tenantIdOf } from './tenants.ts';
 
@@ -23,17 +23,17 @@ export interface Definition {
 const NUMBERS_KEPT_MS = 5_000;
 
 export class Definitions {
-  readonly #ports: Pick<CompatPorts, 'model' | 'database'>;
+  readonly #services: Pick<Services, 'database' | 'deployments'>;
   #numbers: ReadonlyMap<string, number> = new Map();
   #readAtMs = -Infinity;
 
-  constructor(ports: Pick<CompatPorts, 'model' | 'database'>) {
-    this.#ports = ports;
+  constructor(services: Pick<Services, 'database' | 'deployments'>) {
+    this.#services = services;
   }
 
   /** @throws SUTRA.COMPAT.NOT_FOUND when this replica cannot read the deployment; it can read all that is live. */
   async of(deploymentId: string, processId: string): Promise<Definition> {
-    const model = await this.#ports.model(deploymentId);
+    const model = await this.#services.deployments.model(deploymentId);
     if (model === null)
       throw notFound(`The deployment ${deploymentId} of process ${processId} cannot be read.`);
     return definitionIn(model, processId, await this.#numberOf(deploymentId));
@@ -48,7 +48,7 @@ export class Definitions {
   /** The deployment and the process that a key is of. @throws SUTRA.COMPAT.NOT_FOUND */
   async ofKey(key: string): Promise<{ readonly model: PackageModel; readonly processId: string }> {
     const place = definitionPlaceOf(key);
-    const model = place === null ? null : await this.#ports.model(place.deploymentId);
+    const model = place === null ? null : await this.#services.deployments.model(place.deploymentId);
     const processId = model === null || place === null ? undefined : processIdsOf(model)[place.index - 1];
     if (model !== null && processId !== undefined) return { model, processId };
     throw notFound(`Expected to find a process definition with key ${key.slice(0, 50)}, but none was found.`);
@@ -57,7 +57,7 @@ export class Definitions {
   async #numberOf(deploymentId: string): Promise<number> {
     const isOld = performance.now() - this.#readAtMs > NUMBERS_KEPT_MS;
     if (isOld || !this.#numbers.has(deploymentId)) {
-      this.#numbers = versionNumbers(await allDeployments(this.#ports.database));
+      this.#numbers = versionNumbers(await allDeployments(this.#services.database));
       this.#readAtMs = performance.now();
     }
     // What has a model and no row was deployed by nobody: only a deployment that is being removed.

@@ -2,23 +2,23 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import { formParts } from '../shared/camunda-route.ts';
 import { deployUpload } from '../shared/deploy-upload.ts';
-import { readMultipart, textOf } from '../shared/multipart.ts';
+import { textOf, type FormPart } from '../shared/multipart.ts';
 import { packagePathOf, type UploadedFile } from '../shared/package-of-files.ts';
-import type { CompatPorts } from '../shared/ports.ts';
-import { jsonAnswer, type Camunda8Route } from './camunda8-route.ts';
 import type { Definitions } from './definitions.ts';
 import { deploymentKeyOf } from './keys.ts';
+import { route } from './protocol.ts';
 import { invalidRequest } from './request-body.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
 
-export function deploymentsRoute(ports: CompatPorts, definitions: Definitions): Camunda8Route {
-  return {
-    method: 'POST',
-    path: 'deployments',
-    handle: (request) => deploy(ports, definitions, request),
-  };
+export function deploymentsRoute(services: Services, definitions: Definitions): Route {
+  return route('POST', 'deployments', { grant: 'admin', body: formParts }, ({ body }) =>
+    deploy(services, definitions, readUpload(body)),
+  );
 }
 
 interface Upload {
@@ -27,14 +27,11 @@ interface Upload {
 }
 
 async function deploy(
-  ports: CompatPorts,
+  services: Services,
   definitions: Definitions,
-  request: SurfaceRequest,
-): Promise<SurfaceAnswer> {
-  // As of every deployment.
-  request.checkAdmin();
-  const { files, tenant } = readUpload(request.headers['content-type'], await request.readBody());
-  const { deployed, model } = await deployUpload(ports, { files, tenant, deploymentName: null });
+  { files, tenant }: Upload,
+): Promise<Answer> {
+  const { deployed, model } = await deployUpload(services, { files, tenant, deploymentName: null });
   const byPath = new Map(files.map(({ fileName }) => [packagePathOf(fileName), fileName]));
   const deployments = (await definitions.in(model)).map((definition) => {
     const file = model.processes.get(definition.processDefinitionId)?.place.file ?? '';
@@ -42,14 +39,14 @@ async function deploy(
   });
   const { deploymentId } = deployed;
   const answer = { deploymentKey: deploymentKeyOf(deploymentId), tenantId: tenantIdOf(tenant), deployments };
-  return jsonAnswer(ports.writeJson(answer));
+  return jsonAnswer(200, answer);
 }
 
-/** @throws SUTRA.COMPAT.MEDIA_TYPE, MULTIPART_INVALID, REQUEST_INVALID, UPLOAD_REFUSED */
-function readUpload(contentType: string | undefined, body: Uint8Array): Upload {
+/** @throws SUTRA.COMPAT.REQUEST_INVALID, UPLOAD_REFUSED */
+function readUpload(parts: readonly FormPart[]): Upload {
   const files: UploadedFile[] = [];
   let tenantId: string | null = null;
-  for (const part of readMultipart(contentType, body)) {
+  for (const part of parts) {
     if (part.name === 'tenantId' && tenantId === null) {
       tenantId = textOf(part);
     } else if (part.name === 'resources') {

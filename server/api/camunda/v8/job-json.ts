@@ -7,6 +7,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import type { Definition } from './definitions.ts';
 import { keyOf } from './keys.ts';
@@ -17,7 +18,6 @@ export interface JobWording {
   /** Null: all. */
   readonly fetchVariables: readonly string[] | null;
   readonly withLease: boolean;
-  readonly writeJson: (value: unknown) => string;
 }
 
 /** One entry of `jobs`, as JSON. */
@@ -52,14 +52,14 @@ export function jobJson(task: LockedTask, wording: JobWording): string {
 
 function variablesJson(
   { contentType, body }: Pick<LockedTask, 'contentType' | 'body'>,
-  { fetchVariables, writeJson }: JobWording,
+  { fetchVariables }: JobWording,
 ): string {
   const stored = storedVariables(contentType, body);
   if (fetchVariables === null && stored.json !== null) return stored.json;
   const { variables } = stored;
-  if (fetchVariables === null) return writeJson(variables);
+  if (fetchVariables === null) return toPlainJson(variables);
   const wanted = fetchVariables.filter((name) => Object.hasOwn(variables, name));
-  return writeJson(Object.fromEntries(wanted.map((name) => [name, variables[name]])));
+  return toPlainJson(Object.fromEntries(wanted.map((name) => [name, variables[name]])));
 }
 
 interface StoredVariables {

@@ -10,14 +10,16 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { newId } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import type { SurfaceAnswer } from '../../http/protocol.ts';
-import type { CompatPorts } from '../shared/ports.ts';
-import { jsonAnswer, type Camunda8Route } from './camunda8-route.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
 import { keyOf } from './keys.ts';
-import { readBody, type RequestBody } from './request-body.ts';
+import { route } from './protocol.ts';
+import { requiredBody, type RequestBody } from './request-body.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
 
 /** Nobody takes the message: no such channel, no start and no wait on it, or no instance with that key. */
@@ -35,48 +37,43 @@ interface Message {
   readonly body: Uint8Array;
 }
 
-export function messageRoutes(ports: CompatPorts): readonly Camunda8Route[] {
+export function messageRoutes(services: Services): readonly Route[] {
+  const grant = 'messages:send';
+  const fields = ['name', 'correlationKey', 'variables', 'tenantId'];
   return [
-    {
-      method: 'POST',
-      path: 'messages/publication',
-      handle: async (request) => {
-        const fields = ['name', 'correlationKey', 'timeToLive', 'messageId', 'variables', 'tenantId'];
-        return publish(ports, await readBody(request, fields));
-      },
-    },
-    {
-      method: 'POST',
-      path: 'messages/correlation',
-      handle: async (request) => {
-        const fields = ['name', 'correlationKey', 'variables', 'tenantId'];
-        return correlate(ports, await readBody(request, fields));
-      },
-    },
+    route(
+      'POST',
+      'messages/publication',
+      { grant, body: requiredBody([...fields, 'timeToLive', 'messageId']) },
+      ({ body }) => publish(services, body),
+    ),
+    route('POST', 'messages/correlation', { grant, body: requiredBody(fields) }, ({ body }) =>
+      correlate(services, body),
+    ),
   ];
 }
 
-async function publish(ports: CompatPorts, body: RequestBody): Promise<SurfaceAnswer> {
+async function publish(services: Services, body: RequestBody): Promise<Answer> {
   const timeToLiveMs = body.optionalInteger('timeToLive') ?? 0;
   if (timeToLiveMs < 0) throw body.refusal('timeToLive', `is ${timeToLiveMs}, but must not be negative`);
   const messageId = body.optionalText('messageId') ?? '';
-  const message = messageOf(ports, body, messageId);
-  const outcomes = await deliver(ports, message);
+  const message = messageOf(body, messageId);
+  const outcomes = await deliver(services, message);
   if (outcomes.length === 0 && timeToLiveMs > 0) throw unclaimed(message, 'and none is kept for later here');
   // A repetition after some modules had taken it is news for the others.
   const isKnown = outcomes.length > 0 && outcomes.every(({ isDuplicate }) => isDuplicate);
   if (isKnown) throw published(message, messageId);
-  return answer(ports, message, {});
+  return answer(message, {});
 }
 
-async function correlate(ports: CompatPorts, body: RequestBody): Promise<SurfaceAnswer> {
-  const message = messageOf(ports, body, '');
-  const [first] = await deliver(ports, message);
+async function correlate(services: Services, body: RequestBody): Promise<Answer> {
+  const message = messageOf(body, '');
+  const [first] = await deliver(services, message);
   if (first === undefined) throw unclaimed(message, 'so nothing was correlated');
-  return answer(ports, message, { processInstanceKey: keyOf(first.instanceId) });
+  return answer(message, { processInstanceKey: keyOf(first.instanceId) });
 }
 
-function messageOf({ writeJson }: CompatPorts, body: RequestBody, messageId: string): Message {
+function messageOf(body: RequestBody, messageId: string): Message {
   const correlationKey = body.optionalText('correlationKey') ?? '';
   return {
     name: body.text('name'),
@@ -87,16 +84,16 @@ function messageOf({ writeJson }: CompatPorts, body: RequestBody, messageId: str
       ...(correlationKey === '' ? {} : { 'correlation-key': correlationKey, 'business-key': correlationKey }),
       ...(messageId === '' ? {} : { 'idempotency-key': messageId }),
     },
-    body: Buffer.from(writeJson(body.variables())),
+    body: Buffer.from(toPlainJson(body.variables())),
   };
 }
 
 /** Into each module one after the other; those that took it. */
-async function deliver(ports: CompatPorts, message: Message): Promise<readonly InboundOutcome[]> {
+async function deliver(services: Services, message: Message): Promise<readonly InboundOutcome[]> {
   const outcomes: InboundOutcome[] = [];
-  for (const delivery of await deliveriesOf(ports, message)) {
+  for (const delivery of await deliveriesOf(services, message)) {
     try {
-      outcomes.push(await ports.deliver(delivery));
+      outcomes.push(await services.inbound.deliver(delivery));
     } catch (error) {
       if (!(error instanceof EngineError) || !UNCLAIMED.has(error.code)) throw error;
     }
@@ -105,14 +102,15 @@ async function deliver(ports: CompatPorts, message: Message): Promise<readonly I
 }
 
 async function deliveriesOf(
-  ports: CompatPorts,
+  services: Services,
   { name, tenant, headers, body }: Message,
 ): Promise<readonly InboundDelivery[]> {
   // As the dialect names a message's channel.
   const channel = name.trim().replace(/\s+/g, '-');
   const modules = new Set<string>();
-  for (const { id, tenant: owner, module } of await listLiveDeployments(ports.database)) {
-    if (owner === tenant && (await ports.model(id))?.channels.has(channel) === true) modules.add(module);
+  for (const { id, tenant: owner, module } of await listLiveDeployments(services.database)) {
+    if (owner === tenant && (await services.deployments.model(id))?.channels.has(channel) === true)
+      modules.add(module);
   }
   return [...modules].map((module) => ({
     tenant,
@@ -141,6 +139,6 @@ function published({ name }: Message, messageId: string): EngineError {
 }
 
 /** The key of a message names nothing that could be asked for. */
-function answer({ writeJson }: CompatPorts, { tenant }: Message, more: object): SurfaceAnswer {
-  return jsonAnswer(writeJson({ messageKey: keyOf(newId()), tenantId: tenantIdOf(tenant), ...more }));
+function answer({ tenant }: Message, more: object): Answer {
+  return jsonAnswer(200, { messageKey: keyOf(newId()), tenantId: tenantIdOf(tenant), ...more });
 }

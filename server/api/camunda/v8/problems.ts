@@ -6,7 +6,8 @@
  * R2 A 503 says RESOURCE_EXHAUSTED only when nothing was done: clients repeat such a request by themselves.
  */
 import type { Finding } from '../../../../base/engine-error.ts';
-import type { SurfaceAnswer, SurfaceProblem } from '../../http/protocol.ts';
+import { PROBLEM_CONTENT_TYPE, type Problem } from '../../errors/problem.ts';
+import { bytesAnswer, type Answer } from '../../http/answer.ts';
 
 /** What was refused before anything was done, and may be sent again as it is. */
 const SAFE_TO_REPEAT: ReadonlySet<string> = new Set([
@@ -38,7 +39,7 @@ const TITLES: Readonly<Record<number, string>> = {
 const MAX_FAULTS = 20;
 
 /** `code` is ours, beside the members that there are. */
-export function problemAnswer(problem: SurfaceProblem, path: string): SurfaceAnswer {
+export function problemAnswer(problem: Problem, path: string): Answer {
   const status = statusOf(problem);
   const body = {
     type: 'about:blank',
@@ -48,19 +49,16 @@ export function problemAnswer(problem: SurfaceProblem, path: string): SurfaceAns
     instance: path,
     code: problem.code,
   };
-  return {
-    status,
-    content: { type: 'application/problem+json', bytes: Buffer.from(JSON.stringify(body)) },
-  };
+  return bytesAnswer(status, PROBLEM_CONTENT_TYPE, Buffer.from(JSON.stringify(body)));
 }
 
-function statusOf({ status, code }: SurfaceProblem): number {
+function statusOf({ status, code }: Problem): number {
   if (GONE.has(code)) return 404;
   if (status !== 422) return status;
   return code.split('.')[1] === 'DEPLOYMENT' ? 400 : 409;
 }
 
-function titleOf({ code, title, attributes }: SurfaceProblem, status: number): string {
+function titleOf({ code, title, attributes }: Problem, status: number): string {
   if (code === 'SUTRA.COMPAT.MESSAGE_EXISTS') return 'ALREADY_EXISTS';
   if (status !== 503) return TITLES[status] ?? title;
   const isUndone = SAFE_TO_REPEAT.has(code) && attributes['outcome'] !== 'unknown';
@@ -68,7 +66,7 @@ function titleOf({ code, title, attributes }: SurfaceProblem, status: number): s
 }
 
 /** The faults of a model all together: the clients show the detail and nothing else. */
-function detailOf({ code, detail, attributes }: SurfaceProblem): string {
+function detailOf({ code, detail, attributes }: Problem): string {
   const { findings } = attributes;
   if (code !== 'SUTRA.DEPLOYMENT.INVALID' || !Array.isArray(findings)) return detail;
   const lines = (findings as readonly Finding[]).slice(0, MAX_FAULTS).map(({ place, message }) => {

@@ -1,11 +1,14 @@
 /** `GET /v2/process-instances/{key}` and its cancellation. */
 import { readInstanceStanding, type InstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
-import type { CompatPorts } from '../shared/ports.ts';
-import { jsonAnswer, noContent, type Camunda8Route, type PathParams } from './camunda8-route.ts';
+import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
 import { notFound, type Definitions } from './definitions.ts';
 import { idOf } from './keys.ts';
-import { readOptionalBody } from './request-body.ts';
+import { route } from './protocol.ts';
+import type { RequestBody } from './request-body.ts';
+import { optionalBody } from './request-body.ts';
 
 /** One that has failed can be repaired and go on: there it is active, with an incident. */
 const STATES = {
@@ -15,58 +18,47 @@ const STATES = {
   terminated: 'TERMINATED',
 } as const satisfies Readonly<Record<InstanceStanding['status'], string>>;
 
-export function processInstanceRoutes(
-  ports: CompatPorts,
-  definitions: Definitions,
-): readonly Camunda8Route[] {
+export function processInstanceRoutes(services: Services, definitions: Definitions): readonly Route[] {
+  const path = 'process-instances/{processInstanceKey}';
+  const body = optionalBody(['operationReference']);
   return [
-    {
-      method: 'GET',
-      path: 'process-instances/{processInstanceKey}',
-      handle: (_request, params) => getInstance(ports, definitions, params),
-    },
-    {
-      method: 'POST',
-      path: 'process-instances/{processInstanceKey}/cancellation',
-      handle: (request, params) => cancelInstance(ports, request, params),
-    },
+    route('GET', path, { grant: 'read' }, ({ params }) => getInstance(services, definitions, params)),
+    route('POST', `${path}/cancellation`, { grant: 'instances:write', body }, (call) =>
+      cancelInstance(services, call),
+    ),
   ];
 }
 
 async function getInstance(
-  ports: CompatPorts,
+  services: Services,
   definitions: Definitions,
   params: PathParams,
-): Promise<SurfaceAnswer> {
+): Promise<Answer> {
   const instanceId = instanceIdOf(params);
-  const standing = await readInstanceStanding(ports.database, instanceId);
+  const standing = await readInstanceStanding(services.database, instanceId);
   if (standing === null) throw noInstance(params);
   const { deploymentId, processId, status, createdAt, endedAt, hasIncident } = standing;
   const definition = await definitions.of(deploymentId, processId);
-  const name = (await ports.model(deploymentId))?.processes.get(processId)?.name ?? processId;
-  return jsonAnswer(
-    ports.writeJson({
-      processInstanceKey: params['processInstanceKey'],
-      ...definition,
-      processDefinitionName: name,
-      state: STATES[status],
-      startDate: createdAt.toISOString(),
-      ...(endedAt === null ? {} : { endDate: endedAt.toISOString() }),
-      hasIncident,
-      tags: [],
-    }),
-  );
+  const name = (await services.deployments.model(deploymentId))?.processes.get(processId)?.name ?? processId;
+  return jsonAnswer(200, {
+    processInstanceKey: params['processInstanceKey'],
+    ...definition,
+    processDefinitionName: name,
+    state: STATES[status],
+    startDate: createdAt.toISOString(),
+    ...(endedAt === null ? {} : { endDate: endedAt.toISOString() }),
+    hasIncident,
+    tags: [],
+  });
 }
 
 async function cancelInstance(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  params: PathParams,
-): Promise<SurfaceAnswer> {
-  const body = await readOptionalBody(request, ['operationReference']);
+  services: Services,
+  { params, body }: CamundaCall<RequestBody>,
+): Promise<Answer> {
   const reference = body.optionalReference('operationReference');
   const mark = reference === null ? '' : `, operationReference ${reference}`;
-  await ports.cancel(instanceIdOf(params), `cancelled over /v2${mark}`);
+  await services.instances.cancel(instanceIdOf(params), `cancelled over /v2${mark}`);
   return noContent;
 }
 

@@ -4,122 +4,99 @@
  * P1 A report names no worker. With a `leaseToken` it is of the attempt that got it, and of no other. Without, it is
  *    taken as that of whoever holds the lock now: a worker whose lock ran out while another took the job over speaks
  *    for that other one then.
- * P2 Verdicts are those of the worker surface: a job that nobody holds takes no report.
+ * P2 Verdicts are those of our own API: a job that nobody holds takes no report.
  * P3 Repeating a completion after a lost answer answers as the first time, while its receipt is kept.
  */
-import { formatDuration } from '../../../../base/iso8601.ts';
+import {
+  checkField,
+  countViolation,
+  durationViolation,
+  nameViolation,
+} from '../../../../channels/pull/task-limits.ts';
+import type { LockProof } from '../../../../channels/pull/task-service.ts';
 import { readTaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
-import type { SurfaceRequest } from '../../http/protocol.ts';
-import type { CompatPorts } from '../shared/ports.ts';
+import { noContent } from '../../http/answer.ts';
+import type { BodyReader, Method, Route } from '../../http/route.ts';
+import { jsonResult } from '../../json-result.ts';
+import type { Services } from '../../services.ts';
+import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
 import { NAMELESS_WORKER } from './activate-jobs.ts';
-import { noContent, type Camunda8Route, type PathParams } from './camunda8-route.ts';
 import { idOf } from './keys.ts';
-import { inTheirWords } from './native-words.ts';
-import { invalidRequest, readBody, readOptionalBody, type RequestBody } from './request-body.ts';
+import { route } from './protocol.ts';
+import { invalidRequest, optionalBody, requiredBody, type RequestBody } from './request-body.ts';
 
 /** One report a job and outcome: the job itself is what a repetition is recognised by. */
 const COMPLETION_ID = 'camunda8';
 
-/** The worker surface wants a text; there it is optional. */
+/** Optional in Camunda 8, but an incident without a message tells nothing. */
 const NO_MESSAGE = 'The worker gave no errorMessage.';
 
-export function reportJobsRoutes(ports: CompatPorts): readonly Camunda8Route[] {
+type Report = (services: Services, call: CamundaCall<RequestBody>) => Promise<unknown>;
+
+export function reportJobsRoutes(services: Services): readonly Route[] {
+  const report = (method: Method, below: string, body: BodyReader<RequestBody>, act: Report): Route =>
+    route(method, `jobs/{jobKey}${below}`, { grant: 'tasks:work', isHot: true, body }, async (call) => {
+      await act(services, call);
+      return noContent;
+    });
   return [
-    {
-      method: 'POST',
-      path: 'jobs/{jobKey}/completion',
-      handle: (request, params) => completeJob(ports, request, params),
-    },
-    {
-      method: 'POST',
-      path: 'jobs/{jobKey}/failure',
-      handle: (request, params) => failJob(ports, request, params),
-    },
-    {
-      method: 'POST',
-      path: 'jobs/{jobKey}/error',
-      handle: (request, params) => throwError(ports, request, params),
-    },
-    {
-      method: 'PATCH',
-      path: 'jobs/{jobKey}',
-      handle: (request, params) => updateJob(ports, request, params),
-    },
+    report('POST', '/completion', optionalBody(['variables', 'result', 'leaseToken']), completeJob),
+    report(
+      'POST',
+      '/failure',
+      optionalBody(['retries', 'errorMessage', 'retryBackOff', 'variables', 'leaseToken']),
+      failJob,
+    ),
+    report(
+      'POST',
+      '/error',
+      requiredBody(['errorCode', 'errorMessage', 'variables', 'leaseToken']),
+      throwError,
+    ),
+    report('PATCH', '', requiredBody(['changeset', 'operationReference', 'leaseToken']), updateJob),
   ];
 }
 
-async function completeJob(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  params: PathParams,
-): Promise<typeof noContent> {
-  const body = await readOptionalBody(request, ['variables', 'result', 'leaseToken']);
+const completeJob: Report = async (services, { params, body }) => {
   if (body.has('result')) {
     throw body.refusal(
       'result',
       'is of user task listeners and ad-hoc sub-processes, which are no jobs here',
     );
   }
-  const id = taskIdOf(params);
-  const report = {
-    ...(await attemptOf(ports, id, body)),
+  const lock = await lockOf(services, taskIdOf(params), body);
+  // Always a result: without one the request's own variables would be written back over newer ones.
+  return services.tasks.complete({
     completionId: COMPLETION_ID,
-    // Always given: without a result the request's own variables would be written back over newer ones.
-    result: body.variables(),
-  };
-  await inTheirWords(() => ports.pull.complete(id, report));
-  return noContent;
-}
+    result: jsonResult(body.variables()),
+    ...lock,
+  });
+};
 
-async function failJob(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  params: PathParams,
-): Promise<typeof noContent> {
-  const body = await readOptionalBody(request, [
-    'retries',
-    'errorMessage',
-    'retryBackOff',
-    'variables',
-    'leaseToken',
-  ]);
+const failJob: Report = async (services, { params, body }) => {
+  const { tasks } = services;
   body.refuseUnlessEmpty('variables', 'cannot be set by a failure here: send them with the completion');
-  const id = taskIdOf(params);
-  const report = {
-    ...(await attemptOf(ports, id, body)),
-    errorMessage: body.optionalLongText('errorMessage') ?? NO_MESSAGE,
-    retries: notNegative(body, 'retries'),
-    retryTimeout: formatDuration(notNegative(body, 'retryBackOff')),
-  };
-  await inTheirWords(() => ports.pull.fail(id, report));
-  return noContent;
-}
+  const lock = await lockOf(services, taskIdOf(params), body);
+  const message = body.optionalLongText('errorMessage') ?? NO_MESSAGE;
+  const [retries, retryTimeoutMs] = [notNegative(body, 'retries'), notNegative(body, 'retryBackOff')];
+  checkField('retries', countViolation(retries, tasks.limits.retries));
+  checkField('retryBackOff', durationViolation(retryTimeoutMs, tasks.limits.retryTimeout));
+  return tasks.fail({ message, details: null, retries, retryTimeoutMs, ...lock });
+};
 
-async function throwError(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  params: PathParams,
-): Promise<typeof noContent> {
-  const body = await readBody(request, ['errorCode', 'errorMessage', 'variables', 'leaseToken']);
-  const id = taskIdOf(params);
-  const errorMessage = body.optionalLongText('errorMessage');
-  const report = {
-    errorCode: body.text('errorCode'),
-    ...(errorMessage === null ? {} : { errorMessage }),
-    ...(body.has('variables') ? { variables: body.variables() } : {}),
-    ...(await attemptOf(ports, id, body)),
+const throwError: Report = async (services, { params, body }) => {
+  const taskId = taskIdOf(params);
+  return services.tasks.raiseError({
     completionId: COMPLETION_ID,
-  };
-  await inTheirWords(() => ports.pull.bpmnError(id, report));
-  return noContent;
-}
+    code: body.text('errorCode'),
+    message: body.optionalLongText('errorMessage'),
+    variables: body.has('variables') ? jsonResult(body.variables()).body : null,
+    ...(await lockOf(services, taskId, body)),
+  });
+};
 
-async function updateJob(
-  ports: CompatPorts,
-  request: SurfaceRequest,
-  params: PathParams,
-): Promise<typeof noContent> {
-  const body = await readBody(request, ['changeset', 'operationReference', 'leaseToken']);
+const updateJob: Report = async (services, { params, body, caller }) => {
+  const { tasks, database } = services;
   body.optionalReference('operationReference');
   if (!body.has('changeset')) throw body.refusal('changeset', 'is required');
   const changeset = body.object('changeset', ['retries', 'timeout', 'priority']);
@@ -133,39 +110,25 @@ async function updateJob(
     if (value !== null && value < 1) throw changeset.refusal(name, `is ${value}, but must be greater than 0`);
   }
   const id = taskIdOf(params);
-  const timeout = timeoutMs === null ? {} : { lockDuration: formatDuration(timeoutMs) };
-  if (body.has('leaseToken')) {
-    if (retries !== null || priority !== null) {
-      throw body.refusal('leaseToken', 'is taken with a timeout alone: retries and priority are the job’s');
-    }
-    const attempt = await attemptOf(ports, id, body);
-    await inTheirWords(() => ports.pull.extendLock(id, { ...attempt, ...timeout }));
-    return noContent;
+  if (body.has('leaseToken') && (retries !== null || priority !== null)) {
+    throw body.refusal('leaseToken', 'is taken with a timeout alone: retries and priority are the job’s');
   }
-  // To bring back what had given up is an operator's decision, over our own surface too. Of what gives up in this very
-  // moment, the change is as if it had come before.
-  if (retries !== null && (await readTaskHolder(ports.database, id)).isTerminal) request.checkAdmin();
-  const change = {
-    ...(retries === null ? {} : { retries }),
-    ...(priority === null ? {} : { priority }),
-    ...timeout,
-  };
-  await inTheirWords(() => ports.pull.adjust(id, change));
-  return noContent;
-}
+  // Reopening a terminal task needs the admin key in our own API too. If it turns terminal just now, the change came first.
+  if (retries !== null && (await readTaskHolder(database, id)).isTerminal) caller.authorize('admin');
+  if (retries !== null) checkField('retries', countViolation(retries, tasks.limits.retries));
+  if (priority !== null) checkField('priority', countViolation(priority, tasks.limits.priority));
+  if (timeoutMs !== null) checkField('timeout', durationViolation(timeoutMs, tasks.limits.lockDuration));
+  if (timeoutMs !== null && body.has('leaseToken'))
+    return tasks.extend(await lockOf(services, id, body), timeoutMs);
+  return tasks.adjust(id, { retries, priority, lockDurationMs: timeoutMs });
+};
 
-/** In whose name the report is made. */
-async function attemptOf(
-  { database }: CompatPorts,
-  taskId: string,
-  body: RequestBody,
-): Promise<{ readonly workerId: string; readonly lockToken?: string }> {
-  const leaseToken = body.optionalText('leaseToken');
+/** In whose name the report is made (P1). */
+async function lockOf({ database }: Services, taskId: string, body: RequestBody): Promise<LockProof> {
+  const lockToken = body.optionalText('leaseToken');
+  if (lockToken !== null) checkField('leaseToken', nameViolation(lockToken));
   const { workerId } = await readTaskHolder(database, taskId);
-  return {
-    workerId: workerId ?? NAMELESS_WORKER,
-    ...(leaseToken === null ? {} : { lockToken: leaseToken }),
-  };
+  return { taskId, workerId: workerId ?? NAMELESS_WORKER, lockToken };
 }
 
 function taskIdOf({ jobKey = '' }: PathParams): string {

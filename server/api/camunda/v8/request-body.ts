@@ -1,18 +1,20 @@
 /**
- * Strict reading of the JSON bodies of the facade.
+ * Strict reading of the JSON bodies of this API.
  *
  * B1 As there, an unknown field is refused, and an optional field may be null, which is as if it were left out.
  * B2 A 64-bit number may come as a text of digits: that is how clients with their own checks on send it.
  * B3 Nothing is defaulted for being wrong; nothing is lowered to a bound.
  */
+import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
-import { isFeelNumber } from '../../../../definitions/values/number.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
-import type { SurfaceRequest } from '../../http/protocol.ts';
+import { isJsonObject } from '../../http/parse-request.ts';
+import type { BodyReader } from '../../http/route.ts';
+import { bodyOf } from '../shared/camunda-route.ts';
 
 /** Far above any type, name or key; a body's variables are bounded by the body. */
 const MAX_TEXT = 4_000;
@@ -22,11 +24,9 @@ export function invalidRequest(field: string, message: string): EngineError {
   return new EngineError(code, message, { attributes: { field } });
 }
 
-/** `undefined`: there is none. @throws SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID, SUTRA.HTTP.BODY_TOO_LARGE */
-async function readJson(request: SurfaceRequest): Promise<unknown> {
-  const bytes = await request.readBody();
+/** `undefined`: there is none. @throws SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
+function decodeJson(bytes: Buffer, contentType: string | undefined): unknown {
   if (bytes.byteLength === 0) return undefined;
-  const contentType = request.headers['content-type'];
   if (contentType === undefined || bodyFormOf(contentType) !== 'json') {
     const code: CompatCode = 'SUTRA.COMPAT.MEDIA_TYPE';
     const given = contentType === undefined ? 'no content type' : quoteText(contentType);
@@ -38,18 +38,20 @@ async function readJson(request: SurfaceRequest): Promise<unknown> {
 }
 
 /** @param known the fields that there are; any other is refused */
-export async function readBody(request: SurfaceRequest, known: readonly string[]): Promise<RequestBody> {
-  const value = await readJson(request);
-  if (value === undefined) throw invalidRequest('body', 'This request needs a JSON object as its body.');
-  return new RequestBody(value, known);
+export function requiredBody(known: readonly string[]): BodyReader<RequestBody> {
+  const read = (value: unknown): RequestBody => {
+    if (value === undefined) throw invalidRequest('body', 'This request needs a JSON object as its body.');
+    return new RequestBody(value, known);
+  };
+  return bodyOf(decodeJson, z.unknown().transform(read));
 }
 
-/** As `readBody`; without a body it is an empty object. */
-export async function readOptionalBody(
-  request: SurfaceRequest,
-  known: readonly string[],
-): Promise<RequestBody> {
-  return new RequestBody((await readJson(request)) ?? {}, known);
+/** An empty body has no fields. */
+export function optionalBody(known: readonly string[]): BodyReader<RequestBody> {
+  return bodyOf(
+    decodeJson,
+    z.unknown().transform((value) => new RequestBody(value ?? {}, known)),
+  );
 }
 
 export class RequestBody {
@@ -57,7 +59,7 @@ export class RequestBody {
   readonly #at: string;
 
   constructor(value: unknown, known: readonly string[], at = '') {
-    if (!isObject(value))
+    if (!isJsonObject(value))
       throw invalidRequest(at === '' ? 'body' : at, `${at || 'The body'} must be a JSON object.`);
     this.#fields = value;
     this.#at = at;
@@ -82,9 +84,9 @@ export class RequestBody {
   optionalText(name: string): string | null {
     const value = this.raw(name);
     if (value === null) return null;
-    if (typeof value !== 'string') throw this.#wrong(name, 'must be a string');
+    if (typeof value !== 'string') throw this.refusal(name, 'must be a string');
     if (value.length > MAX_TEXT) {
-      throw this.#wrong(name, `has ${value.length} characters; at most ${MAX_TEXT} are taken`);
+      throw this.refusal(name, `has ${value.length} characters; at most ${MAX_TEXT} are taken`);
     }
     return value;
   }
@@ -92,7 +94,7 @@ export class RequestBody {
   /** Not blank. */
   text(name: string): string {
     const value = this.optionalText(name);
-    if (value === null || value.trim() === '') throw this.#wrong(name, 'is required and must not be blank');
+    if (value === null || value.trim() === '') throw this.refusal(name, 'is required and must not be blank');
     return value;
   }
 
@@ -100,18 +102,18 @@ export class RequestBody {
   optionalLongText(name: string): string | null {
     const value = this.raw(name);
     if (value === null || typeof value === 'string') return value;
-    throw this.#wrong(name, 'must be a string');
+    throw this.refusal(name, 'must be a string');
   }
 
   optionalTexts(name: string, maxCount: number): readonly string[] | null {
     const value = this.raw(name);
     if (value === null) return null;
-    if (!Array.isArray(value)) throw this.#wrong(name, 'must be an array of strings');
+    if (!Array.isArray(value)) throw this.refusal(name, 'must be an array of strings');
     if (value.length > maxCount) {
-      throw this.#wrong(name, `has ${value.length} entries; at most ${maxCount} are taken`);
+      throw this.refusal(name, `has ${value.length} entries; at most ${maxCount} are taken`);
     }
     return value.map((entry: unknown) => {
-      if (typeof entry !== 'string') throw this.#wrong(name, 'must be an array of strings');
+      if (typeof entry !== 'string') throw this.refusal(name, 'must be an array of strings');
       return entry;
     });
   }
@@ -119,7 +121,7 @@ export class RequestBody {
   optionalBoolean(name: string): boolean | null {
     const value = this.raw(name);
     if (value === null || typeof value === 'boolean') return value;
-    throw this.#wrong(name, 'must be true or false');
+    throw this.refusal(name, 'must be true or false');
   }
 
   /** A whole number that a JS number holds. */
@@ -128,7 +130,7 @@ export class RequestBody {
     if (value === null) return null;
     const number = typeof value === 'string' && /^-?\d{1,16}$/.test(value) ? Number(value) : value;
     if (typeof number !== 'number' || !Number.isSafeInteger(number)) {
-      throw this.#wrong(name, 'must be a whole number');
+      throw this.refusal(name, 'must be a whole number');
     }
     return number;
   }
@@ -137,12 +139,12 @@ export class RequestBody {
   optionalReference(name: string): number | null {
     const value = this.optionalInteger(name);
     if (value === null || value > 0) return value;
-    throw this.#wrong(name, `is ${value}, but must be greater than 0`);
+    throw this.refusal(name, `is ${value}, but must be greater than 0`);
   }
 
   integer(name: string): number {
     const value = this.optionalInteger(name);
-    if (value === null) throw this.#wrong(name, 'is required');
+    if (value === null) throw this.refusal(name, 'is required');
     return value;
   }
 
@@ -150,7 +152,7 @@ export class RequestBody {
   variables(name = 'variables'): Context {
     const value = this.raw(name);
     if (value === null) return {};
-    if (!isObject(value)) throw this.#wrong(name, 'must be a JSON object');
+    if (!isJsonObject(value)) throw this.refusal(name, 'must be a JSON object');
     return value as Context;
   }
 
@@ -163,22 +165,14 @@ export class RequestBody {
   refuseUnlessEmpty(name: string, why: string): void {
     const value = this.raw(name);
     if (value === null || (typeof value === 'object' && Object.keys(value).length === 0)) return;
-    throw this.#wrong(name, why);
+    throw this.refusal(name, why);
   }
 
   refusal(name: string, why: string): EngineError {
-    return this.#wrong(name, why);
-  }
-
-  #wrong(name: string, why: string): EngineError {
     return invalidRequest(this.#name(name), `${this.#name(name)} ${why}.`);
   }
 
   #name(name: string): string {
     return this.#at === '' ? name : `${this.#at}.${name}`;
   }
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && !isFeelNumber(value);
 }

@@ -9,14 +9,17 @@ import type { Context } from '../../../../definitions/values/value.ts';
 import { readInstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
 import { readDeployment } from '../../../../engine/store/queries/deployments.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import type { SurfaceAnswer, SurfaceRequest } from '../../http/protocol.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import type { CamundaCall } from '../shared/camunda-route.ts';
+import { readInstanceStates } from '../shared/instance-reading.ts';
 import { liveDefinitions, type LiveDefinition } from '../shared/live-definitions.ts';
-import type { CompatPorts } from '../shared/ports.ts';
 import { awaitEnd } from './await-end.ts';
-import { jsonAnswer, type Camunda8Route } from './camunda8-route.ts';
 import type { Definition, Definitions } from './definitions.ts';
 import { keyOf } from './keys.ts';
-import { invalidRequest, readBody, type RequestBody } from './request-body.ts';
+import { route } from './protocol.ts';
+import { invalidRequest, requiredBody, type RequestBody } from './request-body.ts';
 import { tenantOf, tenantOfRequest } from './tenants.ts';
 
 const FIELDS = [
@@ -44,32 +47,29 @@ interface Wanted {
   readonly module: string | null;
 }
 
-export function startProcessRoute(ports: CompatPorts, definitions: Definitions): Camunda8Route {
-  return {
-    method: 'POST',
-    path: 'process-instances',
-    handle: async (request) => start(ports, definitions, request, await readBody(request, FIELDS)),
-  };
+export function startProcessRoute(services: Services, definitions: Definitions): Route {
+  return route('POST', 'process-instances', { grant: 'messages:send', body: requiredBody(FIELDS) }, (call) =>
+    start(services, definitions, call),
+  );
 }
 
 async function start(
-  ports: CompatPorts,
+  services: Services,
   definitions: Definitions,
-  { disconnected }: SurfaceRequest,
-  body: RequestBody,
-): Promise<SurfaceAnswer> {
+  { body, signal }: CamundaCall<RequestBody>,
+): Promise<Answer> {
   refuseWhatIsNotDone(body);
   const variables = body.variables();
-  const waitMs = waitOf(ports, body);
+  const waitMs = waitOf(services, body);
   const fetchVariables = body.optionalTexts('fetchVariables', MAX_VARIABLES) ?? [];
   const wanted = body.has('processDefinitionKey')
-    ? await byKey(ports, definitions, body)
-    : await byId(ports, body);
-  const instanceId = await startWanted(ports, wanted, variables);
-  const definition = await definitionStarted(ports, definitions, wanted, instanceId);
-  if (waitMs === null) return started(ports, instanceId, definition, {});
-  await awaitEnd(ports, instanceId, waitMs, disconnected);
-  return started(ports, instanceId, definition, await resultOf(ports, instanceId, fetchVariables));
+    ? await byKey(services, definitions, body)
+    : await byId(services, body);
+  const instanceId = await startWanted(services, wanted, variables);
+  const definition = await definitionStarted(services, definitions, wanted, instanceId);
+  if (waitMs === null) return started(instanceId, definition, {});
+  await awaitEnd(services, instanceId, waitMs, signal);
+  return started(instanceId, definition, await resultOf(services, instanceId, fetchVariables));
 }
 
 function refuseWhatIsNotDone(body: RequestBody): void {
@@ -80,7 +80,7 @@ function refuseWhatIsNotDone(body: RequestBody): void {
 }
 
 /** Null: not to wait. */
-function waitOf({ settings }: CompatPorts, body: RequestBody): number | null {
+function waitOf({ settings }: Services, body: RequestBody): number | null {
   const requestTimeoutMs = body.optionalInteger('requestTimeout') ?? 0;
   if (body.optionalBoolean('awaitCompletion') !== true) return null;
   const { maxAsyncResponseTimeoutMs } = settings.externalTask;
@@ -93,20 +93,20 @@ function waitOf({ settings }: CompatPorts, body: RequestBody): number | null {
   return requestTimeoutMs === 0 ? maxAsyncResponseTimeoutMs : requestTimeoutMs;
 }
 
-async function byId(ports: CompatPorts, body: RequestBody): Promise<Wanted> {
+async function byId(services: Services, body: RequestBody): Promise<Wanted> {
   const processId = body.text('processDefinitionId');
   const version = body.optionalInteger('processDefinitionVersion') ?? LATEST;
   const tenant = tenantOfRequest(body.optionalText('tenantId'));
   const wanted = { processId, tenant, module: null };
   if (version === LATEST) return wanted;
-  const latest = await latestOf(ports, wanted);
+  const latest = await latestOf(services, wanted);
   // Without one the engine says what there is.
   if (latest === undefined) return wanted;
   if (version === latest.versionNumber) return { ...wanted, module: latest.model.identity.module };
   throw notLatest('processDefinitionVersion', `version ${version}`, latest.versionNumber);
 }
 
-async function byKey(ports: CompatPorts, definitions: Definitions, body: RequestBody): Promise<Wanted> {
+async function byKey(services: Services, definitions: Definitions, body: RequestBody): Promise<Wanted> {
   for (const other of ['processDefinitionId', 'processDefinitionVersion']) {
     if (body.has(other)) throw body.refusal(other, 'and processDefinitionKey exclude each other');
   }
@@ -118,29 +118,29 @@ async function byKey(ports: CompatPorts, definitions: Definitions, body: Request
     throw body.refusal('tenantId', `is not that of process definition ${key}`);
   }
   const wanted = { processId, tenant, module };
-  const deployment = await readDeployment(ports.database, model.deploymentId);
+  const deployment = await readDeployment(services.database, model.deploymentId);
   if (deployment?.state === 'active') return wanted;
-  throw notLatest('processDefinitionKey', key, (await latestOf(ports, wanted))?.versionNumber ?? null);
+  throw notLatest('processDefinitionKey', key, (await latestOf(services, wanted))?.versionNumber ?? null);
 }
 
 async function latestOf(
-  ports: CompatPorts,
+  services: Services,
   { processId, tenant }: Wanted,
 ): Promise<LiveDefinition | undefined> {
-  return (await liveDefinitions(ports)).find(
+  return (await liveDefinitions(services)).find(
     ({ process, deployment, isLatest }) =>
       isLatest && process.id === processId && deployment.tenant === tenant,
   );
 }
 
 /** In several modules: in that whose package became active last, as there the latest version has the id alone. */
-async function startWanted(ports: CompatPorts, wanted: Wanted, variables: Context): Promise<string> {
+async function startWanted(services: Services, wanted: Wanted, variables: Context): Promise<string> {
   try {
-    return (await ports.startProcess(wanted, variables, null)).instanceId;
+    return (await services.starts.startProcess(wanted, variables, null)).instanceId;
   } catch (error) {
     if (!(error instanceof EngineError) || error.code !== 'SUTRA.PROCESS.AMBIGUOUS') throw error;
-    const module = (await latestOf(ports, wanted))?.model.identity.module ?? null;
-    return (await ports.startProcess({ ...wanted, module }, variables, null)).instanceId;
+    const module = (await latestOf(services, wanted))?.model.identity.module ?? null;
+    return (await services.starts.startProcess({ ...wanted, module }, variables, null)).instanceId;
   }
 }
 
@@ -152,15 +152,15 @@ function notLatest(field: string, asked: string, latest: number | null): EngineE
   );
 }
 
-/** That of the instance itself; of the wish when it has ended and gone already. */
+/** That of the instance itself; of the wanted when it has ended and gone already. */
 async function definitionStarted(
-  ports: CompatPorts,
+  services: Services,
   definitions: Definitions,
   wanted: Wanted,
   instanceId: string,
 ): Promise<Definition> {
-  const standing = await readInstanceStanding(ports.database, instanceId);
-  const deploymentId = standing?.deploymentId ?? (await latestOf(ports, wanted))?.deployment.id;
+  const standing = await readInstanceStanding(services.database, instanceId);
+  const deploymentId = standing?.deploymentId ?? (await latestOf(services, wanted))?.deployment.id;
   if (deploymentId === undefined)
     throw new Error(`process ${wanted.processId} was started and is not deployed`);
   return definitions.of(deploymentId, wanted.processId);
@@ -168,11 +168,11 @@ async function definitionStarted(
 
 /** The variables of the ended process. @throws SUTRA.COMPAT.NOT_COMPLETED when they have gone with it */
 async function resultOf(
-  ports: CompatPorts,
+  services: Services,
   instanceId: string,
   fetchVariables: readonly string[],
 ): Promise<Context> {
-  const [reading] = await ports.instances([instanceId]);
+  const [reading] = await readInstanceStates(services, [instanceId]);
   const variables = reading?.variables ?? null;
   if (variables === null) {
     const code: CompatCode = 'SUTRA.COMPAT.NOT_COMPLETED';
@@ -185,11 +185,6 @@ async function resultOf(
   return Object.fromEntries(Object.entries(variables).filter(([name]) => fetchVariables.includes(name)));
 }
 
-function started(
-  { writeJson }: CompatPorts,
-  instanceId: string,
-  definition: Definition,
-  variables: Context,
-): SurfaceAnswer {
-  return jsonAnswer(writeJson({ ...definition, processInstanceKey: keyOf(instanceId), variables, tags: [] }));
+function started(instanceId: string, definition: Definition, variables: Context): Answer {
+  return jsonAnswer(200, { ...definition, processInstanceKey: keyOf(instanceId), variables, tags: [] });
 }

@@ -1,6 +1,6 @@
 /** `GET /v2/topology`: what clients ask to see whether somebody is there. Replicas do not know of each other. */
-import type { SurfaceAnswer } from '../../http/protocol.ts';
-import { jsonAnswer, type Camunda8Route } from './camunda8-route.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import { route } from './protocol.ts';
 
 /** Whose REST API this is; clients choose by it what they may ask for. */
 const API_VERSION = '8.8.0';
@@ -22,8 +22,6 @@ const BODY = {
   lastCompletedChangeId: '0',
 } as const;
 
-export const topologyRoute: Camunda8Route = {
-  method: 'GET',
-  path: 'topology',
-  handle: (): Promise<SurfaceAnswer> => Promise.resolve(jsonAnswer(JSON.stringify(BODY))),
-};
+export const topologyRoute = route('GET', 'topology', { grant: 'read' }, () =>
+  Promise.resolve(jsonAnswer(200, BODY)),
+);

@@ -1,22 +1,20 @@
 /** What changes the engine: packages in and out, and the repair of what is stuck. All need the admin key. */
-import { EngineError } from '../../../../base/engine-error.ts';
-import { jsonAnswer } from '../../http/exchange.ts';
-import { FieldReader, mediaTypeOf } from '../../http/json-body.ts';
-import { defineRoute, jsonDoc, schemaRef, type Route, type RouteRequest } from '../../http/route.ts';
-import { requireInstanceId } from '../instance-ids.ts';
-import { packageFromJson, packageFromZip, type UploadedPackage } from '../package-upload.ts';
-import type { Services } from '../services.ts';
-import { requireDeliveryId } from './deliveries.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { packageBody, packageOf } from '../package-upload.ts';
+import { deploymentParams, instanceParams, uuidOf } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { object, orNull, reason } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { count, taskBody, taskId } from '../tasks/task-requests.ts';
 import { requireDeployment } from './deployments.ts';
-import { COMMAND_CODES, commandAnswer, reasonOf } from './instances.ts';
+import { COMMAND_CODES, commandAnswer } from './instances.ts';
 import { migrateRoute } from './migrate.ts';
 import { moveRoute } from './move.ts';
 
-type AdminDeps = Pick<Services, 'database' | 'deliveries' | 'deployments' | 'instances' | 'pull'>;
+type AdminDeps = Pick<Services, 'database' | 'deliveries' | 'deployments' | 'instances' | 'tasks'>;
 
-const ZIP_TYPES = ['application/zip', 'application/x-zip-compressed'] as const;
-
-export function adminRoutes(deps: AdminDeps): readonly Route[] {
+export function adminRoutes(deps: AdminDeps): readonly RestRoute[] {
   return [
     deployRoute(deps),
     drainRoute(deps),
@@ -28,30 +26,21 @@ export function adminRoutes(deps: AdminDeps): readonly Route[] {
   ];
 }
 
-function deployRoute({ deployments }: AdminDeps): Route {
+function deployRoute({ deployments }: AdminDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/admin/deployments',
-    access: 'admin',
+    grant: 'admin',
     operationId: 'deploy',
     tag: 'admin',
     summary: 'Deploys a package, as a zip archive or as JSON. The same bytes twice are a no-op.',
     query: {
-      folderName: {
-        kind: 'text',
-        description: '`tenant--module--version`, for a zip without labels in its package.yaml.',
-      },
+      folderName: q.text('`tenant--module--version`, for a zip without labels in its package.yaml.'),
     },
-    body: {
-      isRequired: true,
-      content: {
-        'application/zip': { type: 'string', format: 'binary' },
-        'application/json': schemaRef('DeployRequest'),
-      },
-    },
+    body: packageBody,
     answers: {
-      200: jsonDoc('This very package was there already; it is active now.', schemaRef('DeployAnswer')),
-      201: jsonDoc('Deployed and active.', schemaRef('DeployAnswer')),
+      200: jsonDoc('This very package was there already; it is active now.', 'DeployAnswer'),
+      201: jsonDoc('Deployed and active.', 'DeployAnswer'),
     },
     codes: [
       'SUTRA.PACKAGE.ARCHIVE_INVALID',
@@ -63,43 +52,27 @@ function deployRoute({ deployments }: AdminDeps): Route {
       'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
       'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN',
     ],
-    handle: async (request, { folderName }) => {
-      const uploaded = await readPackage(request, folderName);
+    handle: async ({ query, body }) => {
+      const uploaded = packageOf(body, query.folderName);
       const { isNew, ...outcome } = await deployments.deploy(uploaded.files, uploaded.folderName);
       return jsonAnswer(isNew ? 201 : 200, { ...outcome, isNew });
     },
   });
 }
 
-async function readPackage(request: RouteRequest, folderName: string | null): Promise<UploadedPackage> {
-  const mediaType = mediaTypeOf(request.headers['content-type']);
-  if (ZIP_TYPES.some((zip) => zip === mediaType)) {
-    return packageFromZip((await request.readBytes(ZIP_TYPES)).body, folderName);
-  }
-  if (folderName !== null) {
-    throw new EngineError(
-      'SUTRA.HTTP.QUERY_INVALID',
-      'folderName is a field of the body when the body is JSON',
-      {
-        attributes: { parameter: 'folderName' },
-      },
-    );
-  }
-  return packageFromJson(await request.readJson());
-}
-
-function drainRoute(deps: AdminDeps): Route {
+function drainRoute(deps: AdminDeps): RestRoute {
   return defineRoute({
     method: 'DELETE',
     path: '/admin/deployments/{id}',
-    access: 'admin',
+    grant: 'admin',
     operationId: 'drainDeployment',
     tag: 'admin',
     summary: 'Drains a deployment: it starts no more instances and retires when nothing of it is left.',
-    answers: { 200: jsonDoc('It drains, or has retired.', schemaRef('Deployment')) },
+    params: deploymentParams,
+    answers: { 200: jsonDoc('It drains, or has retired.', 'Deployment') },
     codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
     handle: async ({ params }) => {
-      const before = await requireDeployment(deps, params['id'] ?? '');
+      const before = await requireDeployment(deps, params.id);
       // What drains or has retired already is what was asked for.
       if (before.state !== 'active') return jsonAnswer(200, before);
       await deps.deployments.drain(before.id);
@@ -108,7 +81,10 @@ function drainRoute(deps: AdminDeps): Route {
   });
 }
 
-function taskRoutes({ pull }: AdminDeps): readonly Route[] {
+function taskRoutes({ tasks }: AdminDeps): readonly RestRoute[] {
+  const retries = orNull(count({ ...tasks.limits.retries, min: 1 }));
+  // The body `null` counts as an empty one here.
+  const rearm = taskBody('RearmRequest', object({ retries }), OPTIONAL);
   const codes = [
     'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
     'SUTRA.EXTERNAL_TASK.NOT_FOUND',
@@ -119,80 +95,82 @@ function taskRoutes({ pull }: AdminDeps): readonly Route[] {
     defineRoute({
       method: 'POST',
       path: '/admin/external-tasks/{id}/retries',
-      access: 'admin',
+      grant: 'admin',
       operationId: 'rearmTask',
       tag: 'admin',
       summary: 'Gives a terminal task a new failure budget, so that workers fetch it again.',
-      body: { isRequired: false, content: { 'application/json': schemaRef('RearmRequest') } },
-      answers: { 200: jsonDoc('Fetchable again.', schemaRef('RearmAnswer')) },
+      params: { id: taskId },
+      body: { ...rearm, parse: (decoded) => rearm.parse(decoded ?? {}) },
+      answers: { 200: jsonDoc('Fetchable again.', 'RearmAnswer') },
       codes,
-      handle: async (request) =>
-        jsonAnswer(200, await pull.rearm(request.params['id'] ?? '', await request.readOptionalJson())),
+      handle: async ({ params: { id }, body }) =>
+        jsonAnswer(200, { taskId: id, ...(await tasks.rearm(id, body.retries)), status: 'PENDING' }),
     }),
     defineRoute({
       method: 'DELETE',
       path: '/admin/external-tasks/{id}',
-      access: 'admin',
+      grant: 'admin',
       operationId: 'discardTask',
       tag: 'admin',
-      summary: 'Removes a task for good, whatever its state; its instance keeps waiting.',
-      answers: { 200: jsonDoc('Removed.', schemaRef('DiscardAnswer')) },
+      summary: 'Removes a task, whatever its state; its instance keeps waiting.',
+      params: { id: taskId },
+      answers: { 200: jsonDoc('Removed.', 'DiscardAnswer') },
       codes,
-      handle: async ({ params }) => jsonAnswer(200, await pull.discard(params['id'] ?? '')),
+      handle: async ({ params: { id } }) =>
+        jsonAnswer(200, { taskId: id, ...(await tasks.discard(id)), status: 'DISCARDED' }),
     }),
   ];
 }
 
-function deliveryRoutes({ deliveries }: AdminDeps): readonly Route[] {
+function deliveryRoutes({ deliveries }: AdminDeps): readonly RestRoute[] {
   const codes = ['SUTRA.DELIVERY.NOT_FOUND', 'SUTRA.DELIVERY.NOT_POISONED', 'SUTRA.OPERATE.ID_INVALID'];
   return [
     defineRoute({
       method: 'POST',
       path: '/admin/deliveries/{id}/requeue',
-      access: 'admin',
+      grant: 'admin',
       operationId: 'requeueDelivery',
       tag: 'admin',
       summary: 'Has a poisoned delivery tried again at once, under the same idempotency key.',
-      answers: { 200: jsonDoc('On its way again.', schemaRef('RequeueDeliveryAnswer')) },
+      params: { id: uuidOf('a delivery id') },
+      answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
       codes,
       handle: async ({ params }) => {
-        const { id, ...rest } = await deliveries.requeue(requireDeliveryId(params['id'] ?? ''));
+        const { id, ...rest } = await deliveries.requeue(params.id);
         return jsonAnswer(200, { deliveryId: id, ...rest, status: 'OPEN' });
       },
     }),
     defineRoute({
       method: 'DELETE',
       path: '/admin/deliveries/{id}',
-      access: 'admin',
+      grant: 'admin',
       operationId: 'discardDelivery',
       tag: 'admin',
-      summary: 'Removes a poisoned delivery for good; an instance that waits for its answer keeps waiting.',
-      answers: { 200: jsonDoc('Removed.', schemaRef('DiscardDeliveryAnswer')) },
+      summary:
+        'Removes a poisoned delivery permanently; an instance that waits for its answer keeps waiting.',
+      params: { id: uuidOf('a delivery id') },
+      answers: { 200: jsonDoc('Removed.', 'DiscardDeliveryAnswer') },
       codes,
       handle: async ({ params }) => {
-        const { id, ...rest } = await deliveries.discard(requireDeliveryId(params['id'] ?? ''));
+        const { id, ...rest } = await deliveries.discard(params.id);
         return jsonAnswer(200, { deliveryId: id, ...rest, status: 'DISCARDED' });
       },
     }),
   ];
 }
 
-function retryRoute(deps: AdminDeps): Route {
+function retryRoute(deps: AdminDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/retry',
-    access: 'admin',
+    grant: 'admin',
     operationId: 'retryInstance',
     tag: 'admin',
     summary: 'Runs the failed elements of a failed instance again, after the cause is gone.',
-    body: { isRequired: false, content: { 'application/json': schemaRef('RetryRequest') } },
-    answers: { 200: jsonDoc('Run again; the status says how it went.', schemaRef('CommandAnswer')) },
+    params: instanceParams,
+    body: jsonBody('RetryRequest', object({ reason }), OPTIONAL),
+    answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
     codes: COMMAND_CODES,
-    handle: async (request) => {
-      const id = requireInstanceId(request.params['id'] ?? '');
-      const body = await request.readOptionalJson();
-      const reason = body === undefined ? null : reasonOf(new FieldReader(body, ['reason']));
-      return commandAnswer(await deps.instances.retry(id, reason));
-    },
+    handle: async ({ params, body }) => commandAnswer(await deps.instances.retry(params.id, body.reason)),
   });
 }

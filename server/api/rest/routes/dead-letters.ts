@@ -1,5 +1,6 @@
 /** What could not be processed at all: read, replayed, discarded. All behind the admin key: bodies may hold anything. */
 import { isUtf8 } from 'node:buffer';
+import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
@@ -11,58 +12,80 @@ import {
   readDeadLetter,
   type DeadLetterRow,
 } from '../../../../engine/store/queries/dead-letters.ts';
-import { jsonAnswer } from '../../http/exchange.ts';
-import { FieldReader } from '../../http/json-body.ts';
+import { jsonAnswer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
-import { isUuid, pagingParameters } from '../../http/query-parameters.ts';
-import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import type { Services } from '../services.ts';
+import type { Services } from '../../services.ts';
+import { uuidOf } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { base64, object, refuse, text } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 
 type DeadLetterDeps = Pick<Services, 'database' | 'deadLetters'>;
 
-export function deadLetterRoutes(deps: DeadLetterDeps): readonly Route[] {
+const letterParams = { id: uuidOf("a dead letter's id") };
+
+/** As for the header of a message that comes in. */
+const MAX_CONTENT_TYPE_CHARACTERS = 1_000;
+
+const correction = object({
+  contentType: text(MAX_CONTENT_TYPE_CHARACTERS)
+    .optional()
+    .describe('Default: application/json with `body`, else that of the letter.'),
+  body: z.unknown().optional().describe('The corrected payload, sent as JSON.'),
+  bodyBase64: base64.optional().describe('The corrected body, as bytes. Not both.'),
+}).transform(({ contentType, body, bodyBase64 }, context): LetterCorrection | null => {
+  if (body !== undefined && bodyBase64 !== undefined) {
+    return refuse(context, { reason: 'is for what is not JSON; there is a body already' }, 'bodyBase64');
+  }
+  if (body !== undefined)
+    return { body: Buffer.from(toPlainJson(body)), contentType: contentType ?? 'application/json' };
+  if (bodyBase64 !== undefined) return { body: Buffer.from(bodyBase64, 'base64'), contentType };
+  return contentType === undefined ? null : { body: undefined, contentType };
+});
+
+export function deadLetterRoutes(deps: DeadLetterDeps): readonly RestRoute[] {
   return [listRoute(deps), getRoute(deps), replayRoute(deps), discardRoute(deps)];
 }
 
-function listRoute({ database }: DeadLetterDeps): Route {
+function listRoute({ database }: DeadLetterDeps): RestRoute {
   return defineRoute({
     method: 'GET',
     path: '/admin/dead-letters',
-    access: 'admin',
+    grant: 'admin',
     operationId: 'listDeadLetters',
     tag: 'dead letters',
     summary: 'What could not be processed at all, oldest first, without headers and bodies.',
     query: {
-      kind: { kind: 'choice', values: DEAD_LETTER_KINDS, description: 'Only of this kind.' },
-      tenant: { kind: 'text', description: 'Only of this tenant.' },
-      module: { kind: 'text', description: 'Only of this module.' },
-      channel: { kind: 'text', description: 'Only messages on this channel.' },
-      code: { kind: 'text', description: 'Only refused with this code, the last time.' },
-      createdAfter: { kind: 'instant', description: 'Only those kept after it.' },
-      createdBefore: { kind: 'instant', description: 'Only those kept before it.' },
-      ...pagingParameters,
+      kind: q.choice(DEAD_LETTER_KINDS, 'Only of this kind.'),
+      tenant: q.text('Only of this tenant.'),
+      module: q.text('Only of this module.'),
+      channel: q.text('Only messages on this channel.'),
+      code: q.text('Only refused with this code, the last time.'),
+      createdAfter: q.instant('Only those kept after it.'),
+      createdBefore: q.instant('Only those kept before it.'),
+      ...q.paging(),
     },
-    answers: { 200: jsonDoc('A page of dead letters.', schemaRef('DeadLetterPage')) },
+    answers: { 200: jsonDoc('A page of dead letters.', 'DeadLetterPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async (_request, { limit, cursor, ...filter }) => {
+    handle: async ({ query: { limit, cursor, ...filter } }) => {
       const page = await listDeadLetters(database, filter, { limit, cursor });
       return jsonAnswer(200, { deadLetters: page.rows, nextCursor: page.nextCursor });
     },
   });
 }
 
-function getRoute({ database }: DeadLetterDeps): Route {
+function getRoute({ database }: DeadLetterDeps): RestRoute {
   return defineRoute({
     method: 'GET',
     path: '/admin/dead-letters/{id}',
-    access: 'admin',
+    grant: 'admin',
     operationId: 'getDeadLetter',
     tag: 'dead letters',
     summary: 'One dead letter with its headers and its body.',
-    answers: { 200: jsonDoc('The dead letter.', schemaRef('DeadLetterDetail')) },
+    params: letterParams,
+    answers: { 200: jsonDoc('The dead letter.', 'DeadLetterDetail') },
     codes: ['SUTRA.DEAD_LETTER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params }) => {
-      const deadLetterId = requireDeadLetterId(params['id'] ?? '');
+    handle: async ({ params: { id: deadLetterId } }) => {
       const letter = await readDeadLetter(database, deadLetterId);
       if (letter !== null) return jsonAnswer(200, letterView(letter));
       throw new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', `there is no dead letter ${deadLetterId}`, {
@@ -97,16 +120,17 @@ const REFUSALS = [
   'SUTRA.INTAKE.TURN_FAILED',
 ] as const;
 
-function replayRoute({ deadLetters }: DeadLetterDeps): Route {
+function replayRoute({ deadLetters }: DeadLetterDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/admin/dead-letters/{id}/replay',
-    access: 'admin',
+    grant: 'admin',
     operationId: 'replayDeadLetter',
     tag: 'dead letters',
     summary: 'Takes a dead letter in as if it came now, a message with a corrected body if one is given.',
-    body: { isRequired: false, content: { 'application/json': schemaRef('ReplayDeadLetterRequest') } },
-    answers: { 200: jsonDoc('Taken; the letter is gone.', schemaRef('ReplayDeadLetterAnswer')) },
+    params: letterParams,
+    body: jsonBody('ReplayDeadLetterRequest', correction, OPTIONAL),
+    answers: { 200: jsonDoc('Taken; the letter is gone.', 'ReplayDeadLetterAnswer') },
     codes: [
       'SUTRA.DEAD_LETTER.NOT_FOUND',
       'SUTRA.DEAD_LETTER.NOT_A_MESSAGE',
@@ -114,61 +138,29 @@ function replayRoute({ deadLetters }: DeadLetterDeps): Route {
       'SUTRA.OPERATE.ID_INVALID',
       ...REFUSALS,
     ],
-    handle: async (request) => {
-      const deadLetterId = requireDeadLetterId(request.params['id'] ?? '');
-      const correction = correctionOf(await request.readOptionalJson());
-      const { instanceId, isDuplicate } = await deadLetters.replay(deadLetterId, correction);
+    handle: async ({ params: { id: deadLetterId }, body }) => {
+      const { instanceId, isDuplicate } = await deadLetters.replay(deadLetterId, body);
       return jsonAnswer(200, { deadLetterId, instanceId, duplicate: isDuplicate, status: 'REPLAYED' });
     },
   });
 }
 
-function discardRoute({ deadLetters }: DeadLetterDeps): Route {
+function discardRoute({ deadLetters }: DeadLetterDeps): RestRoute {
   return defineRoute({
     method: 'DELETE',
     path: '/admin/dead-letters/{id}',
-    access: 'admin',
+    grant: 'admin',
     operationId: 'discardDeadLetter',
     tag: 'dead letters',
-    summary: 'Removes a dead letter for good.',
-    answers: { 200: jsonDoc('Removed.', schemaRef('DiscardDeadLetterAnswer')) },
+    summary: 'Removes a dead letter permanently.',
+    params: letterParams,
+    answers: { 200: jsonDoc('Removed.', 'DiscardDeadLetterAnswer') },
     codes: ['SUTRA.DEAD_LETTER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params }) => {
-      const deadLetterId = requireDeadLetterId(params['id'] ?? '');
+    handle: async ({ params: { id: deadLetterId } }) => {
       await deadLetters.discard(deadLetterId);
       return jsonAnswer(200, { deadLetterId, status: 'DISCARDED' });
     },
   });
-}
-
-function requireDeadLetterId(text: string): string {
-  if (isUuid(text)) return text.toLowerCase();
-  const shown = JSON.stringify(text.slice(0, 100));
-  throw new EngineError('SUTRA.OPERATE.ID_INVALID', `${shown} is not a dead letter's id, which is a UUID`);
-}
-
-/** As for the header of a message that comes in. */
-const MAX_CONTENT_TYPE_CHARACTERS = 1_000;
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
-
-/** Null: nothing is corrected. */
-function correctionOf(body: unknown): LetterCorrection | null {
-  if (body === undefined) return null;
-  const fields = new FieldReader(body, ['body', 'bodyBase64', 'contentType']);
-  if (fields.has('body') && fields.has('bodyBase64')) {
-    throw fields.refuse('bodyBase64', 'is for what is not JSON; there is a body already');
-  }
-  const contentType = fields.optionalText('contentType', MAX_CONTENT_TYPE_CHARACTERS) ?? undefined;
-  if (fields.has('body')) {
-    const bytes = Buffer.from(toPlainJson(fields.raw('body')), 'utf8');
-    return { body: bytes, contentType: contentType ?? 'application/json' };
-  }
-  if (!fields.has('bodyBase64')) {
-    return contentType === undefined ? null : { body: undefined, contentType };
-  }
-  const text = fields.raw('bodyBase64');
-  if (typeof text !== 'string' || !BASE64.test(text)) throw fields.refuse('bodyBase64', 'must be base64');
-  return { body: Buffer.from(text, 'base64'), contentType };
 }
 
 /** The body as a JSON value, a text, or base64; of a signal the payload. Without the index of the trigger, which is ours. */

@@ -1,43 +1,32 @@
 /** Deliveries on their way, and those that the relay gave up. */
-import { EngineError } from '../../../../base/engine-error.ts';
 import { DELIVERY_STATES, listDeliveries } from '../../../../engine/store/queries/deliveries.ts';
-import { jsonAnswer } from '../../http/exchange.ts';
-import { isUuid, pagingParameters } from '../../http/query-parameters.ts';
-import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import type { Services } from '../services.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import * as q from '../query-parameters.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
-export function deliveryRoutes({ database }: Pick<Services, 'database'>): readonly Route[] {
+export function deliveryRoutes({ database }: Pick<Services, 'database'>): readonly RestRoute[] {
   return [
     defineRoute({
       method: 'GET',
       path: '/sutra/deliveries',
+      grant: 'read',
       operationId: 'listDeliveries',
       tag: 'deliveries',
       summary: 'Deliveries that have not left, oldest first, without their bodies.',
       query: {
-        state: {
-          kind: 'choice',
-          values: DELIVERY_STATES,
-          description: 'Only in this state; `poisoned` waits for a person.',
-        },
-        channel: { kind: 'text', description: 'Only on this channel.' },
-        instanceId: { kind: 'uuid', description: 'Only of this instance.' },
-        elementId: { kind: 'text', description: 'Only of this element.' },
-        ...pagingParameters,
+        state: q.choice(DELIVERY_STATES, 'Only in this state; `poisoned` waits for a person.'),
+        channel: q.text('Only on this channel.'),
+        instanceId: q.uuid('Only of this instance.'),
+        elementId: q.text('Only of this element.'),
+        ...q.paging(),
       },
-      answers: { 200: jsonDoc('A page of deliveries.', schemaRef('DeliveryPage')) },
+      answers: { 200: jsonDoc('A page of deliveries.', 'DeliveryPage') },
       codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async (_request, { limit, cursor, ...filter }) => {
+      handle: async ({ query: { limit, cursor, ...filter } }) => {
         const page = await listDeliveries(database, filter, { limit, cursor });
         return jsonAnswer(200, { deliveries: page.rows, nextCursor: page.nextCursor });
       },
     }),
   ];
-}
-
-/** @throws EngineError SUTRA.OPERATE.ID_INVALID */
-export function requireDeliveryId(text: string): string {
-  if (isUuid(text)) return text.toLowerCase();
-  const shown = JSON.stringify(text.slice(0, 100));
-  throw new EngineError('SUTRA.OPERATE.ID_INVALID', `${shown} is not a delivery id, which is a UUID`);
 }

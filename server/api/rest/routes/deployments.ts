@@ -4,36 +4,37 @@ import { startPointsOf, type ProcessDefinition } from '../../../../definitions/m
 import type { ChannelDefinition, PackageModel } from '../../../../definitions/model/package-model.ts';
 import {
   DEPLOYMENT_STATES,
-  isDeploymentId,
   listDeployments,
   readDeployment,
   readDeploymentLoad,
   type DeploymentRow,
 } from '../../../../engine/store/queries/deployments.ts';
 import { readStartTimers } from '../../../../engine/store/triggers/start-timers.ts';
-import { jsonAnswer } from '../../http/exchange.ts';
-import { pagingParameters } from '../../http/query-parameters.ts';
-import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import type { Services } from '../services.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { deploymentParams } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
-export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'>): readonly Route[] {
+export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'>): readonly RestRoute[] {
   const { database } = deps;
   return [
     defineRoute({
       method: 'GET',
       path: '/sutra/deployments',
+      grant: 'read',
       operationId: 'listDeployments',
       tag: 'deployments',
       summary: 'Deployments, newest first.',
       query: {
-        state: { kind: 'choice', values: DEPLOYMENT_STATES, description: 'Only in this state.' },
-        tenant: { kind: 'text', description: 'Only of this tenant.' },
-        module: { kind: 'text', description: 'Only of this module.' },
-        ...pagingParameters,
+        state: q.choice(DEPLOYMENT_STATES, 'Only in this state.'),
+        tenant: q.text('Only of this tenant.'),
+        module: q.text('Only of this module.'),
+        ...q.paging(),
       },
-      answers: { 200: jsonDoc('A page of deployments.', schemaRef('DeploymentPage')) },
+      answers: { 200: jsonDoc('A page of deployments.', 'DeploymentPage') },
       codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async (_request, { limit, cursor, ...filter }) => {
+      handle: async ({ query: { limit, cursor, ...filter } }) => {
         const page = await listDeployments(database, filter, { limit, cursor });
         return jsonAnswer(200, { deployments: page.rows, nextCursor: page.nextCursor });
       },
@@ -41,13 +42,15 @@ export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'
     defineRoute({
       method: 'GET',
       path: '/sutra/deployments/{id}',
+      grant: 'read',
       operationId: 'getDeployment',
       tag: 'deployments',
       summary: 'One deployment with its channels, its processes and what still runs under it.',
-      answers: { 200: jsonDoc('The deployment.', schemaRef('DeploymentDetail')) },
+      params: deploymentParams,
+      answers: { 200: jsonDoc('The deployment.', 'DeploymentDetail') },
       codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
       handle: async ({ params }) => {
-        const deployment = await requireDeployment(deps, params['id'] ?? '');
+        const deployment = await requireDeployment(deps, params.id);
         const [load, startTimers, model] = await Promise.all([
           readDeploymentLoad(database, deployment.id),
           readStartTimers(database, deployment.id),
@@ -59,18 +62,11 @@ export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'
   ];
 }
 
-/** @throws EngineError SUTRA.OPERATE.ID_INVALID, SUTRA.DEPLOYMENT.NOT_FOUND. */
+/** @throws EngineError SUTRA.DEPLOYMENT.NOT_FOUND */
 export async function requireDeployment(
   deps: Pick<Services, 'database'>,
   id: string,
 ): Promise<DeploymentRow> {
-  if (!isDeploymentId(id)) {
-    const shown = JSON.stringify(id.slice(0, 100));
-    throw new EngineError(
-      'SUTRA.OPERATE.ID_INVALID',
-      `${shown} is not a deployment id: "dep-" and 24 hexadecimal digits`,
-    );
-  }
   const deployment = await readDeployment(deps.database, id);
   if (deployment !== null) return deployment;
   throw new EngineError('SUTRA.DEPLOYMENT.NOT_FOUND', `there is no deployment ${id}`, {

@@ -2,37 +2,49 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import { probeDatabase } from '../../../../engine/store/queries/deployments.ts';
-import { jsonAnswer } from '../../http/exchange.ts';
-import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import type { Services } from '../services.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 /** An orchestrator asks every few seconds and gives up soon; a database that takes longer is not ready. */
 const PROBE_LIMIT_MS = 2_000;
 
-export function healthRoutes(deps: Pick<Services, 'database' | 'isReady'>): readonly Route[] {
+export function healthRoutes(
+  deps: Pick<Services, 'database' | 'isReady' | 'transports'>,
+): readonly RestRoute[] {
   const probe = new DatabaseProbe(deps.database);
   return [
     defineRoute({
       method: 'GET',
       path: '/sutra/health/live',
       isHot: true,
+      grant: 'public',
       operationId: 'getLive',
       tag: 'health',
       summary: 'Does the process run? Asks nothing of the database.',
-      answers: { 200: jsonDoc('It runs.', schemaRef('Live')) },
+      answers: { 200: jsonDoc('It runs.', 'Live') },
       handle: () => Promise.resolve(jsonAnswer(200, { status: 'live' })),
     }),
     defineRoute({
       method: 'GET',
       path: '/sutra/health/ready',
       isHot: true,
+      grant: 'public',
       operationId: 'getReady',
       tag: 'health',
       summary: 'Can this replica take work now? Probes the database.',
-      answers: { 200: jsonDoc('It can.', schemaRef('Ready')) },
+      answers: { 200: jsonDoc('It can.', 'Ready') },
       codes: ['SUTRA.HEALTH.NOT_READY'],
       handle: async () => {
         if (!deps.isReady()) throw notReady('starting-or-stopping', 'this replica is starting or stopping');
+        for (const transport of deps.transports) {
+          const { isUp, detail } = transport.health();
+          if (!isUp)
+            throw notReady(
+              'transport',
+              `the ${transport.name} transport is down: ${detail ?? 'no reason given'}`,
+            );
+        }
         if (!(await probe.answers(PROBE_LIMIT_MS))) {
           throw notReady('database', `the database did not answer within ${String(PROBE_LIMIT_MS)} ms`);
         }

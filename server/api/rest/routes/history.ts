@@ -1,4 +1,5 @@
 /** What happened to an instance, forwards or backwards, also when the instance itself has gone. */
+import { EngineError } from '../../../../base/engine-error.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import {
   readHistory,
@@ -9,34 +10,34 @@ import {
 } from '../../../../engine/store/queries/instances.ts';
 import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
 import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
-import { jsonAnswer } from '../../http/exchange.ts';
-import { pagingParameters } from '../../http/query-parameters.ts';
-import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import { instanceNotFound, requireInstanceId } from '../instance-ids.ts';
-import type { Services } from '../services.ts';
-import { timelineOf } from '../views/timeline.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { timelineOf } from '../../views/timeline.ts';
+import { instanceParams } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 const ORDERS = ['oldest', 'newest'] as const;
 
-export function historyRoute({ database }: Pick<Services, 'database'>): Route {
+export function historyRoute({ database }: Pick<Services, 'database'>): RestRoute {
   return defineRoute({
     method: 'GET',
     path: '/sutra/instances/{id}/history',
+    grant: 'read',
     operationId: 'getInstanceHistory',
     tag: 'instances',
     summary: 'What happened to the instance, in time order. A page holds whole turns.',
+    params: instanceParams,
     query: {
-      order: { kind: 'choice', values: ORDERS, description: 'Which comes first. Default: `oldest`.' },
-      ...pagingParameters,
-      limit: { ...pagingParameters.limit, initial: 200 },
+      order: q.choice(ORDERS, 'Which comes first. Default: `oldest`.'),
+      ...q.paging(200),
     },
-    answers: { 200: jsonDoc('A page of the timeline.', schemaRef('History')) },
+    answers: { 200: jsonDoc('A page of the timeline.', 'History') },
     codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ params }, { order, limit, cursor }) => {
+    handle: async ({ params: { id }, query: { order, limit, cursor } }) => {
       const isBack = order === 'newest';
       const list = isBack ? 'history_newest' : 'history';
       const from = cursor === null ? null : positionOf(list, cursor);
-      const id = requireInstanceId(params['id'] ?? '');
       const { turns, hasMore } = await readTurns(database, id, { isBack, from, limit });
       if (turns.length === 0 && (await readInstance(database, id)) === null) throw instanceNotFound(id);
       const last = hasMore ? turns.at(-1) : undefined;
@@ -88,4 +89,10 @@ async function readTurns(
     ? await readHistoryBack(database, id, from?.turn ?? AFTER_ALL_TURNS, limit + 1)
     : await readHistory(database, id, from?.turn ?? 0, limit + 1);
   return { turns: found.slice(0, limit), hasMore: found.length > limit };
+}
+
+export function instanceNotFound(instanceId: string): EngineError {
+  return new EngineError('SUTRA.INSTANCE.NOT_FOUND', `there is no instance ${instanceId}`, {
+    attributes: { instanceId },
+  });
 }

@@ -1,6 +1,5 @@
 /** Process instances: find them, look into one, see what happened to it, cancel it, complete its user tasks. */
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { Context } from '../../../../definitions/values/value.ts';
 import { decodePart, decodeSnapshot } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import { MAX_PART_ID } from '../../../../engine/store/instances/parts.ts';
@@ -12,19 +11,18 @@ import {
   readInstance,
   readInstanceAliases,
   readInstanceDeliveries,
-  type InstanceRow,
 } from '../../../../engine/store/queries/instances.ts';
 import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
-import { jsonAnswer, type Answer } from '../../http/exchange.ts';
-import { FieldReader } from '../../http/json-body.ts';
-import { pagingParameters, type QueryValues } from '../../http/query-parameters.ts';
-import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import { instanceNotFound, requireInstanceId, requireTokenId } from '../instance-ids.ts';
-import type { CommandOutcome, Services } from '../services.ts';
-import { deploymentsIn, snapshotView, summaryView, type ProcessOf } from '../views/instance-view.ts';
-import { taskSummaryView } from '../views/task-view.ts';
-import { historyRoute } from './history.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { CommandOutcome, Services } from '../../services.ts';
+import { deploymentsIn, snapshotView, summaryView, type ProcessOf } from '../../views/instance-view.ts';
+import { taskSummaryView } from '../../views/task-view.ts';
+import { instanceParams, tokenParams } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { object, reason, variables } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { historyRoute, instanceNotFound } from './history.ts';
 
 type InstanceDeps = Pick<Services, 'database' | 'deployments' | 'instances'>;
 
@@ -34,21 +32,21 @@ const MAX_PARTS_SHOWN = 100;
 const DEFAULT_REASON = 'cancelled by an operator';
 
 const listParameters = {
-  status: { kind: 'choice', values: INSTANCE_STATUSES, description: 'Only in this status.' },
-  processId: { kind: 'text', description: 'Only of this process.' },
-  deploymentId: { kind: 'text', description: 'Only of this deployment.' },
-  tenant: { kind: 'text', description: 'Only of this tenant.' },
-  module: { kind: 'text', description: 'Only of this module.' },
-  createdAfter: { kind: 'instant', description: 'Only created after this instant.' },
-  createdBefore: { kind: 'instant', description: 'Only created before this instant.' },
-  aliasName: { kind: 'text', description: 'Only with an alias of this name; needs `aliasValue`.' },
-  aliasValue: { kind: 'text', description: 'Only with this value of the alias; needs `aliasName`.' },
-  failureCode: { kind: 'text', description: 'Only failed with this code.' },
-  failureElement: { kind: 'text', description: 'Only failed at this element.' },
-  ...pagingParameters,
-} as const;
+  status: q.choice(INSTANCE_STATUSES, 'Only in this status.'),
+  processId: q.text('Only of this process.'),
+  deploymentId: q.text('Only of this deployment.'),
+  tenant: q.text('Only of this tenant.'),
+  module: q.text('Only of this module.'),
+  createdAfter: q.instant('Only created after this instant.'),
+  createdBefore: q.instant('Only created before this instant.'),
+  aliasName: q.text('Only with an alias of this name; needs `aliasValue`.'),
+  aliasValue: q.text('Only with this value of the alias; needs `aliasName`.'),
+  failureCode: q.text('Only failed with this code.'),
+  failureElement: q.text('Only failed at this element.'),
+  ...q.paging(),
+};
 
-export function instanceRoutes(deps: InstanceDeps): readonly Route[] {
+export function instanceRoutes(deps: InstanceDeps): readonly RestRoute[] {
   return [
     listRoute(deps),
     detailRoute(deps),
@@ -58,26 +56,30 @@ export function instanceRoutes(deps: InstanceDeps): readonly Route[] {
   ];
 }
 
-function listRoute({ database }: InstanceDeps): Route {
+function listRoute({ database }: InstanceDeps): RestRoute {
   return defineRoute({
     method: 'GET',
     path: '/sutra/instances',
+    grant: 'read',
     operationId: 'listInstances',
     tag: 'instances',
     summary: 'Process instances, newest first.',
     query: listParameters,
-    answers: { 200: jsonDoc('A page of instances.', schemaRef('InstancePage')) },
+    answers: { 200: jsonDoc('A page of instances.', 'InstancePage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async (_request, query) => {
-      const { limit, cursor, aliasName: _name, aliasValue: _value, ...filter } = query;
-      const page = await listInstances(database, { ...filter, alias: aliasOf(query) }, { limit, cursor });
+    handle: async ({ query }) => {
+      const { limit, cursor, aliasName, aliasValue, ...filter } = query;
+      const page = await listInstances(
+        database,
+        { ...filter, alias: aliasOf(aliasName, aliasValue) },
+        { limit, cursor },
+      );
       return jsonAnswer(200, { instances: page.rows.map(summaryView), nextCursor: page.nextCursor });
     },
   });
 }
 
-function aliasOf(query: QueryValues<typeof listParameters>): { name: string; value: string } | null {
-  const { aliasName: name, aliasValue: value } = query;
+function aliasOf(name: string | null, value: string | null): { name: string; value: string } | null {
   if (name === null && value === null) return null;
   if (name !== null && value !== null) return { name, value };
   const missing = name === null ? 'aliasName' : 'aliasValue';
@@ -90,29 +92,30 @@ function aliasOf(query: QueryValues<typeof listParameters>): { name: string; val
   );
 }
 
-function detailRoute(deps: InstanceDeps): Route {
+function detailRoute(deps: InstanceDeps): RestRoute {
   const { database } = deps;
   return defineRoute({
     method: 'GET',
     path: '/sutra/instances/{id}',
+    grant: 'read',
     operationId: 'getInstance',
     tag: 'instances',
     summary: 'One instance: state, variables, tokens, waits, failure, aliases, open tasks and deliveries.',
+    params: instanceParams,
     query: {
-      partsAfter: {
-        kind: 'integer',
-        min: 0,
-        max: MAX_PART_ID,
-        initial: 0,
-        description: '`parts.next` of the answer before: the open parts after this one.',
-      },
+      partsAfter: q.integer(
+        { minimum: 0, maximum: MAX_PART_ID, default: 0 },
+        '`parts.next` of the answer before: the open parts after this one.',
+      ),
     },
-    answers: { 200: jsonDoc('The instance.', schemaRef('InstanceDetail')) },
+    answers: { 200: jsonDoc('The instance.', 'InstanceDetail') },
     codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params }, { partsAfter }) => {
-      const { snapshot: text, largeValues, ...row } = await requireInstance(deps, params['id'] ?? '');
+    handle: async ({ params, query: { partsAfter } }) => {
+      const found = await readInstance(database, params.id);
+      if (found === null) throw instanceNotFound(params.id);
+      const { snapshot: encoded, largeValues, ...row } = found;
       const [{ snapshot, parts }, aliases, openTasks, deliveries] = await Promise.all([
-        withParts(deps, decodeSnapshot(text, new Map(Object.entries(largeValues))), partsAfter),
+        withParts(deps, decodeSnapshot(encoded, new Map(Object.entries(largeValues))), partsAfter),
         readInstanceAliases(database, row.id),
         readInstanceTasks(database, row.id),
         readInstanceDeliveries(database, row.id),
@@ -161,45 +164,37 @@ async function processesOf({ deployments }: InstanceDeps, snapshot: Snapshot): P
   return (deploymentId, processId) => byId.get(deploymentId)?.processes.get(processId) ?? null;
 }
 
-function cancelRoute(deps: InstanceDeps): Route {
+function cancelRoute(deps: InstanceDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/cancel',
+    grant: 'instances:write',
     operationId: 'cancelInstance',
     tag: 'instances',
     summary: 'Ends the instance where it is; its tasks, timers and deliveries go with it.',
-    body: { isRequired: false, content: { 'application/json': schemaRef('CancelRequest') } },
-    answers: { 200: jsonDoc('Cancelled.', schemaRef('CommandAnswer')) },
+    params: instanceParams,
+    body: jsonBody('CancelRequest', object({ reason }), OPTIONAL),
+    answers: { 200: jsonDoc('Cancelled.', 'CommandAnswer') },
     codes: COMMAND_CODES,
-    handle: async (request) => {
-      const id = requireInstanceId(request.params['id'] ?? '');
-      const body = await request.readOptionalJson();
-      const fields = body === undefined ? null : new FieldReader(body, ['reason']);
-      const reason = (fields === null ? null : reasonOf(fields)) ?? DEFAULT_REASON;
-      return commandAnswer(await deps.instances.cancel(id, reason));
-    },
+    handle: async ({ params, body }) =>
+      commandAnswer(await deps.instances.cancel(params.id, body.reason ?? DEFAULT_REASON)),
   });
 }
 
-function completeUserTaskRoute(deps: InstanceDeps): Route {
+function completeUserTaskRoute(deps: InstanceDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/user-tasks/{tokenId}/complete',
+    grant: 'instances:write',
     operationId: 'completeUserTask',
     tag: 'instances',
     summary: 'Completes the user task at which the token waits; `variables` merge into its scope.',
-    body: { isRequired: false, content: { 'application/json': schemaRef('CompleteUserTaskRequest') } },
-    answers: { 200: jsonDoc('Completed.', schemaRef('CommandAnswer')) },
+    params: tokenParams,
+    body: jsonBody('CompleteUserTaskRequest', object({ variables: variables.default({}) }), OPTIONAL),
+    answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
     codes: COMMAND_CODES,
-    handle: async (request) => {
-      const id = requireInstanceId(request.params['id'] ?? '');
-      const tokenId = requireTokenId(request.params['tokenId'] ?? '');
-      const body = await request.readOptionalJson();
-      const fields = body === undefined ? null : new FieldReader(body, ['variables']);
-      // What an exact JSON reader accepts is a context of plain values.
-      const variables = fields?.has('variables') === true ? (fields.object('variables') as Context) : {};
-      return commandAnswer(await deps.instances.completeUserTask(id, tokenId, variables));
-    },
+    handle: async ({ params, body }) =>
+      commandAnswer(await deps.instances.completeUserTask(params.id, params.tokenId, body.variables)),
   });
 }
 
@@ -216,21 +211,6 @@ export const COMMAND_CODES = [
   'SUTRA.INTAKE.TURN_FAILED',
 ] as const;
 
-const MAX_REASON_CHARACTERS = 500;
-
-/** Why an operator does it, for the history; null: not said. */
-export function reasonOf(fields: FieldReader): string | null {
-  return fields.optionalText('reason', MAX_REASON_CHARACTERS);
-}
-
 export function commandAnswer({ instanceId, status }: CommandOutcome): Answer {
   return jsonAnswer(200, { instanceId, status });
-}
-
-/** @throws EngineError SUTRA.OPERATE.ID_INVALID, SUTRA.INSTANCE.NOT_FOUND. */
-async function requireInstance(deps: Pick<Services, 'database'>, text: string): Promise<InstanceRow> {
-  const id = requireInstanceId(text);
-  const row = await readInstance(deps.database, id);
-  if (row !== null) return row;
-  throw instanceNotFound(id);
 }

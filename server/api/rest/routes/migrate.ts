@@ -1,74 +1,75 @@
 /** An operator lets an instance go on with another deployment of its module, or asks what that would do. */
+import { z } from 'zod';
+import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import { isDeploymentId } from '../../../../engine/store/queries/deployments.ts';
-import { jsonAnswer } from '../../http/exchange.ts';
-import { FieldReader } from '../../http/json-body.ts';
-import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import { requireInstanceId } from '../instance-ids.ts';
-import type { Services } from '../services.ts';
-import { COMMAND_CODES, reasonOf } from './instances.ts';
-import { isDryRun } from './move.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { jsonSchemaOf } from '../openapi.ts';
+import { instanceParams } from '../path-parameters.ts';
+import { dryRun, object, reason, refuse, text, variables } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { COMMAND_CODES } from './instances.ts';
 
 /** As many as a large process has elements; a guess. */
-export const MAX_MAPPED_ELEMENTS = 1_000;
-/** As for names elsewhere. */
-const MAX_ID_CHARACTERS = 255;
+const MAX_MAPPED_ELEMENTS = 1_000;
 
-export function migrateRoute({ instances }: Pick<Services, 'instances'>): Route {
+const elementId = text(MAX_NAME_LENGTH);
+
+/** Not `z.record`, which drops a key `__proto__`, a legal id of an element. */
+const elementMap = variables
+  .transform((given, context) => {
+    const entries = Object.entries(given);
+    if (entries.length > MAX_MAPPED_ELEMENTS) {
+      return refuse(context, {
+        reason: `has ${entries.length} entries; at most ${MAX_MAPPED_ELEMENTS} are taken`,
+      });
+    }
+    const wrong = entries.find(([, id]) => !elementId.safeParse(id).success);
+    if (wrong === undefined) return given as Readonly<Record<string, string>>;
+    return refuse(
+      context,
+      { reason: `must be a string of 1 to ${MAX_NAME_LENGTH} characters, not blank` },
+      wrong[0],
+    );
+  })
+  .meta({ additionalProperties: jsonSchemaOf(elementId), maxProperties: MAX_MAPPED_ELEMENTS });
+
+const request = object({
+  deploymentId: z
+    .string()
+    .refine(isDeploymentId, 'must be an id of GET /sutra/deployments: "dep-" and 24 hexadecimal digits')
+    .describe('Of the same tenant and module as the instance, active or draining.'),
+  elements: elementMap
+    .default({})
+    .describe('Ids of flow nodes and sequence flows to those of the new model; others keep their ids.'),
+  reason,
+  dryRun,
+});
+
+export function migrateRoute({ instances }: Pick<Services, 'instances'>): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/migrate',
-    access: 'admin',
+    grant: 'admin',
     operationId: 'migrateInstance',
     tag: 'admin',
     summary:
       'Lets an instance go on with another deployment of its module, tasks included, or refuses with all reasons; with `dryRun` it only says which.',
-    body: { isRequired: true, content: { 'application/json': schemaRef('MigrateRequest') } },
+    params: instanceParams,
+    body: jsonBody('MigrateRequest', request),
     answers: {
-      200: jsonDoc(
-        'Migrated, or what a migration would do; the status says how it went.',
-        schemaRef('MigrateAnswer'),
-      ),
+      200: jsonDoc('Migrated, or what a migration would do; the status says how it went.', 'MigrateAnswer'),
     },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.MIGRATION_REFUSED', 'SUTRA.DEPLOYMENT.TARGET_INVALID'],
-    handle: async (request) => {
-      const id = requireInstanceId(request.params['id'] ?? '');
-      const fields = new FieldReader(await request.readJson(), [
-        'deploymentId',
-        'elements',
-        'dryRun',
-        'reason',
-      ]);
-      const deploymentId = deploymentOf(fields);
-      const elements = elementsOf(fields);
-      const reason = reasonOf(fields);
-      if (isDryRun(fields)) {
+    handle: async ({ params: { id }, body }) => {
+      const { deploymentId, elements } = body;
+      if (body.dryRun) {
         const preview = await instances.previewMigration(id, deploymentId, elements);
         const { instanceId, status, ...rest } = preview;
         return jsonAnswer(200, { instanceId, status, deploymentId, isDryRun: true, preview: rest });
       }
-      const { instanceId, status } = await instances.migrate(id, deploymentId, elements, reason);
+      const { instanceId, status } = await instances.migrate(id, deploymentId, elements, body.reason);
       return jsonAnswer(200, { instanceId, status, deploymentId, isDryRun: false });
     },
   });
-}
-
-function deploymentOf(fields: FieldReader): string {
-  const id = fields.text('deploymentId', MAX_ID_CHARACTERS);
-  if (isDeploymentId(id)) return id;
-  throw fields.refuse(
-    'deploymentId',
-    'must be an id of GET /sutra/deployments: "dep-" and 24 hexadecimal digits',
-  );
-}
-
-function elementsOf(fields: FieldReader): Readonly<Record<string, string>> {
-  if (!fields.has('elements')) return {};
-  const given = fields.object('elements');
-  const ids = Object.keys(given);
-  if (ids.length > MAX_MAPPED_ELEMENTS) {
-    const most = String(MAX_MAPPED_ELEMENTS);
-    throw fields.refuse('elements', `has ${String(ids.length)} entries; at most ${most} are taken`);
-  }
-  const element = new FieldReader(given, ids, 'elements');
-  return Object.fromEntries(ids.map((id) => [id, element.text(id, MAX_ID_CHARACTERS)]));
 }

@@ -1,30 +1,41 @@
 /** An operator moves tokens of an instance, or asks what that would do. */
-import type { Context } from '../../../../definitions/values/value.ts';
-import type { Move } from '../../../../engine/core/state/stimulus.ts';
-import { jsonAnswer } from '../../http/exchange.ts';
-import { FieldReader } from '../../http/json-body.ts';
-import { defineRoute, jsonDoc, schemaRef, type Route } from '../../http/route.ts';
-import { requireInstanceId } from '../instance-ids.ts';
-import type { Services } from '../services.ts';
-import { COMMAND_CODES, reasonOf } from './instances.ts';
+import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { instanceParams } from '../path-parameters.ts';
+import { dryRun, list, object, reason, text, tokenId, variables } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { COMMAND_CODES } from './instances.ts';
 
 /** Moves of one command: a guess at more than anybody writes by hand. */
-export const MAX_MOVES = 100;
-/** As for names elsewhere. */
-const MAX_ID_CHARACTERS = 255;
+const MAX_MOVES = 100;
 
-export function moveRoute({ instances }: Pick<Services, 'instances'>): Route {
+const move = object({
+  from: text(MAX_NAME_LENGTH),
+  tokenId: tokenId.describe('Which token, when several are at `from`.'),
+  to: text(MAX_NAME_LENGTH).describe('A flow node of the same process or sub-process.'),
+});
+
+const request = object({
+  moves: list(move, MAX_MOVES),
+  variables: variables.default({}).describe('Written first, as seen from the process itself.'),
+  reason,
+  dryRun,
+});
+
+export function moveRoute({ instances }: Pick<Services, 'instances'>): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/move',
-    access: 'admin',
+    grant: 'admin',
     operationId: 'moveTokens',
     tag: 'admin',
     summary:
       'Moves tokens to other elements of their scopes, all or none; with `dryRun` it only says what would happen.',
-    body: { isRequired: true, content: { 'application/json': schemaRef('MoveRequest') } },
+    params: instanceParams,
+    body: jsonBody('MoveRequest', request),
     answers: {
-      200: jsonDoc('Moved, or what a move would do; the status says how it went.', schemaRef('MoveAnswer')),
+      200: jsonDoc('Moved, or what a move would do; the status says how it went.', 'MoveAnswer'),
     },
     codes: [
       ...COMMAND_CODES,
@@ -36,48 +47,17 @@ export function moveRoute({ instances }: Pick<Services, 'instances'>): Route {
       'SUTRA.CORE.MOVE_TARGET_INVALID',
       'SUTRA.CORE.MOVE_SCOPE_DIFFERS',
     ],
-    handle: async (request) => {
-      const id = requireInstanceId(request.params['id'] ?? '');
-      const fields = new FieldReader(await request.readJson(), ['moves', 'variables', 'dryRun', 'reason']);
-      const moves = movesOf(fields);
-      // What an exact JSON reader accepts is a context of plain values.
-      const variables = fields.has('variables') ? (fields.object('variables') as Context) : {};
-      const reason = reasonOf(fields);
-      if (isDryRun(fields)) {
-        const { instanceId, status, ...preview } = await instances.previewMove(id, moves, variables);
+    handle: async ({ params: { id }, body }) => {
+      if (body.dryRun) {
+        const { instanceId, status, ...preview } = await instances.previewMove(
+          id,
+          body.moves,
+          body.variables,
+        );
         return jsonAnswer(200, { instanceId, status, isDryRun: true, preview });
       }
-      const { instanceId, status } = await instances.move(id, moves, variables, reason);
+      const { instanceId, status } = await instances.move(id, body.moves, body.variables, body.reason);
       return jsonAnswer(200, { instanceId, status, isDryRun: false });
     },
   });
-}
-
-function movesOf(fields: FieldReader): readonly Move[] {
-  const list = fields.list('moves');
-  if (list.length === 0 || list.length > MAX_MOVES) {
-    throw fields.refuse(
-      'moves',
-      `has ${String(list.length)} items; from 1 to ${String(MAX_MOVES)} are taken`,
-    );
-  }
-  return list.map((item, index) => {
-    const move = new FieldReader(item, ['from', 'tokenId', 'to'], `moves[${String(index)}]`);
-    const from = move.text('from', MAX_ID_CHARACTERS);
-    return { from, tokenId: tokenOf(move), to: move.text('to', MAX_ID_CHARACTERS) };
-  });
-}
-
-function tokenOf(move: FieldReader): number | null {
-  if (!move.has('tokenId')) return null;
-  const tokenId = move.raw('tokenId');
-  if (typeof tokenId === 'number' && Number.isSafeInteger(tokenId) && tokenId >= 0) return tokenId;
-  throw move.refuse('tokenId', 'must be the number of a token of GET /sutra/instances/{id}');
-}
-
-export function isDryRun(fields: FieldReader): boolean {
-  if (!fields.has('dryRun')) return false;
-  const value = fields.raw('dryRun');
-  if (typeof value === 'boolean') return value;
-  throw fields.refuse('dryRun', 'must be true or false');
 }

@@ -1,19 +1,20 @@
 /** What the service says about itself: metrics and its own description. */
-import { jsonAnswer } from '../../http/exchange.ts';
-import { openApiDocument } from '../../http/openapi.ts';
-import { defineRoute, jsonDoc, type Route } from '../../http/route.ts';
-import type { Services } from '../services.ts';
+import { bytesAnswer, jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { openApiDocument } from '../openapi.ts';
+import { defineRoute, type RestRoute } from '../rest-route.ts';
 
 /** `allRoutes` is read at the first request: the description describes itself too. */
 export function serviceRoutes(
   { metrics }: Pick<Services, 'metrics'>,
-  allRoutes: () => readonly Route[],
-): readonly Route[] {
+  allRoutes: () => readonly RestRoute[],
+): readonly RestRoute[] {
   let document: Readonly<Record<string, unknown>> | null = null;
   return [
     defineRoute({
       method: 'GET',
       path: '/metrics',
+      grant: 'read',
       operationId: 'getMetrics',
       tag: 'service',
       summary: 'Metrics in the Prometheus text format.',
@@ -22,16 +23,23 @@ export function serviceRoutes(
       },
       handle: async () => {
         const { contentType, text } = await metrics.render();
-        return { status: 200, body: { kind: 'bytes', contentType, bytes: Buffer.from(text, 'utf8') } };
+        return bytesAnswer(200, contentType, Buffer.from(text));
       },
     }),
     defineRoute({
       method: 'GET',
       path: '/openapi.json',
+      grant: 'read',
       operationId: 'getOpenApi',
       tag: 'service',
       summary: 'This description.',
-      answers: { 200: jsonDoc('An OpenAPI 3.1 document.', { type: 'object' }) },
+      answers: {
+        200: {
+          description: 'An OpenAPI 3.1 document.',
+          contentType: 'application/json',
+          schema: { type: 'object' },
+        },
+      },
       handle: () => {
         document ??= openApiDocument(allRoutes());
         return Promise.resolve(jsonAnswer(200, document));

@@ -1,5 +1,5 @@
 /**
- * The JSON documents of all routes, as JSON Schema. Tests hold every answer against these: an answer that
+ * The answers of all routes, as JSON Schema. Tests hold every answer against these: an answer that
  * grows a field without its description fails.
  */
 import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
@@ -8,29 +8,26 @@ import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.
 import { INCIDENT_KINDS } from '../../../../engine/store/queries/incidents.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
 import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
-import type { Schema } from '../../http/query-parameters.ts';
-import { schemaRef } from '../../http/route.ts';
 import {
   anyJson,
   count,
   flag,
   instant,
   listOf,
-  name,
   object,
   oneOf,
   orNull,
+  schemaRef,
   stringMap,
   text,
   uuid,
+  type Schema,
 } from './parts.ts';
 import { workerSchemas } from './worker.ts';
 
 function page(field: string, item: string): Schema {
   return object({ [field]: listOf(schemaRef(item)), nextCursor: orNull(text) });
 }
-
-const reason = { type: 'string', minLength: 1, maxLength: 500, description: 'Why, for the history.' };
 
 const place = object({ 'file?': text, 'line?': count, 'column?': count, 'elementId?': text });
 
@@ -103,15 +100,6 @@ const deployments: Readonly<Record<string, Schema>> = {
     name: orNull(text),
     startChannels: listOf(text),
     startsById: { ...flag, description: 'POST /sutra/processes/{processId}/start can start it.' },
-  }),
-  DeployRequest: object({
-    'folderName?': text,
-    files: listOf({
-      anyOf: [
-        object({ path: text, text }),
-        object({ path: text, base64: { type: 'string', contentEncoding: 'base64' } }),
-      ],
-    }),
   }),
   DeployAnswer: object({
     deploymentId: text,
@@ -257,51 +245,12 @@ const instances: Readonly<Record<string, Schema>> = {
     ),
     nextCursor: orNull(text),
   }),
-  CancelRequest: object({ 'reason?': reason }),
-  RetryRequest: object({ 'reason?': reason }),
-  CompleteUserTaskRequest: object({ 'variables?': { type: 'object' } }),
-  LaunchActivityRequest: object({ 'variables?': { type: 'object' } }),
-  SetVariablesRequest: object({
-    variables: { type: 'object' },
-    'tokenId?': { ...count, description: 'Whose scope is written to; absent: that of the process itself.' },
-    'reason?': reason,
-  }),
   CommandAnswer: object({ instanceId: uuid, status: oneOf(INSTANCE_STATUSES) }),
-  MoveRequest: object({
-    moves: {
-      ...listOf(
-        object({
-          from: name,
-          'tokenId?': { ...count, description: 'Which token, when several are at `from`.' },
-          to: { ...name, description: 'A flow node of the same process or sub-process.' },
-        }),
-      ),
-      minItems: 1,
-      maxItems: 100,
-    },
-    'variables?': { type: 'object', description: 'Written first, as seen from the process itself.' },
-    'dryRun?': { ...flag, description: 'Nothing is written; the answer has a `preview`.' },
-    'reason?': reason,
-  }),
   MoveAnswer: object({
     instanceId: uuid,
     status: { ...oneOf(INSTANCE_STATUSES), description: 'Of a dry run: what it would be.' },
     isDryRun: flag,
     'preview?': schemaRef('TurnPreview'),
-  }),
-  MigrateRequest: object({
-    deploymentId: {
-      ...text,
-      description: 'Of the same tenant and module as the instance, active or draining.',
-    },
-    'elements?': {
-      type: 'object',
-      additionalProperties: name,
-      maxProperties: 1000,
-      description: 'Ids of flow nodes and sequence flows to those of the new model; others keep their ids.',
-    },
-    'reason?': reason,
-    'dryRun?': { ...flag, description: 'Nothing is written; the answer has a `preview`.' },
   }),
   MigrateAnswer: object({
     instanceId: uuid,
@@ -339,18 +288,12 @@ const startFields: Readonly<Record<string, Schema>> = {
 };
 
 const starts: Readonly<Record<string, Schema>> = {
-  StartProcessRequest: object({
-    'variables?': { type: 'object' },
-    'businessKey?': { ...name, description: 'Becomes the variable `businessKey`.' },
-  }),
   StartAnswer: object({ instanceId: uuid, duplicate: flag }),
-  SignalPayload: { description: 'Any JSON value: the payload of the signal.' },
   SignalAnswer: object({
     instances: { ...count, description: 'How many instances waited for it.' },
     starts: { ...count, description: 'How many start events it starts an instance at.' },
     duplicate: flag,
   }),
-  ConditionsRequest: object({ variables: { type: 'object' } }),
   ConditionsAnswer: object({
     started: listOf(object({ ...startFields, instanceId: uuid })),
     failed: {
@@ -400,7 +343,6 @@ const tasks: Readonly<Record<string, Schema>> = {
     'bodyBase64?': text,
     lastErrorDetails: orNull(text),
   }),
-  RearmRequest: object({ 'retries?': { type: 'integer', minimum: 1 } }),
 };
 
 const deliveries: Readonly<Record<string, Schema>> = {
@@ -473,14 +415,6 @@ const deadLetters: Readonly<Record<string, Schema>> = {
     'body?': { description: 'A JSON value, or text; of a signal its payload.' },
     'bodyBase64?': { ...text, description: 'What is neither.' },
   }),
-  ReplayDeadLetterRequest: object({
-    'body?': { description: 'The corrected payload, sent as JSON.' },
-    'bodyBase64?': { ...text, description: 'The corrected body, as bytes. Not both.' },
-    'contentType?': {
-      ...text,
-      description: 'Default: application/json with `body`, else that of the letter.',
-    },
-  }),
   ReplayDeadLetterAnswer: object({
     deadLetterId: uuid,
     instanceId: uuid,
@@ -528,11 +462,10 @@ const dataStores: Readonly<Record<string, Schema>> = {
   RecordSummary: object({ ...recordName, sizeBytes: count, createdAt: instant, updatedAt: instant }),
   RecordPage: page('records', 'RecordSummary'),
   DataRecord: object({ ...recordName, value: anyJson, createdAt: instant, updatedAt: instant }),
-  PutRecordRequest: object({ value: anyJson }),
   RemovedRecord: object(recordName),
 };
 
-export const openApiSchemas: Readonly<Record<string, Schema>> = {
+export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...service,
   ...deployments,
   ...instances,

@@ -1,19 +1,19 @@
-/** What the JSON Schemas of the routes are put together from. */
-import type { Schema } from '../../http/query-parameters.ts';
+/** What the JSON Schemas of answers are put together from. */
+
+/** A JSON Schema 2020-12 document, as OpenAPI 3.1 uses it. */
+export type Schema = Readonly<Record<string, unknown>>;
 
 export const text: Schema = { type: 'string' };
-export const name: Schema = { type: 'string', minLength: 1, maxLength: 255 };
 export const count: Schema = { type: 'integer', minimum: 0 };
 export const flag: Schema = { type: 'boolean' };
 export const uuid: Schema = { type: 'string', format: 'uuid' };
 export const instant: Schema = { type: 'string', format: 'date-time' };
-export const duration: Schema = {
-  type: 'string',
-  format: 'duration',
-  description: 'ISO-8601, weeks to seconds.',
-};
 export const anyJson: Schema = { description: 'Any JSON value.' };
 export const stringMap: Schema = { type: 'object', additionalProperties: text };
+
+export function schemaRef(name: string): Schema {
+  return { $ref: `#/components/schemas/${name}` };
+}
 
 export function oneOf(values: readonly string[]): Schema {
   return { type: 'string', enum: values };

@@ -1,46 +1,20 @@
-/** The JSON documents of the calls that workers make, and of what operators do to tasks. */
-import type { Schema } from '../../http/query-parameters.ts';
-import { schemaRef } from '../../http/route.ts';
+/** The answers to workers' calls, and to what operators do to tasks. */
 import {
-  anyJson,
   count,
-  duration,
   flag,
   instant,
   listOf,
-  name,
   object,
   oneOf,
   orNull,
+  schemaRef,
   stringMap,
   text,
   uuid,
+  type Schema,
 } from './parts.ts';
 
-const completionFields: Readonly<Record<string, Schema>> = {
-  'lockToken?': text,
-  'result?': anyJson,
-  'resultBase64?': text,
-  'contentType?': text,
-  'completionId?': name,
-};
-
-const failureFields: Readonly<Record<string, Schema>> = {
-  'lockToken?': text,
-  errorMessage: text,
-  'errorDetails?': text,
-  'retries?': count,
-  'retryTimeout?': duration,
-};
-
-const holderFields: Readonly<Record<string, Schema>> = { workerId: name, 'lockToken?': text };
-
 const taskPlace: Readonly<Record<string, Schema>> = { taskId: uuid, channel: text, instanceId: uuid };
-
-/** At most as many as `sutra.external-task.max-tasks` says, each once. */
-function manyTasks(fields: Readonly<Record<string, Schema>>): Schema {
-  return object({ workerId: name, tasks: { ...listOf(object({ id: uuid, ...fields })), minItems: 1 } });
-}
 
 /** In the order of the request. */
 function verdicts(answer: string): Schema {
@@ -48,17 +22,6 @@ function verdicts(answer: string): Schema {
 }
 
 export const workerSchemas: Readonly<Record<string, Schema>> = {
-  FetchAndLockRequest: object({
-    workerId: name,
-    channels: { ...listOf({ anyOf: [name, schemaRef('ChannelEntry')] }), minItems: 1, maxItems: 100 },
-    'lockDuration?': duration,
-    'maxTasks?': { type: 'integer', minimum: 1 },
-    'asyncResponseTimeout?': duration,
-  }),
-  ChannelEntry: object(
-    { name, 'lockDuration?': duration, 'maxTasks?': { type: 'integer', minimum: 1 } },
-    'Of this channel alone; what is left out is as for the whole request.',
-  ),
   FetchedTasks: object({ tasks: listOf(schemaRef('LockedTask')) }),
   LockedTask: object({
     id: uuid,
@@ -83,21 +46,12 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
     createdAt: instant,
     'deadline?': { ...instant, description: 'Absent: the call has none. No lock outlives it.' },
   }),
-  CompleteRequest: object({ workerId: name, ...completionFields }),
   CompleteAnswer: object({
     taskId: uuid,
     channel: text,
     instanceId: uuid,
     status: { const: 'COMPLETED' },
     outcome: oneOf(['ACCEPTED', 'DUPLICATE']),
-  }),
-  BpmnErrorRequest: object({
-    workerId: name,
-    'lockToken?': text,
-    errorCode: name,
-    'errorMessage?': { ...text, maxLength: 4000 },
-    'variables?': { type: 'object', description: 'Written before the error is thrown.' },
-    'completionId?': name,
   }),
   BpmnErrorAnswer: object({
     taskId: uuid,
@@ -106,7 +60,6 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
     status: { const: 'BPMN_ERROR' },
     outcome: oneOf(['ACCEPTED', 'DUPLICATE']),
   }),
-  FailureRequest: object({ workerId: name, ...failureFields }),
   FailureAnswer: object({
     taskId: uuid,
     channel: text,
@@ -114,12 +67,6 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
     retries: count,
     status: oneOf(['PENDING', 'TERMINAL']),
     'truncated?': flag,
-  }),
-  ExtendLockRequest: object({ ...holderFields, lockDuration: duration }),
-  UnlockRequest: object(holderFields),
-  ProgressRequest: object({
-    ...holderFields,
-    progress: { description: 'Any JSON value, of at most 4,096 bytes.' },
   }),
   LockAnswer: object({ ...taskPlace, lockExpiresAt: instant }),
   UnlockAnswer: object({ ...taskPlace, status: { const: 'PENDING' } }),
@@ -139,9 +86,7 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
       }),
     ),
   }),
-  CompleteTasksRequest: manyTasks(completionFields),
   CompleteTasksAnswer: verdicts('CompleteAnswer'),
-  FailTasksRequest: manyTasks(failureFields),
   FailTasksAnswer: verdicts('FailureAnswer'),
   RefusedTask: object({
     taskId: { ...orNull(uuid), description: 'Null: the request does not name the task by a UUID.' },

@@ -19,7 +19,7 @@ export function encodeFetchAnswer(tasks: readonly LockedTask[]): Buffer {
   return Buffer.concat([HEAD, ...parts, TAIL]);
 }
 
-function encodeTask(task: LockedTask): string {
+export function encodeTask(task: LockedTask): string {
   const before = JSON.stringify({
     id: task.id,
     channel: task.channel,

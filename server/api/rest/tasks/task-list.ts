@@ -1,97 +1,89 @@
 /**
- * Requests that name many tasks: `{"workerId":…,"tasks":[…]}`. Each task is read by itself and has a verdict of its
- * own, in the order of the request.
- *
- * L1 What is wrong with one task is that task's verdict and fails no other; what is wrong with the list (no object,
- *    no tasks or too many, one task twice) refuses the request before anything is done.
+ * Requests that name many tasks: `{"workerId":…,"tasks":[…]}`. Each task has its own answer or problem, in the order of the
+ * request, and fails no other. An error of the list itself (too many tasks, one task twice) refuses the whole request.
  */
-import {
-  invalidRequest,
-  MAX_ID_LENGTH,
-  ownTaskId,
-  readTaskId,
-  RequestFields,
-} from '../../http/request-fields.ts';
+import { z } from 'zod';
+import { InvariantError } from '../../../../base/invariant-error.ts';
+import { isUuid } from '../../../../base/new-id.ts';
+import type { Limit, Violation } from '../../../../channels/pull/task-limits.ts';
+import type { Log } from '../../../../engine/telemetry/observe.ts';
+import { problemOf } from '../../errors/problem.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import { isJsonObject, parseWith } from '../../http/parse-request.ts';
+import { jsonSchemaOf } from '../openapi.ts';
+import { list, object, rule } from '../request-fields.ts';
+import type { RestBody } from '../rest-route.ts';
+import { taskBody, taskRefusal, workerId } from './task-requests.ts';
 
-/** One task of a request, as far as it could be read. */
-export interface ListedTask<Request> {
-  /** Null: its id could not be read. */
-  readonly taskId: string | null;
-  readonly request: PromiseSettledResult<Request>;
+export interface TaskList {
+  readonly workerId: string;
+  readonly tasks: readonly unknown[];
 }
 
-export interface JudgedTask<Answer> {
-  readonly taskId: string | null;
-  readonly verdict: PromiseSettledResult<Answer>;
+/** `entry` is only documented here: `answerEach` parses the entries one by one. */
+export function taskListBody(name: string, entry: z.ZodType, { max, maxKey }: Limit): RestBody<TaskList> {
+  const tasks = list(z.unknown().meta(jsonSchemaOf(entry)), max, maxKey).check(rule(repetitionIn));
+  return taskBody(name, object({ workerId, tasks }));
 }
 
-export interface ListRule<Request> {
-  /** The setting `sutra.external-task.max-tasks`. */
-  readonly maxTasks: number;
-  /** What a task has beside its id. */
-  readonly fields: readonly string[];
-  readonly read: (taskId: string, workerId: string, fields: RequestFields) => Request;
-}
-
-/** @throws EngineError REQUEST_INVALID when the request as a whole cannot be taken. */
-export function readTaskList<Request>(
-  body: unknown,
-  rule: ListRule<Request>,
-): readonly ListedTask<Request>[] {
-  const fields = new RequestFields(body, ['workerId', 'tasks']);
-  const workerId = fields.trimmedText('workerId', MAX_ID_LENGTH);
-  const entries = fields.list('tasks', rule.maxTasks, 'objects', 'sutra.external-task.max-tasks');
-  const tasks = entries.map((entry) => readListed(entry, workerId, rule));
-  refuseRepetition(tasks);
-  return tasks;
-}
-
-function readListed<Request>(
-  entry: unknown,
-  workerId: string,
-  { fields: known, read }: ListRule<Request>,
-): ListedTask<Request> {
-  const taskId = ownTaskId(entry);
-  try {
-    const fields = new RequestFields(entry, ['id', ...known], 'task');
-    const request = read(readTaskId(fields.anyText('id')), workerId, fields);
-    return { taskId, request: { status: 'fulfilled', value: request } };
-  } catch (reason) {
-    return { taskId, request: { status: 'rejected', reason } };
-  }
-}
-
-function refuseRepetition(tasks: readonly ListedTask<unknown>[]): void {
-  const seenAt = new Map<string, number>();
-  for (const [index, { taskId }] of tasks.entries()) {
-    if (taskId === null) continue;
+function repetitionIn(entries: readonly unknown[]): Violation | null {
+  const seenAt = new Map<string | null, number>();
+  for (const [index, taskId] of entries.map(idOf).entries()) {
     const before = seenAt.get(taskId);
-    if (before !== undefined) {
-      throw invalidRequest('tasks', `tasks[${before}] and tasks[${index}] both name task ${taskId}`, {
-        taskId,
-      });
+    if (taskId !== null && before !== undefined) {
+      return {
+        reason: `names task ${taskId} twice, as tasks[${before}] and tasks[${index}]`,
+        attributes: { taskId },
+      };
     }
     seenAt.set(taskId, index);
   }
+  return null;
 }
 
-/**
- * Has `act` do what could be read, all of it at once, and puts the verdicts into the order of the request.
- * @param act answers in the order of what it gets
- */
-export async function judgeTasks<Request, Done, Answer>(
-  tasks: readonly ListedTask<Request>[],
-  act: (requests: readonly Request[]) => Promise<readonly PromiseSettledResult<Done>[]>,
-  answerOf: (done: Done, request: Request) => Answer,
-): Promise<readonly JudgedTask<Answer>[]> {
-  const requests = tasks.flatMap(({ request }) => (request.status === 'fulfilled' ? [request.value] : []));
-  const outcomes = requests.length === 0 ? [] : await act(requests);
-  const left = outcomes.values();
-  return tasks.map(({ taskId, request }) => {
-    if (request.status === 'rejected') return { taskId, verdict: request };
-    const outcome = left.next().value;
-    if (outcome === undefined) throw new Error('fewer outcomes than tasks');
-    if (outcome.status === 'rejected') return { taskId, verdict: outcome };
-    return { taskId, verdict: { status: 'fulfilled', value: answerOf(outcome.value, request.value) } };
+/** The id that an entry gives, whatever else is wrong with it. */
+function idOf(entry: unknown): string | null {
+  const id = isJsonObject(entry) ? entry['id'] : null;
+  return typeof id === 'string' && isUuid(id) ? id.toLowerCase() : null;
+}
+
+export interface ListCall<Entry, Request, Done> {
+  readonly entry: z.ZodType<Entry>;
+  /** @throws EngineError for this task alone */
+  readonly requestOf: (entry: Entry) => Request;
+  /** Gets all valid requests at once, and answers in their order. */
+  readonly act: (requests: readonly Request[]) => Promise<readonly PromiseSettledResult<Done>[]>;
+  readonly viewOf: (done: Done) => unknown;
+}
+
+/** The longest wait that a problem asks for becomes the `Retry-After` of the whole answer. */
+export async function answerEach<Entry, Request, Done>(
+  entries: readonly unknown[],
+  call: ListCall<Entry, Request, Done>,
+  log: Log,
+): Promise<Answer> {
+  const requests: Request[] = [];
+  const refusals = entries.map((entry): PromiseRejectedResult | null => {
+    try {
+      requests.push(call.requestOf(parseWith(call.entry, entry, (error) => taskRefusal(error, 'task'))));
+      return null;
+    } catch (reason) {
+      return { status: 'rejected', reason };
+    }
   });
+  const outcomes = (requests.length === 0 ? [] : await call.act(requests)).values();
+  let retryAfterSeconds = 0;
+  const tasks = refusals.map((refusal, index) => {
+    const outcome = refusal ?? outcomes.next().value;
+    if (outcome === undefined) throw new InvariantError('fewer outcomes than tasks');
+    if (outcome.status === 'fulfilled') return call.viewOf(outcome.value);
+    const { problem, headers } = problemOf(outcome.reason, log);
+    retryAfterSeconds = Math.max(retryAfterSeconds, Number(headers['retry-after'] ?? 0));
+    return { taskId: idOf(entries[index]), error: problem };
+  });
+  return jsonAnswer(
+    200,
+    { tasks },
+    retryAfterSeconds === 0 ? {} : { 'retry-after': String(retryAfterSeconds) },
+  );
 }

@@ -9,16 +9,17 @@ import { compatCodes } from '../../../../server/api/errors/camunda-codes.ts';
 const KNOWN_STATUSES = [400, 401, 403, 404, 405, 413, 415, 429, 500, 503, 504];
 
 function worded(code: string, status: number, attributes = {}): Readonly<Record<string, unknown>> {
-  const { content, headers, ...answer } = camundaProblem({
+  const { body, headers, ...answer } = camundaProblem({
+    type: 'about:blank',
     status,
     title: 't',
     code,
     detail: 'what is wrong',
     attributes,
   });
-  assert.equal(content?.type, 'application/json');
+  assert.equal(body.kind, 'json');
   assert.equal(headers?.['sutra-code'], code);
-  return { ...answer, ...(JSON.parse(Buffer.from(content.bytes).toString()) as object) };
+  return { ...answer, ...(body.value as object) };
 }
 
 describe('refusals of the facade for Camunda 7', () => {

@@ -31,16 +31,22 @@ const problemOf = (
   code: string,
   attributes: Readonly<Record<string, unknown>>,
 ): ReturnType<typeof problemAnswer> =>
-  problemAnswer({ status, code, attributes, title: 'as ours', detail: 'why' }, '/v2/jobs/activation');
+  problemAnswer(
+    { type: 'about:blank', status, code, attributes, title: 'as ours', detail: 'why' },
+    '/v2/jobs/activation',
+  );
 
-const bodyOf = ({ content }: ReturnType<typeof problemAnswer>): unknown =>
-  JSON.parse(Buffer.from(content?.bytes ?? []).toString('utf8'));
+const bodyOf = ({ body }: ReturnType<typeof problemAnswer>): unknown =>
+  JSON.parse(Buffer.from(body.kind === 'bytes' ? body.bytes : []).toString('utf8'));
 
 describe('the title of a problem', () => {
   for (const [status, code, attributes, title, there = status] of table) {
     test(`${status} ${code} ${JSON.stringify(attributes)} is ${there} ${title}`, () => {
       const answer = problemOf(status, code, attributes);
-      assert.deepEqual([answer.status, answer.content?.type], [there, 'application/problem+json']);
+      assert.deepEqual(
+        [answer.status, answer.body.kind === 'bytes' && answer.body.contentType],
+        [there, 'application/problem+json'],
+      );
       assert.deepEqual(bodyOf(answer), {
         ...{
           type: 'about:blank',

@@ -1,0 +1,57 @@
+/** Rows of the Camunda APIs. Their schemas wrap each API's tolerant field reader, and they are left out of OpenAPI. */
+import { z } from 'zod';
+import type { Answer } from '../../http/answer.ts';
+import type { Protocol } from '../../http/protocol.ts';
+import type { BodyReader, Call, Method, Route } from '../../http/route.ts';
+import { readMultipart, type FormPart } from './multipart.ts';
+
+/** Handlers check them: a malformed id is an unknown one to Camunda's clients. */
+export type PathParams = Readonly<Record<string, string>>;
+
+export type CamundaCall<Body = unknown, Query = unknown> = Call<PathParams, Query, Body>;
+
+interface RowOptions<Body, Query> extends Pick<Route, 'grant' | 'isHot'> {
+  /** Default: query parameters are passed over. */
+  readonly query?: z.ZodType<Query>;
+  readonly body?: BodyReader<Body>;
+}
+
+/** @param path below the protocol's prefix, without a `/` first */
+export type DefineRoute = <Body, Query>(
+  method: Method,
+  path: string,
+  options: RowOptions<Body, Query>,
+  handle: (call: CamundaCall<Body, Query>) => Promise<Answer>,
+) => Route;
+
+const params = z.record(z.string(), z.string());
+
+export function routesOf(protocol: Protocol): DefineRoute {
+  return (method, path, { query = z.unknown(), body = null, ...access }, handle) => ({
+    ...access,
+    method,
+    path: `${protocol.prefix}/${path}`,
+    protocol,
+    params,
+    query,
+    body,
+    handle,
+  });
+}
+
+/** @param decode from the body's bytes and content type to what `schema` gets */
+export function bodyOf<Body>(
+  decode: (bytes: Buffer, contentType: string | undefined) => unknown,
+  schema: z.ZodType<Body>,
+): BodyReader<Body> {
+  return {
+    read: async (exchange, maxBytes) =>
+      decode(await exchange.readBody(maxBytes), exchange.request.headers['content-type']),
+    parse: (decoded) => schema.parse(decoded),
+  };
+}
+
+export const formParts = bodyOf(
+  (bytes, contentType) => readMultipart(contentType, bytes),
+  z.custom<readonly FormPart[]>(),
+);

@@ -1,0 +1,35 @@
+/** What a route answers, before it is written. */
+
+export type AnswerBody =
+  | { readonly kind: 'json'; readonly value: unknown }
+  | { readonly kind: 'bytes'; readonly contentType: string; readonly bytes: Uint8Array }
+  /** Neither a body nor a word about one. */
+  | { readonly kind: 'none' };
+
+export interface Answer {
+  readonly status: number;
+  readonly body: AnswerBody;
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Called once if the answer could not be handed over whole. */
+  readonly undelivered?: (() => Promise<void>) | undefined;
+}
+
+export function jsonAnswer(
+  status: number,
+  value: unknown,
+  headers: Readonly<Record<string, string>> = {},
+): Answer {
+  return { status, body: { kind: 'json', value }, headers };
+}
+
+export function bytesAnswer(
+  status: number,
+  contentType: string,
+  bytes: Uint8Array,
+  headers?: Answer['headers'],
+): Answer {
+  const body = { kind: 'bytes', contentType, bytes } as const;
+  return headers === undefined ? { status, body } : { status, body, headers };
+}
+
+export const noContent: Answer = { status: 204, body: { kind: 'none' } };

@@ -1,0 +1,159 @@
+/** `/openapi.json`: the routes, as OpenAPI 3.1, from the same rows that serve them. */
+import { z } from 'zod';
+import { codeRegistry } from '../errors/code-registry.ts';
+import { PROBLEM_CONTENT_TYPE } from '../errors/problem.ts';
+import type { RestBody, RestRoute } from './rest-route.ts';
+import { answerSchemas } from './schemas/operator.ts';
+import { schemaRef, type Schema } from './schemas/parts.ts';
+
+/** What any route can answer. */
+const COMMON_CODES = [
+  'SUTRA.HTTP.QUERY_INVALID',
+  'SUTRA.HTTP.URL_INVALID',
+  'SUTRA.HTTP.REQUEST_MALFORMED',
+  'SUTRA.HTTP.PIPELINE_TOO_DEEP',
+  'SUTRA.SHUTTING_DOWN',
+  'SUTRA.PERSISTENCE_UNAVAILABLE',
+  'SUTRA.INTERNAL',
+] as const;
+
+const BODY_CODES = [
+  'SUTRA.HTTP.BODY_TOO_LARGE',
+  'SUTRA.HTTP.CONTENT_TYPE_UNSUPPORTED',
+  'SUTRA.HTTP.CONTENT_ENCODING_UNSUPPORTED',
+  'SUTRA.HTTP.REQUEST_TIMEOUT',
+  'SUTRA.HTTP.FIELD_UNKNOWN',
+  'SUTRA.HTTP.FIELD_INVALID',
+  'SUTRA.CODEC.JSON_INVALID',
+  'SUTRA.CODEC.KEY_DUPLICATE',
+  'SUTRA.CODEC.NUMBER_INEXACT',
+  'SUTRA.CODEC.TEXT_INVALID',
+  'SUTRA.CODEC.TOO_DEEP',
+] as const;
+
+const ADMIN_CODES = [
+  'SUTRA.ADMIN.DISABLED',
+  'SUTRA.ADMIN.KEY_REQUIRED',
+  'SUTRA.ADMIN.KEY_INVALID',
+  'SUTRA.ADMIN.ORIGIN_REFUSED',
+] as const;
+
+/** Every code that the route can answer. */
+export function codesOf(route: RestRoute): readonly string[] {
+  const codes = [
+    ...(route.codes ?? []),
+    ...(route.grant === 'admin' ? ADMIN_CODES : []),
+    ...(route.body === null ? [] : BODY_CODES),
+    ...(route.body?.isRequired === true ? ['SUTRA.HTTP.BODY_REQUIRED'] : []),
+    ...COMMON_CODES,
+  ];
+  return [...new Set(codes)];
+}
+
+export function openApiDocument(routes: readonly RestRoute[]): Readonly<Record<string, unknown>> {
+  const paths: Record<string, Record<string, unknown>> = {};
+  for (const route of routes) {
+    paths[route.path] = { ...paths[route.path], [route.method.toLowerCase()]: operation(route) };
+  }
+  return {
+    openapi: '3.1.0',
+    info: {
+      title: 'Sutra',
+      version: '1',
+      license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
+      description:
+        'External tasks for workers, and what operators see and repair. Every error is application/problem+json ' +
+        'with a stable code. The paths of HTTP channels are those that packages bind: GET /sutra/deployments/{id}.',
+    },
+    paths,
+    components: {
+      schemas: { ...answerSchemas, ...requestSchemas(routes) },
+      securitySchemes: {
+        adminBearer: { type: 'http', scheme: 'bearer' },
+        adminKey: { type: 'apiKey', in: 'header', name: 'X-Api-Key' },
+      },
+    },
+  };
+}
+
+function operation(route: RestRoute): Schema {
+  return {
+    operationId: route.operationId,
+    summary: route.summary,
+    tags: [route.tag],
+    parameters: [...parameters(route.params, 'path'), ...parameters(route.query, 'query')],
+    ...(route.body === null ? {} : { requestBody: requestBody(route.body) }),
+    responses: { ...successes(route), ...failures(codesOf(route)) },
+    security: route.grant === 'admin' ? [{ adminBearer: [] }, { adminKey: [] }] : [],
+  };
+}
+
+function parameters(schema: z.ZodType, place: 'path' | 'query'): Schema[] {
+  const { properties = {}, required = [] } = jsonSchemaOf(schema);
+  return Object.entries(properties).map(([name, property]) => {
+    const { description, ...rest } = Object(property) as Schema;
+    return { name, in: place, required: required.includes(name), description, schema: rest };
+  });
+}
+
+function requestBody({ name, isRequired, binaryType }: RestBody<unknown>): Schema {
+  const binary =
+    binaryType === undefined ? {} : { [binaryType]: { schema: { type: 'string', format: 'binary' } } };
+  return { required: isRequired, content: { ...binary, 'application/json': { schema: schemaRef(name) } } };
+}
+
+/** By name; a part with an `id` in its metadata is a component of its own. */
+function requestSchemas(routes: readonly RestRoute[]): Schema {
+  const schemas: Record<string, unknown> = {};
+  for (const { body } of routes) {
+    if (body === null) continue;
+    const { $defs, ...schema } = jsonSchemaOf(body.schema);
+    Object.assign(schemas, $defs, { [body.name]: schema });
+  }
+  return JSON.parse(JSON.stringify(schemas).replaceAll('#/$defs/', '#/components/schemas/')) as Schema;
+}
+
+/** What a client may send. */
+export function jsonSchemaOf(schema: z.ZodType): z.core.JSONSchema.BaseSchema {
+  const { $schema: _dialect, ...described } = z.toJSONSchema(schema, {
+    io: 'input',
+    unrepresentable: 'any',
+    // zod leaves out the default of a schema with a transform, even one that its metadata states.
+    override: ({ zodSchema, jsonSchema }) => {
+      const stated = z.globalRegistry.get(zodSchema)?.['default'];
+      if (stated !== undefined) jsonSchema.default = stated;
+    },
+  });
+  return described;
+}
+
+function successes(route: RestRoute): Schema {
+  const answers = Object.entries(route.answers).map(
+    ([status, { description, contentType, schema }]): [string, Schema] => [
+      status,
+      { description, content: { [contentType]: { schema } } },
+    ],
+  );
+  return Object.fromEntries(answers);
+}
+
+/** One response a status, with the codes that have it. */
+function failures(codes: readonly string[]): Schema {
+  const byStatus = new Map<number, string[]>();
+  for (const code of codes) {
+    const status = codeRegistry.get(code)?.httpStatus;
+    if (status === undefined) continue;
+    byStatus.set(status, [...(byStatus.get(status) ?? []), code]);
+  }
+  const responses = [...byStatus].map(([status, those]): [string, Schema] => [
+    String(status),
+    failure(those),
+  ]);
+  return Object.fromEntries(responses);
+}
+
+function failure(codes: readonly string[]): Schema {
+  const lines = codes.map((code) => `- \`${code}\`: ${codeRegistry.get(code)?.meaning ?? ''}`);
+  const schema = { allOf: [schemaRef('Problem'), { properties: { code: { enum: codes } } }] };
+  return { description: lines.join('\n'), content: { [PROBLEM_CONTENT_TYPE]: { schema } } };
+}

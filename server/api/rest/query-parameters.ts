@@ -1,0 +1,94 @@
+/** The zod schemas of query parameters. One that is absent reaches the handler as null, an integer as its default. */
+import { z } from 'zod';
+import { isUuid } from '../../../base/new-id.ts';
+import { MAX_CURSOR_CHARACTERS } from '../../../engine/store/queries/list.ts';
+import { orNull, refuse } from './request-fields.ts';
+
+const MAX_CHARACTERS = 1_000;
+const INSTANT = /^(\d{4}-\d{2}-\d{2})T\d{2}:\d{2}(?::\d{2}(?:\.\d{1,9})?)?(?:Z|[+-]\d{2}:\d{2})$/;
+
+interface Kind<Value> {
+  /** Undefined: the string is no such value, and `wanted` says what is. */
+  readonly read: (given: string) => Value | undefined;
+  readonly wanted: string;
+  readonly maxLength?: number;
+}
+
+function parameter<Value>({ read, wanted, maxLength = MAX_CHARACTERS }: Kind<Value>): z.ZodType<Value> {
+  return z.unknown().transform((given, context) => {
+    const no = (reason: string): never => refuse(context, { reason });
+    if (typeof given !== 'string') return no(given === undefined ? 'is missing' : 'is given more than once');
+    if (given === '') return no('is empty; leave it out instead');
+    if (given.length > maxLength) return no(`is longer than ${maxLength} characters`);
+    // PostgreSQL has no text with this character, so nothing stored can match it.
+    if (given.includes('\u0000')) return no('contains the character U+0000');
+    return read(given) ?? no(`is ${JSON.stringify(given.slice(0, 100))}; use ${wanted}`);
+  });
+}
+
+export function requiredText(description: string, maxLength = MAX_CHARACTERS): z.ZodType<string> {
+  const kind = { read: (given: string) => given, wanted: 'a string', maxLength };
+  return parameter(kind).meta({ description, type: 'string', minLength: 1, maxLength });
+}
+
+export function text(description: string, maxLength = MAX_CHARACTERS): z.ZodType<string | null> {
+  return orNull(requiredText(description, maxLength));
+}
+
+export function uuid(description: string): z.ZodType<string | null> {
+  const read = (given: string): string | undefined => (isUuid(given) ? given.toLowerCase() : undefined);
+  return orNull(parameter({ read, wanted: 'a UUID' })).meta({ description, type: 'string', format: 'uuid' });
+}
+
+export function choice<Value extends string>(
+  values: readonly Value[],
+  description: string,
+): z.ZodType<Value | null> {
+  const read = (given: string): Value | undefined => values.find((value) => value === given);
+  return orNull(parameter({ read, wanted: values.join(', ') })).meta({
+    description,
+    type: 'string',
+    enum: values,
+  });
+}
+
+export function flag(description: string): z.ZodType<boolean | null> {
+  const read = (given: string): boolean | undefined =>
+    given === 'true' || given === 'false' ? given === 'true' : undefined;
+  return orNull(parameter({ read, wanted: 'true or false' })).meta({ description, type: 'boolean' });
+}
+
+export function instant(description: string): z.ZodType<Date | null> {
+  const kind = { read: readInstant, wanted: 'an instant with an offset, such as 2026-03-01T10:00:00Z' };
+  return orNull(parameter(kind)).meta({ description, type: 'string', format: 'date-time' });
+}
+
+function readInstant(given: string): Date | undefined {
+  const date = INSTANT.exec(given)?.[1];
+  const value = new Date(given);
+  if (date === undefined || Number.isNaN(value.getTime())) return undefined;
+  // JavaScript turns 30 February into 1 March; the date alone must survive the round trip.
+  return new Date(`${date}T00:00:00Z`).toISOString().startsWith(date) ? value : undefined;
+}
+
+export function integer(
+  bounds: { minimum: number; maximum: number; default: number },
+  description: string,
+): z.ZodType<number> {
+  const { minimum, maximum } = bounds;
+  const read = (given: string): number | undefined =>
+    /^-?\d{1,15}$/.test(given) && Number(given) >= minimum && Number(given) <= maximum
+      ? Number(given)
+      : undefined;
+  return parameter({ read, wanted: `an integer from ${minimum} to ${maximum}` })
+    .default(bounds.default)
+    .meta({ description, type: 'integer', ...bounds });
+}
+
+/** The paging of every list. */
+export function paging(defaultLimit = 50): { limit: z.ZodType<number>; cursor: z.ZodType<string | null> } {
+  return {
+    limit: integer({ minimum: 1, maximum: 200, default: defaultLimit }, 'How many rows a page has at most.'),
+    cursor: text('`nextCursor` of the page before.', MAX_CURSOR_CHARACTERS),
+  };
+}

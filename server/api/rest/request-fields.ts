@@ -1,0 +1,100 @@
+/**
+ * The zod parts that request bodies are built from. An unknown field is refused, and so is `null`: leave a field out instead.
+ * Lengths count UTF-16 units, unlike zod's own, so the checks are ours and `meta` tells OpenAPI about them.
+ */
+import { z } from 'zod';
+import { lengthViolation, type Violation } from '../../../channels/pull/task-limits.ts';
+import type { Context } from '../../../definitions/values/value.ts';
+import { isJsonObject } from '../http/parse-request.ts';
+
+export function object<Shape extends z.ZodRawShape>(shape: Shape): z.ZodObject<Shape, z.core.$strict> {
+  const names = Object.keys(shape);
+  const unknown = `is unknown; ${names.length === 0 ? 'this route takes none' : `known are ${names.join(', ')}`}`;
+  return z.strictObject(shape, { error: ({ code }) => (code === 'unrecognized_keys' ? unknown : undefined) });
+}
+
+/** An optional field that the handler gets as null when it is absent. */
+export function orNull<Value>(schema: z.ZodType<Value>): z.ZodType<Value | null> {
+  return schema.optional().transform((value) => value ?? null);
+}
+
+/** Adds an issue, for a check or a transform. `field`: of the object that is being checked. */
+export function refuse(
+  context: z.core.ParsePayload,
+  { reason, attributes }: Violation,
+  ...field: PropertyKey[]
+): never {
+  context.issues.push({
+    code: 'custom',
+    message: reason,
+    params: attributes,
+    input: context.value,
+    path: field,
+  });
+  return z.NEVER;
+}
+
+/** A zod check from a function that says why a value is refused. */
+export function rule<Value>(violationOf: (value: Value) => Violation | null): z.core.CheckFn<Value> {
+  return (context) => {
+    const violation = violationOf(context.value);
+    if (violation !== null) refuse(context, violation);
+  };
+}
+
+/** A string that is not blank. */
+export function text(maxLength: number): z.ZodString {
+  return z
+    .string()
+    .check(
+      rule((value) =>
+        value.trim() === '' ? { reason: 'must not be blank' } : lengthViolation(value, maxLength),
+      ),
+    )
+    .meta({ minLength: 1, maxLength });
+}
+
+/** From 1 to `maxItems` entries, counted before any is read. `maxKey`: the setting behind the bound, if there is one. */
+export function list<Item>(
+  item: z.ZodType<Item>,
+  maxItems: number,
+  maxKey: string | null = null,
+): z.ZodType<Item[]> {
+  const why = maxKey === null ? '' : `, as ${maxKey} says`;
+  const counted = (value: unknown, context: z.core.ParsePayload): unknown => {
+    if (!Array.isArray(value) || (value.length > 0 && value.length <= maxItems)) return value;
+    const reason = `has ${value.length} entries; from 1 to ${maxItems} are taken${why}`;
+    return refuse(context, { reason, attributes: { value: value.length, limit: maxItems } });
+  };
+  return z.preprocess(counted, z.array(item).meta({ minItems: 1, ...(maxKey === null ? { maxItems } : {}) }));
+}
+
+/** Passed on as it is: zod would copy it, and drop a key `__proto__`. Exact JSON is a context of plain values. */
+export const variables = z
+  .custom<Context>()
+  .check(({ value, issues }) => {
+    if (!isJsonObject(value)) issues.push({ code: 'invalid_type', expected: 'object', input: value });
+  })
+  .meta({ type: 'object' });
+
+/** Padded base64 of the standard alphabet; `Buffer.from` alone would skip anything else. */
+export const base64 = z
+  .string()
+  .refine(
+    (value) => value.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(value),
+    'must be base64 in its standard, padded form',
+  )
+  .meta({ contentEncoding: 'base64' });
+
+export const reason = orNull(text(500)).describe('Why, for the history.');
+
+export const tokenId = orNull(
+  z
+    .custom<number>(
+      (value) => Number.isSafeInteger(value) && Number(value) >= 0,
+      'must be the number of a token of GET /sutra/instances/{id}',
+    )
+    .meta({ type: 'integer', minimum: 0 }),
+);
+
+export const dryRun = z.boolean().default(false).describe('Nothing is written; the answer has a `preview`.');

@@ -1,0 +1,100 @@
+/** A route of our own API: a row that also has what OpenAPI says about it. */
+import { z } from 'zod';
+import { EngineError } from '../../../base/engine-error.ts';
+import { readJsonBody } from '../http/json-body.ts';
+import { parseWith, type FieldError } from '../http/parse-request.ts';
+import { nativeProtocol } from '../http/protocol.ts';
+import type { BodyReader, Route } from '../http/route.ts';
+import { object } from './request-fields.ts';
+import type { Schema } from './schemas/parts.ts';
+
+export interface RestBody<Body> extends BodyReader<Body> {
+  /** The schema's name in OpenAPI. */
+  readonly name: string;
+  readonly schema: z.ZodType;
+  readonly isRequired: boolean;
+  /** A media type whose bytes are taken instead of JSON. */
+  readonly binaryType?: string;
+}
+
+export interface AnswerDoc {
+  readonly description: string;
+  readonly contentType: string;
+  readonly schema: Schema;
+}
+
+export interface RestRoute<Params = unknown, Query = unknown, Body = unknown> extends Route<
+  Params,
+  Query,
+  Body
+> {
+  readonly operationId: string;
+  readonly tag: string;
+  readonly summary: string;
+  readonly query: z.ZodType<Query>;
+  readonly body: RestBody<Body> | null;
+  readonly answers: Readonly<Record<number, AnswerDoc>>;
+  /** The error codes of this route, beside those of every route. */
+  readonly codes?: readonly string[];
+}
+
+type Parsed<Shape extends z.ZodRawShape> = z.output<z.ZodObject<Shape>>;
+
+interface RouteInit<Params extends z.ZodRawShape, Query extends z.ZodRawShape, Body> extends Omit<
+  RestRoute<Parsed<Params>, Parsed<Query>, Body>,
+  'protocol' | 'params' | 'query' | 'body'
+> {
+  readonly params?: Params;
+  /** Any other query parameter is refused. */
+  readonly query?: Query;
+  readonly body?: RestBody<Body>;
+}
+
+export function defineRoute<Params extends z.ZodRawShape, Query extends z.ZodRawShape, Body>(
+  init: RouteInit<Params, Query, Body>,
+): RestRoute {
+  const { params = {}, query = {}, body = null } = init;
+  return { ...init, protocol: nativeProtocol, params: z.object(params), query: object(query), body };
+}
+
+export interface BodyOptions {
+  /** What an empty body stands for. Default: it is refused. */
+  readonly whenEmpty?: unknown;
+  /** Default: SUTRA.HTTP.FIELD_UNKNOWN and SUTRA.HTTP.FIELD_INVALID. */
+  readonly refuse?: (error: FieldError) => EngineError;
+}
+
+export function jsonBody<Body>(
+  name: string,
+  schema: z.ZodType<Body>,
+  { whenEmpty, refuse = fieldRefusal }: BodyOptions = {},
+): RestBody<Body> {
+  const isRequired = whenEmpty === undefined;
+  return {
+    name,
+    schema,
+    isRequired,
+    read: (exchange, maxBytes) => readJsonBody(exchange, maxBytes, isRequired ? 'required' : 'optional'),
+    parse: (decoded) => parseWith(schema, decoded === undefined ? whenEmpty : decoded, refuse),
+  };
+}
+
+/** For an object whose fields are all optional. */
+export const OPTIONAL: BodyOptions = { whenEmpty: {} };
+
+function fieldRefusal({ field: given, reason, isUnknown }: FieldError): EngineError {
+  const field = given === '' && isUnknown !== true ? 'the body' : given;
+  const options = { attributes: { field } };
+  return isUnknown === true
+    ? new EngineError('SUTRA.HTTP.FIELD_UNKNOWN', `field ${JSON.stringify(field)} ${reason}`, options)
+    : new EngineError('SUTRA.HTTP.FIELD_INVALID', `${field} ${reason}`, options);
+}
+
+/** @param schemaName of `schemas/` */
+export function jsonDoc(description: string, schemaName: string): AnswerDoc {
+  return {
+    description,
+    contentType: 'application/json',
+    schema: { $ref: `#/components/schemas/${schemaName}` },
+  };
+}

@@ -1,0 +1,80 @@
+/** A worker fetches and locks tasks. */
+import { z } from 'zod';
+import { simplifyTerms, type FetchTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
+import type { FetchDemand } from '../../../../channels/pull/dispatch/dispatcher.ts';
+import { invalidField } from '../../../../channels/pull/task-limits.ts';
+import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
+import { bytesAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { list, object, orNull } from '../request-fields.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { encodeFetchAnswer } from './task-json.ts';
+import { count, duration, name, taskBody, workerId } from './task-requests.ts';
+
+const MAX_CHANNELS = 100;
+
+type Entry =
+  | string
+  | { readonly name: string; readonly lockDuration: number | null; readonly maxTasks: number | null };
+
+export function fetchRoute({ tasks }: Pick<Services, 'tasks'>): RestRoute {
+  const { limits } = tasks;
+  const terms = {
+    lockDuration: orNull(duration(limits.lockDuration)),
+    maxTasks: orNull(count(limits.maxTasks)),
+  };
+  const entry = object({ name, ...terms }).meta({
+    id: 'ChannelEntry',
+    description: 'Of this channel alone; what is left out is as for the whole request.',
+  });
+  const request = object({
+    workerId,
+    channels: list(z.union([name, entry]), MAX_CHANNELS),
+    ...terms,
+    asyncResponseTimeout: orNull(duration(limits.wait)),
+  });
+  return defineRoute({
+    method: 'POST',
+    path: '/sutra/external-tasks/fetch-and-lock',
+    isHot: true,
+    grant: 'tasks:work',
+    operationId: 'fetchAndLock',
+    tag: 'external tasks',
+    summary: 'Locks tasks of the channels for a worker; waits, bounded, until there are some.',
+    body: taskBody('FetchAndLockRequest', request),
+    answers: { 200: jsonDoc('The locked tasks; none when the wait elapsed.', 'FetchedTasks') },
+    codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID', 'SUTRA.EXTERNAL_TASK.CAPACITY'],
+    handle: async ({ body, signal }) => {
+      const forAll = { maxTasks: body.maxTasks ?? limits.maxTasks.max, lockDurationMs: body.lockDuration };
+      const waitMs = body.asyncResponseTimeout ?? limits.wait.max;
+      const { channels } = body;
+      const wanted = channels.every((channel) => typeof channel === 'string')
+        ? { channels, ...forAll }
+        : withTerms(channels, forAll);
+      const fetched = await tasks.fetch({ workerId: body.workerId, waitMs, ...wanted }, signal);
+      return {
+        undelivered: fetched.release,
+        ...bytesAnswer(200, 'application/json', encodeFetchAnswer(fetched.tasks)),
+      };
+    },
+  });
+}
+
+/** A plain name may come twice. An object must be the only entry of its name, because two could ask for different things. */
+function withTerms(
+  entries: readonly Entry[],
+  forAll: FetchTerms,
+): Pick<FetchDemand, 'channels' | keyof FetchTerms> {
+  const terms = new Map<string, ChannelTerms | null>();
+  for (const [index, entry] of entries.entries()) {
+    const [channel, own] =
+      typeof entry === 'string'
+        ? [entry, null]
+        : [entry.name, { lockDurationMs: entry.lockDuration, maxTasks: entry.maxTasks }];
+    if (terms.has(channel) && (own ?? terms.get(channel)) !== null) {
+      throw invalidField(`channels[${index}]`, `names ${JSON.stringify(channel)}, which channels has before`);
+    }
+    terms.set(channel, own);
+  }
+  return { channels: [...terms.keys()], ...simplifyTerms(terms, forAll) };
+}

@@ -1,0 +1,79 @@
+/** What a worker does with a lock that it holds. Every heartbeat is one of these calls. */
+import { z } from 'zod';
+import { invalidField } from '../../../../channels/pull/task-limits.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import type { HeldLock } from '../../../../engine/store/tasks/lock.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { object } from '../request-fields.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { duration, lockToken, taskBody, taskId, workerId } from './task-requests.ts';
+
+/** Of a progress note as JSON. It is for a person's eyes, and every list of tasks carries it. */
+const MAX_PROGRESS_BYTES = 4_096;
+
+export const LOCK_CODES = [
+  'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
+  'SUTRA.EXTERNAL_TASK.NOT_FOUND',
+  'SUTRA.EXTERNAL_TASK.LOCK_LOST',
+  'SUTRA.EXTERNAL_TASK.LOCK_HELD',
+  'SUTRA.EXTERNAL_TASK.TERMINAL',
+  'SUTRA.EXTERNAL_TASK.WITHDRAWN',
+] as const;
+
+/** What the rows of workers' calls have in common. */
+export function workerCall(
+  below: string,
+  operationId: string,
+): Pick<RestRoute, 'method' | 'path' | 'isHot' | 'grant' | 'tag' | 'operationId'> {
+  const path = `/sutra/external-tasks/${below}`;
+  return { method: 'POST', path, isHot: true, grant: 'tasks:work', tag: 'external tasks', operationId };
+}
+
+export function lockRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRoute[] {
+  const common = { params: { id: taskId }, codes: LOCK_CODES };
+  const note = z.unknown().describe('Any JSON value, of at most 4,096 bytes.');
+  return [
+    defineRoute({
+      ...workerCall('{id}/extend-lock', 'extendLock'),
+      ...common,
+      summary: 'Lets the lock last for the given duration from now, at most until the deadline of the task.',
+      body: taskBody(
+        'ExtendLockRequest',
+        object({ workerId, lockToken, lockDuration: duration(tasks.limits.lockDuration) }),
+      ),
+      answers: { 200: jsonDoc('Extended.', 'LockAnswer') },
+      handle: async ({ params: { id }, body: { lockDuration, ...proof } }) =>
+        lockAnswer(id, await tasks.extend({ taskId: id, ...proof }, lockDuration)),
+    }),
+    defineRoute({
+      ...workerCall('{id}/unlock', 'unlockTask'),
+      ...common,
+      summary: 'Gives the task back to its place in the queue; no retry is spent.',
+      body: taskBody('UnlockRequest', object({ workerId, lockToken })),
+      answers: { 200: jsonDoc('Fetchable again.', 'UnlockAnswer') },
+      handle: async ({ params: { id }, body }) =>
+        jsonAnswer(200, { taskId: id, ...(await tasks.unlock({ taskId: id, ...body })), status: 'PENDING' }),
+    }),
+    defineRoute({
+      ...workerCall('{id}/progress', 'noteProgress'),
+      ...common,
+      summary: 'Keeps a small note of how far the work is, for operators; the lock stays as it was.',
+      body: taskBody('ProgressRequest', object({ workerId, lockToken, progress: note })),
+      answers: { 200: jsonDoc('Noted.', 'LockAnswer') },
+      handle: async ({ params: { id }, body: { progress, ...proof } }) =>
+        lockAnswer(id, await tasks.progress({ taskId: id, ...proof }, noteOf(progress))),
+    }),
+  ];
+}
+
+function noteOf(progress: unknown): string {
+  const json = toPlainJson(progress);
+  const [value, limit] = [Buffer.byteLength(json), MAX_PROGRESS_BYTES];
+  if (value <= limit) return json;
+  throw invalidField('progress', `has ${value} bytes of JSON; at most ${limit} are taken`, { value, limit });
+}
+
+function lockAnswer(id: string, { channel, instanceId, lockExpiresAt }: HeldLock): Answer {
+  return jsonAnswer(200, { taskId: id, channel, instanceId, lockExpiresAt: lockExpiresAt.toISOString() });
+}

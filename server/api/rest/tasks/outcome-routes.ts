@@ -1,0 +1,189 @@
+/** A worker reports how its work ended: completed, failed, or in a BPMN error; for one task or for many. */
+import { z } from 'zod';
+import {
+  MAX_MESSAGE_LENGTH,
+  type Failure,
+  type FailureOutcome,
+} from '../../../../channels/pull/task-service.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import type { TaskCompleted, TaskCompletion } from '../../../../engine/ports/task-completion.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { object, orNull, variables } from '../request-fields.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { LOCK_CODES, workerCall } from './lock-routes.ts';
+import { answerEach, taskListBody } from './task-list.ts';
+import {
+  count,
+  duration,
+  listedTaskId,
+  lockToken,
+  name,
+  taskBody,
+  taskId,
+  workerId,
+} from './task-requests.ts';
+import { resultFields, resultOf } from './task-result.ts';
+
+type Deps = Pick<Services, 'tasks' | 'log'>;
+
+/** Of a call that ends a task in a turn of its instance. */
+const TURN_CODES = [
+  ...LOCK_CODES,
+  'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT',
+  'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
+  'SUTRA.INTAKE.INSTANCE_BUSY',
+  'SUTRA.INTAKE.CAPACITY',
+  'SUTRA.INTAKE.STOPPING',
+  'SUTRA.INTAKE.TURN_FAILED',
+];
+
+export function outcomeRoutes(deps: Deps): readonly RestRoute[] {
+  return [...completionRoutes(deps), ...failureRoutes(deps), bpmnErrorRoute(deps)];
+}
+
+function completionRoutes({ tasks, log }: Deps): readonly RestRoute[] {
+  const fields = { lockToken, completionId: orNull(name), ...resultFields };
+  const entry = object({ id: listedTaskId, ...fields });
+  const completionOf = (
+    id: string,
+    worker: string,
+    given: Omit<z.output<typeof entry>, 'id'>,
+  ): TaskCompletion => ({
+    taskId: id,
+    workerId: worker,
+    lockToken: given.lockToken,
+    completionId: given.completionId,
+    result: resultOf(given),
+  });
+  const viewOf = (completed: TaskCompleted): unknown => outcomeView(completed, 'COMPLETED');
+  return [
+    defineRoute({
+      ...workerCall('{id}/complete', 'completeTask'),
+      summary: "Feeds the worker's result to the instance and removes the task, in one commit.",
+      params: { id: taskId },
+      body: taskBody('CompleteRequest', object({ workerId, ...fields })),
+      answers: { 200: jsonDoc('Accepted, or accepted before.', 'CompleteAnswer') },
+      codes: TURN_CODES,
+      handle: async ({ params, body }) =>
+        jsonAnswer(200, viewOf(await tasks.complete(completionOf(params.id, body.workerId, body)))),
+    }),
+    defineRoute({
+      ...workerCall('complete', 'completeTasks'),
+      summary: 'Completes many tasks at once, each with the answer of a single call, in the same order.',
+      body: taskListBody('CompleteTasksRequest', entry, tasks.limits.maxTasks),
+      answers: { 200: jsonDoc('An answer or a problem for each task.', 'CompleteTasksAnswer') },
+      codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID'],
+      handle: ({ body }) =>
+        answerEach(
+          body.tasks,
+          {
+            entry,
+            requestOf: (given) => completionOf(given.id, body.workerId, given),
+            act: (all) => tasks.completeMany(all),
+            viewOf,
+          },
+          log,
+        ),
+    }),
+  ];
+}
+
+function outcomeView({ taskId: id, channel, instanceId, outcome }: TaskCompleted, status: string): unknown {
+  return { taskId: id, channel, instanceId, status, outcome };
+}
+
+function failureRoutes({ tasks, log }: Deps): readonly RestRoute[] {
+  const fields = {
+    lockToken,
+    errorMessage: z.string(),
+    errorDetails: orNull(z.string()),
+    retries: orNull(count(tasks.limits.retries)),
+    retryTimeout: orNull(duration(tasks.limits.retryTimeout)),
+  };
+  const entry = object({ id: listedTaskId, ...fields });
+  const failureOf = (id: string, worker: string, given: Omit<z.output<typeof entry>, 'id'>): Failure => ({
+    taskId: id,
+    workerId: worker,
+    lockToken: given.lockToken,
+    message: given.errorMessage,
+    details: given.errorDetails,
+    retries: given.retries,
+    retryTimeoutMs: given.retryTimeout,
+  });
+  return [
+    defineRoute({
+      ...workerCall('{id}/failure', 'failTask'),
+      summary: 'Releases the lock and spends one of the retries, or sets the budget.',
+      params: { id: taskId },
+      body: taskBody('FailureRequest', object({ workerId, ...fields })),
+      answers: { 200: jsonDoc('Recorded.', 'FailureAnswer') },
+      codes: LOCK_CODES,
+      handle: async ({ params, body }) =>
+        jsonAnswer(200, failureView(await tasks.fail(failureOf(params.id, body.workerId, body)))),
+    }),
+    defineRoute({
+      ...workerCall('failure', 'failTasks'),
+      summary: 'Reports the failure of many tasks at once, each with the answer of a single call.',
+      body: taskListBody('FailTasksRequest', entry, tasks.limits.maxTasks),
+      answers: { 200: jsonDoc('An answer or a problem for each task.', 'FailTasksAnswer') },
+      codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID'],
+      handle: ({ body }) =>
+        answerEach(
+          body.tasks,
+          {
+            entry,
+            requestOf: (given) => failureOf(given.id, body.workerId, given),
+            act: (all) => tasks.failMany(all),
+            viewOf: failureView,
+          },
+          log,
+        ),
+    }),
+  ];
+}
+
+function failureView({
+  taskId: id,
+  channel,
+  instanceId,
+  retries,
+  isTerminal,
+  isTruncated,
+}: FailureOutcome): unknown {
+  const status = isTerminal ? 'TERMINAL' : 'PENDING';
+  return { taskId: id, channel, instanceId, retries, status, ...(isTruncated ? { truncated: true } : {}) };
+}
+
+function bpmnErrorRoute({ tasks }: Deps): RestRoute {
+  const request = object({
+    workerId,
+    lockToken,
+    completionId: orNull(name),
+    errorCode: name,
+    // An empty one is a message too: the event that catches the error may keep it in a variable.
+    errorMessage: orNull(z.string().meta({ maxLength: MAX_MESSAGE_LENGTH })),
+    variables: orNull(variables).describe('Written before the error is thrown.'),
+  });
+  return defineRoute({
+    ...workerCall('{id}/bpmn-error', 'raiseBpmnError'),
+    summary: 'Throws a BPMN error at the call that waits for the task and removes the task, in one commit.',
+    params: { id: taskId },
+    body: taskBody('BpmnErrorRequest', request),
+    answers: {
+      200: jsonDoc('Accepted, or accepted before; also where nothing catches it.', 'BpmnErrorAnswer'),
+    },
+    codes: TURN_CODES,
+    handle: async ({ params, body: { errorCode, errorMessage, variables: given, ...proof } }) => {
+      const written = given === null ? null : Buffer.from(toPlainJson(given));
+      const error = {
+        taskId: params.id,
+        code: errorCode,
+        message: errorMessage,
+        variables: written,
+        ...proof,
+      };
+      return jsonAnswer(200, outcomeView(await tasks.raiseError(error), 'BPMN_ERROR'));
+    },
+  });
+}

@@ -1,0 +1,81 @@
+/** The zod schemas of what workers send. Every refusal is SUTRA.EXTERNAL_TASK.REQUEST_INVALID with the field's name. */
+import { z } from 'zod';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { parseDuration } from '../../../../base/iso8601.ts';
+import { isUuid } from '../../../../base/new-id.ts';
+import { quoteText } from '../../../../base/quote-text.ts';
+import {
+  countViolation,
+  durationViolation,
+  invalidField,
+  MAX_NAME_LENGTH,
+  nameViolation,
+  type Limit,
+} from '../../../../channels/pull/task-limits.ts';
+import type { FieldError } from '../../http/parse-request.ts';
+import { orNull, refuse, rule } from '../request-fields.ts';
+import { jsonBody, type BodyOptions, type RestBody } from '../rest-route.ts';
+
+export function taskBody<Body>(
+  name: string,
+  schema: z.ZodType<Body>,
+  options: BodyOptions = {},
+): RestBody<Body> {
+  return jsonBody(name, schema, { ...options, refuse: (error) => taskRefusal(error, 'body') });
+}
+
+/** @param subject the name of the value as a whole */
+export function taskRefusal(
+  { field, reason, isUnknown, attributes }: FieldError,
+  subject: string,
+): EngineError {
+  const options = {
+    attributes: { field: field === '' && isUnknown !== true ? subject : field, ...attributes },
+  };
+  const named = isUnknown === true ? `field ${quoteText(field)}` : field || `the ${subject}`;
+  return new EngineError('SUTRA.EXTERNAL_TASK.REQUEST_INVALID', `${named} ${reason}`, options);
+}
+
+/** In lower case, as the database writes it. */
+export const taskId = z
+  .string()
+  .check(({ value }) => {
+    if (!isUuid(value)) throw invalidField('id', `${quoteText(value)} is not a UUID`);
+  })
+  .toLowerCase();
+
+/** In a body. In a path OpenAPI calls it a plain string, as generated clients expect. */
+export const listedTaskId = taskId.meta({ format: 'uuid' });
+
+const nameBounds = { minLength: 1, maxLength: MAX_NAME_LENGTH };
+
+export const name = z.string().check(rule(nameViolation)).meta(nameBounds);
+export const workerId = z.string().trim().check(rule(nameViolation)).meta(nameBounds);
+export const lockToken = orNull(name);
+
+/** OpenAPI does not show the ceiling: it is one operator's, not the API's. */
+export function count(limit: Limit): z.ZodType<number> {
+  return z
+    .number()
+    .check(
+      rule((value) =>
+        Number.isInteger(value)
+          ? countViolation(value, limit)
+          : { reason: `is the number ${value}, not a whole number` },
+      ),
+    )
+    .meta({ type: 'integer', minimum: limit.min });
+}
+
+/** ISO 8601 in, milliseconds out. */
+export function duration(limit: Limit): z.ZodType<number> {
+  return z
+    .string()
+    .transform((written, context) => {
+      const parsed = parseDuration(written);
+      if (!parsed.ok) return refuse(context, { reason: `is invalid: ${parsed.message}` });
+      const violation = durationViolation(parsed.ms, limit, written);
+      return violation === null ? parsed.ms : refuse(context, violation);
+    })
+    .meta({ format: 'duration', description: 'ISO-8601, weeks to seconds.' });
+}

@@ -1,0 +1,52 @@
+/** Every route of every API. The paths of HTTP channels come and go with deployments: see `http/channel-route.ts`. */
+import { camunda7Routes } from './camunda/v7/index.ts';
+import { camunda8Routes } from './camunda/v8/index.ts';
+import type { Route } from './http/route.ts';
+import type { RestRoute } from './rest/rest-route.ts';
+import { adminRoutes } from './rest/routes/admin.ts';
+import { dataStoreRoutes } from './rest/routes/data-stores.ts';
+import { deadLetterRoutes } from './rest/routes/dead-letters.ts';
+import { deliveryRoutes } from './rest/routes/deliveries.ts';
+import { deploymentRoutes } from './rest/routes/deployments.ts';
+import { externalTaskRoutes } from './rest/routes/external-tasks.ts';
+import { healthRoutes } from './rest/routes/health.ts';
+import { incidentRoutes } from './rest/routes/incidents.ts';
+import { instanceCommandRoutes } from './rest/routes/instance-commands.ts';
+import { instanceRoutes } from './rest/routes/instances.ts';
+import { serviceRoutes } from './rest/routes/service.ts';
+import { startRoutes } from './rest/routes/starts.ts';
+import { fetchRoute } from './rest/tasks/fetch-route.ts';
+import { lockRoutes } from './rest/tasks/lock-routes.ts';
+import { outcomeRoutes } from './rest/tasks/outcome-routes.ts';
+import type { Services } from './services.ts';
+
+export function routeTable(services: Services): readonly Route[] {
+  const { camunda7, camunda8 } = services.settings.compat;
+  return [
+    ...restRoutes(services),
+    ...(camunda7 ? camunda7Routes(services) : []),
+    ...(camunda8 ? camunda8Routes(services) : []),
+  ];
+}
+
+/** Our own API, in the order of `/openapi.json`. */
+export function restRoutes(services: Services): readonly RestRoute[] {
+  const routes: readonly RestRoute[] = [
+    fetchRoute(services),
+    ...outcomeRoutes(services),
+    ...lockRoutes(services),
+    ...externalTaskRoutes(services),
+    ...instanceRoutes(services),
+    ...instanceCommandRoutes(services),
+    ...startRoutes(services),
+    ...deliveryRoutes(services),
+    ...deadLetterRoutes(services),
+    ...incidentRoutes(services),
+    ...deploymentRoutes(services),
+    ...adminRoutes(services),
+    ...dataStoreRoutes(services),
+    ...healthRoutes(services),
+    ...serviceRoutes(services, () => routes),
+  ];
+  return routes;
+}

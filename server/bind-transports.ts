@@ -1,0 +1,41 @@
+/** Tells each transport which of its channels are live. */
+import { transportKindOf } from '../definitions/channels/transports.ts';
+import type { LiveDeployment } from '../engine/deployments/routing.ts';
+import type { ChannelEndpoint, Transport } from '../engine/ports/transport.ts';
+
+export function bindTransports(
+  transports: readonly Transport[],
+  deployments: readonly LiveDeployment[],
+  registeredNames: readonly string[],
+): void {
+  for (const transport of transports) {
+    transport.bind(
+      deployments.flatMap((deployment) => endpointsOf(deployment, transport.name, registeredNames)),
+    );
+  }
+}
+
+/** A transport with workers also gets the channels on which registered functions wait. */
+function endpointsOf(
+  deployment: LiveDeployment,
+  transport: string,
+  registeredNames: readonly string[],
+): ChannelEndpoint[] {
+  const { tenant, module, version } = deployment.model.identity;
+  const base = { deploymentId: deployment.id, tenant, module, version };
+  const declared = [...deployment.model.channels.values()]
+    .filter((channel) => channel.transport === transport)
+    .map(({ name, direction, bind, ackMode, payloadCapBytes, auth }) => ({
+      name,
+      direction,
+      bind,
+      ackMode,
+      payloadCapBytes,
+      auth,
+      ...base,
+    }));
+  if (transportKindOf({ transport })?.hasWorkers !== true) return declared;
+  const fixed = { direction: 'both', ackMode: 'on-persist', payloadCapBytes: null, auth: null } as const;
+  const registered = registeredNames.map((name) => `registered:${name}`);
+  return [...declared, ...registered.map((name) => ({ name, bind: name, ...fixed, ...base }))];
+}

@@ -1,0 +1,105 @@
+/** Rules that hold for every row of every API, so that a new route cannot be left out. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { routeTable } from '../../server/api/route-table.ts';
+import { startTestServer, testDeps, testSettings, type TestServer } from '../server/fixture.ts';
+
+const settings = { ...testSettings, compat: { camunda7: true, camunda8: true } };
+const routes = routeTable(testDeps({ settings }));
+const nameOf = ({ method, path }: { method: string; path: string }): string => `${method} ${path}`;
+
+describe('the route table', () => {
+  it('has each method and path once, the Camunda APIs included', () => {
+    const names = routes.map(nameOf);
+    assert.equal(new Set(names).size, names.length);
+    assert.ok(
+      names.includes('POST /engine-rest/external-task/fetchAndLock') &&
+        names.includes('PATCH /v2/jobs/{jobKey}'),
+    );
+  });
+
+  it('makes only the health probes public', () => {
+    assert.deepEqual(routes.filter(({ grant }) => grant === 'public').map(nameOf), [
+      'GET /sutra/health/live',
+      'GET /sutra/health/ready',
+    ]);
+  });
+
+  it('asks for the admin grant below /admin and for deployments', () => {
+    const others = routes.filter(({ grant, path }) => (grant === 'admin') !== path.startsWith('/admin/'));
+    assert.deepEqual(others.map(nameOf), ['POST /engine-rest/deployment/create', 'POST /v2/deployments']);
+  });
+
+  it('lets a caller who may only read change nothing', () => {
+    const posted = routes.filter(({ grant, method }) => grant === 'read' && method !== 'GET').map(nameOf);
+    // Camunda 7 takes the filter of a query as a body too.
+    assert.deepEqual(
+      posted,
+      ['external-task', 'external-task/count', 'process-instance', 'process-instance/count'].map(
+        (path) => `POST /engine-rest/${path}`,
+      ),
+    );
+  });
+
+  it("serves all of a worker's calls in front of Express", () => {
+    assert.deepEqual(
+      routes.filter(({ grant, isHot }) => grant === 'tasks:work' && isHot !== true).map(nameOf),
+      [],
+    );
+  });
+});
+
+describe('a request', () => {
+  let server: TestServer;
+  const labels: string[] = [];
+  before(async () => {
+    const { metrics } = testDeps();
+    const add = (name: string, _amount: number, given?: Readonly<Record<string, string>>): void => {
+      if (name === 'sutra_http_requests_total') labels.push(given?.['route'] ?? '');
+    };
+    const meter = { add, record: () => {}, gauge: () => {} };
+    server = await startTestServer({ settings, metrics: { ...metrics, meter } });
+  });
+  after(() => server.stop());
+
+  async function send(
+    method: string,
+    path: string,
+  ): Promise<readonly [status: number, route: string | undefined, allow: string | null]> {
+    const answer = await fetch(`${server.url}${path}`, { method });
+    await answer.arrayBuffer();
+    await server.server.drained();
+    return [answer.status, labels.at(-1), answer.headers.get('allow')];
+  }
+
+  it('reaches every row, and is refused without the key exactly where the grant is admin', async () => {
+    for (const route of routes) {
+      const [status, label] = await send(route.method, route.path.replaceAll(/\{\w+\}/g, 'x'));
+      assert.deepEqual([label, status === 401], [route.path, route.grant === 'admin'], nameOf(route));
+    }
+  });
+
+  const TASKS = '/sutra/external-tasks';
+  for (const [method, path, ...expected] of [
+    ['POST', `${TASKS}/a%2Db/complete`, 400, `${TASKS}/{id}/complete`, null],
+    ['POST', `${TASKS}/complete/complete`, 400, `${TASKS}/{id}/complete`, null],
+    ['GET', `${TASKS}/a-b/complete`, 405, 'unknown', 'POST'],
+    ['GET', `${TASKS}/complete`, 405, 'unknown', 'POST'],
+    ['POST', `${TASKS}//complete`, 404, 'unknown', null],
+    ['POST', `${TASKS}/a/b/complete`, 404, 'unknown', null],
+    ['POST', `${TASKS}/a/complete/`, 404, 'unknown', null],
+    ['POST', `${TASKS}/complete/`, 404, 'unknown', null],
+    ['POST', '/sutra/instances', 405, 'unknown', 'GET'],
+    ['OPTIONS', '/sutra/instances', 405, 'unknown', 'GET'],
+    ['PUT', '/engine-rest/version', 405, '/engine-rest/version', null],
+    ['GET', '/engine-rest/nothing', 404, '/engine-rest/*', null],
+    ['GET', '/engine-rest', 404, '/engine-rest/*', null],
+    ['GET', '/engine-restless', 404, 'unknown', null],
+    ['PUT', '/v2/topology', 405, '/v2/unknown', 'GET'],
+    ['GET', '/v2/nothing', 404, '/v2/unknown', null],
+  ] as const) {
+    it(`${method} ${path} is ${expected[0]}, counted as ${expected[1]}`, async () => {
+      assert.deepEqual(await send(method, path), expected);
+    });
+  }
+});
