@@ -42,7 +42,7 @@ describe('the manual', () => {
       assert.ok(flow?.kind === 'file' && create !== undefined);
       // The flow stands first on the page, and replaces the one that `create` writes.
       const history = await follow([create, flow, ...rest]);
-      assert.match(history, /"call-checks"/);
+      assert.match(history, /"check"/);
       assert.match(history, /"end-accepted"/);
     });
 
