@@ -1,0 +1,73 @@
+/** Models, instances and locks that were made through the Camunda 7 and 8 APIs. */
+import assert from 'node:assert/strict';
+import { flows } from '../support/packages.ts';
+import type { Story } from './story.ts';
+
+const CENTURY_MS = 36_500 * 86_400_000;
+
+/** A task, then a wait for the message `<id>-paid`. */
+function upload(field: string, id: string, namespace: string, task: string, subscription = ''): FormData {
+  const xml = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" ${namespace} id="defs" targetNamespace="urn:test">
+  <message id="paid" name="${id}-paid">${subscription}</message>
+  <process id="${id}" isExecutable="true">
+    <startEvent id="start"/>${task}<receiveTask id="wait" messageRef="paid"/><endEvent id="end"/>
+    ${flows('start -> task', 'task -> wait', 'wait -> end')}
+  </process>
+</definitions>`;
+  const form = new FormData();
+  form.append(field, new Blob([xml]), `${id}.bpmn`);
+  return form;
+}
+
+export const camundaStories: readonly Story[] = [
+  {
+    name: 'camunda7',
+    begin: async (client) => {
+      const namespace = 'xmlns:camunda="http://camunda.org/schema/1.0/bpmn"';
+      const task = '<serviceTask id="task" camunda:type="external" camunda:topic="camunda7"/>';
+      await client.post('/engine-rest/deployment/create', upload('upload', 'camunda7', namespace, task));
+      const { id, definitionId } = await client.post('/engine-rest/process-definition/key/camunda7/start', {
+        businessKey: 'B-7',
+        variables: { amount: { type: 'Integer', value: 7 } },
+      });
+      const topics = [{ topicName: 'camunda7', lockDuration: CENTURY_MS }];
+      const request = { workerId: 'worker', maxTasks: 1, asyncResponseTimeout: 10_000, topics };
+      const [locked] = await client.post('/engine-rest/external-task/fetchAndLock', request);
+      return { id, definitionId, taskId: locked.id };
+    },
+    finish: async (client, { id, definitionId, taskId }) => {
+      const [found] = await client.get('/engine-rest/process-instance?businessKey=B-7');
+      assert.deepEqual([found.id, found.definitionId], [id, definitionId]);
+      const variables = { score: { type: 'Integer', value: 70 } };
+      await client.post(`/engine-rest/external-task/${taskId}/complete`, { workerId: 'worker', variables });
+      await client.post('/engine-rest/message', { messageName: 'camunda7-paid', businessKey: 'B-7' });
+    },
+    variables: { businessKey: 'B-7', amount: 7, score: 70 },
+  },
+  {
+    name: 'camunda8',
+    begin: async (client) => {
+      const namespace = 'xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"';
+      const task = `<serviceTask id="task"><extensionElements><zeebe:taskDefinition type="camunda8"/></extensionElements></serviceTask>`;
+      const subscription =
+        '<extensionElements><zeebe:subscription correlationKey="=orderId"/></extensionElements>';
+      await client.post('/v2/deployments', upload('resources', 'camunda8', namespace, task, subscription));
+      const start = { processDefinitionId: 'camunda8', variables: { orderId: 'O-8' } };
+      const { processInstanceKey } = await client.post('/v2/process-instances', start);
+      const activation = { type: 'camunda8', timeout: CENTURY_MS, maxJobsToActivate: 1 };
+      const { jobs } = await client.post('/v2/jobs/activation', activation);
+      const { id } = await client.first('/sutra/instances?processId=camunda8', 'instances');
+      return { id, processInstanceKey, jobKey: jobs[0].jobKey };
+    },
+    finish: async (client, { processInstanceKey, jobKey }) => {
+      assert.equal((await client.get(`/v2/process-instances/${processInstanceKey}`)).state, 'ACTIVE');
+      await client.post(`/v2/jobs/${jobKey}/completion`, { variables: { score: 80 } });
+      const message = { name: 'camunda8-paid', correlationKey: 'O-8', variables: { paid: true } };
+      assert.equal(
+        (await client.post('/v2/messages/correlation', message)).processInstanceKey,
+        processInstanceKey,
+      );
+    },
+    variables: { orderId: 'O-8', score: 80, paid: true },
+  },
+];

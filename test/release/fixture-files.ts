@@ -1,0 +1,42 @@
+/**
+ * The files of one release's fixture, for each kind of database:
+ *
+ *   postgresql.sql.br   a dump, as INSERT statements
+ *   embedded.zip.br     the data directory
+ *   <kind>.json.br      what each story's client remembers, and how the release showed its instance
+ */
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
+import { unzipSync, zipSync } from 'fflate';
+
+export const FIXTURES_DIR = fileURLToPath(new URL('../fixtures/releases/', import.meta.url));
+
+export function writeCompressed(path: string, content: string | Uint8Array): void {
+  // The widest window finds the pages that the template databases share.
+  const params = { [constants.BROTLI_PARAM_LGWIN]: 24, [constants.BROTLI_PARAM_QUALITY]: 9 };
+  writeFileSync(`${path}.br`, brotliCompressSync(content, { params }));
+}
+
+export function readCompressed(path: string): Buffer {
+  return brotliDecompressSync(readFileSync(`${path}.br`));
+}
+
+/** PostgreSQL needs its empty folders too. */
+export function packDirectory(directory: string): Uint8Array {
+  const entries = readdirSync(directory, { recursive: true, encoding: 'utf8' }).map((path) => {
+    const name = path.split(sep).join('/');
+    const isFolder = statSync(join(directory, path)).isDirectory();
+    return isFolder ? [`${name}/`, new Uint8Array()] : [name, readFileSync(join(directory, path))];
+  });
+  return zipSync(Object.fromEntries(entries), { level: 0 });
+}
+
+export function unpackDirectory(zip: Uint8Array, directory: string): void {
+  for (const [name, content] of Object.entries(unzipSync(zip))) {
+    const path = join(directory, name);
+    mkdirSync(name.endsWith('/') ? path : dirname(path), { recursive: true });
+    if (!name.endsWith('/')) writeFileSync(path, content);
+  }
+}

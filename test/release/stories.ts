@@ -1,0 +1,13 @@
+import { camundaStories } from './camunda-stories.ts';
+import { eventStories } from './event-stories.ts';
+import { modelStories } from './model-stories.ts';
+import { SOON, type Story } from './story.ts';
+import { taskStories } from './task-stories.ts';
+
+export const isTimed = ({ steps = '', movesByItself }: Story): boolean =>
+  movesByItself ?? steps.includes(SOON);
+
+/** Those with a running clock come last, so that it does not run out while the fixture is written. */
+export const stories = [...camundaStories, ...modelStories, ...eventStories, ...taskStories].sort(
+  (one, other) => Number(isTimed(one)) - Number(isTimed(other)),
+);
