@@ -174,10 +174,17 @@ let template: Promise<string> | null = null;
 
 function postgresTarget(serverUrl: string): TestTarget {
   const create = async (): Promise<TestDatabase & { readonly url: string }> => {
-    template ??= makeTemplate(serverUrl);
-    const from = await template;
     const name = `sutra_test_p${process.pid}_${randomBytes(6).toString('hex')}`;
-    await administer(serverUrl, (admin) => admin.query(`CREATE DATABASE ${name} TEMPLATE ${from}`));
+    const copy = async (): Promise<void> => {
+      const from = await (template ??= makeTemplate(serverUrl));
+      await administer(serverUrl, (admin) => admin.query(`CREATE DATABASE ${name} TEMPLATE ${from}`));
+    };
+    await copy().catch((error: unknown) => {
+      // A run of a checkout with another schema has dropped the template.
+      if ((error as pg.DatabaseError).code !== '3D000') throw error;
+      template = null;
+      return copy();
+    });
     const url = withDatabase(serverUrl, name);
     return {
       env: { SUTRA_DATASOURCE_URL: url },
