@@ -96,7 +96,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     packages: ['node:'],
     importedBy: ['test', 'bench'],
   },
-  tools: { ours: ['*'], packages: ['node:'], importedBy: ['test'] },
+  tools: { ours: ['*'], packages: ['@typescript/typescript6', 'commander', 'node:'], importedBy: ['test'] },
   test: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },
   bench: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },
 };

@@ -5,7 +5,7 @@ import ts from '@typescript/typescript6';
 import { transportKinds } from '../../definitions/channels/transports.ts';
 import { readSources, visitNodes } from './source-files.ts';
 
-const CHECKED = /^(?:base|config|definitions|engine|cli)\//;
+const CHECKED = /^(?:base|config|definitions|engine|server|cli)\//;
 const names = new Set(transportKinds.map(({ name }) => name));
 const EQUALITY = /^[!=]==?$/;
 

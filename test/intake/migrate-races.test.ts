@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { allDatabases } from '../support/database.ts';
 import { TestEngine, type Answer, type TaskAnswer } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 import { call, flows, packageFiles } from '../support/packages.ts';
 import { parked, rowsOf } from './stored-rows.ts';
 
@@ -84,12 +85,8 @@ for (const target of allDatabases()) {
     if (target.name === 'embedded') {
       const inFlight = async (count: number): Promise<void> => {
         const wanted = new RegExp(`^sutra_turns_in_flight ${String(count)}$`, 'm');
-        const deadline = performance.now() + 20_000;
-        for (;;) {
-          const metrics = (await engine.get('/metrics')).body as unknown as string;
-          if (wanted.test(metrics)) return;
-          assert.ok(performance.now() < deadline, `${String(count)} turns are under way`);
-        }
+        const metrics = async () => (await engine.get('/metrics')).body as unknown as string;
+        await eventually(async () => wanted.test(await metrics()), `${count} turns are under way`);
       };
       /** Sends one after the other while a commit is under way. */
       const inOneCommit = async (

@@ -1,6 +1,7 @@
 /**
  * Writes the reference pages `docs/config.md`, `docs/errors.md`, `docs/bpmn.md`, `docs/models.md` and `docs/lint.md`
  * from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
+ * It also adds to the record of everything public: see public-record.ts.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,6 +15,7 @@ import { flowSchemaText } from './flow-schema.ts';
 import { lintPage } from './lint-page.ts';
 import { GENERATED, line } from './markdown.ts';
 import { modelsPage } from './models-page.ts';
+import { addToRecord, compareWithRecord, currentEntries, RECORD_DIR } from './public-record.ts';
 
 /** Text of every generated page by its path from the root. */
 export async function generatePages(): Promise<ReadonlyMap<string, string>> {
@@ -138,12 +140,17 @@ async function run(): Promise<void> {
     for (const path of stale) {
       console.error(`${path} differs from the tables it is generated from: run \`npm run docs\``);
     }
-    process.exitCode = stale.length === 0 ? 0 : 1;
+    const differences = compareWithRecord(RECORD_DIR, await currentEntries());
+    for (const difference of differences) console.error(difference);
+    process.exitCode = stale.length + differences.length === 0 ? 0 : 1;
     return;
   }
   for (const [path, text] of await generatePages()) {
     writeFileSync(join(ROOT_DIR, path), text);
   }
+  const entries = await currentEntries();
+  addToRecord(RECORD_DIR, entries);
+  for (const difference of compareWithRecord(RECORD_DIR, entries)) console.error(difference);
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {

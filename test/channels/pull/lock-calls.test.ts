@@ -4,6 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine, type Answer, type TaskAnswer } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
 import { call, flows, packageFiles, start } from '../../support/packages.ts';
 import { query } from './parked-tasks.ts';
 
@@ -81,13 +82,12 @@ for (const target of testDatabases()) {
     }
 
     async function untilSomebodyWaits(channel: string): Promise<void> {
-      for (;;) {
+      await eventually(async () => {
         const { topics } = (await engine.get('/sutra/external-tasks/topics')).body as unknown as {
           topics: readonly { readonly channel: string; readonly waitingFetches: number }[];
         };
-        if (topics.some((topic) => topic.channel === channel && topic.waitingFetches > 0)) return;
-        await new Promise((resolve) => setTimeout(resolve, 5));
-      }
+        return topics.some((topic) => topic.channel === channel && topic.waitingFetches > 0);
+      });
     }
 
     for (const [verb, needed] of Object.entries(verbs)) {

@@ -4,6 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { TestEngine } from '../../../support/engine.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { packageFiles } from '../../../support/packages.ts';
 import { CamundaRest, camundaModel, externalTask, inARow, type FetchedTask } from './engine-rest.ts';
 
@@ -414,11 +415,8 @@ for (const target of testDatabases()) {
 
     const lockedCount = async (): Promise<number> =>
       (await rest.get<{ readonly count: number }>('external-task/count?topicName=b&locked=true')).count;
-    const until = async (count: number): Promise<void> => {
-      const deadline = performance.now() + 20_000;
-      while ((await lockedCount()) !== count)
-        assert.ok(performance.now() < deadline, `${String(count)} locked`);
-    };
+    const until = (count: number) =>
+      eventually(async () => (await lockedCount()) === count, `${count} locked`);
     const fetchUntil = (signal: AbortSignal): Promise<unknown> =>
       rest
         .call('POST', 'external-task/fetchAndLock', {
