@@ -23,6 +23,7 @@ import { withSharedParts } from './bpmn/shared-parts.ts';
 import type { ChannelRequest } from './dialects/dialect-context.ts';
 import { translateDialects, type TranslateOptions } from './dialects/translate.ts';
 import { DecisionDirectory } from './dmn/decision-directory.ts';
+import { CURRENT_EDITION, type Edition } from './edition.ts';
 import type { ModelExpression } from './expression-check/expression-use.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from './model/model.ts';
 import type { PackageFile } from './model/package-model.ts';
@@ -56,7 +57,7 @@ export function compileBpmn(
     return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
   const { document, channelRequests, findings } = translateDialects(xml.document, allowed);
-  return { ...compileDocument(document, findings, decisions), channelRequests };
+  return { ...compileDocument(document, findings, decisions, allowed.edition), channelRequests };
 }
 
 /** Compiles a document, whatever notation it was made from; `found` is what was found in the file so far. */
@@ -64,10 +65,11 @@ export function compileDocument(
   document: XmlDocument,
   found: readonly Finding[],
   decisions: DecisionDirectory,
+  edition: Edition = CURRENT_EDITION,
 ): BpmnResult {
   const report = new Report(document);
   const expressions = new Expressions(document, report);
-  const compiled = compileRoot(document, report, decisions, expressions);
+  const compiled = compileRoot({ document, report, decisions, expressions, edition });
   const findings = inOrder(found, report.findings);
   return findings.some(({ severity }) => severity === 'error')
     ? { processes: [], findings, expressions: [], channelRequests: [] }
@@ -83,12 +85,8 @@ function inOrder(found: readonly Finding[], reading: readonly Finding[]): readon
   return [...listed.toSorted((left, right) => comparePlaces(left.place, right.place)), ...all.filter(isRest)];
 }
 
-function compileRoot(
-  document: XmlDocument,
-  report: Report,
-  decisions: DecisionDirectory,
-  expressions: Expressions,
-): readonly ProcessDefinition[] {
+function compileRoot(file: Omit<ReadContext, 'structure' | 'roots'>): readonly ProcessDefinition[] {
+  const { document, report } = file;
   const { root } = document;
   if (root.namespace !== BPMN_NAMESPACE || root.localName !== 'definitions') {
     const message = `the root element is ${shown(root.name)} of the namespace ${shown(root.namespace)}; it must be definitions of ${BPMN_NAMESPACE}`;
@@ -97,14 +95,7 @@ function compileRoot(
   }
   const structure = new StructureCheck(document, report);
   structure.check(isDocumentation);
-  const context: ReadContext = {
-    document,
-    report,
-    structure,
-    expressions,
-    roots: rootsById(root),
-    decisions,
-  };
+  const context: ReadContext = { structure, roots: rootsById(root), ...file };
   const processes = bpmnChildren(root, 'process');
   if (processes.length === 0) {
     report.error('SUTRA.BPMN.PROCESS_MISSING', root, 'the file has no process; add one or remove the file');

@@ -1,6 +1,7 @@
 /** What every reader of a file shares, and the small questions they ask of elements. */
 import type { Place } from '../../base/engine-error.ts';
 import type { DecisionDirectory } from '../dmn/decision-directory.ts';
+import type { Edition } from '../edition.ts';
 import type { XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { collapsed, readBoolean } from '../xml/schema-values.ts';
@@ -20,6 +21,7 @@ export interface ReadContext {
   readonly roots: ReadonlyMap<string, XmlElement>;
   /** Those of the package, for business rule tasks. */
   readonly decisions: DecisionDirectory;
+  readonly edition: Edition;
 }
 
 export function bpmnChildren(element: XmlElement, localName: string): readonly XmlElement[] {

@@ -38,6 +38,10 @@ export const dialectCodes = {
     'The result of a decision may have another form than the other engine gives it (a warning).',
     'Look at what the process does with the result.',
   ),
+  'SUTRA.DIALECT.EARLIER_EDITION': warning(
+    'An earlier release stored this package and read an extension wrongly. The deployment keeps that meaning, because its instances depend on it (a warning).',
+    'Change the version in package.yaml, or any byte of an uploaded file, and deploy again. New instances then run with the correction.',
+  ),
   'SUTRA.DIALECT.EXPRESSION_REFUSED': row(
     'An expression in the language of another engine has no translation into FEEL.',
     'Write it in FEEL, or work its value out in a task.',

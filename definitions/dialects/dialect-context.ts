@@ -3,6 +3,7 @@ import type { Place } from '../../base/engine-error.ts';
 import type { ElementMaker } from '../bpmn/element-maker.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
 import type { Report } from '../bpmn/report.ts';
+import type { Edition } from '../edition.ts';
 import type { XmlDocument, XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { madeFor, type Written } from '../xml/source-text.ts';
@@ -32,6 +33,7 @@ export interface DialectContext {
   readonly make: ElementMaker;
   readonly unboundTasks: UnboundTasks;
   readonly listeners: Listeners;
+  readonly edition: Edition;
   /** The elements beside the processes, by id, as written. */
   readonly roots: ReadonlyMap<string, XmlElement>;
   /** Elements that are added beside the processes. */
@@ -63,6 +65,17 @@ export function made({ document }: DialectContext, element: XmlElement, text: st
 export function refuse({ report }: DialectContext, code: DialectCode, at: Written, message: string): null {
   report.at(code, at.place(), message);
   return null;
+}
+
+/**
+ * Whether a correction of edition 2 applies. A deployment of edition 1 keeps its meaning and gets a warning.
+ * @param effect what edition 1 does, as a sentence without its full stop
+ */
+export function isCorrected({ edition, report }: DialectContext, at: Written, effect: string): boolean {
+  if (edition > 1) return true;
+  const message = `an earlier release stored this package, so ${effect}; deploy it under a new version to correct that`;
+  report.warningAt('SUTRA.DIALECT.EARLIER_EDITION', at.place(), message);
+  return false;
 }
 
 /** The channel's name, requested; null when it is none, which was reported. */

@@ -9,6 +9,7 @@ import { isDocumentation } from '../bpmn/check-structure.ts';
 import { ElementMaker } from '../bpmn/element-maker.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { Report } from '../bpmn/report.ts';
+import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { Origins, TranslatedDocument } from '../xml/translated-document.ts';
 import { AddedErrors } from './added-errors.ts';
@@ -37,11 +38,13 @@ export interface Translation {
 export interface TranslateOptions {
   readonly unboundTasks?: UnboundTasks;
   readonly listeners?: Listeners;
+  /** Default: the current one. */
+  readonly edition?: Edition;
 }
 
 export function translateDialects(
   base: XmlDocument,
-  { unboundTasks = 'refuse', listeners = 'refuse' }: TranslateOptions,
+  { unboundTasks = 'refuse', listeners = 'refuse', edition = CURRENT_EDITION }: TranslateOptions,
 ): Translation {
   const origins = new Origins();
   const report = new Report<DialectCode>(base);
@@ -51,6 +54,7 @@ export function translateDialects(
     make: new ElementMaker(origins),
     unboundTasks,
     listeners,
+    edition,
     roots: rootsById(base.root),
     addedRoots: [],
     addedErrors: new AddedErrors(base.root),

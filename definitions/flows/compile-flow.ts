@@ -13,7 +13,7 @@ import type { Flow } from './flow.ts';
 import { readFlow } from './read/read-flow.ts';
 
 /** What vendors' settings are allowed says nothing here: flows have none. */
-export type FlowOptions = Pick<BpmnOptions, 'decisions'>;
+export type FlowOptions = Pick<BpmnOptions, 'decisions' | 'edition'>;
 
 /** Compiles one file of `flows/`. */
 export function compileFlow(file: PackageFile, options: FlowOptions = {}): BpmnResult {
@@ -27,9 +27,9 @@ export function compileFlow(file: PackageFile, options: FlowOptions = {}): BpmnR
 export function compileFlowTree(
   flow: Flow,
   found: readonly Finding[] = [],
-  { decisions = DecisionDirectory.empty }: FlowOptions = {},
+  { decisions = DecisionDirectory.empty, edition }: FlowOptions = {},
 ): BpmnResult {
   const findings = [...found];
   const document = buildDocument(flow, findings);
-  return compileDocument(document, findings, decisions);
+  return compileDocument(document, findings, decisions, edition);
 }

@@ -14,6 +14,7 @@ import { type BpmnOptions, compileBpmn } from '../compile-bpmn.ts';
 import type { ChannelRequest } from '../dialects/dialect-context.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { compileDecisions } from '../dmn/decisions.ts';
+import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import { checkUses } from '../expression-check/check-uses.ts';
 import type { ModelExpression } from '../expression-check/expression-use.ts';
 import { compileFlow } from '../flows/compile-flow.ts';
@@ -32,6 +33,8 @@ export interface CompileOptions {
   readonly folderName?: string;
   /** Without them, task policies are not held against the operator's ceilings. */
   readonly ceilings?: TaskCeilings;
+  /** The edition of a stored deployment. Default: the current one. */
+  readonly edition?: Edition;
 }
 
 export interface CompiledPackage {
@@ -67,7 +70,7 @@ export function compilePackage(files: readonly PackageFile[], options: CompileOp
   const decisions = readDecisions(layout.decisions, findings);
   const channelRequests: ChannelRequest[] = [];
   const modelExpressions: ModelExpression[] = [];
-  const bpmn = { decisions, ...labels.allowed };
+  const bpmn = { decisions, edition: options.edition ?? CURRENT_EDITION, ...labels.allowed };
   const processes = compileModels(layout.models, bpmn, {
     findings,
     channelRequests,

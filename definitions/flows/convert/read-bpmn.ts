@@ -15,6 +15,7 @@ import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { bpmnChildren, qChildren, type ReadContext } from '../../bpmn/read-context.ts';
 import { Report } from '../../bpmn/report.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
+import { CURRENT_EDITION } from '../../edition.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../xml/document.ts';
 import { filled } from '../../xml/source-text.ts';
 import type { Flow, FlowVariable } from '../flow.ts';
@@ -65,6 +66,7 @@ function contextOf(document: XmlDocument): ReadContext {
     expressions: new Expressions(document, report),
     roots: new Map(roots),
     decisions: DecisionDirectory.empty,
+    edition: CURRENT_EDITION,
   };
 }
 
