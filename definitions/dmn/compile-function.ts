@@ -11,9 +11,10 @@ import { FeelFunction } from '../feel/runtime.ts';
 import { nothing } from './compile-context.ts';
 import type { BoxedScope, Compiled } from './compile-scope.ts';
 import { inText } from './compile-text.ts';
-import { conformed, isAny, typed } from './compile-typed.ts';
+import { faulty, isAny, typed } from './compile-typed.ts';
 import { textAt } from './decision-run.ts';
 import { namesOnly } from './inferred-type.ts';
+import { conform, TypeFault } from './item-conformance.ts';
 import { anyItem, functionItem, type ItemType } from './item-types.ts';
 import type { BoxedFunction, BoxedInvocation, TypeReference, Variable } from './model.ts';
 
@@ -72,10 +73,16 @@ export function resultOf(type: ItemType): ItemType {
   return result === anyType ? anyItem : { ...anyItem, name: 'the type of the result', feelType: result };
 }
 
+/** An argument of the wrong type leaves the function without a result. Source: the conformance tests (0082). */
 function acceptAs({ name, place }: Variable, type: ItemType): Accept {
   if (isAny(type)) return (value) => value;
   const subject = `the argument ${quoteText(name)}`;
-  return (value, frame) => conformed(value, type, subject, place, frame);
+  return (value, frame) => {
+    const argument = conform(value, type, frame.run);
+    if (!(argument instanceof TypeFault)) return argument;
+    faulty(argument, subject, place, frame);
+    return undefined;
+  };
 }
 
 export function compileFunctionDefinition(node: BoxedFunction, scope: BoxedScope): Compiled {

@@ -1,13 +1,16 @@
 /** Boxed conditionals, filters and iterations. Source: DMN 1.4, 7.3.10 to 7.3.14. */
+import type { Place } from '../../base/engine-error.ts';
 import { unitsPerElement } from '../feel/compile/cost.ts';
 import { elementsOf } from '../feel/compile/domains.ts';
+import type { Code, Frame } from '../feel/compile/evaluation.ts';
 import { filtering } from '../feel/compile/filter.ts';
 import { forEach, PARTIAL, quantify, type Level } from '../feel/compile/iteration.ts';
-import { choose } from '../feel/compile/logic.ts';
 import { ElementScope, NameScope } from '../feel/compile/scope.ts';
+import { describe, warn } from '../feel/compile/warnings.ts';
+import type { FeelValue } from '../feel/runtime.ts';
 import type { BoxedScope, Compiled } from './compile-scope.ts';
 import { inText } from './compile-text.ts';
-import { textAt } from './decision-run.ts';
+import { fail, textAt } from './decision-run.ts';
 import { commonItem, namesOnly } from './inferred-type.ts';
 import { anyItem, listItem, type ItemType } from './item-types.ts';
 import type { BoxedConditional, BoxedFilter, BoxedIteration, Variable } from './model.ts';
@@ -24,12 +27,24 @@ export function compileConditional(node: BoxedConditional, scope: BoxedScope): C
   const condition = scope.compile(node.condition);
   const consequent = scope.compile(node.consequent);
   const alternative = scope.compile(node.alternative);
-  const code = choose(condition.code, consequent.code, alternative.code, start);
+  const code: Code = (frame) => {
+    const value = condition.code(frame);
+    if (value === true) return consequent.code(frame);
+    if (value === null)
+      warn(frame, start, 'CONDITION', "the condition of 'if' is null, which counts as false");
+    else if (value !== false) return noBoolean(value, node.condition.place, frame);
+    return alternative.code(frame);
+  };
   return {
     code: inText(textAt(node.condition.place), OWN_UNITS, code),
     type: commonItem([consequent.type, alternative.type]),
     height: OWN_HEIGHT + Math.max(condition.height, consequent.height, alternative.height),
   };
+}
+
+/** Counting such a condition as false would give a plausible answer. Source: the conformance tests (1150, 1151). */
+function noBoolean(condition: FeelValue, place: Place, frame: Frame): null {
+  return fail(frame, 'SUTRA.DMN.TYPE_MISMATCH', place, `the condition: ${describe(condition)} is no boolean`);
 }
 
 export function compileFilter(node: BoxedFilter, scope: BoxedScope): Compiled {
@@ -47,6 +62,7 @@ export function compileFilter(node: BoxedFilter, scope: BoxedScope): Compiled {
     slot: elementScope.slot,
     units: ELEMENT_UNITS,
     isTruth: condition.type.feelType.kind === 'boolean',
+    refuse: (value, frame) => noBoolean(value, node.condition.place, frame),
   });
   return {
     code: inText(textAt(node.place), OWN_UNITS, code),

@@ -7,7 +7,7 @@
  *    that is not allowed.
  * Source: DMN 1.5, 7.3.3 (allowed values, type constraint), 10.3.2.9.4 (implicit conversions).
  */
-import { coerced, isInstance } from '../feel/compile/conformance.ts';
+import { coerced, conforms } from '../feel/compile/conformance.ts';
 import { Frame, Variables, type Evaluation } from '../feel/compile/evaluation.ts';
 import type { TestProgram } from '../feel/compile/program.ts';
 import { describe } from '../feel/compile/warnings.ts';
@@ -95,7 +95,7 @@ function faultOutside(part: Part, run: Evaluation, pending: Part[]): TypeFault |
   const { shape } = type;
   switch (shape.kind) {
     case 'simple':
-      return isInstance(value, type.feelType, run) ? null : wrongType(part);
+      return conforms(value, type.feelType, run) ? null : wrongType(part);
     case 'list': {
       if (!isList(value)) return wrongType(part);
       for (let index = value.length - 1; index >= 0; index -= 1) {

@@ -111,7 +111,8 @@ function pendingItems(left: readonly FeelValue[], right: readonly FeelValue[]): 
 function pendingEnds(left: FeelRange, right: FeelRange): Pending | false {
   const hasSameBrackets =
     left.isStartIncluded === right.isStartIncluded && left.isEndIncluded === right.isEndIncluded;
-  return hasSameBrackets && pendingItems([left.start, left.end], [right.start, right.end]);
+  const isSameForm = hasSameBrackets && left.operator === right.operator;
+  return isSameForm && pendingItems([left.start, left.end], [right.start, right.end]);
 }
 
 function pendingProperties(left: FeelContext, right: FeelContext, run: Run): Pending | false {

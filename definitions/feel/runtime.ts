@@ -30,8 +30,17 @@ export class FeelRange {
   readonly isStartIncluded: boolean;
   readonly end: FeelValue;
   readonly isEndIncluded: boolean;
+  /** Set for `(= 5)` and `(!= 5)`. Both have 5 as start and end, and neither equals `[5..5]`. */
+  readonly operator: '=' | '!=' | null;
 
-  constructor(start: FeelValue, isStartIncluded: boolean, end: FeelValue, isEndIncluded: boolean) {
+  constructor(
+    start: FeelValue,
+    isStartIncluded: boolean,
+    end: FeelValue,
+    isEndIncluded: boolean,
+    operator: '=' | '!=' | null = null,
+  ) {
+    this.operator = operator;
     this.start = start;
     this.isStartIncluded = isStartIncluded;
     this.end = end;

@@ -153,7 +153,7 @@ export class Interpreter {
         return new FeelRange(start, node.isStartIncluded, end, node.isEndIncluded);
       }
       case 'equality-test':
-        return this.#compare(node.operator, names.get(INPUT) ?? null, this.evaluate(node.operand, names));
+        return this.#equalityTest(node.operator, this.evaluate(node.operand, names), names.get(INPUT));
       case 'function':
         return this.#define(
           node.parameters.map(({ name, type }) => ({ name: name.name, type })),
@@ -211,7 +211,15 @@ export class Interpreter {
     );
   }
 
+  /** Without an input it is a range. */
+  #equalityTest(operator: '=' | '!=', operand: FeelValue, input: FeelValue | undefined): FeelValue {
+    if (input !== undefined) return this.#compare(operator, input, operand);
+    if (this.#order(operand, operand) === null) return null;
+    return new FeelRange(operand, operator === '=', operand, operator === '=', operator);
+  }
+
   #isInRange(value: FeelValue, range: FeelRange): boolean | null {
+    if (range.operator !== null) return this.#compare(range.operator, value, range.start);
     return and([
       range.start === null || this.#compare(range.isStartIncluded ? '>=' : '>', value, range.start),
       range.end === null || this.#compare(range.isEndIncluded ? '<=' : '<', value, range.end),
@@ -334,6 +342,7 @@ export class Interpreter {
       );
     }
     if (left instanceof FeelRange && right instanceof FeelRange) {
+      if (left.operator !== right.operator) return false;
       if (left.isStartIncluded !== right.isStartIncluded || left.isEndIncluded !== right.isEndIncluded)
         return false;
       return and([this.#nested(left.start, right.start), this.#nested(left.end, right.end)]);

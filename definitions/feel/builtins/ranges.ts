@@ -136,7 +136,8 @@ function operandOf(
   given: FeelValue | undefined,
 ): { readonly isPoint: boolean; readonly range: FeelRange } | null {
   const value = given !== undefined && isList(given) && given.length === 1 ? given[0] : given;
-  if (value instanceof FeelRange) return { isPoint: false, range: value };
+  // `(!= 5)` has a gap, so it lies neither before, in nor after anything.
+  if (value instanceof FeelRange) return value.operator === '!=' ? null : { isPoint: false, range: value };
   if (typeof value !== 'string' && !isFeelNumber(value) && !(value instanceof Temporal)) return null;
   return { isPoint: true, range: new FeelRange(value, true, value, true) };
 }

@@ -55,7 +55,7 @@ export class ValueKeys {
         key += `L${item.length}:`;
         open.push(item.values());
       } else if (item instanceof FeelRange) {
-        key += `R${item.isStartIncluded ? '[' : '('}${item.isEndIncluded ? ']' : ')'}`;
+        key += `R${item.operator ?? ''}${item.isStartIncluded ? '[' : '('}${item.isEndIncluded ? ']' : ')'}`;
         open.push([item.start, item.end].values());
       } else if (isScalar(item)) {
         key += this.#scalar(item);

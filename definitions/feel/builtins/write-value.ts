@@ -77,6 +77,8 @@ class ValueWriter {
     if (isList(value)) {
       this.text += '[';
       this.#open.push({ values: value, keys: null, next: 0 });
+    } else if (value instanceof FeelRange && value.operator !== null) {
+      this.text += `(${value.operator} ${this.#end(value.start)})`;
     } else if (value instanceof FeelRange) {
       this.text += `${value.isStartIncluded ? '[' : '('}${this.#end(value.start)}..`;
       this.text += `${this.#end(value.end)}${value.isEndIncluded ? ']' : ')'}`;

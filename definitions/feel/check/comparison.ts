@@ -41,10 +41,14 @@ export function typeOfComparison(node: Comparison, checker: Checker): StaticType
   return refuseEquality(node, [left, right], isSure, checker);
 }
 
-/** `= 5`, of the input. */
+/** `= 5`: a test of the input, or a range where there is no input. */
 export function typeOfEqualityTest(node: EqualityTest, checker: Checker): StaticType {
   const operand = checker.typeOf(node.operand);
-  const input = inputType(node, checker);
+  const { input } = checker.names;
+  if (input === null) {
+    if (mayHaveOrder(operand, operand)) return { kind: 'range', element: operand };
+    return checker.error('SUTRA.FEEL.TYPE_MISMATCH', node, `a range does not go to ${describe(operand)}`);
+  }
   if (mayBeEqual(input, operand)) return booleanType;
   return refuseEquality(node, [input, operand], node.operator === '=' && isValue(node.operand), checker);
 }

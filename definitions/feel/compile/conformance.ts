@@ -4,7 +4,8 @@
  * T1 Null is of no type but `Null`; inside of a list, a context or a range, and as an argument, it goes with all.
  * T2 A context is of a type when it has all entries of the type, whatever else it has.
  * T3 Of a function the parameters may take more than the type says, and the result be more exactly what it says. Where
- *    nothing is known of a result, it is `Any`.
+ *    nothing is known of a result, it is `Any`. `instance of` needs proof; a function that is passed or returned as a
+ *    value of a type is taken on trust where it or the type says `Any`.
  * T4 A type may be in itself, as that of a tree is. So types are not gone through by recursion; nor are values, which may
  *    then be as deep as they like.
  *
@@ -16,6 +17,7 @@ import { Temporal, type TemporalKind } from '../../values/value.ts';
 import { FeelFunction, FeelRange, type FeelValue } from '../runtime.ts';
 import { dateTimeOf, timeFrom } from '../temporal/functions.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
+import { CallArguments } from './arguments.ts';
 import type { Evaluation } from './evaluation.ts';
 
 export type FeelType =
@@ -62,18 +64,18 @@ export class TypedFunction extends FeelFunction {
 
 /** `value instance of type`. */
 export function isInstance(value: FeelValue, type: FeelType, run: Evaluation): boolean {
-  return value === null ? type.kind === 'null' : conforms(value, type, run);
+  return value === null ? type.kind === 'null' : conforms(value, type, run, false);
 }
 
 /** A value, or a type, that is yet to be found to be of a type. */
 type Pending<Subject> = readonly [subject: Subject, type: FeelType];
 
-/** Null goes with every type (T1). */
-function conforms(value: FeelValue, type: FeelType, run: Evaluation): boolean {
+/** Null goes with every type (T1). @param isTrusting whether `Any` in the type of a function fits everything (T3) */
+export function conforms(value: FeelValue, type: FeelType, run: Evaluation, isTrusting = true): boolean {
   const pending: Pending<FeelValue>[] = [[value, type]];
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
     run.meter.spend(1);
-    if (next[0] !== null && !conformsOutside(next[0], next[1], run, pending)) return false;
+    if (next[0] !== null && !conformsOutside(next[0], next[1], run, pending, isTrusting)) return false;
   }
   return true;
 }
@@ -84,6 +86,7 @@ function conformsOutside(
   type: FeelType,
   run: Evaluation,
   pending: Pending<FeelValue>[],
+  isTrusting: boolean,
 ): boolean {
   switch (type.kind) {
     case 'any':
@@ -107,7 +110,10 @@ function conformsOutside(
     case 'context':
       return hasEntries(value, type.entries, pending);
     case 'function':
-      return value instanceof FeelFunction && typesConform(typeOfFunction(value), type, run);
+      return (
+        value instanceof FeelFunction &&
+        typesConform(typeOfFunction(value, type, isTrusting), type, run, isTrusting)
+      );
     default:
       return value instanceof Temporal && value.kind === type.kind;
   }
@@ -127,21 +133,24 @@ function hasEntries(
   return true;
 }
 
-function typeOfFunction(value: FeelFunction): FunctionType {
+/** A built-in function has no declared type, and may take several numbers of arguments. */
+function typeOfFunction(value: FeelFunction, wanted: FunctionType, isTrusting: boolean): FunctionType {
   if (value instanceof TypedFunction) return value.type;
+  if (isTrusting && new CallArguments(wanted.parameters.length).placesIn(value.signatures) !== null)
+    return wanted;
   const [signature] = value.signatures;
   return { kind: 'function', parameters: signature?.names.map(() => anyType) ?? [], result: anyType };
 }
 
 /** Whether every value of a type is one of the other. Types that are in themselves conform unless something is found (T4). */
-function typesConform(type: FeelType, other: FeelType, run: Evaluation): boolean {
+function typesConform(type: FeelType, other: FeelType, run: Evaluation, isTrusting: boolean): boolean {
   const pending: Pending<FeelType>[] = [[type, other]];
   const seen = new Map<FeelType, Set<FeelType>>();
   for (let next = pending.pop(); next !== undefined; next = pending.pop()) {
     run.meter.spend(1);
     const [subject, expected] = next;
     const known = seen.get(subject) ?? new Set();
-    if (known.has(expected)) continue;
+    if (known.has(expected) || (isTrusting && subject.kind === 'any')) continue;
     seen.set(subject, known.add(expected));
     if (!typesConformOutside(subject, expected, pending)) return false;
   }

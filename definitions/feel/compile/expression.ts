@@ -13,10 +13,16 @@ import { compileFilter } from './filter.ts';
 import { compileFunction, compileInstanceOf } from './functions.ts';
 import { compileInvocation } from './invocation.ts';
 import { compileFor, compileQuantified } from './iteration.ts';
-import { compileContext, compileList, compileLiteral, compileRange } from './literals.ts';
+import {
+  compileContext,
+  compileEqualityRange,
+  compileList,
+  compileLiteral,
+  compileRange,
+} from './literals.ts';
 import { compileConjunction, compileDisjunction, compileIf } from './logic.ts';
 import { compileInput, compileName, compilePath } from './names.ts';
-import type { Scope } from './scope.ts';
+import { INPUT_NAME, type Scope } from './scope.ts';
 import { compileIn } from './tests.ts';
 
 export function compileTree(node: Expression, scope: Scope): Code {
@@ -76,7 +82,9 @@ function compileBoxed(node: Boxed, scope: Scope): Code {
     case 'range':
       return compileRange(node, scope);
     case 'equality-test':
-      return compileEqualityTest(node, scope);
+      return scope.declares(INPUT_NAME)
+        ? compileEqualityTest(node, scope)
+        : compileEqualityRange(node, scope);
     case 'function':
       return compileFunction(node, scope);
     case 'instance-of':

@@ -34,6 +34,8 @@ export interface FilterParts {
   readonly units: number;
   /** The value of the test is never a number. */
   readonly isTruth: boolean;
+  /** Gives the filter's value when a condition is no boolean. Default: the element is left out, with a warning. */
+  readonly refuse?: (condition: FeelValue, frame: Frame) => null;
 }
 
 export function compileFilter(node: Filter, scope: Scope): Code {
@@ -117,15 +119,16 @@ function elementAt(list: readonly FeelValue[], index: FeelValue, place: Span, fr
 function passing(
   list: readonly FeelValue[],
   first: FeelValue,
-  { test, testPlace, slot }: FilterParts,
+  { test, testPlace, slot, refuse }: FilterParts,
   frame: Frame,
-): readonly FeelValue[] {
+): readonly FeelValue[] | null {
   const result: FeelValue[] = [];
   for (const [index, element] of list.entries()) {
     frame.slots[slot] = element;
     const value = index === 0 ? first : test(frame);
     if (value === true) result.push(element);
     else if (value !== false && value !== null) {
+      if (refuse !== undefined) return refuse(value, frame);
       warn(frame, testPlace, 'CONDITION', `the condition is ${describe(value)}, neither true nor false`);
     }
   }

@@ -27,8 +27,8 @@ interface Parameter {
   readonly type: FeelType | null;
 }
 
-/** What an argument becomes in the function: null where it is not of the parameter's type (F2). */
-export type Accept = (value: FeelValue, frame: Frame) => FeelValue;
+/** Converts an argument to its parameter's type. Undefined: the function is not run, and its result is null. */
+export type Accept = (value: FeelValue, frame: Frame) => FeelValue | undefined;
 
 /** The body of a function, compiled, and what goes with it. */
 export interface FunctionBody {
@@ -94,9 +94,13 @@ export function callBody(
   const frame = new Frame(run, variables, slots);
   run.meter.spend(units);
   run.enter(height);
-  for (const [index, accept] of parameters.entries()) slots[index] = accept(args[index] ?? null, frame);
+  let areAccepted = true;
+  for (const [index, accept] of parameters.entries()) {
+    slots[index] = accept(args[index] ?? null, frame);
+    if (slots[index] === undefined) areAccepted = false;
+  }
   for (const [index, { slot }] of scope.captures.entries()) slots[slot] = captured[index];
-  const result = code(frame);
+  const result = areAccepted ? code(frame) : null;
   run.leave(height);
   return result;
 }

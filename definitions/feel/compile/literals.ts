@@ -1,6 +1,6 @@
 /** Literals, lists, contexts and ranges. */
 import { setProperty } from '../../values/value.ts';
-import type { ContextLiteral, Expression, ListLiteral, RangeLiteral } from '../ast.ts';
+import type { ContextLiteral, EqualityTest, Expression, ListLiteral, RangeLiteral } from '../ast.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../runtime.ts';
 import { kindOf, type ValueKind } from '../value-kind.ts';
 import { constantOf } from './constants.ts';
@@ -91,6 +91,18 @@ export function compileRange(node: RangeLiteral, scope: Scope): Code {
       return warn(frame, node, 'OPERAND', `a range does not go to ${ends.join(' and ')}`);
     }
     return new FeelRange(first, isStartIncluded, last, isEndIncluded);
+  };
+}
+
+/** `(= 5)` or `(!= 5)` where nothing is being tested: a range, as `(< 5)` is. DMN 1.5, 10.3.2.7. */
+export function compileEqualityRange(node: EqualityTest, scope: Scope): Code {
+  const operand = scope.compile(node.operand);
+  const { operator } = node;
+  return (frame) => {
+    const point = operand(frame);
+    if (!isBound(point, operand))
+      return warn(frame, node, 'OPERAND', `a range does not go to ${describe(point)}`);
+    return new FeelRange(point, operator === '=', point, operator === '=', operator);
   };
 }
 

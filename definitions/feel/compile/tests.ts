@@ -115,7 +115,11 @@ function isEqual(value: FeelValue, expected: FeelValue, frame: Frame): boolean {
 
 /** Whether a value is in a range. Null: it has no order with an end. */
 function isIn(value: FeelValue, range: FeelRange, node: Expression, frame: Frame): boolean | null {
-  const { start, end, isStartIncluded, isEndIncluded } = range;
+  const { start, end, isStartIncluded, isEndIncluded, operator } = range;
+  if (operator !== null) {
+    const isSame = areEqual(value, start, frame);
+    return isSame === null ? null : isSame === (operator === '=');
+  }
   const isAbove = start === null || ordered(isStartIncluded ? '>=' : '>', value, start, node, frame);
   const isBelow = end === null || ordered(isEndIncluded ? '<=' : '<', value, end, node, frame);
   return both(isAbove, isBelow);

@@ -11,7 +11,7 @@ import type { FeelNumber } from '../../values/number.ts';
 import type { Temporal } from '../../values/value.ts';
 import { toText } from '../number-text.ts';
 import * as calendar from './calendar.ts';
-import { dateTimeAtInstant, dateTimeAtLocal, pointOf } from './date-time.ts';
+import { dateTimeAtInstant, dateTimeAtLocal } from './date-time.ts';
 import { fieldsOf, temporalOf } from './fields.ts';
 import { parseDate, parseDateTime, parseDaysTime, parseTime, parseYearsMonths } from './parse.ts';
 import {
@@ -102,15 +102,13 @@ export function temporalFromText(text: string): Temporal | null {
 }
 
 /**
- * `years and months duration(from, to)`: the months that are complete, with the sign of the direction. A date is
- * midnight wherever the other one is; of two with zones, `to` is seen in the zone of `from`.
+ * `years and months duration(from, to)`: the complete months between two calendar dates, negative when `to` is earlier.
+ * The time of day and the zone do not count. Source: the standard's conformance tests (1121).
  */
 export function yearsMonthsBetween(from: Temporal, to: Temporal): Temporal | null {
-  const start = dateOrDateTime(from);
-  const end = dateOrDateTime(to);
-  if (start === null || end === null) return null;
-  const seen = seenFrom(start, end);
-  return seen === null ? null : temporalOf(yearsMonthsFields(completeMonths(start, seen)));
+  const start = dayOf(from);
+  const end = dayOf(to);
+  return start === null || end === null ? null : temporalOf(yearsMonthsFields(completeMonths(start, end)));
 }
 
 /** `day of year(date)`. The argument of this and of the next three is a date or a date and time. */
@@ -176,22 +174,10 @@ function dayOf(date: Temporal): number | null {
   return dateOrDateTime(date)?.day ?? null;
 }
 
-/** `end` on the calendar and clock of `start`. Null: one is local and the other is not. */
-function seenFrom(start: DateFields | DateTimeFields, end: DateFields | DateTimeFields): typeof end | null {
-  if (start.kind === 'date' || end.kind === 'date') return end;
-  if (start.zone === null || end.zone === null) return start.zone === end.zone ? end : null;
-  return dateTimeAtInstant(pointOf(end), start.zone);
-}
-
-function completeMonths(start: DateFields | DateTimeFields, end: DateFields | DateTimeFields): number {
-  const from = calendar.civilDate(start.day);
-  const to = calendar.civilDate(end.day);
+function completeMonths(startDay: number, endDay: number): number {
+  const from = calendar.civilDate(startDay);
+  const to = calendar.civilDate(endDay);
   const months = (to.year - from.year) * MONTHS_PER_YEAR + to.month - from.month;
-  const rest = to.day - from.day || nanosOf(end) - nanosOf(start);
-  if (months > 0 && rest < 0) return months - 1;
-  return months < 0 && rest > 0 ? months + 1 : months;
-}
-
-function nanosOf(value: DateFields | DateTimeFields): number {
-  return value.kind === 'date' ? 0 : value.nanos;
+  if (months > 0 && to.day < from.day) return months - 1;
+  return months < 0 && to.day > from.day ? months + 1 : months;
 }

@@ -261,8 +261,9 @@ describe('filters and what is known outside', () => {
   test('an element may have a property of another type by a name that is known outside', () => {
     const logic = filter(literal('[{n: "x"}, {m: 1}]'), literal('n', 'number'));
     const { value, errors } = decide(it(logic, ['n: number']), 'it', { n: 2 });
-    assert.equal(value, '[]');
-    assert.deepEqual(errors, ['SUTRA.DMN.TYPE_MISMATCH 5']);
+    // The first element's n is no number. The second has none, so its condition is the input 2, which is no boolean.
+    assert.equal(value, 'null');
+    assert.deepEqual(errors, ['SUTRA.DMN.TYPE_MISMATCH 5', 'SUTRA.DMN.TYPE_MISMATCH 5']);
   });
 
   test('a condition that is evaluated for no element says nothing', () => {

@@ -228,7 +228,7 @@ describe('knowledge models', () => {
     assert.deepEqual(call('double("a")'), {
       value: 'null',
       errors: ['SUTRA.DMN.TYPE_MISMATCH 3'],
-      warnings: ['OPERAND 3'],
+      warnings: [],
     });
     assert.deepEqual(call('text(1)'), { value: 'null', errors: ['SUTRA.DMN.TYPE_MISMATCH 4'], warnings: [] });
     assert.deepEqual(call('double([4])'), { value: '8', errors: [], warnings: [] });

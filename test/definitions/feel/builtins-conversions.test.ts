@@ -166,7 +166,6 @@ describe('dates, times and durations', () => {
     ['duration', [at('PT1H')]],
     ['years and months duration', [null, at('2026-03-01')]],
     ['years and months duration', [at('2026-03-01'), '2026-03-01']],
-    ['years and months duration', [at('2026-03-01T00:00:00'), at('2026-03-01T00:00:00Z')]],
   ]);
   doNotFit([
     ['date', []],
