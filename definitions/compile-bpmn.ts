@@ -21,10 +21,12 @@ import { Report } from './bpmn/report.ts';
 import { eventSubProcessesOf, scopeStartOf } from './bpmn/scope-start.ts';
 import { withSharedParts } from './bpmn/shared-parts.ts';
 import type { ChannelRequest } from './dialects/dialect-context.ts';
+import { feelDialectOf } from './dialects/feel-dialect.ts';
 import { translateDialects, type TranslateOptions } from './dialects/translate.ts';
 import { DecisionDirectory } from './dmn/decision-directory.ts';
 import { CURRENT_EDITION, type Edition } from './edition.ts';
 import type { ModelExpression } from './expression-check/expression-use.ts';
+import type { FeelDialect } from './feel.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from './model/model.ts';
 import type { PackageFile } from './model/package-model.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from './xml/document.ts';
@@ -57,7 +59,8 @@ export function compileBpmn(
     return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
   const { document, channelRequests, findings } = translateDialects(xml.document, allowed);
-  return { ...compileDocument(document, findings, decisions, allowed.edition), channelRequests };
+  const dialect = allowed.edition === 1 ? 'standard' : feelDialectOf(xml.document.root);
+  return { ...compileDocument(document, findings, decisions, allowed.edition, dialect), channelRequests };
 }
 
 /** Compiles a document, whatever notation it was made from; `found` is what was found in the file so far. */
@@ -66,9 +69,10 @@ export function compileDocument(
   found: readonly Finding[],
   decisions: DecisionDirectory,
   edition: Edition = CURRENT_EDITION,
+  dialect: FeelDialect = 'standard',
 ): BpmnResult {
   const report = new Report(document);
-  const expressions = new Expressions(document, report);
+  const expressions = new Expressions(document, report, dialect);
   const compiled = compileRoot({ document, report, decisions, expressions, edition });
   const findings = inOrder(found, report.findings);
   return findings.some(({ severity }) => severity === 'error')

@@ -10,10 +10,11 @@
 import { nearestName } from '../base/nearest-name.ts';
 import { childExpressions, type Expression } from './feel/ast.ts';
 import { Meter, type TurnBudget } from './feel/budget.ts';
-import { builtins, refusedBuiltins, usePatterns } from './feel/builtins/index.ts';
+import { refusedBuiltins, usePatterns } from './feel/builtins/index.ts';
 import { SyntaxFault } from './feel/check-text.ts';
 import { Evaluation, type Warning } from './feel/compile/evaluation.ts';
 import { compileProgram, type Program } from './feel/compile/program.ts';
+import { builtinsOf, type FeelDialect } from './feel/dialect.ts';
 import { FeelSyntaxError } from './feel/errors.ts';
 import { parseExpression } from './feel/parse-expression.ts';
 import { RegularExpressions } from './feel/regular-expression.ts';
@@ -22,6 +23,7 @@ import type { Value } from './values/value.ts';
 
 export { defaultCostLimits, TurnBudget, TurnBudgetError, type CostLimits } from './feel/budget.ts';
 export { FeelEvaluationError, FeelSyntaxError } from './feel/errors.ts';
+export type { FeelDialect } from './feel/dialect.ts';
 export type { Warning } from './feel/compile/evaluation.ts';
 
 /** Gives the value of a variable, or undefined when the scope has none of that name. */
@@ -30,6 +32,7 @@ export type VariableLookup = (name: string) => Value | undefined;
 export interface CompiledExpression {
   /** As written, without a leading `=`. */
   readonly text: string;
+  readonly dialect: FeelDialect;
   /** With offsets into `text`. */
   readonly tree: Expression;
   /**
@@ -52,15 +55,15 @@ export interface CompiledExpression {
 }
 
 /** Compiles an expression; a leading `=` is stripped. @throws FeelSyntaxError with line and column. */
-export function compileExpression(text: string): CompiledExpression {
+export function compileExpression(text: string, dialect: FeelDialect = 'standard'): CompiledExpression {
   const lead = /^\s*=?\s*/.exec(text)?.[0].length ?? 0;
   const source = text.slice(lead).trimEnd();
   try {
-    const tree = parseExpression(source);
-    const program = compileProgram(tree, { builtins });
-    refuseUnknownFunctions(program);
+    const tree = parseExpression(source, { dialect });
+    const program = compileProgram(tree, { builtins: builtinsOf[dialect] });
+    refuseUnknownFunctions(program, dialect);
     const evaluate = evaluatorOf(program, patternsOf(tree));
-    return { text: source, tree, names: program.names, evaluate };
+    return { text: source, dialect, tree, names: program.names, evaluate };
   } catch (error) {
     if (!(error instanceof SyntaxFault)) throw error;
     throw syntaxError(error, text, lead);
@@ -73,11 +76,17 @@ function syntaxError(fault: SyntaxFault, text: string, lead: number): FeelSyntax
 }
 
 /** A variable never holds a function, so what is called and is no built-in function is a mistake (F5). */
-function refuseUnknownFunctions({ calledNames }: Program): void {
+function refuseUnknownFunctions({ calledNames }: Program, dialect: FeelDialect): void {
   for (const [name, { from }] of calledNames) {
     const refusal = refusedBuiltins.get(name);
     if (refusal !== undefined) throw new SyntaxFault(refusal, from);
-    const similar = nearestName(name, builtins.keys());
+    if (builtinsOf.camunda.has(name)) {
+      throw new SyntaxFault(
+        `there is no function '${name}' in standard FEEL; only files made for Camunda have it`,
+        from,
+      );
+    }
+    const similar = nearestName(name, builtinsOf[dialect].keys());
     const hint = similar === null ? '' : `; did you mean '${similar}'?`;
     throw new SyntaxFault(`there is no function '${name}'${hint}`, from);
   }
@@ -100,7 +109,7 @@ function evaluatorOf(program: Program, patterns: RegularExpressions | null): Com
 }
 
 /** Functions that take regular expressions. */
-const matchers: readonly string[] = ['matches', 'replace', 'split'];
+const matchers: readonly string[] = ['matches', 'replace', 'split', 'extract'];
 
 /** Where patterns that the expression spells out stay compiled. Null: it has no use for any. */
 function patternsOf(tree: Expression): RegularExpressions | null {

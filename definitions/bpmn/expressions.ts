@@ -1,7 +1,7 @@
 /** FEEL in a BPMN file: compiled, or reported where in the file it is wrong. */
 import type { Place } from '../../base/engine-error.ts';
 import { roleOf, type ExpressionRole, type ModelExpression } from '../expression-check/expression-use.ts';
-import { compileExpression, type CompiledExpression, FeelSyntaxError } from '../feel.ts';
+import { compileExpression, type CompiledExpression, type FeelDialect, FeelSyntaxError } from '../feel.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
@@ -28,10 +28,12 @@ export class Expressions {
   readonly #compiled = new Map<string, CompiledExpression>();
   readonly #placed: ModelExpression[] = [];
   readonly #report: Report;
+  readonly #dialect: FeelDialect;
   /** Of BPMN's own expressions that name none; null when it is FEEL or not given. */
   readonly #otherLanguage: string | null;
 
-  constructor(document: XmlDocument, report: Report) {
+  constructor(document: XmlDocument, report: Report, dialect: FeelDialect = 'standard') {
+    this.#dialect = dialect;
     this.#report = report;
     const language = attributeOf(document.root, 'expressionLanguage');
     this.#otherLanguage = language === null || isFeelLanguage(language) ? null : language;
@@ -142,7 +144,7 @@ export class Expressions {
       return known;
     }
     try {
-      const compiled = sharedExpression(text);
+      const compiled = sharedExpression(text, this.#dialect);
       this.#compiled.set(text, compiled);
       return compiled;
     } catch (error) {

@@ -5,7 +5,7 @@
  * P1 What is shared equals what it stands for and is frozen with its model: nothing but speed and memory depends on it.
  * P2 Memory is bounded: when `MAX_SHARED_EXPRESSIONS` are kept, all are forgotten.
  */
-import { compileExpression, type CompiledExpression } from '../feel.ts';
+import { compileExpression, type CompiledExpression, type FeelDialect } from '../feel.ts';
 import type { ActivityData, FlowNode } from '../model/model.ts';
 
 /** A guess. */
@@ -19,13 +19,13 @@ const NO_DATA: ActivityData = { locals: NONE, inputs: NONE, outputs: NONE, isClo
 const expressions = new Map<string, CompiledExpression>();
 
 /** As `compileExpression`. Only short expressions are shared: other files repeat them. */
-export function sharedExpression(text: string): CompiledExpression {
-  if (text.length > MAX_SHARED_LENGTH) return compileExpression(text);
+export function sharedExpression(text: string, dialect: FeelDialect = 'standard'): CompiledExpression {
+  if (text.length > MAX_SHARED_LENGTH) return compileExpression(text, dialect);
   const known = expressions.get(text);
-  if (known !== undefined) return known;
+  if (known?.dialect === dialect) return known;
   // The text that was given may be a window on its whole file, which it would keep alive.
   const copy = structuredClone(text);
-  const compiled = compileExpression(copy);
+  const compiled = compileExpression(copy, dialect);
   if (expressions.size === MAX_SHARED_EXPRESSIONS) expressions.clear();
   expressions.set(copy, compiled);
   return compiled;

@@ -47,12 +47,13 @@ export class CheckedProcess {
   }
 
   #check({ expression, role }: ModelExpression, node: FlowNode | undefined): readonly FeelFinding[] {
-    const { tree } = expression;
-    const expected = expectations[role];
+    const { tree, dialect } = expression;
+    const check = (scope: CheckScope): readonly FeelFinding[] =>
+      checkExpression(tree, { dialect, ...scope }, expectations[role]).findings;
     const overMessage = node === undefined ? null : this.#messageScope(role, node, expression);
-    if (overMessage !== null) return checkExpression(tree, overMessage, expected).findings;
-    const untyped = checkExpression(tree, openScope, expected).findings;
-    const typed = checkExpression(tree, this.#processScope(role), expected).findings;
+    if (overMessage !== null) return check(overMessage);
+    const untyped = check(openScope);
+    const typed = check(this.#processScope(role));
     return typed.map((finding) =>
       isAmong(finding, untyped) ? finding : { ...finding, severity: 'warning' },
     );

@@ -170,7 +170,11 @@ function collectService(
 
 /** Without a variable for it the entries of a context become variables, and nothing else does. */
 function collectScript({ script, outputVariable }: ScriptTask, writers: Writers): void {
-  const { type } = checkExpression(script.tree, { names: new Map(), unknownNames: 'nothing' });
+  const { type } = checkExpression(script.tree, {
+    names: new Map(),
+    unknownNames: 'nothing',
+    dialect: script.dialect,
+  });
   if (outputVariable !== null) {
     writers.write(outputVariable, type);
   } else if (type.kind === 'context' && type.others === 'impossible') {

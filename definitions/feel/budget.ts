@@ -55,14 +55,26 @@ export class TurnBudgetError extends Error {
   }
 }
 
+/** Hands out the texts that `uuid()` and `random number()` are computed from. */
+export interface SeedSource {
+  /** A text that no other call gives, and that the same call gives again when its turn is repeated. */
+  nextSeed(): string;
+}
+
 /** The time of a turn and what is left of its budget. All of its expressions are evaluated with the same one. */
 export class TurnBudget {
   readonly limits: CostLimits;
   readonly #time: number | { readonly nowMs: number };
+  readonly seeds: SeedSource | null;
   #unitsLeft: number;
 
   /** @param time milliseconds since the epoch, or who has them: that one is asked only when an expression needs them */
-  constructor(time: number | { readonly nowMs: number }, limits: CostLimits = defaultCostLimits) {
+  constructor(
+    time: number | { readonly nowMs: number },
+    limits: CostLimits = defaultCostLimits,
+    seeds: SeedSource | null = null,
+  ) {
+    this.seeds = seeds;
     this.#time = time;
     this.limits = limits;
     this.#unitsLeft = limits.turnUnits;
@@ -111,6 +123,13 @@ export class Meter {
 
   get limits(): CostLimits {
     return this.#turn.limits;
+  }
+
+  /** @throws FeelEvaluationError outside of an instance, where nothing would keep the values apart */
+  nextSeed(): string {
+    const { seeds } = this.#turn;
+    if (seeds !== null) return seeds.nextSeed();
+    throw new FeelEvaluationError('uuid() and random number() can only be used inside of an instance');
   }
 
   /** What the evaluation has cost so far. */

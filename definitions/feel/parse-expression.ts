@@ -11,7 +11,9 @@
  */
 import { parser } from 'lezer-feel';
 import { childExpressions, type Arguments, type Expression, type UnaryTests } from './ast.ts';
+import { maskCamundaSyntax } from './camunda/mask-syntax.ts';
 import { checkText, SyntaxFault } from './check-text.ts';
+import type { FeelDialect } from './dialect.ts';
 import { refuseErrors, unexpected } from './parse-faults.ts';
 import { parseToFirstFault } from './parse-first-fault.ts';
 import { isSpecialName, NameReader, Words, type KnownNames } from './parse-names.ts';
@@ -30,6 +32,8 @@ export interface ParseOptions {
    * is no difference any more.
    */
   readonly knownNames?: Iterable<string> | KnownNames;
+  /** Default: `standard`. */
+  readonly dialect?: FeelDialect;
 }
 
 type Top = 'Expression' | 'UnaryTests';
@@ -83,10 +87,13 @@ interface Parsed {
   readonly reader: TreeReader;
 }
 
-function parse(text: string, top: Top, { knownNames = [] }: ParseOptions): Parsed {
+function parse(text: string, top: Top, { knownNames = [], dialect }: ParseOptions): Parsed {
   if (text.trim() === '') throw new SyntaxFault('the expression is empty', 0);
   checkText(text);
-  const prepared = prepareText(text);
+  const masked = dialect === 'camunda' ? maskCamundaSyntax(text) : text;
+  // A quotation mark between backticks hides what follows it from the first check.
+  if (masked !== text) checkText(masked);
+  const prepared = prepareText(text, masked);
   const known = namesOf(knownNames);
   const words = new Words(prepared.text);
   const names = new NameReader(prepared, words, known);

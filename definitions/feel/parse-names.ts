@@ -130,7 +130,9 @@ export class NameReader {
     for (const part of childrenOf(node)) {
       if (name !== '' && part.from > end) name += ' ';
       end = this.#endOf(part);
-      name += written.slice(part.from, end);
+      const word = written.slice(part.from, end);
+      // Backticks, and spaces inside of one word, come from camunda/mask-syntax.ts.
+      name += word.startsWith('`') ? word.slice(1, -1) : collapse(word);
     }
     return name;
   }

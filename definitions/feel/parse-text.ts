@@ -22,9 +22,12 @@ const piece = /\/\/.*|\/\*[^]*?(?:\*\/|$)|"(?:\\.|[^"\\\n-\r])*("?)|\u2019|[\s\u
 /** `range<` where only a type can be, and where nothing else makes sense: `{a: range < 5}` is read back as it was. */
 const rangeType = /"(?:\\.|[^"\\])*"|((?:\binstance +of|->|[:<,]) *)range(?= *<)/g;
 
-/** @throws SyntaxFault for a comment or a string that does not end */
-export function prepareText(written: string): PreparedText {
-  const plain = written.replace(piece, (found: string, close: string | undefined, offset: number) => {
+/**
+ * @param masked the text without the syntax of a dialect, as long as `written`
+ * @throws SyntaxFault for a comment or a string that does not end
+ */
+export function prepareText(written: string, masked = written): PreparedText {
+  const plain = masked.replace(piece, (found: string, close: string | undefined, offset: number) => {
     if (close === '') throw unendedString(written[offset + found.length], offset);
     if (close !== undefined) return found;
     if (found === '\u2019') return "'";

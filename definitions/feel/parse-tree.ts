@@ -29,12 +29,14 @@ export function tooDeep(offset: number): SyntaxFault {
 export class TreeReader implements OperandReader {
   readonly text: string;
   readonly names: NameReader;
+  readonly #written: string;
   readonly #types: TypeReader;
   /** Nodes that are known to be around what is read: no more than there will be. */
   #depth = 0;
 
   constructor(prepared: PreparedText, names: NameReader) {
     this.text = prepared.text;
+    this.#written = prepared.written;
     this.names = names;
     this.#types = new TypeReader(prepared, names);
   }
@@ -76,7 +78,7 @@ export class TreeReader implements OperandReader {
   }
 
   string({ from, to }: SyntaxNode): string {
-    return unescapeString(this.text.slice(from, to), from);
+    return unescapeString(this.#written.slice(from, to), from);
   }
 
   /** @param node a `UnaryTests` */
@@ -197,6 +199,7 @@ const readers: Readonly<Record<string, Read | undefined>> = {
 function readName(reader: TreeReader, node: SyntaxNode): Expression {
   const identifier = reader.names.reference(node);
   const { name, from, to } = identifier;
+  if (reader.text[from] === '_') return { kind: 'name', ...identifier };
   if (name === 'null') return { kind: 'null', from, to };
   if (name === 'true' || name === 'false') return { kind: 'boolean', value: name === 'true', from, to };
   if (name === '?') return { kind: 'input', from, to };

@@ -91,6 +91,17 @@ export class RegularExpression {
     return this.#matcher(text, payer).find();
   }
 
+  /** The text of every match. */
+  findAll(text: string, payer: Payer): readonly string[] {
+    const matcher = this.#matcher(text, payer);
+    const found: string[] = [];
+    while (matcher.find()) {
+      payer.spend(MATCH_UNITS);
+      found.push(text.slice(matcher.start(), matcher.end()));
+    }
+    return found;
+  }
+
   /** `text` with every match replaced; null: the replacement is none (R3). */
   replaceIn(text: string, replacement: string, payer: Payer): string | null {
     const template = readReplacement(replacement, this.#compiled.groupCount());

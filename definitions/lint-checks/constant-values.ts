@@ -4,7 +4,7 @@ import { childExpressions, type Expression } from '../feel/ast.ts';
 import type { Value } from '../values/value.ts';
 
 /** Built-in functions whose value is another at another time. */
-const changing: ReadonlySet<string> = new Set(['now', 'today', 'random number']);
+const changing: ReadonlySet<string> = new Set(['now', 'today', 'random number', 'uuid']);
 
 /** Undefined: it depends on something, or cannot be evaluated. */
 export function constantOf(expression: CompiledExpression): Value | undefined {

@@ -28,10 +28,14 @@ const BACKSLASH = 0x5c;
 const ASCII_WORD = /^[A-Za-z_]\w*$/;
 const WORD = /^[\p{L}_][\p{L}\p{N}_]*$/u;
 
-/** The text of a value; a string is its own. @throws as `run.meter` does */
-export function writeValue(value: FeelValue, run: Run): string {
+/**
+ * The text of a value; a string is its own.
+ * @param hasBareKeys writes `{a b:1}`, as Camunda does, and not `{"a b": 1}`
+ * @throws as `run.meter` does
+ */
+export function writeValue(value: FeelValue, run: Run, hasBareKeys = false): string {
   if (typeof value === 'string') return value;
-  const writer = new ValueWriter(run);
+  const writer = new ValueWriter(run, hasBareKeys);
   writer.write(value);
   return writer.text;
 }
@@ -46,11 +50,13 @@ interface Open {
 
 class ValueWriter {
   readonly #run: Run;
+  readonly #hasBareKeys: boolean;
   readonly #open: Open[] = [];
   /** Pieces are appended and not joined: the runtime copies them once, at the end. */
   text = '';
 
-  constructor(run: Run) {
+  constructor(run: Run, hasBareKeys: boolean) {
+    this.#hasBareKeys = hasBareKeys;
     this.#run = run;
   }
 
@@ -65,7 +71,7 @@ class ValueWriter {
         continue;
       }
       if (next > 0) this.text += ', ';
-      if (keys !== null) this.text += `${this.#key(keys[next] ?? '')}: `;
+      if (keys !== null) this.text += this.#key(keys[next] ?? '');
       inner.next += 1;
       this.#begin(values[next] ?? null);
     }
@@ -114,7 +120,8 @@ class ValueWriter {
   }
 
   #key(key: string): string {
-    return ASCII_WORD.test(key) || WORD.test(key) ? this.#paid(key) : this.#quoted(key);
+    if (this.#hasBareKeys) return `${this.#paid(key)}:`;
+    return `${ASCII_WORD.test(key) || WORD.test(key) ? this.#paid(key) : this.#quoted(key)}: `;
   }
 
   #paid(text: string): string {

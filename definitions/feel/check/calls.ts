@@ -1,6 +1,6 @@
 /** Calls: what is called exists, and takes these arguments (compile/invocation.ts). */
 import { argumentValues, type Expression, type Identifier, type Invocation } from '../ast.ts';
-import { builtins, refusedBuiltins } from '../builtins/index.ts';
+import { refusedBuiltins } from '../builtins/index.ts';
 import { CallArguments } from '../compile/arguments.ts';
 import { typeOfBuiltinCall } from './builtin-calls.ts';
 import type { Checker } from './checker.ts';
@@ -19,7 +19,7 @@ import {
 export function typeOfInvocation(node: Invocation, checker: Checker): StaticType {
   const { callee } = node;
   const isName = callee.kind === 'name' && !checker.names.declares(callee.name);
-  const builtin = isName && !isRequired(callee, checker) ? builtins.get(callee.name) : undefined;
+  const builtin = isName && !isRequired(callee, checker) ? checker.builtins.get(callee.name) : undefined;
   if (isName && builtin !== undefined) return typeOfBuiltinCall(node, callee, builtin, checker);
   const type = isName ? typeOfVariable(callee, checker) : checker.typeOf(callee);
   const values = argumentValues(node.arguments).map((value) => checker.typeOf(value));
@@ -50,7 +50,7 @@ function typeOfVariable(callee: Expression & Identifier, checker: Checker): Stat
 }
 
 function* functionNames(checker: Checker, mayHold: boolean): Iterable<string> {
-  yield* builtins.keys();
+  yield* checker.builtins.keys();
   if (mayHold) yield* checker.names.known();
 }
 

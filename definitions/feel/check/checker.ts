@@ -8,6 +8,8 @@
 import { nearestName } from '../../../base/nearest-name.ts';
 import type { Expression, Identifier, Span } from '../ast.ts';
 import type { TypeLookup } from '../compile/scope.ts';
+import { builtinsOf } from '../dialect.ts';
+import type { FeelFunction } from '../runtime.ts';
 import type { FeelCode, FeelFinding, Severity } from './findings.ts';
 import { ScopeNames, type Names } from './names.ts';
 import type { CheckScope } from './scope.ts';
@@ -40,6 +42,10 @@ export class Checker {
   /** The same walk, where other names are known. */
   within(names: Names): Checker {
     return new Checker(names, this.scope, this.#typeOf, this.#findings);
+  }
+
+  get builtins(): ReadonlyMap<string, FeelFunction> {
+    return builtinsOf[this.scope.dialect ?? 'standard'];
   }
 
   get types(): TypeLookup {

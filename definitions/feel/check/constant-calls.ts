@@ -22,7 +22,7 @@ const readers: ReadonlySet<string> = new Set([
   'range',
 ]);
 /** Functions that read a pattern. What they search in is no matter. */
-const matchers: ReadonlySet<string> = new Set(['matches', 'replace', 'split']);
+const matchers: ReadonlySet<string> = new Set(['matches', 'replace', 'split', 'extract']);
 
 /** What such a call gives: a value, of a kind, or null, for a reason. */
 export type ConstantResult =

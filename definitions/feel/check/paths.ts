@@ -1,6 +1,5 @@
 /** Names that stand for a value, and paths: what has which properties (compile/names.ts). */
 import type { Identifier, NameReference, Path } from '../ast.ts';
-import { builtins } from '../builtins/index.ts';
 import type { ValueKind } from '../value-kind.ts';
 import type { Checker } from './checker.ts';
 import {
@@ -38,7 +37,8 @@ export function typeOfName(node: NameReference, checker: Checker): StaticType {
   if (found.kind === 'known') return found.type;
   // A variable comes before a built-in function of its name.
   if (found.as === 'nothing') return anyType;
-  if (builtins.has(node.name)) return { kind: 'function', signature: null, parameters: [], result: anyType };
+  if (checker.builtins.has(node.name))
+    return { kind: 'function', signature: null, parameters: [], result: anyType };
   const similar = checker.suggest(node, checker.names.known());
   const message = `there is no variable '${node.name}'${similar}`;
   return checker.report(found.as, 'SUTRA.FEEL.NAME_UNKNOWN', node, message);

@@ -1,5 +1,6 @@
 /** What is known around an expression before it runs. */
 import type { TypeLookup } from '../compile/scope.ts';
+import type { FeelDialect } from '../dialect.ts';
 import type { StaticType } from './static-type.ts';
 
 /** Names and their types, as a map has them. */
@@ -15,6 +16,8 @@ export interface CheckScope {
   readonly unknownNames: 'error' | 'warning' | 'nothing';
   /** A variable may be a function, as in decision models. In processes none is. Default: false. */
   readonly mayHoldFunctions?: boolean;
+  /** Says which functions are built in. Default: `standard`. */
+  readonly dialect?: FeelDialect;
   /** What `?` stands for. Null: nothing. Default: null. */
   readonly input?: StaticType | null;
   /** The types of a model. Default: only those of the standard. */

@@ -95,7 +95,7 @@ export class Step {
 
   constructor(process: ProcessDefinition, context: AdvanceContext, snapshot: Snapshot) {
     this.context = context;
-    this.budget = new TurnBudget(context, context.costLimits);
+    this.budget = new TurnBudget(context, context.costLimits, this);
     this.#before = snapshot;
     this.#nextSequence = snapshot.nextSequence;
     this.aliases = [...snapshot.aliases];
@@ -137,6 +137,11 @@ export class Step {
   /** The next number of the instance (S5). */
   allocate(): number {
     return this.#nextSequence++;
+  }
+
+  /** For `uuid()`. The snapshot keeps the count, so no seed comes twice. */
+  nextSeed(): string {
+    return `${this.context.instanceId} ${this.allocate()}`;
   }
 
   /** The number that will be drawn next. */

@@ -1,0 +1,46 @@
+/**
+ * Hides from the parser what only Camunda's FEEL can read: names in backticks, line breaks in strings, and keywords that
+ * are used as names. Each is replaced by as many harmless characters, so all offsets stay, and the tree reader takes
+ * names and strings from the text as it was written.
+ */
+import { SyntaxFault } from '../check-text.ts';
+
+const COMMENT = String.raw`\/\/.*|\/\*[^]*?(?:\*\/|$)`;
+const STRING = String.raw`"(?:\\[^]|[^"\\])*"?`;
+const QUOTED_NAME = '`[^`]*`?';
+const WORD = String.raw`[\p{L}_$][\p{L}\p{N}_$]*`;
+const token = new RegExp(
+  String.raw`${COMMENT}|${STRING}|${QUOTED_NAME}|get\s+or\s+else(?=\s*\()|${WORD}|\.\.|\S`,
+  'gu',
+);
+
+const keywords: ReadonlySet<string> = new Set(
+  'for in return if then else some every satisfies or and between instance of function external'.split(' '),
+);
+
+/** @throws SyntaxFault for a name in backticks that is empty or does not end */
+export function maskCamundaSyntax(written: string): string {
+  let before = '';
+  return written.replace(token, (found: string, offset: number) => {
+    if (/^\/[/*]/.test(found)) return found;
+    const shown = masked(found, before, written.slice(offset + found.length), offset);
+    before = shown;
+    return shown;
+  });
+}
+
+function masked(found: string, before: string, rest: string, offset: number): string {
+  if (found.startsWith('"')) return found.replace(/[\n-\r\u2028\u2029]/g, ' ');
+  if (found.startsWith('`') && !/^`[^`]+`$/.test(found)) {
+    throw new SyntaxFault('this name in backticks is empty or does not end', offset);
+  }
+  const isName = /^`|^get\s|\$/.test(found) || (keywords.has(found) && isUsedAsName(found, before, rest));
+  return isName && !rest.startsWith('{') ? '_'.repeat(found.length) : found;
+}
+
+/** A property (`order.return`), or one of the functions `and(…)` and `or(…)` where no operand stands before it. */
+function isUsedAsName(keyword: string, before: string, rest: string): boolean {
+  if (before === '.') return true;
+  if ((keyword !== 'and' && keyword !== 'or') || !rest.trimStart().startsWith('(')) return false;
+  return /^[({,:=<>]?$/.test(before) || keywords.has(before);
+}

@@ -1,0 +1,13 @@
+/** The two readings of FEEL: the standard's, and that of Camunda's engine for files that were made for it. */
+import { builtins } from './builtins/index.ts';
+import { addedFunctions } from './camunda/added-functions.ts';
+import { changedFunctions } from './camunda/changed-functions.ts';
+import { randomFunctions } from './camunda/random-functions.ts';
+import type { FeelFunction } from './runtime.ts';
+
+export type FeelDialect = 'standard' | 'camunda';
+
+export const builtinsOf: Readonly<Record<FeelDialect, ReadonlyMap<string, FeelFunction>>> = {
+  standard: builtins,
+  camunda: new Map([...builtins, ...changedFunctions, ...addedFunctions, ...randomFunctions]),
+};
