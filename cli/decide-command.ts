@@ -1,7 +1,8 @@
+import { randomUUID } from 'node:crypto';
 import { Command, Option } from 'commander';
 import type { Finding } from '../base/engine-error.ts';
 import { compileDecisions, type Decision, type DecisionProblem } from '../definitions/dmn/decisions.ts';
-import { FeelEvaluationError, TurnBudget, TurnBudgetError } from '../definitions/feel.ts';
+import { defaultCostLimits, FeelEvaluationError, TurnBudget, TurnBudgetError } from '../definitions/feel.ts';
 import type { FeelValue } from '../definitions/feel/runtime.ts';
 import { formatFindings } from '../definitions/lint/format.ts';
 import { ownProperty, type Context } from '../definitions/values/value.ts';
@@ -71,7 +72,10 @@ function hasError(findings: readonly Finding[] | readonly DecisionProblem[]): bo
 /** What costs too much has no value; that is an error like any other. */
 function evaluate(decision: Decision, inputs: Context, nowMs: number): Outcome {
   try {
-    const result = decision.evaluate((name) => ownProperty(inputs, name), new TurnBudget(nowMs));
+    const result = decision.evaluate(
+      (name) => ownProperty(inputs, name),
+      new TurnBudget(nowMs, defaultCostLimits, { nextSeed: randomUUID }),
+    );
     return { decision, ...result };
   } catch (error) {
     if (!(error instanceof FeelEvaluationError) && !(error instanceof TurnBudgetError)) throw error;

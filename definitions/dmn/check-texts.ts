@@ -35,8 +35,9 @@ function cutOff(findings: readonly Finding[]): readonly Finding[] {
   return [...findings.slice(0, MAX_FINDINGS), { code, severity: 'warning', message, place: {} }];
 }
 
-function checkText({ tree, names, input }: ReadText): readonly FeelFinding[] {
+function checkText({ tree, dialect, names, input }: ReadText): readonly FeelFinding[] {
   const scope: CheckScope = {
+    dialect,
     names: typesOf(names),
     unknownNames: 'nothing',
     mayHoldFunctions: true,

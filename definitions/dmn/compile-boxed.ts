@@ -13,6 +13,8 @@ export function compileBoxed(node: BoxedExpression, scope: BoxedScope): Compiled
   const compiled = compileKind(node, scope);
   // What a function declares is the type of its result as often as that of the function.
   if (node.type === null || node.kind === 'function') return compiled;
+  // Camunda reads the types of variables and columns only.
+  if (scope.compilation.dialect !== 'standard') return compiled;
   return typed(compiled, scope.typeOf(node.type), 'the value of the expression', node.place);
 }
 

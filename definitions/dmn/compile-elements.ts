@@ -13,11 +13,12 @@ import { TypedFunction, type FunctionType } from '../feel/compile/conformance.ts
 import { Evaluation, Frame, Variables } from '../feel/compile/evaluation.ts';
 import { callBody } from '../feel/compile/functions.ts';
 import type { FeelFunction, FeelValue } from '../feel/runtime.ts';
+import { converted } from './camunda/camunda7-types.ts';
 import { nothing } from './compile-context.ts';
 import { compileFunctionBody } from './compile-function.ts';
 import { BoxedScope, type Compilation } from './compile-scope.ts';
 import { faulty, typed } from './compile-typed.ts';
-import { typesOf, valueIn, visibleBy } from './decision-scope.ts';
+import { typesOf, valueIn, visibleBy, type DecisionNames } from './decision-scope.ts';
 import type { Compute, Environment } from './environment.ts';
 import { TypeFault } from './item-conformance.ts';
 import { anyItem, functionItem, type ItemType } from './item-types.ts';
@@ -35,6 +36,8 @@ export interface CompiledElement {
   readonly compute: Compute;
   /** Null: it is no function. */
   readonly callable: Callable | null;
+  /** Variables of the caller that a decision reads without input data. */
+  readonly variables?: readonly string[];
 }
 
 /** A function, as it is called from outside of all decisions. */
@@ -71,33 +74,32 @@ export function compileInput(
 
 export function compileDecision(
   { node }: DecisionNode,
-  { inputs, knowledge }: Links,
+  visible: DecisionNames,
   compilation: Compilation,
-  known: Known,
 ): CompiledElement {
-  const visible = visibleBy([...inputs, ...knowledge]);
-  const boxedScope = BoxedScope.outside(
-    compilation,
-    typesOf(visible, (element) => typeOf(element, known)),
-  );
+  const { dialect } = compilation;
+  const boxedScope = BoxedScope.outside({ ...compilation, isOpen: dialect !== 'standard' }, visible.types);
   const logic = node.logic === null ? nothing : boxedScope.compile(node.logic);
   const { variable } = node;
   const subject = `the value of the decision ${quoteText(node.name)}`;
-  const { code, type, height } = typed(logic, boxedScope.typeOf(variable.type), subject, variable.place);
+  const { code, type, height } =
+    dialect === 'camunda7'
+      ? converted(logic, node.logic?.kind === 'literal' ? variable.type : null, subject, variable.place)
+      : typed(logic, boxedScope.typeOf(variable.type), subject, variable.place);
   const { program, layout } = boxedScope.scope;
   const { names } = program;
   const compute = (environment: Environment): FeelValue => {
     const { run } = environment;
     const { place } = run;
-    const valueOf = (link: Link): FeelValue => environment.valueOf(link);
-    const variables = new Variables(names, (name) => valueIn(visible, name, valueOf));
+    const variables = new Variables(names, (name) => visible.valueOf(name, environment));
     run.enter(height + LOOKUP_HEIGHT);
     const value = code(new Frame(run, variables, new Array<FeelValue | undefined>(layout.size)));
     run.leave(height + LOOKUP_HEIGHT);
     run.place = place;
     return value;
   };
-  return { type, compute, callable: null };
+  const ofCaller = names.filter((name) => visible.isOfCaller(name) && !program.calledNames.has(name));
+  return { type, compute, callable: null, variables: ofCaller };
 }
 
 /** What is known of its value (E1). */

@@ -1,13 +1,14 @@
 /** All models of a package, element by element. */
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { builtins } from '../feel/builtins/index.ts';
+import { camundaNames } from './camunda/decision-names.ts';
 import type { DmnCode } from './codes.ts';
 import { compileBoxed } from './compile-boxed.ts';
 import {
   compileDecision,
   compileInput,
   compileKnowledge,
+  typeOf,
   type CompiledElement,
   type Known,
 } from './compile-elements.ts';
@@ -15,6 +16,7 @@ import { compileItemTypes } from './compile-item-types.ts';
 import type { Compilation, ReadText } from './compile-scope.ts';
 import { compileService } from './compile-service.ts';
 import { InputCollector } from './decision-inputs.ts';
+import { requiredNames } from './decision-scope.ts';
 import { anyItem } from './item-types.ts';
 import type { DmnModel } from './model.ts';
 import { modelsByNamespace, RequirementGraph, type Element } from './requirement-graph.ts';
@@ -64,7 +66,9 @@ export function compileModels(models: readonly DmnModel[]): CompiledModels {
     models.map((model): [DmnModel, Compilation] => [
       model,
       {
-        builtins,
+        dialect: model.dialect,
+        feelDialect: model.dialect === 'standard' ? 'standard' : 'camunda',
+        isOpen: false,
         types: types.byModel.get(model) ?? { resolve: () => anyItem, lookup: () => null },
         report,
         onText: (text) => texts.push(text),
@@ -80,7 +84,12 @@ export function compileModels(models: readonly DmnModel[]): CompiledModels {
     if (compilation === undefined) continue;
     compiled.set(element, compileElement(element, graph, compilation, known));
     if (element.kind === 'decision') {
-      inputs.add(element, graph.linksOf(element).inputs, (input) => known(input)?.type ?? anyItem);
+      inputs.add(
+        element,
+        graph.linksOf(element).inputs,
+        (input) => typeOf(input, known),
+        known(element)?.variables ?? [],
+      );
     }
   }
   return { elements: graph.elements, known, inputs, texts, findings: findings.all };
@@ -98,8 +107,13 @@ function compileElement(
       const { types, report } = compilation;
       return compileInput(element, types.resolve(element.node.variable.type, report));
     }
-    case 'decision':
-      return compileDecision(element, links, compilation, known);
+    case 'decision': {
+      const names =
+        compilation.dialect === 'standard'
+          ? requiredNames(links, (required) => typeOf(required, known))
+          : camundaNames(element, graph, known);
+      return compileDecision(element, names, compilation);
+    }
     case 'knowledge':
       return compileKnowledge(element, links, compilation, known);
     case 'service':

@@ -1,7 +1,7 @@
 /**
  * What a boxed expression sees of names: where their values are, and of which types they are.
  *
- * S1 A name that is not known here means nothing: only what is required, imported or declared around is visible.
+ * S1 Unless the compilation is open, a name that is not known here means nothing: only what is required, imported or declared around is visible.
  *
  * Source: DMN 1.5, 10.4.2.
  */
@@ -10,12 +10,12 @@ import type { Expression, UnaryTests } from '../feel/ast.ts';
 import type { Code } from '../feel/compile/evaluation.ts';
 import { compileTree } from '../feel/compile/expression.ts';
 import { Layout, ProgramScope, Scope, type Location } from '../feel/compile/scope.ts';
+import { builtinsOf, type FeelDialect } from '../feel/dialect.ts';
 import type { KnownNames } from '../feel/parse-names.ts';
-import type { FeelFunction } from '../feel/runtime.ts';
 import type { DecisionCode } from './decision-run.ts';
 import { namesOnly } from './inferred-type.ts';
 import type { ItemType, ItemTypes } from './item-types.ts';
-import type { BoxedExpression, SourceText, TypeReference } from './model.ts';
+import type { BoxedExpression, DmnDialect, SourceText, TypeReference } from './model.ts';
 
 /** A boxed expression that can be evaluated. */
 export interface Compiled {
@@ -30,6 +30,7 @@ export interface Compiled {
 /** A FEEL text that was read, and what is known around it. */
 export interface ReadText {
   readonly source: SourceText;
+  readonly dialect: FeelDialect;
   readonly tree: Expression | UnaryTests;
   readonly names: ReadonlyMap<string, ItemType>;
   /** What `?` stands for. Null: nothing. */
@@ -40,7 +41,10 @@ export interface ReadText {
 
 /** What all that is compiled of one model shares. */
 export interface Compilation {
-  readonly builtins: ReadonlyMap<string, FeelFunction>;
+  readonly dialect: DmnDialect;
+  readonly feelDialect: FeelDialect;
+  /** Any name may be a variable of the caller, as in Camunda's decisions. */
+  readonly isOpen: boolean;
   readonly types: ItemTypes;
   readonly report: (finding: Finding) => void;
   /** Is given every text that could be read. */
@@ -100,7 +104,11 @@ export class BoxedScope {
 
   /** Outside of everything, where these are required. */
   static outside(compilation: Compilation, required: ReadonlyMap<string, ItemType>): BoxedScope {
-    const program = new ProgramScope(compilation.builtins, compilation.types.lookup, compileTree);
+    const program = new ProgramScope(
+      builtinsOf[compilation.feelDialect],
+      compilation.types.lookup,
+      compileTree,
+    );
     const functions = [...required].filter(([, { feelType }]) => feelType.kind === 'function');
     const scope = new RequirementScope(program, new Set(functions.map(([name]) => name)));
     return new BoxedScope(compilation, scope, required, false);

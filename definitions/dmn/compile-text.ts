@@ -14,7 +14,7 @@ import type { Code, PlacedText } from '../feel/compile/evaluation.ts';
 import { freeNamesOf } from '../feel/compile/free-names.ts';
 import type { Test } from '../feel/compile/tests.ts';
 import { compileUnaryTests } from '../feel/compile/unary-tests.ts';
-import { parseExpression, parseUnaryTests } from '../feel/parse-expression.ts';
+import { parseExpression, parseUnaryTests, type ParseOptions } from '../feel/parse-expression.ts';
 import type { BoxedScope, Compiled } from './compile-scope.ts';
 import { fail } from './decision-run.ts';
 import { inferredType } from './inferred-type.ts';
@@ -120,16 +120,17 @@ function readTests(source: SourceText, input: ItemType, scope: BoxedScope): Unar
 
 /** No letters outside of strings: no names, whatever is known. */
 const nameless = /^(?:"(?:\\[^]|[^"\\])*"|[^"\p{L}_])*$/u;
-const noNames = { knownNames: new Map<string, null>() };
+const noNames = new Map<string, null>();
 
 /** Null: it was reported. */
 function read<T>(
   source: SourceText,
   scope: BoxedScope,
-  parse: (text: string, options: { readonly knownNames: BoxedScope['knownNames'] }) => T,
+  parse: (text: string, options: ParseOptions) => T,
 ): T | null {
   try {
-    return parse(source.text, nameless.test(source.text) ? noNames : { knownNames: scope.knownNames });
+    const knownNames = nameless.test(source.text) ? noNames : scope.knownNames;
+    return parse(source.text, { knownNames, dialect: scope.compilation.feelDialect });
   } catch (error) {
     if (!(error instanceof SyntaxFault)) throw error;
     scope.error('SUTRA.FEEL.SYNTAX_INVALID', source.placeAt(error.offset), error.message);
@@ -145,11 +146,12 @@ function check(
   scope: BoxedScope,
 ): void {
   const { names, isInFilter, compilation } = scope;
-  compilation.onText({ source, tree, names, input, isInFilter });
+  compilation.onText({ source, dialect: compilation.feelDialect, tree, names, input, isInFilter });
   if (isInFilter) return;
-  for (const { name, from, mayBeProperty } of freeNamesOf(tree)) {
-    const isKnown = names.has(name) || compilation.builtins.has(name);
-    if (isKnown || mayBeProperty || scope.reported.has(name)) continue;
+  for (const { name, from, mayBeProperty, isCalled } of freeNamesOf(tree)) {
+    const isKnown = names.has(name) || scope.scope.program.builtins.has(name);
+    const mayBeData = compilation.isOpen ? !isCalled : mayBeProperty;
+    if (isKnown || mayBeData || scope.reported.has(name)) continue;
     scope.reported.add(name);
     scope.error('SUTRA.FEEL.NAME_UNKNOWN', source.placeAt(from), unknownName(name, scope));
   }

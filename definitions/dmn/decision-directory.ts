@@ -83,6 +83,8 @@ export class AnyDecision extends DecisionDirectory {
       place: {},
       inputs: [],
       resultType: anyType,
+      shape: { names: [reference], rows: 'one' },
+      versionTag: null,
       evaluate,
     };
     return { kind: 'assumed', decision };

@@ -1,6 +1,6 @@
 /** What decisions need from outside, also through others. */
 import type { FeelType } from '../feel/compile/conformance.ts';
-import type { ItemType } from './item-types.ts';
+import { anyItem, type ItemType } from './item-types.ts';
 import type { Element, Link } from './requirement-graph.ts';
 
 export interface NeededInput {
@@ -15,10 +15,21 @@ type InputTree = Map<string, ItemType | InputTree>;
 export class InputCollector {
   readonly #trees = new Map<Element, InputTree>();
 
-  /** @param links what the element is computed from; @param typeOf of input data */
-  add(element: Element, links: readonly Link[], typeOf: (element: Element) => ItemType): void {
-    const tree: InputTree = new Map();
+  /**
+   * @param links what the element is computed from
+   * @param typeOf of input data
+   * @param variables what it reads of its caller without input data
+   */
+  add(
+    element: Element,
+    links: readonly Link[],
+    typeOf: (element: Element) => ItemType,
+    variables: readonly string[],
+  ): void {
+    const tree: InputTree = new Map(variables.map((name) => [name, anyItem]));
     for (const { element: source, via } of links) {
+      // In Camunda's models input data is only a drawing.
+      if (source.kind === 'input' && element.model.dialect !== 'standard') continue;
       const own: InputTree =
         source.kind === 'input'
           ? new Map([[source.node.name, typeOf(source)]])

@@ -5,8 +5,31 @@
  *    Source: DMN 1.3, 6.3.3.
  */
 import type { FeelContext, FeelValue } from '../feel/runtime.ts';
+import type { Environment } from './environment.ts';
 import { contextItem, type ItemType } from './item-types.ts';
-import type { Element, Link } from './requirement-graph.ts';
+import type { Element, Link, Links } from './requirement-graph.ts';
+
+/** The names that the logic of a decision may use. */
+export interface DecisionNames {
+  readonly types: ReadonlyMap<string, ItemType>;
+  /** Whether the name may be a variable of the caller that no input data stands for. */
+  readonly isOfCaller: (name: string) => boolean;
+  /** Undefined: nothing has the name. */
+  readonly valueOf: (name: string, environment: Environment) => FeelValue | undefined;
+}
+
+/** By the standard a decision sees what it requires, and nothing else. */
+export function requiredNames(
+  { inputs, knowledge }: Links,
+  typeOf: (element: Element) => ItemType,
+): DecisionNames {
+  const visible = visibleBy([...inputs, ...knowledge]);
+  return {
+    types: typesOf(visible, typeOf),
+    isOfCaller: () => false,
+    valueOf: (name, environment) => valueIn(visible, name, (link) => environment.valueOf(link)),
+  };
+}
 
 /** What is required, by name. */
 export type Visible = ReadonlyMap<string, Link | readonly Link[]>;

@@ -13,10 +13,10 @@ import { isFeelContext, propertyOf } from '../feel/value-kind.ts';
 import { nothing } from './compile-context.ts';
 import type { BoxedScope, Compiled } from './compile-scope.ts';
 import { compileEachTest, compileTestText, compileText, type CompiledTests } from './compile-text.ts';
-import { typed } from './compile-typed.ts';
 import { fail } from './decision-run.ts';
+import { ofColumnType } from './decision-table-types.ts';
 import type { Hit } from './hit-policies.ts';
-import { contextItem, type ItemType } from './item-types.ts';
+import { anyItem, contextItem, type ItemType } from './item-types.ts';
 import type { DecisionTable, SourceText, TableOutput } from './model.ts';
 
 /** Units for an output's context and each of its entries. */
@@ -44,14 +44,15 @@ interface Column {
 
 export function compileOutputs(node: DecisionTable, usesPriorities: boolean, scope: BoxedScope): Outputs {
   const columns = node.outputs.map((output) => compileColumn(output, usesPriorities, scope));
-  if (usesPriorities && columns.every(({ ranks }) => ranks.length === 0)) {
+  const { dialect } = scope.compilation;
+  if (dialect === 'standard' && usesPriorities && columns.every(({ ranks }) => ranks.length === 0)) {
     const message = `the hit policy ${node.hitPolicy} takes the order of output values, and no output lists any`;
     scope.error('SUTRA.DMN.PRIORITIES_MISSING', node.place, message);
   }
   const rules = node.rules.map(({ outputs }) =>
     columns.map((column, index) => compileOutput(outputs[index] ?? null, column, scope)),
   );
-  const values = rules.map((outputs) => together(columns, outputs));
+  const values = rules.map((outputs) => together(columns, outputs, dialect === 'camunda7'));
   const defaults = columns.map((column) => compileOutput(column.output.defaultValue, column, scope));
   const hasDefault = node.outputs.some(({ defaultValue }) => defaultValue !== null);
   const [only] = columns;
@@ -59,13 +60,15 @@ export function compileOutputs(node: DecisionTable, usesPriorities: boolean, sco
     type:
       only !== undefined && columns.length === 1
         ? only.type
-        : contextItem(new Map(columns.map(({ output, type }) => [output.name ?? '', type]))),
+        : dialect === 'camunda7'
+          ? anyItem
+          : contextItem(new Map(columns.map(({ output, type }) => [output.name ?? '', type]))),
     height: heightOf([...rules.flat(), ...defaults]),
     of: (rule, frame) => {
       const value = values[rule]?.(frame) ?? null;
       return { ruleNumber: rule + 1, value, priorities: prioritiesOf(value, columns, frame) };
     },
-    otherwise: hasDefault ? together(columns, defaults) : null,
+    otherwise: hasDefault ? together(columns, defaults, false) : null,
   };
 }
 
@@ -75,27 +78,30 @@ function heightOf(outputs: readonly Compiled[]): number {
 
 function compileColumn(output: TableOutput, usesPriorities: boolean, scope: BoxedScope): Column {
   const { allowedValues, name } = output;
-  const type = scope.typeOf(output.type);
+  // To Camunda, output values are suggestions of the Modeler, and the order of priorities.
+  const isStandard = scope.compilation.dialect === 'standard';
+  const type = isStandard ? scope.typeOf(output.type) : anyItem;
   const subject = name === null ? 'the output' : `the output ${quoteText(name)}`;
-  const allowed = allowedValues === null ? null : compileTestText(allowedValues, type, scope);
+  const isRead = allowedValues !== null && (isStandard || usesPriorities);
+  const allowed = isRead ? compileTestText(allowedValues, type, scope) : null;
   const isRanked = usesPriorities && allowed !== null && allowedValues !== null;
   return {
     output,
     type,
     subject,
-    allowed,
+    allowed: isStandard ? allowed : null,
     ranks: isRanked ? compileEachTest(allowed, allowedValues, scope) : [],
   };
 }
 
 function compileOutput(
   source: SourceText | null,
-  { type, subject, allowed }: Column,
+  { output, subject, allowed }: Column,
   scope: BoxedScope,
 ): Compiled {
   if (source === null) return nothing;
   const place = source.placeAt(0);
-  const compiled = typed(compileText(source, scope), type, subject, place);
+  const compiled = ofColumnType(compileText(source, scope), output.type, subject, place, scope);
   return allowed === null ? compiled : checked(compiled, allowed, subject, place);
 }
 
@@ -116,15 +122,17 @@ function checked(compiled: Compiled, allowed: CompiledTests, subject: string, pl
   };
 }
 
-/** One output is the value itself, several are a context by their names. */
-function together(columns: readonly Column[], outputs: readonly Compiled[]): Code {
+/** One output is the value itself, several are a context by their names. @param omitsBlank a blank cell has no entry */
+function together(columns: readonly Column[], outputs: readonly Compiled[], omitsBlank: boolean): Code {
   const [only, ...others] = outputs;
   if (only !== undefined && others.length === 0) return only.code;
-  const entries = outputs.map(({ code }, index): EntryCode => ({
-    key: columns[index]?.output.name ?? '',
-    value: code,
-    slot: null,
-  }));
+  const entries = outputs
+    .map(({ code }, index): EntryCode => ({
+      key: columns[index]?.output.name ?? '',
+      value: code,
+      slot: null,
+    }))
+    .filter((_, index) => !omitsBlank || outputs[index] !== nothing);
   const units = (entries.length + 1) * ENTRY_UNITS;
   return (frame) => {
     frame.run.meter.spend(units);

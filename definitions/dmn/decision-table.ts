@@ -10,18 +10,20 @@
 import type { Place } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { Frame } from '../feel/compile/evaluation.ts';
+import { NameScope } from '../feel/compile/scope.ts';
 import type { FeelValue } from '../feel/runtime.ts';
+import { seenByFeel } from './camunda/camunda7-types.ts';
 import type { BoxedScope, Compiled } from './compile-scope.ts';
 import { compileTestText, compileText, type CompiledTests } from './compile-text.ts';
-import { typed } from './compile-typed.ts';
 import { fail } from './decision-run.ts';
 import { compileCell, type Cell } from './decision-table-cells.ts';
 import { createMatcher, type Matcher } from './decision-table-matching.ts';
 import { compileOutputs, type Outputs } from './decision-table-outputs.ts';
+import { ofColumnType } from './decision-table-types.ts';
 import { policyOf, type Hit, type Policy } from './hit-policies.ts';
 import { namesOnly } from './inferred-type.ts';
 import { anyItem, listItem, type ItemType } from './item-types.ts';
-import type { DecisionTable, TableInput } from './model.ts';
+import type { DecisionTable, DmnDialect, TableInput } from './model.ts';
 
 /** What a table takes of the stack besides what is in it. */
 const OWN_HEIGHT = 6;
@@ -32,9 +34,14 @@ interface Input {
   readonly compiled: Compiled;
   readonly isAllowed: (value: FeelValue, frame: Frame) => boolean;
   readonly height: number;
+  /** What the cells of the column see. */
+  readonly cellScope: BoxedScope;
+  /** Holds the input, where the cells know it by a name. */
+  readonly variable: NameScope | null;
 }
 
 interface Table {
+  readonly dialect: DmnDialect;
   readonly place: Place;
   readonly inputs: readonly Input[];
   readonly match: Matcher;
@@ -47,11 +54,20 @@ export function compileDecisionTable(node: DecisionTable, scope: BoxedScope): Co
   const policy = policyOf(node.hitPolicy, node.aggregation);
   const inputs = node.inputs.map((input) => compileInput(input, scope));
   const rules = node.rules.map((rule) =>
-    rule.inputs.map((entry, index) => compileCell(entry, inputs[index]?.compiled.type ?? anyItem, scope)),
+    rule.inputs.map((entry, index) =>
+      compileCell(entry, inputs[index]?.compiled.type ?? anyItem, inputs[index]?.cellScope ?? scope),
+    ),
   );
   const outputs = compileOutputs(node, policy.usesPriorities, scope);
   checkAggregation(node, scope);
-  const table: Table = { place, inputs, match: createMatcher(rules), outputs, policy };
+  const table: Table = {
+    dialect: scope.compilation.dialect,
+    place,
+    inputs,
+    match: createMatcher(rules),
+    outputs,
+    policy,
+  };
   return {
     code: (frame) => {
       frame.run.meter.spend(OWN_UNITS);
@@ -83,10 +99,14 @@ function checkAggregation({ aggregation, outputs, place }: DecisionTable, scope:
 function compileInput(input: TableInput, scope: BoxedScope): Input {
   const { source, place, allowedValues } = input;
   const subject = `the input ${quoteText(source.text)}`;
-  const compiled = typed(compileText(source, scope), scope.typeOf(input.type), subject, place);
+  const compiled = ofColumnType(compileText(source, scope), input.type, subject, place, scope);
+  const name = input.variable;
+  const variable = name === undefined ? null : new NameScope(scope.scope, name);
   const allowed = allowedValues === null ? null : compileTestText(allowedValues, compiled.type, scope);
   return {
     compiled,
+    variable,
+    cellScope: variable === null ? scope : scope.declaring(variable, new Map([[name ?? '', anyItem]])),
     isAllowed:
       allowed === null ? () => true : (value, frame) => passes(allowed, value, subject, place, frame),
     height: Math.max(compiled.height, allowed?.height ?? 0),
@@ -108,24 +128,30 @@ function passes(
 }
 
 function decide(table: Table, frame: Frame): FeelValue {
-  const { policy, outputs, match, place } = table;
+  const { dialect, policy, outputs, match, place } = table;
   const inputs = readInputs(table, frame);
   if (inputs === null) return null;
   const rules = match(inputs, frame, policy.limit);
   if (rules.length === 0) {
     const value = outputs.otherwise?.(frame);
+    // Camunda 8 has no empty list and no count of 0, whatever the hit policy.
+    if (dialect === 'camunda8') return value ?? null;
     if (value !== undefined) return policy.givesList ? [value] : value;
   }
   const hits = rules.map((number): Hit => outputs.of(number, frame));
-  return policy.choose(hits, place, frame);
+  // Camunda 7 collects nothing from a blank cell.
+  const isCollected = dialect === 'camunda7' && policy.collects;
+  return policy.choose(isCollected ? hits.filter(({ value }) => value !== null) : hits, place, frame);
 }
 
 /** Null: one of them cannot be decided upon. */
-function readInputs({ inputs }: Table, frame: Frame): readonly FeelValue[] | null {
+function readInputs({ dialect, inputs }: Table, frame: Frame): readonly FeelValue[] | null {
   const values: FeelValue[] = [];
   let areAllowed = true;
-  for (const { compiled, isAllowed } of inputs) {
-    const value = compiled.code(frame);
+  for (const { compiled, isAllowed, variable } of inputs) {
+    const value = dialect === 'camunda7' ? seenByFeel(compiled.code(frame)) : compiled.code(frame);
+    const slot = variable?.slot ?? null;
+    if (slot !== null) frame.slots[slot] = value;
     values.push(value);
     areAllowed = isAllowed(value, frame) && areAllowed;
   }

@@ -6,10 +6,13 @@
  * D2 Data never throws. Where the rules say that there is no result the value is null, with a problem that says why.
  *    Only what costs too much, or calls itself too deep, ends an evaluation.
  * D3 A decision is made at most once in one evaluation, and only when its value is asked for.
+ * D4 A file that was made for Camunda is read by Camunda's rules. If it is also valid by the standard, it has both readings:
+ *    native processes, which may have been written against it, keep the standard's.
  *
  * Source: OMG DMN 1.5, 10.4 (execution semantics).
  */
 import type { Finding, Place } from '../../base/engine-error.ts';
+import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import { Meter, type TurnBudget } from '../feel/budget.ts';
 import type { FeelType } from '../feel/compile/conformance.ts';
 import type { FeelValue } from '../feel/runtime.ts';
@@ -26,6 +29,7 @@ import type { DmnModel } from './model.ts';
 import { readDmn } from './read-dmn.ts';
 import { readInput } from './read-input.ts';
 import type { Element } from './requirement-graph.ts';
+import { shapeOf, type ResultShape } from './result-rows.ts';
 
 export type { DecisionProblem } from './decision-run.ts';
 
@@ -36,6 +40,7 @@ export interface CompiledDecisions {
 
 export interface DecisionModel {
   readonly file: string;
+  readonly id: string | null;
   readonly namespace: string;
   readonly name: string;
   /** Decisions, decision services and knowledge models, in the order of the file. */
@@ -55,6 +60,10 @@ export interface Decision {
    */
   readonly inputs: readonly NeededInput[];
   readonly resultType: FeelType;
+  readonly shape: ResultShape;
+  readonly versionTag: string | null;
+  /** The same decision by Camunda's rules, where this is the standard's reading of a Camunda file (D4). */
+  readonly byCamunda?: Decision;
   /** What is undefined is null. @throws FeelEvaluationError, TurnBudgetError */
   readonly evaluate: (lookup: InputLookup, turn: TurnBudget) => DecisionResult;
 }
@@ -66,25 +75,68 @@ export interface DecisionResult {
 }
 
 /** Compiles the decision models of a package; they may import each other by namespace. Never throws for what is in them. */
-export function compileDecisions(files: readonly PackageFile[]): CompiledDecisions {
+export function compileDecisions(
+  files: readonly PackageFile[],
+  edition: Edition = CURRENT_EDITION,
+): CompiledDecisions {
+  const byDialect = compileFiles(files, edition > 1);
+  const marked = byDialect.sources.filter(({ dialect }) => dialect !== 'standard');
+  if (marked.length === 0) return { models: byDialect.models, findings: byDialect.findings };
+  const byStandard = compileFiles(files, false);
+  const faulty = new Set(byStandard.findings.filter(isError).map(({ place }) => place.file));
+  // A fault of an imported file is one of the importer too.
+  const valid = marked.filter(({ file, imports }) =>
+    imports.length === 0 ? !faulty.has(file) : faulty.size === 0,
+  );
+  const twice = new Set<string | undefined>(valid.map(({ file }) => file));
+  const findings = [
+    ...byDialect.findings.filter((finding) => !twice.has(finding.place.file) || isError(finding)),
+    ...byStandard.findings.filter(({ place }) => twice.has(place.file)),
+  ];
+  const models = byDialect.models.map((model) => {
+    const standard = twice.has(model.file)
+      ? byStandard.models.find(({ file }) => file === model.file)
+      : undefined;
+    return standard === undefined ? model : withBothReadings(standard, model);
+  });
+  return { models, findings };
+}
+
+function isError({ severity }: Finding): boolean {
+  return severity === 'error';
+}
+
+/** Both have the same decisions, in the order of the file. */
+function withBothReadings(standard: DecisionModel, camunda: DecisionModel): DecisionModel {
+  const decisions = standard.decisions.map((decision, index) => ({
+    byCamunda: camunda.decisions[index] ?? decision,
+    ...decision,
+  }));
+  return { ...standard, decisions };
+}
+
+function compileFiles(
+  files: readonly PackageFile[],
+  allowsDialects: boolean,
+): CompiledDecisions & { readonly sources: readonly DmnModel[] } {
   const findings: Finding[] = [];
-  const models: DmnModel[] = [];
+  const sources: DmnModel[] = [];
   for (const { path, content } of files) {
-    const reading = readDmn(path, content);
+    const reading = readDmn(path, content, allowsDialects);
     findings.push(...reading.findings);
-    if (reading.model !== null) models.push(reading.model);
+    if (reading.model !== null) sources.push(reading.model);
   }
-  const compiled = compileModels(models);
+  const compiled = compileModels(sources);
   findings.push(...compiled.findings, ...checkTexts(compiled.texts));
-  return { models: models.map((model) => decisionModelOf(model, compiled)), findings };
+  return { models: sources.map((model) => decisionModelOf(model, compiled)), findings, sources };
 }
 
 function decisionModelOf(model: DmnModel, compiled: CompiledModels): DecisionModel {
-  const { file, namespace, name } = model;
+  const { file, id, namespace, name } = model;
   const decisions = compiled.elements
     .filter((element) => element.model === model)
     .flatMap((element) => decisionOf(element, compiled) ?? []);
-  return { file, namespace, name, decisions: decisions.toSorted(byPlace) };
+  return { file, id, namespace, name, decisions: decisions.toSorted(byPlace) };
 }
 
 function byPlace({ place: one }: Decision, { place: other }: Decision): number {
@@ -107,6 +159,8 @@ function decisionOf(element: Element, { known, inputs }: CompiledModels): Decisi
     place,
     inputs: callable === null ? inputs.inputsOf(element) : callable.parameters.map(neededBy),
     resultType: (callable?.result ?? type).feelType,
+    shape: element.kind === 'decision' ? shapeOf(element.node) : { names: [name], rows: 'one' },
+    versionTag: element.kind === 'decision' ? element.node.versionTag : null,
     evaluate: (lookup, turn) => evaluate(decide, lookup, turn),
   };
 }

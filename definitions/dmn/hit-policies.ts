@@ -34,14 +34,16 @@ export interface Policy {
   readonly limit: number;
   /** The value is a list of what rules give. */
   readonly givesList: boolean;
+  /** The value is made of all hits: a list, or an aggregate. */
+  readonly collects: boolean;
   /** The priorities of hits are asked for. */
   readonly usesPriorities: boolean;
   /** @param place of the table */
   readonly choose: (hits: readonly Hit[], place: Place, frame: Frame) => FeelValue;
 }
 
-const single = { limit: Infinity, givesList: false, usesPriorities: false } as const;
-const several = { limit: Infinity, givesList: true, usesPriorities: false } as const;
+const single = { limit: Infinity, givesList: false, collects: false, usesPriorities: false } as const;
+const several = { limit: Infinity, givesList: true, collects: true, usesPriorities: false } as const;
 
 const policies: Readonly<Record<HitPolicy, Policy>> = {
   UNIQUE: { ...single, limit: 2, choose: chooseUnique },
@@ -70,7 +72,7 @@ const aggregations: Readonly<Record<Aggregation, Policy['choose']>> = {
 
 export function policyOf(policy: HitPolicy, aggregation: Aggregation | null): Policy {
   if (policy !== 'COLLECT' || aggregation === null) return policies[policy];
-  return { ...single, choose: aggregations[aggregation] };
+  return { ...single, collects: true, choose: aggregations[aggregation] };
 }
 
 function valuesOf(hits: readonly Hit[]): readonly FeelValue[] {

@@ -37,8 +37,13 @@ export interface Variable {
   readonly place: Place;
 }
 
+/** Whose rules a model is read by. The differences are listed in docs/decisions.md. */
+export type DmnDialect = 'standard' | 'camunda7' | 'camunda8';
+
 export interface DmnModel {
   readonly file: string;
+  readonly dialect: DmnDialect;
+  readonly id: string | null;
   readonly name: string;
   readonly namespace: string;
   readonly imports: readonly ModelImport[];
@@ -79,7 +84,7 @@ interface DrgElement {
   readonly id: string | null;
   readonly name: string;
   readonly place: Place;
-  /** Named as the element when the file has none. */
+  /** Named as the element when the file has none; that of a Camunda 8 decision is then named as its id. */
   readonly variable: Variable;
 }
 
@@ -95,6 +100,7 @@ export interface DecisionElement extends DrgElement {
   readonly requires: Requirements;
   /** Null: nothing decides, and its value is null. */
   readonly logic: BoxedExpression | null;
+  readonly versionTag: string | null;
 }
 
 export interface KnowledgeModel extends DrgElement {
@@ -185,6 +191,8 @@ export interface TableInput {
   readonly type: TypeReference | null;
   /** Unary tests that the input must pass. */
   readonly allowedValues: SourceText | null;
+  /** Camunda: the name by which the cells of the column see the input, beside `?`. */
+  readonly variable?: string;
 }
 
 export interface TableOutput {

@@ -1,11 +1,12 @@
 /** The namespaces of DMN 1.1 to 1.5, and how to tell a near miss from another vendor's. */
 
-/** In the order of the versions. Two names of 1.1: modelers took one before the standard was printed with the other. */
+/** In the order of the versions. 1.1 and 1.3 have two names each, because modelers wrote both. */
 const MODEL_NAMESPACES: readonly string[] = [
   'http://www.omg.org/spec/DMN/20151101/dmn.xsd',
   'http://www.omg.org/spec/DMN/20151101/dmn11.xsd',
   'http://www.omg.org/spec/DMN/20180521/MODEL/',
   'https://www.omg.org/spec/DMN/20191111/MODEL/',
+  'https://www.omg.org/spec/DMN/20191111/DMN13.xsd',
   'https://www.omg.org/spec/DMN/20211108/MODEL/',
   'https://www.omg.org/spec/DMN/20230324/MODEL/',
 ];

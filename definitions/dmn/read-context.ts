@@ -4,7 +4,8 @@ import type { XmlAttribute, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { readBoolean } from '../xml/schema-values.ts';
 import { shown } from '../xml/shown.ts';
-import type { SourceText, TypeReference, Variable } from './model.ts';
+import { feelOfJuel, isOnlyJuel } from './camunda/juel-text.ts';
+import type { DmnDialect, SourceText, TypeReference, Variable } from './model.ts';
 import { isFeel } from './namespaces.ts';
 import type { Report } from './report.ts';
 
@@ -13,6 +14,7 @@ const MAX_EXPRESSIONS = 10_000;
 
 export class ReadContext {
   readonly report: Report;
+  readonly dialect: DmnDialect;
   /** The namespace of the file's elements. */
   readonly #namespace: string;
   /** Of expressions that name none; null when it is FEEL or not given. */
@@ -24,11 +26,17 @@ export class ReadContext {
     return this.#expressionCount > MAX_EXPRESSIONS;
   }
 
-  constructor(root: XmlElement, report: Report) {
+  constructor(root: XmlElement, report: Report, dialect: DmnDialect) {
+    this.dialect = dialect;
     this.report = report;
     this.#namespace = root.namespace;
     const language = attributeOf(root, 'expressionLanguage') ?? '';
     this.#otherLanguage = language.trim() === '' || isFeel(language) ? null : language;
+  }
+
+  /** A Camunda 7 file of DMN 1.1. */
+  get #isOfEarlyCamunda(): boolean {
+    return this.dialect === 'camunda7' && this.#namespace.includes('/20151101/');
   }
 
   isDmn(element: XmlElement): boolean {
@@ -56,13 +64,23 @@ export class ReadContext {
   /** The FEEL text of an expression or of unary tests. Null: it is missing or blank, or was reported. */
   source(element: XmlElement): SourceText | null {
     const text = this.only(element, 'text');
-    if (!this.#isFeel(element) || text === null || text.text.trim() === '') return null;
+    const isBlank = text === null || text.text.trim() === '';
+    // The Modeler leaves the language on a cell that was emptied.
+    if (isBlank && this.dialect !== 'standard') return null;
+    const language = attributeOf(element, 'expressionLanguage') ?? this.#otherLanguage;
+    const isJuel = this.dialect === 'camunda7' && language?.trim().toLowerCase() === 'juel';
+    if ((!isJuel && !this.#isFeel(element)) || isBlank) return null;
     this.#expressionCount += 1;
     if (this.#expressionCount === MAX_EXPRESSIONS + 1) {
       const message = `the file has more than the limit of ${MAX_EXPRESSIONS} expressions and tests; split the model`;
       this.report.error('SUTRA.DMN.TOO_MANY_EXPRESSIONS', element, message);
     }
-    return { text: text.text, placeAt: (index) => this.report.placeInText(text, index) };
+    const source: SourceText = { text: text.text, placeAt: (index) => this.report.placeInText(text, index) };
+    const isInputEntry = element.localName === 'inputEntry';
+    const mayBeJuel = language === null && !isInputEntry && this.#isOfEarlyCamunda;
+    return isJuel || (mayBeJuel && isOnlyJuel(source))
+      ? feelOfJuel(source, isInputEntry, this.report)
+      : source;
   }
 
   /** The FEEL text of a child with unary tests, of a name. */

@@ -14,8 +14,9 @@ import { attributeOf, findAttribute } from '../xml/document.ts';
 import { comparePlaces } from '../xml/file-report.ts';
 import { readXml } from '../xml/read-xml.ts';
 import { shown } from '../xml/shown.ts';
+import { dialectOf } from './camunda/file-marks.ts';
 import { checkStructure } from './check-structure.ts';
-import type { DmnModel, ModelImport } from './model.ts';
+import type { DmnDialect, DmnModel, ModelImport } from './model.ts';
 import { isDmnNamespace, NEWEST_DMN_NAMESPACE } from './namespaces.ts';
 import { label, optionalName, ReadContext } from './read-context.ts';
 import { readDecision, readInputData, readKnowledgeModel, readService } from './read-elements.ts';
@@ -30,23 +31,27 @@ export interface DmnResult {
   readonly findings: readonly Finding[];
 }
 
-/** Reads one DMN file. @param file its path in the package */
-export function readDmn(file: string, content: Uint8Array): DmnResult {
+/**
+ * Reads one DMN file.
+ * @param file its path in the package
+ * @param allowsDialects false: a file that was made for Camunda is read by the standard all the same
+ */
+export function readDmn(file: string, content: Uint8Array, allowsDialects = true): DmnResult {
   const { document, findings } = readXml({ path: file, content });
   if (document === null) return { model: null, findings };
   const report = new Report(document);
-  const model = readDefinitions(document, report);
+  const model = readDefinitions(document, report, allowsDialects ? dialectOf(document.root) : 'standard');
   return { model, findings: report.findings };
 }
 
-function readDefinitions({ file, root }: XmlDocument, report: Report): DmnModel | null {
+function readDefinitions({ file, root }: XmlDocument, report: Report, dialect: DmnDialect): DmnModel | null {
   if (!isDmnNamespace(root.namespace) || root.localName !== 'definitions') {
     const message = `the root element is ${shown(root.name)} of the namespace ${shown(root.namespace)}; it must be definitions of DMN 1.1 to 1.5, as of ${NEWEST_DMN_NAMESPACE}`;
     report.error('SUTRA.DMN.ROOT_INVALID', root, message);
     return null;
   }
   checkStructure(root, report);
-  const context = new ReadContext(root, report);
+  const context = new ReadContext(root, report, dialect);
   const typeLanguage = findAttribute(root, 'typeLanguage');
   if (typeLanguage !== null && typeLanguage.value.trim() !== '') context.checkLanguage(root, typeLanguage);
   const namespace = readNamespace(context, root);
@@ -55,6 +60,8 @@ function readDefinitions({ file, root }: XmlDocument, report: Report): DmnModel 
     context.children(root, localName).flatMap((element) => reader(element) ?? []);
   const model: DmnModel = {
     file,
+    dialect,
+    id: attributeOf(root, 'id'),
     name: context.name(root) ?? '',
     namespace,
     imports: readImports(context, root),
@@ -66,7 +73,8 @@ function readDefinitions({ file, root }: XmlDocument, report: Report): DmnModel 
     ),
     services: read('decisionService', (element) => readService(context, references, element)),
   };
-  checkNames(context, model);
+  // Camunda finds elements by their ids, and their names are labels.
+  if (dialect === 'standard') checkNames(context, model);
   return context.hasTooManyExpressions ? null : deepFreeze(model);
 }
 

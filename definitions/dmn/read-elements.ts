@@ -1,6 +1,7 @@
 /** What a decision model consists of: inputs, decisions, knowledge models and services. Source: DMN 1.5, 6.3. */
 import type { XmlElement } from '../xml/document.ts';
 import { attributeOf } from '../xml/document.ts';
+import { versionTagOf } from './camunda/file-marks.ts';
 import type {
   BoxedFunction,
   DecisionElement,
@@ -15,17 +16,20 @@ import type { References } from './read-references.ts';
 
 /** What all of them have. Null: it has no name, which was reported. */
 function readBase(context: ReadContext, element: XmlElement): InputData | null {
-  const name = context.name(element);
+  const id = attributeOf(element, 'id');
+  const isUnlabelled = context.dialect !== 'standard' && optionalName(element) === null;
+  const name = (isUnlabelled ? id : null) ?? context.name(element);
+  const isKnownById = context.dialect === 'camunda8' && element.localName === 'decision';
   const variable = context.only(element, 'variable');
   if (name === null) return null;
   const place = context.placeOf(element);
   return {
-    id: attributeOf(element, 'id'),
+    id,
     name,
     place,
     variable: {
       // Modelers leave an empty name where it would be the same.
-      name: (variable === null ? null : optionalName(variable)) ?? name,
+      name: (variable === null ? null : optionalName(variable)) ?? (isKnownById ? id : null) ?? name,
       type: variable === null ? null : context.typeAttribute(variable),
       place: variable === null ? place : context.placeOf(variable),
     },
@@ -46,7 +50,7 @@ export function readDecision(
   const errorCount = context.report.errorCount;
   const logic = readChildExpression(context, element);
   if (logic === null && context.report.errorCount === errorCount) reportNoLogic(context, element);
-  return base === null ? null : { ...base, requires, logic };
+  return base === null ? null : { ...base, requires, logic, versionTag: versionTagOf(element) };
 }
 
 export function readKnowledgeModel(

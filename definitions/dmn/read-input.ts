@@ -28,10 +28,11 @@ const readers: Readonly<Record<TemporalKind, (text: string) => Temporal | null>>
 
 /** The value as one of the type, and one that it allows. @throws FeelEvaluationError, TurnBudgetError */
 export function readInput(value: FeelValue, type: ItemType, run: Evaluation): FeelValue | TypeFault {
-  return conform(read(value, type, run), type, run);
+  return conform(withTemporals(value, type, run), type, run);
 }
 
-function read(value: FeelValue, type: ItemType, run: Evaluation): FeelValue {
+/** The value with its texts read where the type has a date, a time or a duration. Nothing is checked. */
+export function withTemporals(value: FeelValue, type: ItemType, run: Evaluation): FeelValue {
   run.meter.spend(1);
   const { shape } = type;
   if (typeof value === 'string') return readText(value, elementOrSelf(type), run);
@@ -61,7 +62,7 @@ function isTemporal(kind: string): kind is TemporalKind {
 }
 
 function readList(list: readonly FeelValue[], element: ItemType, run: Evaluation): FeelValue {
-  const values = within(run, () => list.map((value) => read(value, element, run)));
+  const values = within(run, () => list.map((value) => withTemporals(value, element, run)));
   const isSame = values.every((value, index) => value === list[index]);
   return isSame ? list : values;
 }
@@ -75,7 +76,7 @@ function readEntries(
   within(run, () => {
     for (const [name, type] of entries) {
       const given = propertyOf(context, name);
-      const value = read(given ?? null, type, run);
+      const value = withTemporals(given ?? null, type, run);
       if (value !== given) changes.push([name, value]);
     }
   });

@@ -6,6 +6,7 @@
  */
 import type { XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
+import { camundaAttribute } from './camunda/file-marks.ts';
 import type {
   Aggregation,
   DecisionTable,
@@ -14,6 +15,7 @@ import type {
   TableInput,
   TableOutput,
   TableRule,
+  TypeReference,
 } from './model.ts';
 import { label, optionalName, type ReadContext } from './read-context.ts';
 
@@ -71,6 +73,14 @@ function readInput(context: ReadContext, clause: XmlElement): TableInput | null 
   const expression = context.only(clause, 'inputExpression');
   const errorCount = context.report.errorCount;
   const source = expression === null ? null : context.source(expression);
+  if (context.dialect !== 'standard' && context.report.errorCount === errorCount) {
+    return camundaInput(
+      context,
+      clause,
+      source,
+      expression === null ? null : context.typeAttribute(expression),
+    );
+  }
   if (source === null && context.report.errorCount === errorCount) {
     const message = `${label(clause)} of the decision table has no expression; say what is tested`;
     context.report.error('SUTRA.DMN.EXPRESSION_MISSING', expression ?? clause, message);
@@ -78,6 +88,23 @@ function readInput(context: ReadContext, clause: XmlElement): TableInput | null 
   const allowedValues = context.childSource(clause, 'inputValues');
   if (expression === null || source === null) return null;
   return { place: context.placeOf(clause), source, type: context.typeAttribute(expression), allowedValues };
+}
+
+/**
+ * A column without an expression tests the variable that `camunda:inputVariable` names, as it is. Input values are only
+ * suggestions of the Modeler: neither engine checks them.
+ */
+function camundaInput(
+  context: ReadContext,
+  clause: XmlElement,
+  source: SourceText | null,
+  type: TypeReference | null,
+): TableInput {
+  const place = context.placeOf(clause);
+  const variable = camundaAttribute(clause, 'inputVariable');
+  if (source !== null) return { place, source, type, allowedValues: null, variable: variable ?? 'cellInput' };
+  const text = variable === null ? 'null' : `\`${variable}\``;
+  return { place, source: { text, placeAt: () => place }, type: null, allowedValues: null };
 }
 
 function readOutputs(
@@ -100,7 +127,8 @@ function readOutputs(
       name,
       type: context.typeAttribute(clause),
       allowedValues: context.childSource(clause, 'outputValues'),
-      defaultValue: context.childSource(clause, 'defaultOutputEntry'),
+      // Camunda 7 does not read default outputs.
+      defaultValue: context.dialect === 'camunda7' ? null : context.childSource(clause, 'defaultOutputEntry'),
     };
   });
   context.distinct(outputs.flatMap(({ name, place }) => (name === null ? [] : [{ name, place }])));

@@ -38,6 +38,8 @@ export class TypeReferences {
     const found = this.names.find(reference, model);
     if (found?.kind === 'uncertain') return any;
     if (found !== null) return found;
+    // Camunda checks nothing against a type that it does not know.
+    if (model.dialect !== 'standard') return any;
     const message = `there is no type ${shown(reference.text)}${this.#suggest(reference.text, model)}`;
     report(findingOf('SUTRA.DMN.TYPE_UNKNOWN', reference.place, message));
     return any;

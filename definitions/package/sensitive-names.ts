@@ -72,7 +72,7 @@ export function mentionsOf(expression: CompiledExpression): ReadonlySet<string> 
 }
 
 /** Functions in whose result what was inside a context has no names any more. */
-const DISSOLVING: ReadonlySet<string> = new Set(['string', 'get entries', 'get value']);
+const DISSOLVING: ReadonlySet<string> = new Set(['string', 'get entries', 'get value', 'to json']);
 /** Of these `string` makes a text that holds nothing else. */
 const SCALARS: ReadonlySet<Expression['kind']> = new Set([
   ...(['number', 'string', 'boolean', 'null', 'at', 'arithmetic', 'negation', 'comparison'] as const),

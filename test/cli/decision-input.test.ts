@@ -14,6 +14,8 @@ function decision(name: string, id: string | null, ...inputs: readonly string[])
     place: {},
     inputs: inputs.map((input) => ({ name: input, type: anyType })),
     resultType: anyType,
+    shape: { names: [name], rows: 'one' },
+    versionTag: null,
     evaluate: () => ({ value: null, problems: [] }),
   };
 }

@@ -10,6 +10,8 @@ import {
 export interface FreeName extends Identifier {
   /** It stands in a filter's condition, where it may name a property of the element. */
   readonly mayBeProperty: boolean;
+  /** It is called as a function. */
+  readonly isCalled: boolean;
 }
 
 /** In the order of the text; a name as often as it is there. */
@@ -25,11 +27,12 @@ interface Around {
   readonly isInFilter: boolean;
 }
 
-function visit(node: Expression, around: Around, found: FreeName[]): void {
+function visit(node: Expression, around: Around, found: FreeName[], isCalled = false): void {
   switch (node.kind) {
     case 'name': {
       const { name, from, to } = node;
-      if (!around.declared.has(name)) found.push({ name, from, to, mayBeProperty: around.isInFilter });
+      if (!around.declared.has(name))
+        found.push({ name, from, to, mayBeProperty: around.isInFilter, isCalled });
       break;
     }
     case 'filter':
@@ -58,7 +61,9 @@ function visit(node: Expression, around: Around, found: FreeName[]): void {
       break;
     }
     default:
-      for (const child of childExpressions(node)) visit(child, around, found);
+      for (const child of childExpressions(node)) {
+        visit(child, around, found, node.kind === 'invocation' && child === node.callee);
+      }
   }
 }
 

@@ -164,7 +164,7 @@ describe('a turn', () => {
     const expressions = [
       ...['item.id', 'item.price * 2 + 1', 'if item.price > 50 then "high" else item.name'],
       ...['{id: item.id, name: upper case(item.name)}', 'items[loopCounter].price = item.price'],
-    ].map(compileExpression);
+    ].map((text) => compileExpression(text));
     assert.equal(
       compileExpression('items').evaluate(() => items, turn),
       items,
