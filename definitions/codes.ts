@@ -164,7 +164,7 @@ export const definitionsCodes = {
   'SUTRA.PACKAGE.MODEL_MISSING': {
     ...refused,
     meaning: 'The package has no model.',
-    remedy: 'Put at least one .bpmn file into bpmn/, or a flow into flows/.',
+    remedy: 'Put a .bpmn file into bpmn/, a flow into flows/, or a .dmn file into rules/.',
   },
   'SUTRA.PACKAGE.PROCESS_DUPLICATE': {
     ...refused,

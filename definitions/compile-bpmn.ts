@@ -20,6 +20,7 @@ import { readNode } from './bpmn/read-nodes.ts';
 import { Report } from './bpmn/report.ts';
 import { eventSubProcessesOf, scopeStartOf } from './bpmn/scope-start.ts';
 import { withSharedParts } from './bpmn/shared-parts.ts';
+import { versionTagOf } from './dialects/called-versions.ts';
 import type { ChannelRequest } from './dialects/dialect-context.ts';
 import { feelDialectOf } from './dialects/feel-dialect.ts';
 import { translateDialects, type TranslateOptions } from './dialects/translate.ts';
@@ -141,9 +142,11 @@ function compileProcess(context: ReadContext, process: XmlElement): ProcessDefin
   }
   checkGraph(context, process, graph, nodes);
   const variables = readScopeVariables(context, process);
+  const versionTag = versionTagOf(process);
   return Object.freeze({
     id: graph.processId,
     name: nameOf(process),
+    ...(versionTag === null ? {} : { versionTag }),
     place: Object.freeze(placeOf(context, process)),
     nodes,
     flows,

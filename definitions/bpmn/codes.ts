@@ -79,6 +79,10 @@ export const bpmnCodes = {
     'A business rule task names a decision that no decision model in rules/ has, or a business knowledge model.',
     'Add the decision, or use the nearest id or name that the finding shows.',
   ),
+  'SUTRA.BPMN.DECISION_ELSEWHERE': row(
+    'A warning: a business rule task calls a decision that the package does not have.',
+    'Deploy the decision model to the same tenant, or correct the id.',
+  ),
   'SUTRA.BPMN.DECISION_AMBIGUOUS': row(
     'Several decisions of the package have the id or name that a business rule task names.',
     'Name the decision by an id or a name that only one has, or rename one.',

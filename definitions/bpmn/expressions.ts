@@ -44,15 +44,16 @@ export class Expressions {
     return this.#placed;
   }
 
-  /** Compiles an attribute of a q element. Null when absent, or reported. */
-  attribute(element: XmlElement, name: string): CompiledExpression | null {
+  /** Compiles an attribute of a q element. Null when absent, or reported. @param start where the expression begins */
+  attribute(element: XmlElement, name: string, start = 0): CompiledExpression | null {
     const attribute = findAttribute(element, name);
     // A blank one was reported with the element's form.
     if (attribute === null || attribute.value.trim() === '') {
       return null;
     }
-    const placeAt = (index: number): Place => this.#report.placeInAttribute(element, attribute, index);
-    return this.#read(attribute.value, roleOf(element.localName, name), placeAt);
+    const placeAt = (index: number): Place =>
+      this.#report.placeInAttribute(element, attribute, start + index);
+    return this.#read(attribute.value.slice(start), roleOf(element.localName, name), placeAt);
   }
 
   /** Compiles the text of an element that BPMN defines as an expression. Null when reported. */

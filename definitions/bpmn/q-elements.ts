@@ -25,6 +25,7 @@ export type QAttributeKind =
   | 'on-conflict'
   | 'on-no-match'
   | 'binding'
+  | 'result-form'
   | 'all-or-none'
   | 'ack';
 
@@ -177,11 +178,14 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
   },
   call: {
     ...ROW,
-    owners: ['callActivity'],
+    owners: ['callActivity', 'businessRuleTask'],
     attributes: {
       binding: optional('binding'),
-      input: optional('all-or-none'),
-      output: optional('all-or-none'),
+      version: optional('expression'),
+      versionTag: optional('expression'),
+      input: { ...optional('all-or-none'), owners: ['callActivity'] },
+      output: { ...optional('all-or-none'), owners: ['callActivity'] },
+      result: { ...optional('result-form'), owners: ['businessRuleTask'] },
     },
   },
   local: { ...ROW, owners: [...TASKS, 'callActivity'] },

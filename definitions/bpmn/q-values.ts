@@ -1,5 +1,6 @@
 /** Whether the text of a q attribute is of its kind. */
 import { parseDuration } from '../../base/iso8601.ts';
+import { RESULT_FORMS } from '../dmn/result-rows.ts';
 import { shown } from '../xml/shown.ts';
 import type { QAttributeKind } from './q-elements.ts';
 
@@ -47,7 +48,8 @@ const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>>
     /^[1-9]\d{0,8}$/.test(value) ? null : 'is no whole number from 1 to 999999999',
   coefficient: (value) => (/^[1-9]\d{0,3}(?:\.\d{1,9})?$/.test(value) ? null : 'is no number from 1 to 9999'),
   'on-no-match': (value) => (value === 'error' || value === 'skip' ? null : 'is neither "error" nor "skip"'),
-  binding: (value) => (value === 'caller' || value === 'latest' ? null : 'is neither "caller" nor "latest"'),
+  binding: oneOf(['caller', 'latest', 'version', 'versionTag']),
+  'result-form': oneOf(RESULT_FORMS),
   'all-or-none': (value) => (value === 'all' || value === 'none' ? null : 'is neither "all" nor "none"'),
   'on-conflict': (value) =>
     value === 'reject' || value === 'correlate' ? null : 'is neither "reject" nor "correlate"',
@@ -68,4 +70,8 @@ function textFault(value: string): string | null {
   return value.length > MAX_NAME_LENGTH
     ? `has ${value.length} characters, the limit is ${MAX_NAME_LENGTH}`
     : null;
+}
+
+function oneOf(values: readonly string[]): (value: string) => string | null {
+  return (value) => (values.includes(value) ? null : `is none of ${values.join(', ')}`);
 }

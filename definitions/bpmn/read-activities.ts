@@ -54,6 +54,9 @@ export function readServiceTask(
       reason,
     );
   }
+  if (implementation !== null && implementation.kind !== 'decision') {
+    rejectQ(context, element, ['call'], 'only a decision has versions');
+  }
   const task = {
     params: readParams(context, element),
     outputVariable: readOutputVariable(element),
@@ -100,8 +103,7 @@ function readImplementation(
     return null;
   }
   if (element.localName === 'businessRuleTask' && attribute.value.startsWith(DECISION_PREFIX)) {
-    const decision = readDecision(context, element, attribute);
-    return decision === null ? null : { kind: 'decision', decision };
+    return readDecision(context, element, attribute);
   }
   const [, kind, name = ''] = /^(channel|registered):(.*)$/s.exec(attribute.value) ?? [];
   if (kind === undefined) {

@@ -8,6 +8,7 @@ import type { NodeDraft } from './graph.ts';
 import { Q_NAMESPACE } from './namespaces.ts';
 import type { ActivityBase } from './node-base.ts';
 import { otherEngineHint } from './other-engines.ts';
+import { readBinding } from './read-binding.ts';
 import { label, placeOf, qChild, qChildren, type ReadContext, withoutPrefix } from './read-context.ts';
 import { readParams, readReply } from './read-q.ts';
 
@@ -28,7 +29,7 @@ export function readCallActivity(
         ...base,
         kind: 'callActivity',
         called,
-        binding: call !== null && attributeOf(call, 'binding') === 'latest' ? 'latest' : 'caller',
+        binding: readBinding(context, call),
         params: params.length === 0 && !isNone(call, 'input') ? null : params,
         results: results.length === 0 && !isNone(call, 'output') ? null : results,
         reply,

@@ -1,17 +1,61 @@
 /** `implementation="decision:<id or name>"` of a business rule task, and what goes into the decision. */
 import type { Decision } from '../dmn/decisions.ts';
+import { RESULT_FORMS } from '../dmn/result-rows.ts';
+import type { Implementation } from '../model/model.ts';
 import type { XmlAttribute, XmlElement } from '../xml/document.ts';
-import { findAttribute } from '../xml/document.ts';
+import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import type { BpmnCode } from './codes.ts';
-import { label, qChildren, type ReadContext } from './read-context.ts';
+import { readBinding } from './read-binding.ts';
+import { label, qChild, qChildren, type ReadContext } from './read-context.ts';
 import { rejectQ } from './read-q.ts';
 
 /** What business rule tasks write before the id or the name of a decision. */
 export const DECISION_PREFIX = 'decision:';
 
-/** The decision that the attribute names; null: it names none that can be taken, which was reported. */
+/** Null: the attribute names no decision that can be taken, which was reported. */
 export function readDecision(
+  context: ReadContext,
+  element: XmlElement,
+  attribute: XmlAttribute,
+): Implementation | null {
+  rejectQ(context, element, ['source', 'alias', 'header', 'timeout', 'retry'], 'a decision is made at once');
+  const call = qChild(element, 'call');
+  if (call !== null) return readCalledDecision(context, element, attribute, call);
+  const decision = readOwnDecision(context, element, attribute);
+  return decision === null ? null : { kind: 'decision', decision };
+}
+
+/** With `q:call` the decision may be of another deployment, and its id may be computed. */
+function readCalledDecision(
+  context: ReadContext,
+  element: XmlElement,
+  attribute: XmlAttribute,
+  call: XmlElement,
+): Implementation | null {
+  const binding = readBinding(context, call);
+  const form = RESULT_FORMS.find((known) => known === attributeOf(call, 'result')) ?? null;
+  const reference = attribute.value.slice(DECISION_PREFIX.length).trim();
+  if (reference.startsWith('=')) {
+    const decisionId = context.expressions.attribute(element, 'implementation', DECISION_PREFIX.length);
+    return decisionId === null
+      ? null
+      : { kind: 'decision', decision: null, call: { decisionId, binding, form } };
+  }
+  const byId = context.decisions.called(reference);
+  const found = context.decisions.find(reference);
+  if (byId === null && found.kind === 'unknown' && reference !== '') {
+    const message = `${unknownDecision(context, element, reference, found.known)}; it must come from another deployment of the tenant`;
+    context.report.warning('SUTRA.BPMN.DECISION_ELSEWHERE', element, message);
+    return { kind: 'decision', decision: null, call: { decisionId: reference, binding, form } };
+  }
+  const decision = byId ?? readOwnDecision(context, element, attribute);
+  if (decision === null) return null;
+  const own = decision.byCamunda ?? decision;
+  return { kind: 'decision', decision: own, call: { decisionId: own.id ?? reference, binding, form } };
+}
+
+function readOwnDecision(
   context: ReadContext,
   element: XmlElement,
   attribute: XmlAttribute,
@@ -25,12 +69,6 @@ export function readDecision(
   switch (found.kind) {
     case 'assumed':
     case 'found':
-      rejectQ(
-        context,
-        element,
-        ['source', 'alias', 'header', 'timeout', 'retry'],
-        'a decision is made at once',
-      );
       if (found.kind === 'found') checkParams(context, element, found.decision);
       return found.decision;
     case 'unknown':

@@ -4,8 +4,9 @@ import { isVariableName } from '../bpmn/q-values.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, joined, trimmed, type Written, writtenAttribute, writtenText } from '../xml/source-text.ts';
+import { camunda7Binding } from './called-versions.ts';
 import { feelOfHolder } from './camunda7-values.ts';
-import { type DialectContext, made, refuse } from './dialect-context.ts';
+import { type DialectContext, isCorrected, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { feelOfJuel, isJuel, tryJuel } from './juel-written.ts';
 import {
@@ -56,10 +57,10 @@ export function hasCallMapping(call: XmlElement): boolean {
 /** `camunda:in`, `camunda:out` and what is called. Without a mapping nothing goes in, or comes out. */
 export function mapCall(context: DialectContext, draft: ElementDraft): void {
   const { make } = context;
-  const binding = camundaAttribute(context, draft.base, 'calledElementBinding');
-  if (binding !== null && binding.text !== 'latest' && binding.text !== 'deployment') {
-    const message = `calledElementBinding is ${shown(binding.text)}; a call finds the process of its package, or with latest the active one`;
-    refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', binding, message);
+  const type = camundaAttribute(context, draft.base, 'calledElementType');
+  if (type !== null && type.text !== 'key') {
+    const message = `calledElementType is ${shown(type.text)}; a call finds a process by its key, the id that it has in its file`;
+    refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', type, message);
   }
   const ins = mapDirection(context, draft, 'in');
   const outs = mapDirection(context, draft, 'out');
@@ -68,11 +69,19 @@ export function mapCall(context: DialectContext, draft: ElementDraft): void {
   if (draft.hasQ('call')) return;
   draft.addExtension(
     make.q('call', at, {
-      binding: binding?.text === 'latest' ? binding : null,
+      ...camunda7Binding(context, draft.base, 'calledElement'),
       input: ins === 'none' ? none : null,
       output: outs === 'none' ? none : null,
     }),
   );
+}
+
+/** The binding of a call whose data follows our own rules. */
+export function mapCallBinding(context: DialectContext, draft: ElementDraft): void {
+  const written = filled(camundaAttribute(context, draft.base, 'calledElementBinding'));
+  if (written === null || draft.hasQ('call')) return;
+  if (!isCorrected(context, written, 'this call takes the version of its own package')) return;
+  draft.addExtension(context.make.q('call', written, camunda7Binding(context, draft.base, 'calledElement')));
 }
 
 /** A `calledElement` in JUEL. */

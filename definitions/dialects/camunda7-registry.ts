@@ -9,6 +9,8 @@ const GATEWAYS = 'exclusiveGateway inclusiveGateway parallelGateway eventBasedGa
 const NODES = `${ACTIVITIES} ${EVENTS} ${GATEWAYS}`;
 
 const DURABLE = 'every step is durable here';
+const BINDING =
+  '`q:call`: `latest` (the default), `deployment`, `version` or `versionTag`; a version or tag may be JUEL';
 const UNBOUND =
   'code of another engine: make the task an external task, `camunda:type="external" camunda:topic="…"`, and run the code in a worker; or `unbound-tasks: external-task` in `package.yaml`';
 const LISTENER = 'a listener would not run: make what it does a task of the process';
@@ -70,28 +72,28 @@ export const camunda7: DialectRegistry = {
       'mapped',
       'businessRuleTask',
       'decisionRef',
-      'a decision of `rules/`, by its id or name',
+      'the id of a decision, or JUEL that gives one',
     ),
     ...rows(
       'attribute',
       'mapped',
       'businessRuleTask',
       'mapDecisionResult',
-      'the result is what DMN says: `singleEntry` and `collectEntries`. `singleResult` is a context of several outputs, but of one output its value (a warning); `resultList`, the default, is refused where a variable takes it',
+      '`result` of `q:call`: `singleEntry`, `singleResult`, `collectEntries`, or `resultList` (the default)',
     ),
     ...rows(
       'attribute',
-      'accepted',
+      'mapped',
       'businessRuleTask',
-      'decisionRefBinding',
-      'decisions are those of the package',
+      'decisionRefBinding decisionRefVersion decisionRefVersionTag',
+      BINDING,
     ),
     ...rows(
       'attribute',
       'refused',
       'businessRuleTask',
-      'decisionRefVersion decisionRefVersionTag decisionRefTenantId',
-      'decisions are those of the package: put the version that is meant into `rules/`',
+      'decisionRefTenantId',
+      'calls stay inside of their tenant: take the attribute out',
     ),
     ...rows(
       'attribute',
@@ -106,15 +108,23 @@ export const camunda7: DialectRegistry = {
       'attribute',
       'mapped',
       'callActivity',
-      'calledElementBinding',
-      '`deployment`: the process of the package first, as without it; `latest`: the active deployment. `version` and `versionTag` are refused',
+      'calledElementBinding calledElementVersion calledElementVersionTag',
+      BINDING,
     ),
+    ...rows(
+      'attribute',
+      'mapped',
+      'callActivity',
+      'calledElementType',
+      '`key` finds the process by its id; `id` is refused',
+    ),
+    ...rows('attribute', 'mapped', 'callActivity', 'sameDeployment', '`true` is the binding `deployment`'),
     ...rows(
       'attribute',
       'refused',
       'callActivity',
-      'calledElementVersion calledElementVersionTag calledElementTenantId calledElementType',
-      'a call finds the process of its package, else the active one of the tenant: take the attribute out',
+      'calledElementTenantId',
+      'calls stay inside of their tenant: take the attribute out',
     ),
     ...rows(
       'attribute',
@@ -127,7 +137,7 @@ export const camunda7: DialectRegistry = {
       'attribute',
       'accepted',
       'callActivity',
-      'inheritVariables inheritBusinessKey sameDeployment fallbackToDefaultTenant completeAsync',
+      'inheritVariables inheritBusinessKey fallbackToDefaultTenant completeAsync',
       'as the mappings say',
     ),
     ...rows(

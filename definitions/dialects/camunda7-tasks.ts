@@ -12,9 +12,10 @@ import {
   writtenAttribute,
   writtenText,
 } from '../xml/source-text.ts';
+import { camunda7Binding } from './called-versions.ts';
 import { callMapping } from './camunda7-activities.ts';
 import { feelOfHolder } from './camunda7-values.ts';
-import { type DialectContext, labelOf, made, refuse } from './dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { feelOfJuel, feelOfValue, isJuel, tryJuel } from './juel-written.ts';
 import {
@@ -27,7 +28,7 @@ import {
   type VariableMapping,
 } from './task-drafts.ts';
 import { bindUnbound, channelOfCode } from './unbound-work.ts';
-import { camundaAttribute, camundaElements, ownAttribute } from './vendor-settings.ts';
+import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from './vendor-settings.ts';
 import { addPriority } from './work-priority.ts';
 
 /** Service, send and business rule tasks, and what an event with a message definition does. True: it is bound now. */
@@ -174,30 +175,36 @@ function addWorkerParameters(context: DialectContext, draft: ElementDraft, holde
 }
 
 function bindDecision(context: DialectContext, draft: ElementDraft, decision: Written): boolean {
-  if (isJuel(decision.text)) {
-    silence(context, draft);
-    const message = `the decision ${shown(decision.text)} of ${labelOf(draft.base)} must be known at deploy time; write its id`;
-    refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', decision, message);
+  const { make } = context;
+  const computed = isJuel(decision.text) ? ['=', feelOfJuel(context, decision) ?? 'null'] : [decision];
+  draft.set(make.attribute('implementation', joined(decision, ['decision:', ...computed])));
+  addResult(context, draft, draft.base);
+  const mapping = filled(camundaAttribute(context, draft.base, 'mapDecisionResult'));
+  if (!isCorrected(context, decision, 'this decision is that of its own package, and follows the standard')) {
+    if (mapping?.text !== 'singleResult') return true;
+    const message = `${labelOf(draft.base)}: the result of a decision with one output is its value, not a map with it`;
+    context.report.warningAt('SUTRA.DIALECT.RESULT_DIFFERS', mapping.place(), message);
     return true;
   }
-  draft.set(context.make.attribute('implementation', joined(decision, ['decision:', decision])));
-  if (resultVariable(context, draft.base) !== null) checkResultMapping(context, draft, decision);
-  addResult(context, draft, draft.base);
+  refuseDecisionResult(context, draft);
+  if (draft.hasQ('call')) return true;
+  const result = mapping ?? made(context, draft.base, 'resultList');
+  draft.addExtension(
+    make.q('call', decision, { result, ...camunda7Binding(context, draft.base, 'decisionRef') }),
+  );
   return true;
 }
 
-/** The result of a decision is what DMN says; only two of the mappings say the same for every decision. */
-function checkResultMapping(context: DialectContext, draft: ElementDraft, decision: Written): void {
-  const mapping = camundaAttribute(context, draft.base, 'mapDecisionResult');
-  if (mapping?.text === 'singleEntry' || mapping?.text === 'collectEntries') return;
-  const at = mapping ?? decision;
-  if (mapping?.text === 'singleResult') {
-    const message = `${labelOf(draft.base)}: the result of a decision with one output is its value, not a map with it; singleEntry says that`;
-    context.report.warningAt('SUTRA.DIALECT.RESULT_DIFFERS', at.place(), message);
-    return;
+/** `decisionResult` is a Java object there. Here the name would be null, without a word. */
+function refuseDecisionResult(context: DialectContext, { base }: ElementDraft): void {
+  if (resultVariable(context, base)?.text === 'decisionResult') return;
+  for (const parameter of camundaElements(base, 'inputOutput').flatMap((io) =>
+    ownChildren(io, 'outputParameter'),
+  )) {
+    if (!isJuel(parameter.text) || !/(?<![\w.])decisionResult\b/.test(parameter.text)) continue;
+    const message = `${labelOf(base)} reads decisionResult, which does not exist here; set resultVariable and mapDecisionResult, and read that variable`;
+    refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', writtenText(context.document, parameter), message);
   }
-  const message = `${labelOf(draft.base)} would have a list of maps as result, which a decision gives only by its hit policy; set mapDecisionResult to singleEntry or collectEntries`;
-  refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', at, message);
 }
 
 function resultVariable(context: DialectContext, holder: XmlElement): Written | null {

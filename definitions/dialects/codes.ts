@@ -35,8 +35,12 @@ export const dialectCodes = {
     'See that nothing of the process depends on what it did.',
   ),
   'SUTRA.DIALECT.RESULT_DIFFERS': warning(
-    'The result of a decision may have another form than the other engine gives it (a warning).',
-    'Look at what the process does with the result.',
+    'An earlier release stored this package, and gives the result of a decision in another form than Camunda 7 does (a warning).',
+    'Look at what the process does with the result, or deploy the package under a new version.',
+  ),
+  'SUTRA.DIALECT.VERSION_NUMBER': warning(
+    'A call is bound to a version number, which may mean another version here than in the other engine (a warning).',
+    'Compare it with the number that the Camunda API lists, or bind the call by versionTag.',
   ),
   'SUTRA.DIALECT.EARLIER_EDITION': warning(
     'An earlier release stored this package and read an extension wrongly. The deployment keeps that meaning, because its instances depend on it (a warning).',

@@ -3,7 +3,14 @@ import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { writtenAttribute } from '../xml/source-text.ts';
-import { hasCallMapping, mapCall, mapInputOutput, mapLoop, translateCalled } from './camunda7-activities.ts';
+import {
+  hasCallMapping,
+  mapCall,
+  mapCallBinding,
+  mapInputOutput,
+  mapLoop,
+  translateCalled,
+} from './camunda7-activities.ts';
 import { bindCamundaWork, bindScript, hasEventDefinition, isBound } from './camunda7-tasks.ts';
 import { type DialectContext, labelOf, made } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
@@ -38,6 +45,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
     translateCalled(context, draft);
     mapZeebeCall(context, draft);
     if (context.isCamunda7 || hasCallMapping(draft.base)) mapCall(context, draft);
+    else mapCallBinding(context, draft);
   },
   intermediateThrowEvent: throwMessage,
   endEvent: throwMessage,

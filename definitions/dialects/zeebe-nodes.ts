@@ -5,7 +5,8 @@ import { compileExpression, TurnBudget } from '../feel.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, joined, part, stringLiteral, trimmed, type Written } from '../xml/source-text.ts';
-import { type DialectContext, labelOf, made, refuse } from './dialect-context.ts';
+import { zeebeBinding } from './called-versions.ts';
+import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import {
   addInputs,
@@ -39,7 +40,7 @@ function constantOf(context: DialectContext, written: Written, what: string): Wr
 
 function constantValue(feel: string): string | null {
   try {
-    const expression = compileExpression(feel);
+    const expression = compileExpression(feel, 'camunda');
     if (expression.names.length > 0) return null;
     const value = expression.evaluate(() => undefined, new TurnBudget(0));
     return typeof value === 'string' ? value : null;
@@ -114,12 +115,20 @@ function onOneLine(value: Written): Written {
 
 function bindDecision(context: DialectContext, draft: ElementDraft, decision: XmlElement): boolean {
   const id = ownAttribute(context, decision, 'decisionId');
-  const name = id === null ? null : constantOf(context, id, `the decision of ${labelOf(draft.base)}`);
-  if (name !== null) {
-    draft.set(context.make.attribute('implementation', joined(name, ['decision:', name])));
+  if (id === null) return false;
+  const constant = /^\s*=/.test(id.text) ? constantValue(feelOfZeebe(id).text) : null;
+  const name = constant === null ? trimmed(id) : { ...id, text: constant };
+  draft.set(context.make.attribute('implementation', joined(name, ['decision:', name])));
+  const isCalled = isCorrected(
+    context,
+    id,
+    'this decision is that of its own package, and follows the standard',
+  );
+  if (isCalled && !draft.hasQ('call')) {
+    draft.addExtension(context.make.q('call', made(context, decision, ''), zeebeBinding(context, decision)));
   }
   addResult(context, draft, ownAttribute(context, decision, 'resultVariable'));
-  return id !== null;
+  return true;
 }
 
 function addResult({ make }: DialectContext, draft: ElementDraft, variable: Written | null): void {
@@ -171,7 +180,6 @@ export function mapZeebeCall(context: DialectContext, draft: ElementDraft): void
   const processId = ownAttribute(context, called, 'processId');
   if (processId !== null) draft.set(make.attribute('calledElement', processId));
   const isFalse = (name: string): boolean => ownAttribute(context, called, name)?.text === 'false';
-  const binding = ownAttribute(context, called, 'bindingType');
   if (draft.hasQ('call')) return;
   const none = made(context, called, 'none');
   const givesNothing = isFalse('propagateAllParentVariables');
@@ -183,7 +191,7 @@ export function mapZeebeCall(context: DialectContext, draft: ElementDraft): void
   }
   draft.addExtension(
     make.q('call', made(context, called, ''), {
-      binding: binding?.text === 'latest' ? binding : null,
+      ...zeebeBinding(context, called),
       input: givesNothing && (io === null || ownChildren(io, 'input').length === 0) ? none : null,
       output:
         isFalse('propagateAllChildVariables') && (io === null || ownChildren(io, 'output').length === 0)

@@ -28,10 +28,12 @@ export class DecisionDirectory {
 
   readonly #byReference = new Map<string, Set<Decision>>();
   readonly #isComplete: boolean;
+  readonly models: readonly DecisionModel[];
 
   /** @param isComplete no decision model of the package has a fault */
   constructor(models: readonly DecisionModel[], isComplete: boolean) {
     this.#isComplete = isComplete;
+    this.models = models;
     for (const decision of models.flatMap(({ decisions }) => decisions)) {
       this.#add(decision.name, decision);
       if (decision.id !== null) this.#add(decision.id, decision);
@@ -53,6 +55,13 @@ export class DecisionDirectory {
     if (decision !== undefined) return { kind: 'found', decision };
     if (!this.#isComplete) return { kind: 'uncertain' };
     return all.length > 0 ? { kind: 'not-callable' } : { kind: 'unknown', known: this.#callableNames() };
+  }
+
+  /** The decision that a `q:call` reaches, in Camunda's reading where it has two. Null: none has the id, or several. */
+  called(id: string): Decision | null {
+    const all = [...(this.#byReference.get(normalised(id)) ?? [])];
+    const [decision, other] = all.filter((each) => isCallable(each) && each.id === id);
+    return decision === undefined || other !== undefined ? null : (decision.byCamunda ?? decision);
   }
 
   #callableNames(): readonly string[] {

@@ -162,8 +162,9 @@ function collectService(
   if (implementation.kind === 'data') return;
   const isDecision = implementation.kind === 'decision';
   if (outputVariable === null) writers.open();
-  else if (isDecision) writers.write(outputVariable, staticTypeOf(implementation.decision.resultType));
-  else writers.write(outputVariable);
+  else if (isDecision && implementation.call === undefined) {
+    writers.write(outputVariable, staticTypeOf(implementation.decision.resultType));
+  } else writers.write(outputVariable);
   if (responseSource !== null) writers.write(responseSource.variable);
   if (!isDecision && catchesErrors) writers.open();
 }

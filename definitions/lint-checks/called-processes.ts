@@ -37,7 +37,7 @@ function calledBy({ nodes }: ProcessDefinition): readonly string[] | null {
 }
 
 function idsCalledAt({ called, binding }: CallActivity): readonly string[] | null {
-  if (binding === 'latest') return null;
+  if (binding !== 'caller') return null;
   switch (called.kind) {
     case 'process':
       return [called.processId];

@@ -27,7 +27,7 @@ export function decisionInputsOf(node: FlowNode): readonly string[] {
   if (node.kind !== 'businessRuleTask' && node.kind !== 'serviceTask') return [];
   if (node.implementation.kind !== 'decision') return [];
   const given = new Set(node.params.map(({ name }) => name));
-  return node.implementation.decision.inputs.flatMap(({ name }) => (given.has(name) ? [] : [name]));
+  return (node.implementation.decision?.inputs ?? []).flatMap(({ name }) => (given.has(name) ? [] : [name]));
 }
 
 /** Whether the node passes all visible variables on, or lets a person see them. */
@@ -35,6 +35,8 @@ export function readsAll(node: FlowNode): boolean {
   switch (node.kind) {
     case 'serviceTask':
     case 'businessRuleTask': {
+      // A decision of another deployment may read any variable.
+      if (node.implementation.kind === 'decision') return node.implementation.call !== undefined;
       const isCall = node.implementation.kind === 'channel' || node.implementation.kind === 'registered';
       return isCall && node.params.length === 0;
     }

@@ -10,11 +10,14 @@
 import type { Place } from '../../base/engine-error.ts';
 import type { Decision } from '../dmn/decisions.ts';
 import type { CompiledExpression } from '../feel.ts';
+import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { TimerDefinition } from './timer-definition.ts';
 
 export interface ProcessDefinition {
   readonly id: string;
   readonly name: string | null;
+  /** What calls can be bound to. Absent: the package's version stands for it. */
+  readonly versionTag?: string;
   readonly place: Place;
   /** All flow nodes of the process, those inside sub-processes included, by id. */
   readonly nodes: ReadonlyMap<string, FlowNode>;
@@ -325,7 +328,9 @@ export interface BoundaryEvent extends CatchEventBase {
 export type Implementation =
   | { readonly kind: 'channel'; readonly channel: string }
   | { readonly kind: 'registered'; readonly name: string }
-  | { readonly kind: 'decision'; readonly decision: Decision }
+  | { readonly kind: 'decision'; readonly decision: Decision; readonly call?: undefined }
+  /** `decision`: the package's own one of that id, if it has one. */
+  | { readonly kind: 'decision'; readonly decision: Decision | null; readonly call: DecisionCall }
   | { readonly kind: 'data' };
 
 export interface RetryDefinition {
@@ -438,11 +443,7 @@ export interface CallActivity extends ActivityBase {
     /** `calledElement` written as FEEL (`=…`): yields the process id. */
     | { readonly kind: 'expression'; readonly expression: CompiledExpression }
     | DispatchDefinition;
-  /**
-   * `caller`: the process of that id in the caller's own deployment, else the active one of another package
-   * of the tenant. `latest`: always the active deployment.
-   */
-  readonly binding: 'caller' | 'latest';
+  readonly binding: CallBinding;
   /** What the called process begins with; null: all visible variables. */
   readonly params: readonly ParamDefinition[] | null;
   /** Evaluated over the variables of the called process; null: all of them become variables here. */

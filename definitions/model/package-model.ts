@@ -2,6 +2,7 @@
  * A checked package: everything that one deployment brings, compiled and immutable.
  */
 import type { Place } from '../../base/engine-error.ts';
+import type { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { PackageFile } from '../package-file.ts';
 import type { ProcessDefinition } from './model.ts';
@@ -62,6 +63,7 @@ export interface PackageModel {
   readonly deploymentId: string;
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
   readonly processes: ReadonlyMap<string, ProcessDefinition>;
+  readonly decisions: DecisionDirectory;
   /** JSON Schemas by folder name under `schemas/`, then by file name without ending. */
   readonly schemas: ReadonlyMap<string, ReadonlyMap<string, unknown>>;
   readonly files: readonly PackageFile[];

@@ -32,6 +32,8 @@ export interface IdentityReading {
   readonly identity: PackageIdentity | null;
   /** `unbound-tasks` and `listeners`. */
   readonly allowed: TranslateOptions;
+  /** `deployed-with`: for files that were carried over, the ids of the deployments that they came with, by path. */
+  readonly deployedWith: ReadonlyMap<string, string>;
   readonly findings: readonly Finding[];
 }
 
@@ -54,7 +56,7 @@ export function readIdentity(files: readonly PackageFile[], folderName: string |
   const file = files.find(({ path }) => path === PACKAGE_FILE);
   if (file !== undefined) return readLabels(file, folderName);
   const identity = folderName === undefined ? null : identityOfFolderName(folderName);
-  if (identity !== null) return { identity, allowed: {}, findings: [] };
+  if (identity !== null) return { identity, allowed: {}, deployedWith: new Map(), findings: [] };
   const named =
     folderName === undefined
       ? ''
@@ -63,6 +65,7 @@ export function readIdentity(files: readonly PackageFile[], folderName: string |
   return {
     identity,
     allowed: {},
+    deployedWith: new Map(),
     findings: [{ code: 'SUTRA.PACKAGE.LABEL_MISSING', severity: 'error', message, place: {} }],
   };
 }
@@ -70,11 +73,13 @@ export function readIdentity(files: readonly PackageFile[], folderName: string |
 function readLabels(file: PackageFile, folderName: string | undefined): IdentityReading {
   const yaml = new YamlFile(file, yamlCodes);
   const root = yaml.root('package.yaml');
-  root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners']);
+  root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners', 'deployed-with']);
   const allowed: TranslateOptions = {
     unboundTasks: root?.choice('unbound-tasks', ['refuse', 'external-task'] as const) ?? 'refuse',
     listeners: root?.choice('listeners', ['refuse', 'ignore'] as const) ?? 'refuse',
   };
+  const origins = root?.entry('deployed-with', 'deployed-with');
+  const deployedWith = new Map((origins?.keys() ?? []).map((path) => [path, origins?.text(path) ?? '']));
   if (root !== null && !root.has('labels')) root.missing('labels');
   const labels = root?.entry('labels', 'labels');
   labels?.refuseUnknownKeys(labelNames);
@@ -91,7 +96,7 @@ function readLabels(file: PackageFile, folderName: string | undefined): Identity
     return undefined;
   });
   if (tenant === undefined || module === undefined || version === undefined || yaml.findings.length > 0) {
-    return { identity: null, allowed, findings: yaml.findings };
+    return { identity: null, allowed, deployedWith, findings: yaml.findings };
   }
   const named = folderName === undefined ? null : identityOfFolderName(folderName);
   const identity = { tenant, module, version };
@@ -99,7 +104,7 @@ function readLabels(file: PackageFile, folderName: string | undefined): Identity
     const message = `the folder's name ${quoteText(folderName ?? '')} says otherwise than the labels, which hold`;
     yaml.note('warning', 'SUTRA.PACKAGE.LABEL_MISMATCH', message, labels?.offset ?? 0);
   }
-  return { identity, allowed, findings: yaml.findings };
+  return { identity, allowed, deployedWith, findings: yaml.findings };
 }
 
 /** What of `files` is deployed, with a `package.yaml` that says `identity` (I1), sorted by path. */

@@ -20,6 +20,7 @@ import type { ModelExpression } from '../expression-check/expression-use.ts';
 import { compileFlow } from '../flows/compile-flow.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
+import { withOrigins } from './calls.ts';
 import { crossCheck } from './cross-check.ts';
 import { deploymentIdOf, readIdentity, withLabels } from './identity.ts';
 import { isFlow, layOut } from './layout.ts';
@@ -67,7 +68,7 @@ export function compilePackage(files: readonly PackageFile[], options: CompileOp
 
   const schemas = readSchemas(layout.schemas);
   findings.push(...schemas.findings);
-  const decisions = readDecisions(layout.decisions, findings);
+  const decisions = readDecisions(layout.decisions, findings, options.edition);
   const channelRequests: ChannelRequest[] = [];
   const modelExpressions: ModelExpression[] = [];
   const bpmn = { decisions, edition: options.edition ?? CURRENT_EDITION, ...labels.allowed };
@@ -102,7 +103,8 @@ export function compilePackage(files: readonly PackageFile[], options: CompileOp
     identity,
     deploymentId: deploymentIdOf(allFiles),
     channels,
-    processes: withSensitiveNames(processes),
+    processes: withSensitiveNames(withOrigins(processes, labels.deployedWith)),
+    decisions,
     schemas: schemas.schemas,
     files: allFiles,
   };
@@ -115,8 +117,12 @@ export function packageIdOf(files: readonly PackageFile[], folderName: string): 
   return identity === null ? null : deploymentIdOf(withLabels(files, identity));
 }
 
-function readDecisions(files: readonly PackageFile[], findings: Finding[]): DecisionDirectory {
-  const compiled = compileDecisions(files);
+function readDecisions(
+  files: readonly PackageFile[],
+  findings: Finding[],
+  edition?: Edition,
+): DecisionDirectory {
+  const compiled = compileDecisions(files, edition);
   findings.push(...compiled.findings);
   const isComplete = compiled.findings.every(({ severity }) => severity !== 'error');
   return new DecisionDirectory(compiled.models, isComplete);
@@ -135,8 +141,9 @@ function compileModels(
   { findings, channelRequests, expressions }: FoundInModels,
 ): Map<string, ProcessDefinition> {
   const processes = new Map<string, ProcessDefinition>();
-  if (models.length === 0) {
-    const message = 'The package has no model: there is no .bpmn file in bpmn/ and no .yaml file in flows/.';
+  if (models.length === 0 && (options.decisions?.models.length ?? 0) === 0) {
+    const message =
+      'The package has no model: no .bpmn file in bpmn/, no .yaml file in flows/ and no .dmn file in rules/.';
     findings.push({ code: 'SUTRA.PACKAGE.MODEL_MISSING', severity: 'error', message, place: {} });
   }
   for (const file of models) {

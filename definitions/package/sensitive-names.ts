@@ -259,6 +259,8 @@ function resultNames(script: CompiledExpression, variable: string | null): reado
 function writesOfDecision({ implementation, params, outputVariable }: ServiceTask): readonly Write[] {
   if (implementation.kind !== 'decision') return [];
   const given = params.flatMap(({ expression }) => [...mentionsOf(expression)]);
-  const needed = implementation.decision.inputs.map(({ name }) => name);
+  // A decision of another deployment may read any variable.
+  const needed =
+    implementation.call === undefined ? implementation.decision.inputs.map(({ name }) => name) : [DISSOLVED];
   return [write([...given, ...needed], [outputVariable ?? ANYTHING])];
 }

@@ -22,6 +22,7 @@ import {
 } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { Log } from '../telemetry/observe.ts';
+import { BoundVersions } from './bound-versions.ts';
 import { buildRoutingTable, type ChannelRoute, type LiveDeployment, type RoutingTable } from './routing.ts';
 
 export interface RegistryOptions {
@@ -55,6 +56,7 @@ export class DeploymentRegistry implements Service {
   readonly #options: RegistryOptions;
   readonly #models = new Map<string, PackageModel>();
   readonly #broken = new Set<string>();
+  readonly #bound: BoundVersions;
   #live: readonly LiveDeployment[] = [];
   #table: RoutingTable = new Map();
   #signature = '';
@@ -68,6 +70,7 @@ export class DeploymentRegistry implements Service {
 
   constructor(options: RegistryOptions) {
     this.#options = options;
+    this.#bound = new BoundVersions(options.database, (deploymentId) => this.model(deploymentId));
   }
 
   async start(): Promise<void> {
@@ -157,12 +160,14 @@ export class DeploymentRegistry implements Service {
     const signature = JSON.stringify(rows.map((row) => [row.id, row.state]));
     if (signature === this.#signature) return;
     this.#noticeRetired(new Set(rows.map((row) => row.id)));
-    const live: LiveDeployment[] = [];
+    const loaded: LiveDeployment[] = [];
     for (const row of rows) {
       const model = await this.model(row.id);
-      if (model !== null) live.push({ id: row.id, state: row.state, model, deployedAt: row.deployedAt });
+      if (model !== null) loaded.push({ id: row.id, state: row.state, model, deployedAt: row.deployedAt });
     }
-    live.sort(byPreference);
+    const live = await this.#bound.follow(loaded.sort(byPreference));
+    // A caller is published together with the versions that it is bound to.
+    if ((await this.#bound.keep()).hasRevived) return this.#syncOnce();
     this.#signature = signature;
     this.#live = live;
     this.#table = buildRoutingTable(live);
@@ -210,7 +215,8 @@ export class DeploymentRegistry implements Service {
   async #retire(): Promise<void> {
     if (!this.#live.some((deployment) => deployment.state === 'draining')) return;
     const { database, pollIntervalMs, retireGraceMs = defaultGraceMs(pollIntervalMs) } = this.#options;
-    for (const deploymentId of await retireDeployments(database, retireGraceMs)) {
+    const { keptIds } = await this.#bound.keep();
+    for (const deploymentId of await retireDeployments(database, retireGraceMs, keptIds)) {
       this.#options.log.info('deployment-retired', { deploymentId });
     }
   }

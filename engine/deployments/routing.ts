@@ -21,6 +21,8 @@ export interface LiveDeployment {
   readonly state: 'active' | 'draining';
   readonly model: PackageModel;
   readonly deployedAt: Date;
+  /** Its place among all deployments of its module, from 1. Known only while some call is bound to a version or tag. */
+  readonly versionNumber?: number | undefined;
 }
 
 /** A place at which a message starts an instance. */

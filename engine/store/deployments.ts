@@ -278,6 +278,7 @@ UPDATE deployment AS d
 SET state = 'retired', retired_at = now()
 WHERE d.state = 'draining'
   AND d.drained_at <= now() - $1::double precision * interval '1 millisecond'
+  AND d.id <> ALL ($2::text[])
   AND NOT ${HAS_LIVE_INSTANCE}
   AND NOT ${HAS_OPEN_TASK}
   AND NOT ${HAS_CALLER}
@@ -289,10 +290,14 @@ RETURNING d.id`,
 /**
  * Retires the deployments of which nothing is left and that have drained for at least `drainedForMs`, and
  * answers their ids. Until a replica has heard that a deployment drains, it starts instances on it: the time
- * must be longer than any replica takes to hear of it.
+ * must be longer than any replica takes to hear of it. `keptIds` do not retire: calls are bound to them.
  */
-export async function retireDeployments(runner: StatementRunner, drainedForMs: number): Promise<string[]> {
-  const retired = await runner.run<IdRow>(RETIRE_DEPLOYMENTS, [drainedForMs]);
+export async function retireDeployments(
+  runner: StatementRunner,
+  drainedForMs: number,
+  keptIds: readonly string[] = [],
+): Promise<string[]> {
+  const retired = await runner.run<IdRow>(RETIRE_DEPLOYMENTS, [drainedForMs, keptIds]);
   return retired.map((row) => row.id);
 }
 
@@ -318,4 +323,58 @@ RETURNING d.id`,
 export async function reopenDeployments(runner: StatementRunner): Promise<string[]> {
   const reopened = await runner.run<IdRow>(REOPEN_DEPLOYMENTS, []);
   return reopened.map((row) => row.id);
+}
+
+export interface VersionRow {
+  readonly id: string;
+  readonly tenant: string;
+  readonly module: string;
+  /** Its place among all deployments of its module, in the order in which they became active; 1 is the first. */
+  readonly versionNumber: number;
+}
+
+/** A scan: there are as many rows as deployments were made. */
+export const LIST_VERSIONS: Statement = {
+  name: 'list_versions',
+  text: `
+SELECT id, tenant, module,
+  row_number() OVER (PARTITION BY tenant, module ORDER BY deployed_at, id)::integer AS "versionNumber"
+FROM deployment
+ORDER BY deployed_at DESC, id DESC`,
+};
+
+/** All deployments, retired ones too, the newest first. */
+export function listVersions(runner: StatementRunner): Promise<VersionRow[]> {
+  return runner.run<VersionRow>(LIST_VERSIONS, []);
+}
+
+export const LIST_BUSY_DEPLOYMENTS: Statement = {
+  name: 'list_busy_deployments',
+  text: `
+SELECT d.id
+FROM deployment AS d
+WHERE d.id = ANY ($1::text[])
+  AND (d.state = 'active' OR ${HAS_LIVE_INSTANCE} OR ${HAS_CALLER})`,
+};
+
+/** Those of the deployments whose processes may still run: they are active, or an instance is in them. */
+export async function listBusyDeployments(
+  runner: StatementRunner,
+  ids: readonly string[],
+): Promise<string[]> {
+  return (await runner.run<IdRow>(LIST_BUSY_DEPLOYMENTS, [ids])).map((row) => row.id);
+}
+
+export const REVIVE_DEPLOYMENTS: Statement = {
+  name: 'revive_deployments',
+  text: `
+UPDATE deployment
+SET state = 'draining', drained_at = now(), retired_at = NULL
+WHERE id = ANY ($1::text[]) AND state = 'retired'
+RETURNING id`,
+};
+
+/** Has those of the deployments drain again that had retired, and answers their ids. */
+export async function reviveDeployments(runner: StatementRunner, ids: readonly string[]): Promise<string[]> {
+  return (await runner.run<IdRow>(REVIVE_DEPLOYMENTS, [ids])).map((row) => row.id);
 }

@@ -1,18 +1,22 @@
 /**
- * The processes that call activities run, as the turns of one batch find them: by the models that the batch has
+ * The processes and decisions that calls reach, as the turns of one batch find them: by the models that the batch has
  * loaded, and by the deployments that were live as it began.
  *
  * T1 A process that was found stays found for the rest of the batch, whatever is deployed meanwhile.
  * T2 Calls never leave their tenant.
  */
+import type { Decision } from '../../../definitions/dmn/decisions.ts';
+import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
+import { tagIn, type CalledKind } from '../../../definitions/package/calls.ts';
 import type { Scope, Snapshot } from '../../core/state/snapshot.ts';
 import type { CallDirectory, ChannelDirectory } from '../../core/state/stimulus.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 
-type CallBinding = Parameters<CallDirectory['resolve']>[1];
 type CallTarget = ReturnType<CallDirectory['resolve']>;
+
+type Found = Pick<LiveDeployment, 'id' | 'model'>;
 
 export class CallTargets implements CallDirectory {
   readonly #models: Map<string, PackageModel>;
@@ -24,23 +28,45 @@ export class CallTargets implements CallDirectory {
     this.#live = live;
   }
 
-  /** The caller's own module comes first; of several others none is better than another, so none is taken. */
-  resolve(processId: string, binding: CallBinding, callerDeploymentId: string): CallTarget {
-    const caller = this.#models.get(callerDeploymentId);
-    if (caller === undefined) return null;
-    const own = caller.processes.get(processId);
-    if (binding === 'caller' && own !== undefined) return { deploymentId: callerDeploymentId, process: own };
-    const { tenant, module } = caller.identity;
-    const candidates = this.#live.filter(
-      ({ state, model }) =>
-        state === 'active' && model.identity.tenant === tenant && model.processes.has(processId),
-    );
-    const ofModule = candidates.find(({ model }) => model.identity.module === module);
-    const found = ofModule ?? (candidates.length === 1 ? candidates[0] : undefined);
+  resolve(processId: string, binding: CallBinding<string>, callerDeploymentId: string): CallTarget {
+    const found = this.#find('process', processId, binding, callerDeploymentId);
     const process = found?.model.processes.get(processId);
     if (found === undefined || process === undefined) return null;
     this.#models.set(found.id, found.model);
     return { deploymentId: found.id, process };
+  }
+
+  resolveDecision(
+    decisionId: string,
+    binding: CallBinding<string>,
+    callerDeploymentId: string,
+  ): Decision | null {
+    return (
+      this.#find('decision', decisionId, binding, callerDeploymentId)?.model.decisions.called(decisionId) ??
+      null
+    );
+  }
+
+  /** The caller's own module comes first; of several others none is better than another, so none is taken. */
+  #find(kind: CalledKind, id: string, binding: CallBinding<string>, callerId: string): Found | undefined {
+    const caller = this.#models.get(callerId);
+    if (caller === undefined) return undefined;
+    const own = tagIn(caller, kind, id) === null ? undefined : { id: callerId, model: caller };
+    if (binding === 'caller' && own !== undefined) return own;
+    const { tenant, module } = caller.identity;
+    const having = this.#live.filter(
+      ({ model }) => model.identity.tenant === tenant && tagIn(model, kind, id) !== null,
+    );
+    const active = having.filter(({ state }) => state === 'active');
+    const latest = ofModule(active, module) ?? (active.length === 1 ? active[0] : undefined);
+    if (typeof binding === 'string') return latest ?? own;
+    const { value } = binding;
+    if (binding.kind === 'deployment') return having.find((each) => each.id === value) ?? own ?? latest;
+    const matching = having.filter(({ model, versionNumber }) =>
+      binding.kind === 'version' ? versionNumber === Number(value) : tagIn(model, kind, id) === value,
+    );
+    // The live deployments are ordered by preference: active before draining, newer before older.
+    return ofModule(matching, latest?.model.identity.module ?? module) ?? matching[0];
   }
 
   get(deploymentId: string, processId: string): ProcessDefinition | null {
@@ -56,6 +82,10 @@ export class CallTargets implements CallDirectory {
       taskPriorityOf: (name) => channels.get(name)?.task?.priority ?? null,
     };
   }
+}
+
+function ofModule(deployments: readonly LiveDeployment[], module: string): LiveDeployment | undefined {
+  return deployments.find(({ model }) => model.identity.module === module);
 }
 
 /** What a model may send to by name, as the check of a deployment has it for names that are written out. */

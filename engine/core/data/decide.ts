@@ -1,16 +1,40 @@
-/** Decisions of the package, made at a token. */
+/** Decisions, found and made at a token. */
 import type { Decision, DecisionProblem, DecisionResult } from '../../../definitions/dmn/decisions.ts';
+import { inForm, rowsOf, type ResultForm } from '../../../definitions/dmn/result-rows.ts';
 import { TurnBudgetError } from '../../../definitions/feel.ts';
 import { Meter } from '../../../definitions/feel/budget.ts';
 import { toVariableValue } from '../../../definitions/feel/result.ts';
+import type { FeelValue } from '../../../definitions/feel/runtime.ts';
+import type { DecisionCall } from '../../../definitions/model/call-binding.ts';
 import type { ParamDefinition } from '../../../definitions/model/model.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
+import { bindingAt, textAt, whichIsMissing } from './call-binding.ts';
 import { evaluate } from './evaluate.ts';
 import { lookUp } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
+
+/**
+ * The decision that a `q:call` reaches now.
+ * @param own that of the task's package, which serves where no deployments are known
+ * @throws ElementFailure when there is none
+ */
+export function calledDecision(
+  step: Step,
+  token: LiveToken,
+  call: DecisionCall,
+  own: Decision | null,
+): Decision {
+  const code = 'SUTRA.CORE.CALLED_DECISION_UNKNOWN';
+  const id = textAt(step, token, call.decisionId, 'the decision', code);
+  const binding = bindingAt(step, token, call.binding, code);
+  const found = step.context.calls?.resolveDecision?.(id, binding, token.scope.deploymentId) ?? null;
+  const decision = found ?? (typeof binding === 'string' ? own : null);
+  if (decision !== null) return decision;
+  throw new ElementFailure(code, `${token.elementId} calls the decision ${id}${whichIsMissing(binding)}`);
+}
 
 /**
  * What is decided. Each input is the parameter of its name, else the variable of its name that is visible at the token.
@@ -21,9 +45,10 @@ export function decide(
   token: LiveToken,
   decision: Decision,
   params: readonly ParamDefinition[],
+  form: ResultForm | null,
 ): Value {
   const given = new Map(params.map(({ name, expression }) => [name, evaluate(step, token, expression)]));
-  const value = resultOf(step, decision, (name) =>
+  const value = resultOf(step, decision, form, (name) =>
     given.has(name) ? given.get(name) : lookUp(token.scope, name),
   );
   if (!isTooLarge(value)) return value;
@@ -33,14 +58,19 @@ export function decide(
   );
 }
 
-function resultOf(step: Step, decision: Decision, lookup: (name: string) => Value | undefined): Value {
+function resultOf(
+  step: Step,
+  decision: Decision,
+  form: ResultForm | null,
+  lookup: (name: string) => Value | undefined,
+): Value {
   try {
     const result = decision.evaluate(lookup, step.budget);
     const [problem, ...more] = errorsOf(result);
     if (problem !== undefined) throw noResult(decision, problem, more.length);
     const meter = new Meter(step.budget);
     try {
-      return toVariableValue(result.value, meter);
+      return toVariableValue(form === null ? result.value : formed(decision, result.value, form), meter);
     } finally {
       meter.end();
     }
@@ -52,6 +82,15 @@ function resultOf(step: Step, decision: Decision, lookup: (name: string) => Valu
       `${reason} (decision ${decision.name} in ${inWords(decision.place)})`,
     );
   }
+}
+
+function formed({ name, shape }: Decision, value: FeelValue, form: ResultForm): FeelValue {
+  const result = inForm(rowsOf(value, shape), form);
+  if ('value' in result) return result.value;
+  throw new ElementFailure(
+    'SUTRA.CORE.DECISION_FAILED',
+    `the decision ${name} gives no ${form}: ${result.reason}`,
+  );
 }
 
 /** Warnings are of those who write the model: a value of it is null, and it can live with that. */

@@ -5,6 +5,7 @@
  */
 import type { CallActivity, ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Context } from '../../../definitions/values/value.ts';
+import { bindingAt, whichIsMissing } from '../data/call-binding.ts';
 import { evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assign, assignAll, ownContext, visibleContext } from '../data/scope-variables.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -92,9 +93,11 @@ function calledProcessId(step: Step, token: LiveToken, { id, called }: CallActiv
 function resolve(
   step: Step,
   token: LiveToken,
-  { id, binding }: CallActivity,
+  node: CallActivity,
   processId: string,
 ): { readonly deploymentId: string; readonly process: ProcessDefinition } {
+  const { id } = node;
+  const binding = bindingAt(step, token, node.binding, 'SUTRA.CORE.CALLED_PROCESS_UNKNOWN');
   const { deploymentId, graph } = token.scope;
   // Without a directory there is still the process itself: it may call itself.
   const found =
@@ -104,7 +107,7 @@ function resolve(
   if (found === null) {
     throw new ElementFailure(
       'SUTRA.CORE.CALLED_PROCESS_UNKNOWN',
-      `${id} calls the process ${processId}, which no active package has`,
+      `${id} calls the process ${processId}${whichIsMissing(binding)}`,
     );
   }
   if (found.process.start.length > 0) return found;

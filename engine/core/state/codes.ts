@@ -144,8 +144,16 @@ export const coreCodes = {
   'SUTRA.CORE.CALLED_PROCESS_UNKNOWN': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'A call activity names a process that no active package has, or its expression names none.',
+    meaning:
+      'A call activity names a process that no active package has, or a version that no deployment has, or its expression names none.',
     remedy: 'The instance is kept at the element. Deploy the package with that process, then retry it.',
+  },
+  'SUTRA.CORE.CALLED_DECISION_UNKNOWN': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'A business rule task calls a decision, or a version of one, that no deployment of the tenant has.',
+    remedy: 'The instance is kept at the element. Deploy the decision model, then retry the instance.',
   },
   'SUTRA.CORE.CALLED_PROCESS_NOT_STARTABLE': {
     httpStatus: 422,

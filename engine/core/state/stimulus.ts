@@ -1,5 +1,7 @@
 /** What `advance` takes: the one thing that happened to one instance. */
+import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CompiledExpression, CostLimits } from '../../../definitions/feel.ts';
+import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { RecordKey } from './effect.ts';
@@ -126,9 +128,15 @@ export interface CallDirectory {
   /** The process that a call reaches now, or null. `callerDeploymentId`: whose process calls. */
   resolve(
     processId: string,
-    binding: 'caller' | 'latest',
+    binding: CallBinding<string>,
     callerDeploymentId: string,
   ): { readonly deploymentId: string; readonly process: ProcessDefinition } | null;
+  /** As `resolve`, for a decision. Absent: a task finds only those of its own package. */
+  resolveDecision?(
+    decisionId: string,
+    binding: CallBinding<string>,
+    callerDeploymentId: string,
+  ): Decision | null;
   /** A process that was called before. Must be there for every `called` scope of the snapshot. */
   get(deploymentId: string, processId: string): ProcessDefinition | null;
   /** As `AdvanceContext.channels`, of that deployment. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { encodePart } from '../../../engine/core/state/snapshot-codec.ts';
@@ -30,6 +31,7 @@ function modelWith(id: string, process: ProcessDefinition): PackageModel {
   return {
     deploymentId: id,
     identity: { tenant: 'acme', module: 'shop', version: '1.0.0' },
+    decisions: DecisionDirectory.empty,
     channels: new Map(),
     processes: new Map([[process.id, process]]),
     schemas: new Map(),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { Temporal } from '../../../definitions/values/value.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
@@ -29,6 +30,7 @@ const place = {};
 /** The parts of a compiled package that the routes show. */
 const model: PackageModel = {
   identity: { tenant: 'acme', module: 'shop', version: '1.0.0' },
+  decisions: DecisionDirectory.empty,
   deploymentId: deploymentId(1),
   channels: new Map([
     [

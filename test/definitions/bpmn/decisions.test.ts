@@ -23,8 +23,8 @@ describe('a business rule task', () => {
     test(`on "${reference}" has the decision ${name}`, () => {
       const { implementation } = nodeIn('businessRuleTask', on(reference));
       assert.ok(implementation.kind === 'decision');
-      assert.equal(implementation.decision.name, name);
-      assert.deepEqual(implementation.decision.inputs.map((input) => input.name).sort(), [...inputs].sort());
+      assert.equal(implementation.decision?.name, name);
+      assert.deepEqual(implementation.decision?.inputs.map((input) => input.name).sort(), [...inputs].sort());
     });
   }
 

@@ -1,6 +1,7 @@
 /** Findings of lint in short, and packages of processes that were built by hand. */
 import assert from 'node:assert/strict';
 import type { Finding } from '../../../base/engine-error.ts';
+import { DecisionDirectory } from '../../../definitions/dmn/decision-directory.ts';
 import type { LintCheck, LintContext, ProcessCheck } from '../../../definitions/lint-checks/lint-check.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
@@ -45,6 +46,7 @@ export function packageOf(
 ): PackageModel {
   return {
     identity: { tenant: 'acme', module: 'm', version: '1' },
+    decisions: DecisionDirectory.empty,
     deploymentId: 'dep-1',
     channels: new Map(channels.map(channelOf).map((channel) => [channel.name, channel])),
     processes: new Map(processes.map((process) => [process.id, process])),

@@ -37,7 +37,7 @@ describe('a package with decision models', () => {
     assert.deepEqual(findings, []);
     const node = model?.processes.get('order')?.nodes.get('decide');
     assert.ok(node?.kind === 'businessRuleTask' && node.implementation.kind === 'decision');
-    assert.equal(node.implementation.decision.place.file, 'rules/a/b/risk.dmn');
+    assert.equal(node.implementation.decision?.place.file, 'rules/a/b/risk.dmn');
     assert.deepEqual(
       model?.files.map(({ path }) => path).filter((path) => path.startsWith('rules/')),
       ['rules/a/b/risk.dmn', 'rules/other.dmn'],

@@ -61,7 +61,7 @@ const plans: readonly (readonly [Statement, string, readonly string[], readonly 
   ],
   [
     RETIRE_DEPLOYMENTS,
-    '(1000)',
+    "(1000, '{}')",
     ['instance_live', 'external_task_fetch', 'instance_call_pkey'],
     ['instance', 'external_task', 'instance_call'],
   ],

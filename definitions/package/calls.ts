@@ -1,0 +1,72 @@
+/** The calls that the processes of a package make, of other processes and of decisions. */
+import type { CallBinding, Pin } from '../model/call-binding.ts';
+import type { FlowNode, ProcessDefinition } from '../model/model.ts';
+import type { PackageModel } from '../model/package-model.ts';
+
+export type CalledKind = 'process' | 'decision';
+
+export interface Call {
+  readonly kind: CalledKind;
+  /** Null: an expression gives it. */
+  readonly id: string | null;
+  readonly binding: CallBinding;
+}
+
+/** Decisions that a task takes from its own package without `q:call` are not among them. */
+export function callsOf({ nodes }: ProcessDefinition): readonly Call[] {
+  return [...nodes.values()].flatMap((node): readonly Call[] => {
+    if (node.kind === 'callActivity') {
+      const { called, binding } = node;
+      return [{ kind: 'process', id: called.kind === 'process' ? called.processId : null, binding }];
+    }
+    const call =
+      node.kind === 'businessRuleTask' && node.implementation.kind === 'decision'
+        ? node.implementation.call
+        : undefined;
+    if (call === undefined) return [];
+    return [
+      {
+        kind: 'decision',
+        id: typeof call.decisionId === 'string' ? call.decisionId : null,
+        binding: call.binding,
+      },
+    ];
+  });
+}
+
+/** The version tag of the package's process or decision of that id. Null: the package has none of that id. */
+export function tagIn(model: PackageModel, kind: CalledKind, id: string): string | null {
+  const found = kind === 'process' ? (model.processes.get(id) ?? null) : model.decisions.called(id);
+  return found === null ? null : (found.versionTag ?? model.identity.version);
+}
+
+/**
+ * A file that was carried over from an earlier deployment still calls what it was deployed with.
+ * @param deployedWith ids of deployments, by the paths of files
+ */
+export function withOrigins(
+  processes: ReadonlyMap<string, ProcessDefinition>,
+  deployedWith: ReadonlyMap<string, string>,
+): ReadonlyMap<string, ProcessDefinition> {
+  return new Map(
+    [...processes].map(([id, process]) => {
+      const value = deployedWith.get(process.place.file ?? '');
+      if (value === undefined) return [id, process];
+      const pin = Object.freeze({ kind: 'deployment', value } as const);
+      const nodes = new Map([...process.nodes].map(([nodeId, node]) => [nodeId, pinned(node, pin)]));
+      return [id, Object.freeze({ ...process, nodes })];
+    }),
+  );
+}
+
+function pinned(node: FlowNode, binding: Pin): FlowNode {
+  if (node.kind === 'callActivity')
+    return node.binding === 'caller' ? Object.freeze({ ...node, binding }) : node;
+  if (node.kind !== 'businessRuleTask' || node.implementation.kind !== 'decision') return node;
+  const { decision, call } = node.implementation;
+  if (call?.binding !== 'caller') return node;
+  return Object.freeze({
+    ...node,
+    implementation: { kind: 'decision', decision, call: { ...call, binding } } as const,
+  });
+}

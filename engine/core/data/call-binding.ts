@@ -1,0 +1,48 @@
+/** The version that a call asks for, as the variables at its token make it. */
+import type { CompiledExpression } from '../../../definitions/feel.ts';
+import type { CallBinding } from '../../../definitions/model/call-binding.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
+import { evaluate, kindOf } from './evaluate.ts';
+
+type UnknownCode = 'SUTRA.CORE.CALLED_PROCESS_UNKNOWN' | 'SUTRA.CORE.CALLED_DECISION_UNKNOWN';
+
+/** A guess, far above any id or tag. It bounds what a failure's message repeats. */
+const MAX_LENGTH = 255;
+
+/** @throws ElementFailure */
+export function bindingAt(
+  step: Step,
+  token: LiveToken,
+  binding: CallBinding,
+  code: UnknownCode,
+): CallBinding<string> {
+  if (typeof binding === 'string') return binding;
+  return { kind: binding.kind, value: textAt(step, token, binding.value, `the ${binding.kind}`, code) };
+}
+
+/** An id, a version or a tag. @throws ElementFailure when an expression gives neither a string nor a number */
+export function textAt(
+  step: Step,
+  token: LiveToken,
+  source: string | CompiledExpression,
+  subject: string,
+  code: UnknownCode,
+): string {
+  if (typeof source === 'string') return source;
+  const value = evaluate(step, token, source);
+  const text = typeof value === 'string' || typeof value === 'number' ? String(value) : null;
+  if (text !== null && text !== '' && text.length <= MAX_LENGTH) return text;
+  const found = text === null ? kindOf(value) : `${text.length} characters`;
+  throw new ElementFailure(
+    code,
+    `${subject} that ${token.elementId} calls must be a short string or a number; found: ${found}`,
+  );
+}
+
+/** Ends the sentence "… calls the process x". */
+export function whichIsMissing(binding: CallBinding<string>): string {
+  if (typeof binding === 'string' || binding.kind === 'deployment') return ', which no active package has';
+  return ` with the ${binding.kind} ${binding.value}, which no deployment has`;
+}

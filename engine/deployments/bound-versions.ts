@@ -1,0 +1,111 @@
+/**
+ * Keeps the deployments live that calls are bound to by version, tag or deployment id.
+ *
+ * A turn finds a called process or decision among the live deployments, without waiting for anything, and workers and
+ * messages reach only those. So an earlier version that a call can reach must drain and not retire.
+ *
+ * B1 A deployment is kept while a caller that can reach it, also through others, is active or has instances.
+ * B2 One that has retired is brought back. Any replica may do that, so one that retires it too early does no harm.
+ * B3 Without a bound call nothing is read.
+ */
+import type { Pin } from '../../definitions/model/call-binding.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { callsOf, tagIn, type Call } from '../../definitions/package/calls.ts';
+import {
+  listBusyDeployments,
+  listVersions,
+  reviveDeployments,
+  type VersionRow,
+} from '../store/deployments.ts';
+import type { Database } from '../store/driver/database.ts';
+import type { LiveDeployment } from './routing.ts';
+
+type BoundCall = Call & { readonly binding: Pin };
+
+/**
+ * The newest deployments that are searched for a tag, and that are kept for a version or tag which an expression gives.
+ * Each costs a compiled model in every replica. A guess.
+ */
+export const MAX_SEARCHED_VERSIONS = 100;
+
+export class BoundVersions {
+  readonly #database: Database;
+  readonly #load: (deploymentId: string) => Promise<PackageModel | null>;
+  readonly #calls = new WeakMap<PackageModel, readonly BoundCall[]>();
+  /** By caller: the deployments that its bound calls can reach. */
+  #targets: ReadonlyMap<string, readonly string[]> = new Map();
+
+  constructor(database: Database, load: (deploymentId: string) => Promise<PackageModel | null>) {
+    this.#database = database;
+    this.#load = load;
+  }
+
+  /** Takes note of a new set of live deployments. Gives it back with version numbers, if any call is bound. */
+  async follow(live: readonly LiveDeployment[]): Promise<readonly LiveDeployment[]> {
+    const callers = live.filter(({ model }) => this.#callsIn(model).length > 0);
+    const versions = callers.length === 0 ? [] : await listVersions(this.#database);
+    const targets = new Map<string, readonly string[]>();
+    for (const { id, model } of callers) {
+      const reached: string[] = [];
+      for (const call of this.#callsIn(model))
+        reached.push(...(await this.#reachedBy(call, model, live, versions)));
+      targets.set(id, reached);
+    }
+    this.#targets = targets;
+    if (callers.length === 0) return live;
+    const numbers = new Map(versions.map(({ id, versionNumber }) => [id, versionNumber]));
+    return live.map((deployment) => ({ versionNumber: numbers.get(deployment.id), ...deployment }));
+  }
+
+  /** The deployments that must not retire now (B1), and whether one of them had to be brought back (B2). */
+  async keep(): Promise<{ readonly keptIds: readonly string[]; readonly hasRevived: boolean }> {
+    const targets = this.#targets;
+    if (targets.size === 0) return { keptIds: [], hasRevived: false };
+    const busy = await listBusyDeployments(this.#database, [...targets.keys()]);
+    const kept = new Set(busy.flatMap((id) => targets.get(id) ?? []));
+    // A set's iterator also comes to what is added meanwhile.
+    for (const id of kept) for (const target of targets.get(id) ?? []) kept.add(target);
+    const keptIds = [...kept];
+    return { keptIds, hasRevived: (await reviveDeployments(this.#database, keptIds)).length > 0 };
+  }
+
+  #callsIn(model: PackageModel): readonly BoundCall[] {
+    const calls = this.#calls.get(model) ?? [...model.processes.values()].flatMap(callsOf).filter(isBound);
+    this.#calls.set(model, calls);
+    return calls;
+  }
+
+  /** @param versions of all modules, the newest first */
+  async #reachedBy(
+    { kind, id, binding }: BoundCall,
+    { identity: { tenant } }: PackageModel,
+    live: readonly LiveDeployment[],
+    versions: readonly VersionRow[],
+  ): Promise<readonly string[]> {
+    const { value } = binding;
+    const ofTenant = versions.filter((row) => row.tenant === tenant);
+    if (binding.kind === 'deployment') return idsOf(ofTenant.filter((row) => row.id === value));
+    // A file that was uploaded alone has a module that is named for its id, even if it is in another one now.
+    const having = live.filter(({ model }) => id === null || tagIn(model, kind, id) !== null);
+    const modules = new Set([id, ...having.map(({ model }) => model.identity.module)]);
+    const candidates = ofTenant.filter(({ module }) => id === null || modules.has(module));
+    if (binding.kind === 'version' && typeof value === 'string') {
+      return idsOf(candidates.filter(({ versionNumber }) => versionNumber === Number(value)));
+    }
+    const searched = idsOf(candidates.slice(0, MAX_SEARCHED_VERSIONS));
+    if (id === null || typeof value !== 'string') return searched;
+    for (const deploymentId of searched) {
+      const model = await this.#load(deploymentId);
+      if (model !== null && tagIn(model, kind, id) === value) return [deploymentId];
+    }
+    return [];
+  }
+}
+
+function isBound(call: Call): call is BoundCall {
+  return typeof call.binding !== 'string';
+}
+
+function idsOf(rows: readonly VersionRow[]): readonly string[] {
+  return rows.map(({ id }) => id);
+}
