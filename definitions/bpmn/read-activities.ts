@@ -54,7 +54,11 @@ export function readServiceTask(
       reason,
     );
   }
-  if (implementation !== null && implementation.kind !== 'decision') {
+  if (
+    element.localName === 'businessRuleTask' &&
+    implementation !== null &&
+    implementation.kind !== 'decision'
+  ) {
     rejectQ(context, element, ['call'], 'only a decision has versions');
   }
   const task = {

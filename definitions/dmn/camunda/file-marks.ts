@@ -16,9 +16,19 @@ export function dialectOf(root: XmlElement): DmnDialect {
   if (platform === 'Camunda Cloud' || (platform === undefined && declared.includes(ZEEBE))) return 'camunda8';
   const isCamunda =
     platform !== undefined ||
-    [attributeOf(root, 'namespace') ?? '', ...declared].some((namespace) => CAMUNDA.test(namespace)) ||
+    CAMUNDA.test(attributeOf(root, 'namespace') ?? '') ||
+    root.children.some(usesCamunda) ||
     /^(?:Camunda|dmn-js)/.test(attributeOf(root, 'exporter') ?? '');
   return isCamunda ? 'camunda7' : 'standard';
+}
+
+/** A prefix that is only declared says nothing: editors leave them behind. */
+function usesCamunda(decision: XmlElement): boolean {
+  if (decision.localName !== 'decision') return false;
+  const columns = decision.children.flatMap(({ children }) => children);
+  return [decision, ...columns].some(({ attributes }) =>
+    attributes.some(({ namespace }) => CAMUNDA.test(namespace)),
+  );
 }
 
 /** An attribute of Camunda 7. Null: it is absent or blank. */

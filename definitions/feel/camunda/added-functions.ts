@@ -141,6 +141,15 @@ function toBase64(given: string, run: Run): string {
   return Buffer.from(given).toString('base64');
 }
 
+function fromBase64(given: string, run: Run): FeelValue {
+  run.meter.spendCharacters(given.length * 4);
+  // Node's decoder skips what it cannot read.
+  const digits = given.length % 4 === 0 ? given.replace(/==?$/, '') : given;
+  if (digits.length % 4 !== 1 && !/[^A-Za-z0-9+/]/.test(digits))
+    return Buffer.from(digits, 'base64').toString();
+  return refuse(run, '"value" of from base64() is not Base64');
+}
+
 /** The other arguments describe the value to an AI connector, which reads them from the model. */
 const fromAi = signatureOf(
   value,
@@ -155,6 +164,7 @@ export const addedFunctions: readonly Builtin[] = [
   unary('is blank', string, isBlank),
   binary('extract', string, ['pattern', text], extracted),
   unary('to base64', ['value', text], toBase64),
+  unary('from base64', ['value', text], fromBase64),
   unary('is empty', list, (items) => items.length === 0),
   unary('duplicate values', list, duplicates),
   binary('partition', list, ['size', number], partitioned),

@@ -415,11 +415,14 @@ const rules: readonly RefusalRow[] = [
     processWith('▮<businessRuleTask id="n"/>'),
     'SUTRA.BPMN.IMPLEMENTATION_MISSING',
   ),
-  row(
-    'a business rule task with a decision of another engine that is not there is refused',
-    processWith('<businessRuleTask id="n" ▮camunda:decisionRef="d"/>'),
-    'SUTRA.BPMN.DECISION_UNKNOWN',
-  ),
+  {
+    ...row(
+      'a business rule task that calls a decision of another deployment is noted',
+      processWith('▮<businessRuleTask id="n" camunda:decisionRef="d"/>'),
+      'SUTRA.BPMN.DECISION_ELSEWHERE',
+    ),
+    severity: 'warning',
+  },
   ...['dmn:Risk', 'Decision:Risk', 'https://www.omg.org/spec/DMN/20191111/MODEL/'].map((implementation) =>
     row(
       `a business rule task on ${implementation} is refused`,

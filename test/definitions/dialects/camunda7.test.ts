@@ -202,7 +202,7 @@ describe('a call of Camunda 7', () => {
   const noData = { locals: [], inputs: [], outputs: [] };
 
   test('without mappings gives and takes nothing', () => {
-    assert.deepEqual(callOf(''), [[], [], noData, 'caller']);
+    assert.deepEqual(callOf(''), [[], [], noData, 'latest']);
   });
 
   test('gives and takes what it maps, and the business key', () => {
@@ -213,7 +213,7 @@ describe('a call of Camunda 7', () => {
       ['a -> b', 'a + 1 -> c', 'businessKey -> businessKey'],
       ['d -> e'],
       noData,
-      'caller',
+      'latest',
     ]);
   });
 

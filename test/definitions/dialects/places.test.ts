@@ -36,9 +36,13 @@ const rows: readonly (readonly [what: string, inside: string, code: string])[] =
     'SUTRA.Q.VALUE_INVALID',
   ],
   [
-    'a decision that is not there',
-    node('businessRuleTask', '', '<zeebe:calledDecision ▮decisionId="nowhere" resultVariable="a"/>'),
-    'SUTRA.BPMN.DECISION_UNKNOWN',
+    'a binding that does not exist',
+    node(
+      'businessRuleTask',
+      '',
+      '<zeebe:calledDecision decisionId="d" ▮bindingType="newest" resultVariable="a"/>',
+    ),
+    'SUTRA.DIALECT.VALUE_INVALID',
   ],
 ];
 

@@ -121,11 +121,11 @@ describe("Zeebe's call", () => {
   const other = { kind: 'process', processId: 'other' };
 
   test('gives and takes everything', () => {
-    assert.deepEqual(callOf(called('')), [other, null, null, 'caller']);
+    assert.deepEqual(callOf(called('')), [other, null, null, 'latest']);
   });
 
   test('takes nothing back when it says so', () => {
-    assert.deepEqual(callOf(called('propagateAllChildVariables="false"')), [other, null, [], 'caller']);
+    assert.deepEqual(callOf(called('propagateAllChildVariables="false"')), [other, null, [], 'latest']);
   });
 
   test('gives nothing when it says so, and may bind the latest', () => {
@@ -223,9 +223,9 @@ describe('what Zeebe has and we have not is refused', () => {
       'CODE_NOT_EXECUTED',
     ],
     [
-      'a version of a called process',
-      zeebeFile(node('callActivity', '', '<zeebe:calledElement processId="other" versionTag="v1"/>')),
-      'EXTENSION_REFUSED',
+      'an unknown binding of a called process',
+      zeebeFile(node('callActivity', '', '<zeebe:calledElement processId="other" bindingType="newest"/>')),
+      'VALUE_INVALID',
     ],
     [
       'a mapping of a gateway',

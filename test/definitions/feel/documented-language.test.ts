@@ -8,12 +8,15 @@ import { builtins, refusedBuiltins } from '../../../definitions/feel/builtins/in
 import { namedTypes } from '../../../definitions/feel/compile/conformance.ts';
 import { Evaluation } from '../../../definitions/feel/compile/evaluation.ts';
 import { compileProgram } from '../../../definitions/feel/compile/program.ts';
+import { builtinsOf, type FeelDialect } from '../../../definitions/feel/dialect.ts';
 import { sameValues } from '../../../definitions/feel/equality.ts';
 import { parseExpression } from '../../../definitions/feel/parse-expression.ts';
 import type { FeelFunction, FeelValue, Signature, WarningCode } from '../../../definitions/feel/runtime.ts';
 import { NOW_MS, show } from './compile-run.ts';
 
 const page = readFileSync(new URL('../../../docs/feel.md', import.meta.url), 'utf8');
+
+const CAMUNDA = "in Camunda's FEEL";
 
 interface Table {
   readonly columns: readonly string[];
@@ -48,11 +51,14 @@ const tables = tablesOf(page);
 const run = newRun();
 
 function newRun(): Evaluation {
-  return new Evaluation(new Meter(new TurnBudget(NOW_MS)));
+  return new Evaluation(new Meter(new TurnBudget(NOW_MS, defaultCostLimits, { nextSeed: () => 'seed' })));
 }
 
-function valueOf(text: string): FeelValue {
-  return compileProgram(parseExpression(text), { builtins }).evaluate(newRun(), () => undefined);
+function valueOf(text: string, dialect: FeelDialect = 'standard'): FeelValue {
+  return compileProgram(parseExpression(text, { dialect }), { builtins: builtinsOf[dialect] }).evaluate(
+    newRun(),
+    () => undefined,
+  );
 }
 
 /** `date(year, month, day)`, as the page writes it. */
@@ -72,13 +78,13 @@ describe('docs/feel.md', () => {
     let count = 0;
     const wrong: string[] = [];
     for (const table of tables) {
-      const column = table.columns.includes('example') ? 'example' : 'expression';
-      if (!table.columns.includes(column)) continue;
+      const column = table.columns.find((name) => ['example', 'expression', CAMUNDA].includes(name));
+      if (column === undefined) continue;
       for (const row of table.rows) {
         const [example = ''] = codesOf(cellOf(table, row, column));
         const [expected = ''] = codesOf(cellOf(table, row, 'is'));
         count += 1;
-        const value = valueOf(example);
+        const value = valueOf(example, column === CAMUNDA ? 'camunda' : 'standard');
         if (!sameValues(value, valueOf(expected), run))
           wrong.push(`${example} is ${show(value)}, not ${expected}`);
       }
@@ -107,6 +113,18 @@ describe('docs/feel.md', () => {
       .flatMap(({ rows }) => rows.flatMap(([cell = '']) => codesOf(cell)));
     const known = [...builtins].flatMap(([name, fn]) => signaturesOf(name, fn));
     assert.deepEqual(documented.toSorted(), known.toSorted());
+  });
+
+  it('lists the functions that Camunda adds', () => {
+    const table = tables.find(({ columns: [first] }) => first === 'added function');
+    const earlierNames = ['and', 'or', 'put', 'put all'];
+    const added = [...builtinsOf.camunda].filter(
+      ([name]) => !builtins.has(name) && !earlierNames.includes(name),
+    );
+    assert.deepEqual(
+      table?.rows.flatMap(([cell = '']) => codesOf(cell)),
+      added.flatMap(([name, fn]) => signaturesOf(name, fn)),
+    );
   });
 
   it('says what functions of ranges take', () => {
