@@ -1,3 +1,7 @@
+/**
+ * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
+ * names concrete components.
+ */
 import { randomUUID } from 'node:crypto';
 import { createHttpTransport, type HttpTransport } from '../channels/http/http-transport.ts';
 import { createLocalTransport } from '../channels/local/local-transport.ts';
@@ -23,10 +27,6 @@ import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import type { Services } from './api/services.ts';
-/**
- * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
- * names concrete components.
- */
 import { bindTransports } from './bind-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
 import { deadLetterCommands } from './dead-letter-commands.ts';

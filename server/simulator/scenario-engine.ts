@@ -1,3 +1,10 @@
+/**
+ * One engine for one scenario: the parts of a real one, without a port and without loops. Nothing here happens by
+ * itself: the run asks for each pass, so that a scenario takes the same way every time.
+ *
+ * E1 Messages come in through the real HTTP intake and the real inbound path; what is refused is refused as there.
+ * E2 The relay's own passes take deliveries out; peers are dialled through the real sink, by the scenario's `fetch`.
+ */
 import { createHttpTransport, type HttpTransport } from '../../channels/http/http-transport.ts';
 import { createLocalTransport } from '../../channels/local/local-transport.ts';
 import { createPullTransport, type PullTransport } from '../../channels/pull/pull-transport.ts';
@@ -10,13 +17,6 @@ import { Intake } from '../../engine/intake/intake.ts';
 import type { InboundPort, Transport } from '../../engine/ports/transport.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../engine/telemetry/observe.ts';
-/**
- * One engine for one scenario: the parts of a real one, without a port and without loops. Nothing here happens by
- * itself: the run asks for each pass, so that a scenario takes the same way every time.
- *
- * E1 Messages come in through the real HTTP intake and the real inbound path; what is refused is refused as there.
- * E2 The relay's own passes take deliveries out; peers are dialled through the real sink, by the scenario's `fetch`.
- */
 import { bindTransports } from '../bind-transports.ts';
 
 export interface ScenarioEngineOptions {

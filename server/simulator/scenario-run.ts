@@ -1,5 +1,3 @@
-import { EngineError } from '../../base/engine-error.ts';
-import type { Settings } from '../../config/settings.ts';
 /**
  * One run of one scenario: its steps in order, and after each everything that follows from it.
  *
@@ -8,6 +6,8 @@ import type { Settings } from '../../config/settings.ts';
  * R2 Time passes only by `after`, from one due time to the next, so that what comes due first happens first.
  * R3 A run ends: rounds and due times are bounded.
  */
+import { EngineError } from '../../base/engine-error.ts';
+import type { Settings } from '../../config/settings.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { CompleteStep, Scenario, ScenarioStep, SendStep } from '../../definitions/scenarios/scenario.ts';

@@ -19,8 +19,9 @@ describe('a boxed condition', () => {
     every: (text) => `<every iteratorVariable="x">${part('in', '[1]')}${part('satisfies', text)}</every>`,
   };
   for (const [name, box] of Object.entries(boxes)) {
-    test(`of ${name} is an error when it is no boolean`, () => {
-      assert.deepEqual(outcome(it(box('"yes"'))), MISMATCH);
+    test(`of ${name} gives null when it is no boolean`, () => {
+      const isQuantifier = name === 'some' || name === 'every';
+      assert.deepEqual(outcome(it(box('"yes"'))), isQuantifier ? ['null', []] : MISMATCH);
     });
   }
 

@@ -91,7 +91,10 @@ describe('the FEEL of a BPMN file', () => {
     [`<definitions ${zeebe} ${own}><zeebe:script/></definitions>`, 'camunda'],
   ]) {
     it(`is ${dialect} in ${text}`, () => {
-      assert.equal(feelDialectOf(readXml({ path: 'a.bpmn', content: new TextEncoder().encode(text) }).document.root), dialect);
+      assert.equal(
+        feelDialectOf(readXml({ path: 'a.bpmn', content: new TextEncoder().encode(text) }).document.root),
+        dialect,
+      );
     });
   }
 });
