@@ -134,7 +134,7 @@ describe('Camunda 7', () => {
     ['singleEntry', 1, { value: 1 }],
     ['singleEntry', 0, { value: null }],
     ['singleEntry', 2, { reason: '2 rules match' }],
-  ]) {
+  ] as const) {
     it(`gives the ${form} of ${a} matching rules`, () => {
       assert.deepEqual(called(7, rows, { a }, form), expected);
     });

@@ -68,7 +68,7 @@ describe("Camunda's FEEL", () => {
     const text = 'for i in 1..100 return uuid()';
     const first = camunda(text);
     assert.deepEqual(camunda(text), first);
-    assert.equal(new Set([...first, ...camunda(text, 'other')]).size, 200);
+    assert.equal(new Set([first, camunda(text, 'other')].flat()).size, 200);
     for (const id of first)
       assert.match(id, /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
   });
