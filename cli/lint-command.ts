@@ -47,8 +47,8 @@ async function lint(targets: readonly string[], options: LintOptions): Promise<v
 /** What the operator of an engine with that configuration allows. The environment here is not that of the engine. */
 function operatorOf({ config }: LintOptions): PackageLintOptions {
   if (config === undefined) return {};
-  const { externalTask, codec } = loadSettings({ env: {}, configFile: config }).settings;
-  return { operator: { ...externalTask, ...codec } };
+  const { externalTask, codec, buffer } = loadSettings({ env: {}, configFile: config }).settings;
+  return { operator: { ...externalTask, ...codec, maxBufferMs: buffer.maxDurationMs } };
 }
 
 function wholeNumber(text: string): number {

@@ -247,6 +247,28 @@ export const settingRows = {
     maxMs: SPAN_MAX_MS,
     meaning: 'How long a dead letter is kept after it was refused the last time.',
   },
+  'sutra.buffer.max-duration': {
+    kind: 'duration',
+    default: 'P30D',
+    minMs: 1,
+    maxMs: SPAN_MAX_MS,
+    meaning: 'The longest `buffer` of a channel, and the longest time to live of a Camunda 8 message.',
+  },
+  'sutra.buffer.max-count': {
+    kind: 'integer',
+    default: '100000',
+    min: 0,
+    max: 10_000_000,
+    meaning: 'The most messages that wait in the buffer for an instance. A further one is refused with 429.',
+  },
+  'sutra.buffer.max-per-key': {
+    kind: 'integer',
+    default: '1000',
+    min: 1,
+    max: 100_000,
+    meaning:
+      'The most waiting messages with the same channel, type and keys. A further one is refused with 429.',
+  },
   'sutra.intake.max-in-flight': {
     kind: 'integer',
     default: '10000',

@@ -32,6 +32,8 @@ export interface Settings {
   /** `retentionMs` is never less than that of instances. */
   readonly history: { readonly retentionMs: number; readonly maxPayloadBytes: number };
   readonly deadLetter: { readonly maxCount: number; readonly retentionMs: number };
+  /** Ceilings on messages that come before an instance waits for them. */
+  readonly buffer: { readonly maxDurationMs: number; readonly maxCount: number; readonly maxPerKey: number };
   readonly intake: { readonly maxInFlight: number; readonly maxWaitMs: number };
   /** What expressions may cost; as `CostLimits` of definitions/feel. */
   readonly feel: {

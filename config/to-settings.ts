@@ -48,6 +48,7 @@ export function toSettings(values: SettingValues): Settings {
       maxCount: values['sutra.dead-letter.max-count'],
       retentionMs: values['sutra.dead-letter.retention'],
     },
+    buffer: bufferCeilings(values),
     intake: {
       maxInFlight: values['sutra.intake.max-in-flight'],
       maxWaitMs: values['sutra.intake.max-wait'],
@@ -57,6 +58,14 @@ export function toSettings(values: SettingValues): Settings {
     admin: { apiKey: values['sutra.admin.api-key'], isOpen: values['sutra.admin.open'] },
     compat: { camunda7: values['sutra.compat.camunda7'], camunda8: values['sutra.compat.camunda8'] },
   });
+}
+
+function bufferCeilings(values: SettingValues): Settings['buffer'] {
+  return {
+    maxDurationMs: values['sutra.buffer.max-duration'],
+    maxCount: values['sutra.buffer.max-count'],
+    maxPerKey: values['sutra.buffer.max-per-key'],
+  };
 }
 
 function costLimits(values: SettingValues): Settings['feel'] {

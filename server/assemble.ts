@@ -5,17 +5,19 @@
 import { randomUUID } from 'node:crypto';
 import { createHttpTransport, type HttpTransport } from '../channels/http/http-transport.ts';
 import { createLocalTransport } from '../channels/local/local-transport.ts';
-import { createPullTransport } from '../channels/pull/pull-transport.ts';
+import { createPullTransport, type PullTransport } from '../channels/pull/pull-transport.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
 import type { DirectSinks } from '../engine/commit/write/outgoing.ts';
 import type { Written } from '../engine/commit/write/write.ts';
+import { bufferingOf } from '../engine/deployments/buffering.ts';
 import { Deployer } from '../engine/deployments/deployer.ts';
 import { FolderWatch } from '../engine/deployments/folder-watch.ts';
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import { Intake } from '../engine/intake/intake.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
+import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
 import { SignalLoop } from '../engine/scheduler/signal-loop.ts';
 import { StartTimerLoop } from '../engine/scheduler/start-timer-loop.ts';
@@ -24,7 +26,7 @@ import { createVacuumLoop, type VacuumLoop } from '../engine/scheduler/vacuum-lo
 import { isDeploymentKnown } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
-import type { Log } from '../engine/telemetry/observe.ts';
+import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import type { Services } from './api/services.ts';
 import { bindTransports } from './bind-transports.ts';
@@ -54,6 +56,7 @@ export interface Components {
   readonly timerLoop: TimerLoop;
   readonly startTimerLoop: StartTimerLoop;
   readonly signals: SignalLoop;
+  readonly bufferLoop: BufferLoop;
   readonly retention: Retention;
   /** Null: the pool has one connection, which is not to be held by a vacuum. */
   readonly vacuum: VacuumLoop | null;
@@ -74,22 +77,15 @@ export function assemble(deps: EngineDeps): Components {
   meter.gauge('sutra_database_statements', () => database.statementCount());
 
   const registry = createRegistry(deps, () => transports);
-  const committed = ({ transports: written, earliestTimerMs, fetchable, hasSignals }: Written): void => {
-    if (written.size > 0) relay.wake(written);
-    if (earliestTimerMs !== null) timerLoop.noticeTimer(earliestTimerMs);
-    if (fetchable.size > 0) pull.dispatcher.parked(fetchable);
-    if (hasSignals) signals.wake();
-  };
+  const committed = (written: Written): void => wakeAfter(written, loops, pull.dispatcher);
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
   const intake = new Intake({ ...intakeParts, sinks: () => sinks });
   const pull = createPullTransport({ database, settings, completions: intake, meter, log, replicaId });
   const http = httpTransport(deps, meter);
   const transports: readonly Transport[] = [http.transport, pull.transport, createLocalTransport()];
   const sinks = directSinks(transports);
-  const relay = new Relay({ database, transports, loopback: intake, settings: settings.outbox, meter, log });
-  const timerLoop = new TimerLoop({ database, timers: intake, meter, log });
-  const startTimerLoop = new StartTimerLoop({ database, starts: intake.starts, meter, log });
-  const signals = new SignalLoop({ database, signals: intake.starts, meter, log });
+  const loops = createLoops(deps, { intake, registry, transports }, meter);
+  const { relay, startTimerLoop, signals } = loops;
   const deployer = createDeployer(deps, registry, transports, () => startTimerLoop.wake());
   const services: Services = {
     settings,
@@ -100,6 +96,7 @@ export function assemble(deps: EngineDeps): Components {
     deployments: deploymentCommands(deployer, registry),
     deliveries: deliveryCommands({ database, log, wake: (transport) => relay.wake(new Set([transport])) }),
     deadLetters: deadLetterCommands({ database, letters: intake.deadLetters, meter, log }),
+    buffer: intake.buffer,
     httpChannel: http.intake,
     inbound: intake,
     transports,
@@ -110,10 +107,7 @@ export function assemble(deps: EngineDeps): Components {
   return {
     registry,
     intake,
-    relay,
-    timerLoop,
-    startTimerLoop,
-    signals,
+    ...loops,
     retention: new Retention({ database, settings, log }),
     vacuum: createVacuumLoop({ database, log }),
     folderWatch: folderWatch(deps, deployer),
@@ -125,6 +119,32 @@ export function assemble(deps: EngineDeps): Components {
     transports,
     server: createHttpServer(services),
   };
+}
+
+type Loops = Pick<Components, 'relay' | 'timerLoop' | 'startTimerLoop' | 'signals' | 'bufferLoop'>;
+
+/** The loops that turn the rows written by commits into further turns. */
+function createLoops(
+  { settings, database, log }: EngineDeps,
+  { intake, registry, transports }: Pick<Components, 'intake' | 'registry' | 'transports'>,
+  meter: Meter,
+): Loops {
+  const isInUse = (): boolean => settings.compat.camunda8 || bufferingOf(registry.live()).size > 0;
+  return {
+    relay: new Relay({ database, transports, loopback: intake, settings: settings.outbox, meter, log }),
+    timerLoop: new TimerLoop({ database, timers: intake, meter, log }),
+    startTimerLoop: new StartTimerLoop({ database, starts: intake.starts, meter, log }),
+    signals: new SignalLoop({ database, signals: intake.starts, meter, log }),
+    bufferLoop: new BufferLoop({ database, buffer: intake.buffer, isInUse, meter, log }),
+  };
+}
+
+function wakeAfter(written: Written, loops: Loops, dispatcher: PullTransport['dispatcher']): void {
+  if (written.transports.size > 0) loops.relay.wake(written.transports);
+  if (written.earliestTimerMs !== null) loops.timerLoop.noticeTimer(written.earliestTimerMs);
+  if (written.fetchable.size > 0) dispatcher.parked(written.fetchable);
+  if (written.hasSignals) loops.signals.wake();
+  if (written.hasBufferChecks) loops.bufferLoop.wake();
 }
 
 function createRegisteredWorker(
@@ -169,7 +189,7 @@ function createDeployer(
   return new Deployer({
     database,
     registry,
-    ceilings: settings.externalTask,
+    ceilings: { maxBufferMs: settings.buffer.maxDurationMs, ...settings.externalTask },
     transportNames: transports.map((transport) => transport.name),
     registeredNames: new Set(Object.keys(functions)),
     activated,
@@ -210,5 +230,6 @@ function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): S
     deploy: (files, folderName) => deployer.deploy(files, folderName),
     drain: (deploymentId) => deployer.drain(deploymentId),
     model: (deploymentId) => registry.model(deploymentId),
+    catchUp: (liveIds) => registry.catchUp(liveIds),
   };
 }

@@ -82,7 +82,17 @@ async function start(components: Components, database: Database): Promise<number
   await database.listen(DEPLOYMENTS_CHANGED, () => {
     registry.notify();
   });
-  const loops = [relay, timerLoop, startTimerLoop, signals, folderWatch, registeredWorker, retention, vacuum];
+  const loops = [
+    relay,
+    timerLoop,
+    startTimerLoop,
+    signals,
+    components.bufferLoop,
+    folderWatch,
+    registeredWorker,
+    retention,
+    vacuum,
+  ];
   for (const service of [...transports, intake, ...loops]) await service?.start();
   for (const { source } of transports) source?.open(intake);
   return server.start();
@@ -108,6 +118,7 @@ function stopSteps(components: Components, database: Database): ShutdownStep[] {
     { name: 'start-clock', run: () => startTimerLoop.stop() },
     { name: 'clock', run: () => timerLoop.stop() },
     { name: 'signals', run: () => signals.stop() },
+    { name: 'buffer', run: () => components.bufferLoop.stop() },
     { name: 'relay', run: () => relay.stop() },
     { name: 'intake', run: () => intake.stop() },
     { name: 'requests', run: () => server.drained() },

@@ -11,6 +11,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
 import type {
   AdmittingInboundPort,
+  BufferedOutcome,
   ChannelEndpoint,
   InboundOutcome,
   InstanceOutcome,
@@ -136,10 +137,17 @@ export class BoundHttpIntake implements HttpIntake, Source {
       1,
       outcome.isDuplicate ? DUPLICATE : ACCEPTED,
     );
+    if (outcome.instanceId === null) return buffered(outcome);
     if (outcome.ackMode === 'on-persist') return persisted(outcome);
     const settled = await outcome.settled(this.#options.maxHoldMs, request.signal);
     return settledAnswer(outcome, settled);
   }
+}
+
+/** Whatever the channel's `ack-mode`: there is no instance whose end the request could wait for. */
+function buffered({ messageId, isDuplicate }: BufferedOutcome): HttpIntakeAnswer {
+  const value = { instanceId: null, buffered: true, messageId, duplicate: isDuplicate };
+  return { kind: 'json', status: 202, value, headers: {} };
 }
 
 function persisted(outcome: InboundOutcome): HttpIntakeAnswer {

@@ -38,10 +38,10 @@ export function addImplicitChannels(
   for (const [name, uses] of usesByName(channelRequests)) {
     const [first] = uses;
     const own = declared.get(name);
-    if (own !== undefined) channels.set(name, withPriority(own, uses));
+    if (own !== undefined) channels.set(name, withPublications(withPriority(own, uses), uses));
     if (own !== undefined || first === undefined) continue;
     const channel = implicitChannel(name, uses, first, identity);
-    channels.set(name, channel);
+    channels.set(name, withPublications(channel, uses));
     const what = channel.transport + (transportKindOf(channel)?.isRemote ? ` at ${channel.bind}` : '');
     findings.push({
       code: 'SUTRA.PACKAGE.CHANNEL_ADDED',
@@ -58,6 +58,12 @@ function withPriority(channel: ChannelDefinition, uses: readonly ChannelRequest[
   const { task } = channel;
   if (!saysPriority(uses) || !transportKindOf(channel)?.hasWorkers || task?.priority) return channel;
   return { ...channel, task: { ...(task ?? priorityOfHeader), priority: priorityOfHeader.priority } };
+}
+
+function withPublications(channel: ChannelDefinition, uses: readonly ChannelRequest[]): ChannelDefinition {
+  return uses.some(({ isPublished }) => isPublished === true)
+    ? { takesPublications: true, ...channel }
+    : channel;
 }
 
 function saysPriority(uses: readonly ChannelRequest[]): boolean {

@@ -18,7 +18,7 @@ import type { ChannelDefinition, Codec, PackageFile, PackageIdentity } from '../
 import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { readAuth } from './auth.ts';
 import { resolveBind } from './bind.ts';
-import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
+import { readDuration, readTaskPolicy, type TaskCeilings } from './task-policy.ts';
 import { transportKindOf, transportKinds, type TransportKind } from './transports.ts';
 
 export type { TaskCeilings } from './task-policy.ts';
@@ -52,6 +52,7 @@ const channelKeys = [
   'payload-cap-bytes',
   'auth',
   'dead-letters',
+  'buffer',
   'task',
 ] as const;
 
@@ -171,6 +172,7 @@ class ChannelReader {
     const bound = this.#bind(name, transport);
     const { codec, schemaName } = this.#codec();
     const defaultAck = transport?.defaultAck ?? 'on-persist';
+    const bufferMs = readDuration(entry, 'buffer', '', 1, this.#ceilings?.maxBufferMs);
     const channel = {
       direction: bound.direction,
       bind: bound.bind,
@@ -185,6 +187,7 @@ class ChannelReader {
       keepsDeadLetters: entry.boolean('dead-letters') ?? false,
       task: readTaskPolicy(entry, this.#ceilings),
       place: entry.place,
+      ...(bufferMs === null ? {} : { bufferMs }),
     } satisfies Omit<ChannelDefinition, 'name' | 'transport'>;
     if (channel.maxConcurrentInstances !== null) {
       const message = 'max-concurrent-instances is not enforced by this version';
@@ -287,7 +290,7 @@ class ChannelReader {
     const refuse = (key: string, reason: string): void => {
       if (entry.has(key)) entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', `${key} ${reason}`, key);
     };
-    for (const key of ['task', 'auth', 'dead-letters'] as const) {
+    for (const key of ['task', 'auth', 'dead-letters', 'buffer'] as const) {
       const owners = transportKinds.flatMap((kind) => (kind.keys.includes(key) ? kind.name : [])).join(', ');
       const whom =
         key === 'dead-letters' ? `channels that take messages in over ${owners}` : `${owners} channels`;
@@ -296,6 +299,6 @@ class ChannelReader {
     if (direction !== 'outbound') return;
     const reason = 'is for channels that take messages in; this one is outbound';
     refuse('broadcast', reason);
-    if (keys.includes('dead-letters')) refuse('dead-letters', reason);
+    for (const key of ['dead-letters', 'buffer'] as const) if (keys.includes(key)) refuse(key, reason);
   }
 }

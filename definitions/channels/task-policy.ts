@@ -15,6 +15,8 @@ export interface TaskCeilings {
   readonly maxLockDurationMs: number;
   readonly maxRetries: number;
   readonly maxRetryTimeoutMs: number;
+  /** `sutra.buffer.max-duration`. */
+  readonly maxBufferMs?: number;
 }
 
 const taskKeys = ['lock-duration', 'retries', 'retry-timeout', 'priority'] as const;
@@ -27,16 +29,18 @@ export function readTaskPolicy(channel: YamlEntry, ceilings: TaskCeilings | null
   if (entry === undefined) return null;
   entry.refuseUnknownKeys(taskKeys);
   return {
-    lockDurationMs: readDuration(entry, 'lock-duration', 1, ceilings?.maxLockDurationMs),
+    lockDurationMs: readDuration(entry, 'lock-duration', ' of task', 1, ceilings?.maxLockDurationMs),
     retries: readRetries(entry, ceilings?.maxRetries),
-    retryTimeoutMs: readDuration(entry, 'retry-timeout', 0, ceilings?.maxRetryTimeoutMs),
+    retryTimeoutMs: readDuration(entry, 'retry-timeout', ' of task', 0, ceilings?.maxRetryTimeoutMs),
     priority: readPriority(entry),
   };
 }
 
-function readDuration(
+/** Null when there is none, or when it is wrong, which is noted. @param owner follows the key in messages */
+export function readDuration(
   entry: YamlEntry,
-  key: 'lock-duration' | 'retry-timeout',
+  key: string,
+  owner: string,
   minMs: number,
   ceilingMs: number | undefined,
 ): number | null {
@@ -44,19 +48,19 @@ function readDuration(
   if (text === undefined) return null;
   const result = parseDuration(text);
   if (!result.ok) {
-    entry.error('SUTRA.CHANNELS.VALUE_INVALID', `${key} of task: ${result.message}`, key);
+    entry.error('SUTRA.CHANNELS.VALUE_INVALID', `${key}${owner}: ${result.message}`, key);
     return null;
   }
   if (result.ms < minMs) {
     entry.error(
       'SUTRA.CHANNELS.VALUE_INVALID',
-      `${key} of task is ${quoteText(text)}; it must be longer than PT0S`,
+      `${key}${owner} is ${quoteText(text)}; it must be longer than PT0S`,
       key,
     );
     return null;
   }
   if (ceilingMs !== undefined && result.ms > ceilingMs) {
-    const message = `${key} of task is ${text}; the operator's ceiling is ${formatDuration(ceilingMs)}`;
+    const message = `${key}${owner} is ${text}; the operator's ceiling is ${formatDuration(ceilingMs)}`;
     entry.error('SUTRA.CHANNELS.CEILING_EXCEEDED', message, key);
     return null;
   }

@@ -8,7 +8,7 @@ export interface TransportKind {
   readonly hasWorkers: boolean;
   readonly defaultAck: 'on-persist' | 'on-complete';
   /** The keys of `channels.yaml` that only some transports accept. */
-  readonly keys: readonly ('auth' | 'dead-letters' | 'task')[];
+  readonly keys: readonly ('auth' | 'buffer' | 'dead-letters' | 'task')[];
   /** An HTTP path or URL, or derived from the package's labels; see bind.ts. */
   readonly bindForm: 'address' | 'derived';
 }
@@ -18,12 +18,12 @@ export const http: TransportKind = {
   isRemote: true,
   hasWorkers: false,
   defaultAck: 'on-complete',
-  keys: ['auth', 'dead-letters'],
+  keys: ['auth', 'buffer', 'dead-letters'],
   bindForm: 'address',
 };
 const internal = { isRemote: false, defaultAck: 'on-persist', bindForm: 'derived' } as const;
 export const pull: TransportKind = { name: 'pull', hasWorkers: true, keys: ['task'], ...internal };
-export const local: TransportKind = { name: 'local', hasWorkers: false, keys: [], ...internal };
+export const local: TransportKind = { name: 'local', hasWorkers: false, keys: ['buffer'], ...internal };
 export const transportKinds: readonly TransportKind[] = [http, pull, local];
 
 /** Undefined without a channel, or for an unknown transport. */

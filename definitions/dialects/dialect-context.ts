@@ -24,6 +24,8 @@ export interface ChannelRequest {
   readonly place: Place;
   /** The header `priority` of its tasks says theirs. */
   readonly hasPriority?: boolean;
+  /** A Camunda 8 model catches the message. */
+  readonly isPublished?: true;
 }
 
 export interface DialectContext {
@@ -42,6 +44,8 @@ export interface DialectContext {
   readonly channelRequests: ChannelRequest[];
   /** Whether the file was made for Camunda 7 or one of its forks: then it has their defaults. */
   readonly isCamunda7: boolean;
+  /** Whether it was made for Camunda 8. */
+  readonly isCamunda8: boolean;
   /** Whether it was made for jBPM. */
   readonly isJbpm: boolean;
   /** The process around the element that is translated, and its id. */
@@ -93,6 +97,9 @@ export function requestChannel(
       `the name ${shown(name.text)} of a channel ${fault}`,
     );
   }
-  context.channelRequests.push({ name: name.text, use, place: name.place() });
+  const request = { name: name.text, use, place: name.place() };
+  context.channelRequests.push(
+    use === 'catch' && context.isCamunda8 ? { isPublished: true, ...request } : request,
+  );
   return name;
 }

@@ -23,6 +23,17 @@ export function isMadeForCamunda7(root: XmlElement): boolean {
   return !declares(root, zeebe.namespaces) && (saysSo(root) || hasJuel(root));
 }
 
+/** A file that declares Zeebe's namespace, or that Camunda Modeler has marked as one for Camunda 8. */
+export function isMadeForCamunda8(root: XmlElement): boolean {
+  return (
+    declares(root, zeebe.namespaces) ||
+    root.attributes.some(
+      ({ namespace, localName, value }) =>
+        namespace === PLATFORM.namespace && localName === 'executionPlatform' && value === 'Camunda Cloud',
+    )
+  );
+}
+
 export function isMadeForJbpm(root: XmlElement): boolean {
   return declares(root, [JBPM_NAMESPACE]) && !declares(root, [Q_NAMESPACE]);
 }

@@ -23,7 +23,7 @@ import {
   type UnboundTasks,
 } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
-import { isMadeForCamunda7, isMadeForJbpm } from './made-for.ts';
+import { isMadeForCamunda7, isMadeForCamunda8, isMadeForJbpm } from './made-for.ts';
 import { translateExpression } from './translate-expression.ts';
 import { translateNode } from './translate-node.ts';
 
@@ -60,6 +60,7 @@ export function translateDialects(
     addedErrors: new AddedErrors(base.root),
     channelRequests: [],
     isCamunda7: isMadeForCamunda7(base.root),
+    isCamunda8: isMadeForCamunda8(base.root),
     isJbpm: isMadeForJbpm(base.root),
     process: null,
     processId: '',

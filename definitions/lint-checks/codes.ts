@@ -55,6 +55,10 @@ export const lintCodes = {
     'An expression reads a transient variable where it is never there any more: the instance has waited since it was written.',
     'Read it before the wait, or do not make it transient.',
   ),
+  'SUTRA.LINT.BUFFER_UNUSED': row(
+    'A channel has a `buffer`, but no model waits for a message on it, so nothing is ever buffered.',
+    'Put `buffer` on the channel that the instances wait on, or remove it.',
+  ),
   'SUTRA.LINT.CHANNEL_UNUSED': row(
     'channels.yaml declares a channel that no model uses.',
     'Use the channel or remove it.',

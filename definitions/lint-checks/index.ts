@@ -18,6 +18,7 @@ import { checkMessageWaits } from './message-waits.ts';
 import { checkMissingDefaults } from './missing-defaults.ts';
 import { checkTransientVariables } from './transient-variables.ts';
 import { checkUnjoinedBranches } from './unjoined-branches.ts';
+import { checkUnusedBuffers } from './unused-buffers.ts';
 import { checkUnusedChannels } from './unused-channels.ts';
 import { checkUnusedVariables } from './unused-variables.ts';
 
@@ -38,6 +39,7 @@ const packageChecks: readonly LintCheck[] = [
   checkMessageWaits,
   checkAliases,
   checkUnusedChannels,
+  checkUnusedBuffers,
   checkBudgets,
 ];
 

@@ -14,6 +14,7 @@ export interface OperatorLimits {
   readonly retryTimeoutMs: number;
   readonly maxRetryTimeoutMs: number;
   readonly maxPayloadBytes: number;
+  readonly maxBufferMs?: number;
 }
 
 export interface LintContext {

@@ -53,6 +53,10 @@ export interface ChannelDefinition {
   readonly auth: ChannelAuth | null;
   /** A message that is refused for good is kept for a person. */
   readonly keepsDeadLetters: boolean;
+  /** How long a message is kept that no instance waits for yet. Absent: such a message is refused. */
+  readonly bufferMs?: number;
+  /** A Camunda 8 model catches the message of this name, so Camunda 8's rules apply to its publications. */
+  readonly takesPublications?: true;
   readonly task: TaskPolicy | null;
   readonly place: Place;
 }

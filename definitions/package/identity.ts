@@ -17,7 +17,8 @@ export const SCENARIOS_FOLDER = 'scenarios';
 
 const labelNames = ['tenant', 'module', 'version'] as const;
 /** Safe in a URL, a file name and an address without escaping. */
-const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
+/** A tenant, a module or a version. */
+export const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
 const LABEL_RULE =
   '1 to 63 letters, digits, ".", "_" or "-", with a letter or digit first and last, without "--"';
 

@@ -48,7 +48,8 @@ export const scenarioCodes = {
   },
   'SUTRA.SCENARIO.MESSAGE_ACCEPTED': {
     ...refused,
-    meaning: 'A message was accepted that the scenario expects to be refused, or to be a duplicate.',
+    meaning:
+      'A message was accepted that the scenario expects to be refused, to be a duplicate, or to be buffered.',
     remedy: 'Correct the expectation, or what makes the engine take the message.',
   },
   'SUTRA.SCENARIO.ANSWER_REFUSED': {

@@ -69,10 +69,21 @@ function readAfter(entry: YamlEntry): readonly AfterStep[] {
 
 function readSend(entry: YamlEntry): SendStep {
   entry.refuseUnknownKeys([
-    ...['channel', 'body', 'text', 'base64', 'content-type', 'headers', 'type', 'refused', 'duplicate'],
+    ...[
+      'channel',
+      'body',
+      'text',
+      'base64',
+      'content-type',
+      'headers',
+      'type',
+      'refused',
+      'duplicate',
+      'buffered',
+    ],
   ]);
   refuseTogether(entry, ['body', 'text', 'base64']);
-  refuseTogether(entry, ['refused', 'duplicate']);
+  refuseTogether(entry, ['refused', 'duplicate', 'buffered']);
   const type = entry.text('type');
   const { contentType, body } = readBody(entry);
   return {
@@ -89,6 +100,7 @@ function readSend(entry: YamlEntry): SendStep {
 function readBecomes(entry: YamlEntry): SendStep['becomes'] {
   const refused = entry.text('refused');
   if (refused !== undefined) return { refused };
+  if (entry.boolean('buffered') === true) return 'buffered';
   return entry.boolean('duplicate') === true ? 'duplicate' : 'accepted';
 }
 

@@ -28,7 +28,7 @@ export interface SendStep {
   /** Names in lower case. */
   readonly headers: Readonly<Record<string, string>>;
   /** What becomes of it: a code means that it is refused with it. */
-  readonly becomes: 'accepted' | 'duplicate' | { readonly refused: string };
+  readonly becomes: 'accepted' | 'buffered' | 'duplicate' | { readonly refused: string };
   readonly place: Place;
 }
 

@@ -13,6 +13,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { CostLimits } from '../../definitions/feel.ts';
+import { bufferingOf } from '../deployments/buffering.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
 import type { Parking } from '../ports/transport.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
@@ -21,7 +22,9 @@ import { isWriteConflict } from '../store/instances/writes.ts';
 import { graceRejectedTasks } from '../store/tasks/settle.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
-import { applyTurns, type Applied, type ReadyTurn } from './apply/apply.ts';
+import { applyTurns, type Applied } from './apply/apply.ts';
+import type { ReadyTurn } from './apply/ready-turn.ts';
+import type { BufferLimits } from './read/buffer-state.ts';
 import type { LargeValues } from './read/large-values.ts';
 import { knownOf, readSetOf, type Known } from './read/read-set.ts';
 import {
@@ -71,6 +74,7 @@ export interface BatchOptions {
   readonly largeValues: LargeValues;
   readonly remembered: RowCache;
   readonly maxDeadLetters: number;
+  readonly bufferLimits: BufferLimits;
   readonly costLimits: CostLimits;
   readonly graceMs: number;
   readonly committed: (written: Written, instances: readonly InstanceAfterTurn[]) => void;
@@ -249,6 +253,7 @@ async function carry(
     largeValues: options.largeValues,
     valueIds: state.valueIds,
     maxDeadLetters: options.maxDeadLetters,
+    buffering: bufferingOf(options.liveDeployments()),
   });
   // Not awaited here, where all that was read and applied would stay alive.
   return writing.then((written) => ({ answers, written, instances }));
@@ -256,8 +261,11 @@ async function carry(
 
 /** Applies, looks up what turned out to be missing, and applies again until nothing is. */
 async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): Promise<Applied> {
-  const { instanceIds, aliasKeys, deploymentIds, migrationTargetIds, parts } = readSetOf(ready);
-  if (aliasKeys.length > 0) instanceIds.push(...(await state.readAliases(aliasKeys)));
+  const { instanceIds, aliasKeys, deploymentIds, migrationTargetIds, parts, bufferPlans } = readSetOf(ready);
+  if (aliasKeys.length + bufferPlans.length > 0) {
+    const [holders] = await Promise.all([state.readAliases(aliasKeys), state.readBuffer(bufferPlans)]);
+    instanceIds.push(...holders);
+  }
   await state.lock(instanceIds);
   await state.loadModels(deploymentIds);
   if (migrationTargetIds.length > 0) await state.readMigrationTargets(migrationTargetIds);

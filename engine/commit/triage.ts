@@ -22,8 +22,9 @@ import {
   type TurnAnswer,
   type TurnRequest,
 } from '../turns/turn.ts';
-import type { Applied, ReadyTurn } from './apply/apply.ts';
+import type { Applied } from './apply/apply.ts';
 import { migrationTargetOf } from './apply/migration-target.ts';
+import type { ReadyTurn } from './apply/ready-turn.ts';
 import { completionHash, judgeCompletion, rejectedCompletion } from './completion.ts';
 import { timerText, type LockedSettlements } from './read/read.ts';
 import { holdsTrigger, isTrigger, TriggerOutcomes, triggerText } from './read/trigger-settlements.ts';
@@ -61,8 +62,8 @@ export class Triage {
   readonly #takenTasks = new Set<string>();
   /** Instances that an earlier turn of this batch may migrate: a task of theirs was read as that of the old model. */
   readonly #migrated = new Set<string>();
-  /** As for tasks: a letter is replayed once. */
-  readonly #takenLetters = new Set<string>();
+  /** As for tasks: a dead letter is replayed once, and a buffered message tried once. */
+  readonly #takenMessages = new Set<string>();
   #nowMs = 0;
 
   constructor(turns: readonly TurnRequest[], locked: LockedSettlements, planCompletion: PlanCompletion) {
@@ -101,17 +102,18 @@ export class Triage {
       isBroadcast: turn.isBroadcast,
       dedup: turn.dedup,
       settlesOnly: false,
-      // A letter is no delivery of a call: what its message answers is withdrawn as for any other.
-      settlesDelivery: settles !== null && settles.kind !== 'deadLetter',
+      // A stored message is no delivery of a call: what it answers is withdrawn as for any other.
+      settlesDelivery: settles !== null && !isStoredMessage(settles),
       partId: settles?.kind === 'timer' ? (this.#locked.timers.get(timerText(settles)) ?? null) : null,
       cause: turn.cause ?? null,
       isDry: turn.isDry === true,
+      buffer: turn.buffer ?? null,
     };
     if (settles === null) return plain;
     const { key, holds } = this.#rowOf(settles);
-    const isTaken = settles.kind === 'deadLetter' && this.#takenLetters.has(key);
+    const isTaken = isStoredMessage(settles) && this.#takenMessages.has(key);
     if (holds && !isTaken) {
-      if (settles.kind === 'deadLetter') this.#takenLetters.add(key);
+      if (isStoredMessage(settles)) this.#takenMessages.add(key);
       return plain;
     }
     this.#answers.set(index, {
@@ -126,6 +128,9 @@ export class Triage {
     if (settles.kind === 'outbox') return { key: settles.id, holds: this.#locked.outboxIds.has(settles.id) };
     if (settles.kind === 'deadLetter') {
       return { key: settles.id, holds: this.#locked.deadLetterIds.has(settles.id) };
+    }
+    if (settles.kind === 'buffered') {
+      return { key: settles.id, holds: this.#locked.buffered.get(settles.id) === settles.receiverCount };
     }
     const key = timerText(settles);
     return { key, holds: this.#locked.timers.has(key) };
@@ -182,6 +187,7 @@ export class Triage {
         partId: null,
         cause: taskEntry(task, settles),
         isDry: false,
+        buffer: null,
       };
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
@@ -202,7 +208,7 @@ export class Triage {
     const outboxIds: string[] = [];
     const deadLetterIds: string[] = [];
     const triggers = new TriggerOutcomes(this.#locked, this.#nowMs);
-    const inbox: InboxRow[] = [];
+    const inbox: InboxRow[] = applied.buffer === null ? [] : [...applied.buffer.inbox];
     const answers = this.#turns.map((turn, index): TurnAnswer => {
       const early = this.#answers.get(index);
       if (early !== undefined) return early;
@@ -224,6 +230,7 @@ export class Triage {
         taskIds.push(task.id);
         receipts.push(receiptOf(settles, task, result.kind === 'applied' ? 'completed' : 'ignored'));
       }
+      if (result.kind === 'buffered') return result;
       const dedup = this.#dedupOf(turn);
       if (result.kind === 'duplicate')
         return { kind: 'duplicate', instanceId: result.instanceId, key: dedup, task: facts };
@@ -261,6 +268,10 @@ export class Triage {
     }
     return { kind: 'refused', error };
   }
+}
+
+function isStoredMessage({ kind }: Settlement): boolean {
+  return kind === 'deadLetter' || kind === 'buffered';
 }
 
 function inboxRowOf({ tenant, module, channel, dedupKey }: InboxKey, instanceId: string): InboxRow {

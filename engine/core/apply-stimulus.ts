@@ -6,7 +6,7 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import type { Context } from '../../definitions/values/value.ts';
 import { auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
-import { findCall, findWait, isSpentKey } from './data/correlation.ts';
+import { findCall, findWait, isSpentKey, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { attempt, runToQuiescence } from './execute.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
@@ -22,7 +22,7 @@ import type { AdvanceResult } from './state/effect.ts';
 import type { LiveScope, LiveToken } from './state/live-state.ts';
 import type { CallAttempt, Snapshot, Wait } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
-import type { Stimulus } from './state/stimulus.ts';
+import type { ProcessChoice, Stimulus } from './state/stimulus.ts';
 
 export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { readonly kind: Kind }>;
 
@@ -38,7 +38,8 @@ export function refusal(code: CoreCode, message: string, isRetryable = false): A
 
 export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): AdvanceResult {
   const { before } = step;
-  const { channel, key, message } = stimulus;
+  const { channel, key, processes } = stimulus;
+  if (processes !== undefined) return receivePublication(step, stimulus, processes);
   if (key !== null && isOfDeadAttempt(step, key)) {
     const text = `the attempt ${key} of a call of instance ${before.instanceId} has failed, and its answer comes too late`;
     return refusal('SUTRA.DISPATCH.CHANNEL_CALL.RETRY_PENDING', text);
@@ -46,10 +47,41 @@ export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): Adv
   // A repair may let the instance wait for the message, but never again under the key of a call that is over.
   if (before.status === 'failed' && !isSpentKey(step, stimulus)) return failedRefusal(before);
   const wait = findWait(step, stimulus);
-  if (wait === undefined) {
-    const text = `instance ${before.instanceId} does not wait for this message on channel ${channel}`;
-    return refusal('SUTRA.INBOUND.NOT_CORRELATED', text);
+  if (wait === undefined) return notWaitingRefusal(before, channel);
+  takeMessage(step, wait, stimulus);
+  return run(step);
+}
+
+/** The oldest matching wait of each chosen process receives it. Waits that open as a result do not. */
+function receivePublication(
+  step: Step,
+  stimulus: StimulusOf<'message'>,
+  { only, except }: ProcessChoice,
+): AdvanceResult {
+  const { before } = step;
+  const waits = new Map<string, MessageWait>();
+  for (;;) {
+    const wait = findWait(step, { ...stimulus, processes: { only, except: [...except, ...waits.keys()] } });
+    if (wait === undefined) break;
+    waits.set(scopeOfWait(step, wait).graph.process.id, wait);
   }
+  if (waits.size === 0) return notWaitingRefusal(before, stimulus.channel);
+  if (before.status === 'failed') return failedRefusal(before);
+  for (const [processId, wait] of waits) {
+    // An earlier one may have interrupted it.
+    if (!step.waits.has(wait.id)) continue;
+    takeMessage(step, wait, stimulus);
+    step.effects.push({ kind: 'publicationReceived', processId });
+  }
+  return run(step);
+}
+
+function notWaitingRefusal({ instanceId }: Snapshot, channel: string): AdvanceResult {
+  const text = `instance ${instanceId} does not wait for this message on channel ${channel}`;
+  return refusal('SUTRA.INBOUND.NOT_CORRELATED', text);
+}
+
+function takeMessage(step: Step, wait: MessageWait, { channel, key, message }: StimulusOf<'message'>): void {
   const scope = scopeOfWait(step, wait);
   const node = scope.graph.node(wait.elementId);
   const { messageType } = message;
@@ -57,7 +89,6 @@ export function receiveMessage(step: Step, stimulus: StimulusOf<'message'>): Adv
   const payload = auditMessage(step, scope, node, message, wait.trigger);
   step.history('messageReceived', wait.elementId, detail, payload);
   messageOccurs(step, wait, message, key);
-  return run(step);
 }
 
 function scopeOfWait(step: Step, wait: Wait): LiveScope {

@@ -72,6 +72,11 @@ function begin(
   }
   const event = triggerOf(node, trigger);
   if (event?.kind === 'signal') takePayload(step.root, event, stimulus.signal ?? null);
+  const { startKey } = stimulus;
+  if (startKey !== undefined) {
+    const definition = { name: startKey.name, isUnique: true, onConflict: 'reject' } as const;
+    registerAliases(step, token.scope, node.id, [definition], [startKey]);
+  }
   register(step, token, node, trigger);
   armEventSubProcesses(step, step.root);
 }

@@ -139,6 +139,12 @@ export class DeploymentRegistry implements Service {
     return this.#syncing;
   }
 
+  /** Syncs if the caller has read live deployments that this replica has not heard of yet. */
+  async catchUp(liveIds: readonly string[]): Promise<void> {
+    const routed = new Set(this.#live.map(({ id }) => id));
+    if (liveIds.some((id) => !routed.has(id) && !this.#broken.has(id))) await this.sync();
+  }
+
   /** The notification: another replica changed the set. */
   notify(): void {
     if (!this.#isStopped) this.sync().catch((error: unknown) => this.#logFailure(error));

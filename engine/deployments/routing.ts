@@ -60,6 +60,8 @@ export interface ChannelRoute {
   readonly hasWaits: boolean;
   /** Does any of these waits take more than the answer to its own call? */
   readonly hasMessageWaits: boolean;
+  /** Is any of these waits that of a call? */
+  readonly hasCallWaits: boolean;
 }
 
 /** By tenant, module and channel: a key made of the three would be hashed anew for each message. */
@@ -77,6 +79,7 @@ interface RouteDraft {
   readonly aliases: Map<string, AliasRoute>;
   hasWaits: boolean;
   hasMessageWaits: boolean;
+  hasCallWaits: boolean;
 }
 
 /** `deployments` in order of preference: active before draining, newer before older. */
@@ -87,7 +90,7 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
     for (const channel of deployment.model.channels.values()) {
       const key = routeKey(tenant, module, channel.name);
       if (!drafts.has(key)) {
-        const isWaitedFor = { hasWaits: false, hasMessageWaits: false };
+        const isWaitedFor = { hasWaits: false, hasMessageWaits: false, hasCallWaits: false };
         drafts.set(key, { deployment, channel, starts: [], aliases: new Map(), ...isWaitedFor });
       }
     }
@@ -106,6 +109,7 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
       aliases: [...draft.aliases.values()],
       hasWaits: draft.hasWaits,
       hasMessageWaits: draft.hasMessageWaits,
+      hasCallWaits: draft.hasCallWaits,
     });
   }
   return table;
@@ -153,6 +157,7 @@ function behindParallelGateways(process: ProcessDefinition): ReadonlySet<string>
 
 function addWait(draft: RouteDraft, node: FlowNode, wait: WaitOnChannel): void {
   draft.hasWaits = true;
+  if (isCall(node)) draft.hasCallWaits = true;
   if (!isCall(node) || wait.aliases.length > 0) draft.hasMessageWaits = true;
   for (const alias of wait.aliases) {
     const key = JSON.stringify([

@@ -73,7 +73,7 @@ export class DeadLetters {
       return refusal;
     }
     const { database, budget, maxCount, log } = this.#options;
-    const letter = messageLetter(route, delivery, keyOfRefused(route, delivery, budget()), refusal);
+    const letter = messageLetter(delivery, keyOfRefused(route, delivery, budget()), refusal);
     try {
       const [kept] = await insertDeadLetters(database, [letter], maxCount);
       if (kept === undefined) {

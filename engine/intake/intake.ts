@@ -7,6 +7,7 @@
  *    and is answered as the first was.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { InvariantError } from '../../base/invariant-error.ts';
 import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { decodeMessage } from '../codec/decode.ts';
@@ -32,20 +33,25 @@ import type {
 } from '../ports/task-completion.ts';
 import type {
   AddressedInboundPort,
+  BufferedOutcome,
   Delivery,
   InboundDelivery,
   InboundOutcome,
   InstanceOutcome,
+  PublishedDelivery,
 } from '../ports/transport.ts';
+import type { StoredMessage } from '../store/buffer/messages.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readInboxReply, type InboxKey } from '../store/instances/inbox.ts';
 import { readInstanceStates } from '../store/instances/instances.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
+import { channelBufferPlan } from '../turns/buffer-plan.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { CallFailurePort, LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
 import { TurnQueue } from '../turns/turn-queue.ts';
 import type {
+  BufferedAnswer,
   CallFailure,
   SubmitTurn,
   Target,
@@ -57,7 +63,9 @@ import { planCompletion } from './completion-plan.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watch.ts';
+import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
+import { publicationRequest, type PublicationDeps } from './publications.ts';
 
 export interface IntakeOptions {
   readonly database: Database;
@@ -102,6 +110,7 @@ export class Intake
   readonly commands: InstanceCommands;
   readonly starts: ProcessStarts;
   readonly deadLetters: DeadLetters;
+  readonly buffer: MessageBuffer;
   readonly #options: IntakeOptions;
   readonly #queue: TurnQueue;
   readonly #watch: InstanceWatch;
@@ -124,6 +133,7 @@ export class Intake
       largeValues: new LargeValues(),
       remembered: this.#remembered,
       maxDeadLetters: options.settings.deadLetter.maxCount,
+      bufferLimits: options.settings.buffer,
       costLimits: options.settings.feel,
       graceMs: options.settings.externalTask.defaultLockDurationMs,
       committed: (written: Written, instances: Parameters<InstanceWatch['committed']>[0]) => {
@@ -150,7 +160,8 @@ export class Intake
     this.starts = new ProcessStarts(submit, options.settings.feel);
     const { database, deployments, settings, meter, log } = options;
     this.deadLetters = new DeadLetters({
-      requestOf: (delivery) => this.#prepare(this.#routeOf(delivery), delivery).request,
+      // A replay is refused, not buffered: the person who asked for it gets the answer.
+      requestOf: (delivery) => this.#prepare(this.#routeOf(delivery), delivery, false).request,
       live: () => deployments.live(),
       budget: () => this.#budget(),
       maxCount: settings.deadLetter.maxCount,
@@ -159,9 +170,23 @@ export class Intake
       meter,
       log,
     });
+    this.buffer = this.#createBuffer(submit);
     options.meter.gauge('sutra_turns_in_flight', () => this.#queue.inFlight);
     options.meter.gauge('sutra_messages_wait_seconds', () => this.#queue.newWaitMs / 1000);
     options.meter.gauge('sutra_requests_held', () => this.#watch.size);
+  }
+
+  #createBuffer(submit: SubmitTurn): MessageBuffer {
+    const { database, settings, meter, log } = this.#options;
+    return new MessageBuffer({
+      requestOf: (message) => this.#bufferedRequest(message),
+      maxDeadLetters: settings.deadLetter.maxCount,
+      countLetters: (counts) => this.deadLetters.counted(counts),
+      database,
+      submit,
+      meter,
+      log,
+    });
   }
 
   async start(): Promise<void> {
@@ -183,16 +208,35 @@ export class Intake
     this.#queue.admitNew();
   }
 
-  async deliver(delivery: InboundDelivery): Promise<InboundOutcome> {
+  deliver(delivery: InboundDelivery): Promise<InboundOutcome | BufferedOutcome> {
+    return this.#deliver(delivery, true);
+  }
+
+  async deliverNow(delivery: InboundDelivery): Promise<InboundOutcome> {
+    const outcome = await this.#deliver(delivery, false);
+    if (outcome.instanceId === null) throw new InvariantError('a message was buffered without a plan');
+    return outcome;
+  }
+
+  async #deliver(delivery: InboundDelivery, mayBuffer: boolean): Promise<InboundOutcome | BufferedOutcome> {
     const route = this.#routeOf(delivery);
     // Decoding is the dearer part of a refusal.
     this.admit();
     try {
-      const { request, ackMode } = this.#prepare(route, delivery);
-      return this.#outcome(await this.#queue.submit(request), ackMode);
+      const { request, ackMode } = this.#prepare(route, delivery, mayBuffer);
+      const answer = await this.#queue.submit(request);
+      return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, ackMode);
     } catch (refusal) {
       throw await this.deadLetters.keep(route, delivery, refusal);
     }
+  }
+
+  async publish(delivery: PublishedDelivery, keepMs: number): Promise<InboundOutcome | BufferedOutcome> {
+    this.admit();
+    const answer = await this.#queue.submit(
+      publicationRequest(this.#publicationDeps(), delivery, keepMs, null),
+    );
+    return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, 'on-persist');
   }
 
   async deliverTo(instanceId: string, delivery: InboundDelivery): Promise<InboundOutcome> {
@@ -273,6 +317,7 @@ export class Intake
       }
       case 'gone':
       case 'previewed':
+      case 'buffered':
         break;
     }
     throw new Error(`the end of task ${taskId} was answered ${answer.kind} without its task`);
@@ -337,9 +382,10 @@ export class Intake
     const route = this.#routeOf(inbound);
     const request =
       answerOfPeer === null
-        ? this.#prepare(route, inbound).request
+        ? this.#prepare(route, inbound, true).request
         : this.#peerAnswer(route, inbound, delivery);
     const answer = await this.#queue.submit({ ...request, settles: { kind: 'outbox', id: delivery.id } });
+    if (answer.kind === 'buffered') this.buffer.kept(answer);
     return settledTurn(answer);
   }
 
@@ -374,6 +420,7 @@ export class Intake
   #prepare(
     route: ChannelRoute,
     delivery: InboundDelivery,
+    mayBuffer: boolean,
   ): { readonly request: TurnRequest; readonly ackMode: InboundOutcome['ackMode'] } {
     const message = this.#decode(route, delivery);
     const budget = this.#budget();
@@ -386,10 +433,33 @@ export class Intake
     const replyTo = { channel: route.channel.name, dedupKey: key };
     const keyed = withKey(message, key, starts[0]?.source.dedupKey ?? route.channel.dedupKey);
     const { targets, isBroadcast } = planMessage(route, starts, keyed, budget, replyTo);
+    const request = { shardKey: shardKeyOf(key, targets), dedup, settles: null, targets, isBroadcast };
+    const buffer = mayBuffer ? channelBufferPlan(route, delivery, keyed, budget) : null;
     return {
-      request: { shardKey: shardKeyOf(key, targets), dedup, settles: null, targets, isBroadcast },
+      request: buffer === null ? request : { buffer, ...request },
       ackMode: starts[0]?.source.ack ?? route.channel.ackMode,
     };
+  }
+
+  #bufferedRequest(message: StoredMessage): TurnRequest {
+    if (message.module === '') return publicationRequest(this.#publicationDeps(), message, 0, message);
+    const { request } = this.#prepare(this.#routeOf(message), message, false);
+    return { buffer: { message, keepMs: 0, position: message.position, inboxKeys: null }, ...request };
+  }
+
+  #publicationDeps(): PublicationDeps {
+    return {
+      deployments: this.#options.deployments,
+      decode: (route, delivery) => this.#decode(route, delivery),
+      budget: () => this.#budget(),
+    };
+  }
+
+  #buffered(answer: BufferedAnswer): BufferedOutcome {
+    const { messageId, isDuplicate } = answer;
+    this.#options.meter.add('sutra_messages_total', 1, { outcome: isDuplicate ? 'duplicate' : 'buffered' });
+    this.buffer.kept(answer);
+    return { instanceId: null, messageId, isDuplicate };
   }
 
   /** Only a key or alias expression that calls now() reads its time; the turn itself has the database's. */

@@ -142,6 +142,16 @@ export interface InboundOutcome {
   readonly settled: (holdMs: number, signal: AbortSignal) => Promise<InstanceOutcome>;
 }
 
+/** No instance waits for the message yet. It is stored, and will be delivered when one does. */
+export interface BufferedOutcome {
+  readonly instanceId: null;
+  readonly messageId: string;
+  readonly isDuplicate: boolean;
+}
+
+/** A Camunda 8 publication. Its headers `correlation-key` and `idempotency-key` carry its key and its id. */
+export type PublishedDelivery = Omit<InboundDelivery, 'module'>;
+
 export type InstanceOutcome =
   | {
       readonly kind: 'replied';
@@ -156,16 +166,23 @@ export type InstanceOutcome =
 
 export interface InboundPort {
   /** @throws EngineError with the code of the refusal; nothing was kept then. */
-  deliver(delivery: InboundDelivery): Promise<InboundOutcome>;
+  deliver(delivery: InboundDelivery): Promise<InboundOutcome | BufferedOutcome>;
 }
 
 export interface AddressedInboundPort extends InboundPort {
+  /** As `deliver`, but a message that no instance waits for is refused even if its channel has a buffer. */
+  deliverNow(delivery: InboundDelivery): Promise<InboundOutcome>;
   /**
    * A message for one instance of the module, whatever keys it has: the oldest wait for a message on the channel takes
    * it. It starts nothing and has no dedup key.
    * @throws EngineError as `deliver`; SUTRA.INBOUND.NOT_CORRELATED when the instance does not wait there.
    */
   deliverTo(instanceId: string, delivery: InboundDelivery): Promise<InboundOutcome>;
+  /**
+   * Correlates a message by Camunda 8's rules with the tenant's Camunda 8 models, and keeps it for `keepMs`.
+   * @throws EngineError as `deliver`; SUTRA.INBOUND.NOT_CORRELATED when nobody receives it and `keepMs` is zero.
+   */
+  publish(delivery: PublishedDelivery, keepMs: number): Promise<InboundOutcome | BufferedOutcome>;
 }
 
 /**

@@ -25,6 +25,7 @@ import * as summarizedRanges from './migrations/0007-summarized-ranges.ts';
 import * as progress from './migrations/0008-progress.ts';
 import * as historyAsText from './migrations/0009-history-as-text.ts';
 import * as fetchByBytes from './migrations/0010-fetch-by-bytes.ts';
+import * as messageBuffer from './migrations/0011-message-buffer.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -45,6 +46,7 @@ export const migrations: readonly Migration[] = [
   progress,
   historyAsText,
   fetchByBytes,
+  messageBuffer,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

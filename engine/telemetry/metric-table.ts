@@ -160,6 +160,15 @@ export const metricTable = {
     labels: [],
     buckets: SECONDS,
   },
+  sutra_buffer_messages_total: {
+    kind: 'counter',
+    help: 'Messages that had to wait in the buffer, by outcome: kept, delivered, expired, refused, discarded.',
+    labels: ['outcome'],
+  },
+  sutra_buffer_waiting_messages: {
+    kind: 'gauge',
+    help: 'Buffered messages that no process has received, in the whole database. Counted every five seconds.',
+  },
   sutra_dead_letters_kept_total: {
     kind: 'counter',
     help: 'Dead letters that were kept, by kind: message, signal or timer. One that was there already does not count again.',
@@ -182,7 +191,7 @@ export const metricTable = {
   },
   sutra_clock_failures_total: {
     kind: 'counter',
-    help: 'Clock rounds that failed as a whole, by what is due in them: timers, start-timers, signals; the next one tries again.',
+    help: 'Clock rounds that failed as a whole, by what is due in them: timers, start-timers, signals, buffer; the next one tries again.',
     labels: ['of'],
   },
 } as const satisfies Readonly<Record<string, MetricRow>>;

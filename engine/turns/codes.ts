@@ -45,6 +45,26 @@ export const intakeCodes = {
     meaning: 'A dedup-key or alias expression failed over this message; nothing was kept.',
     remedy: 'Correct the expression, or send the fields that it reads.',
   },
+  'SUTRA.INBOUND.BUFFER_FULL': {
+    httpStatus: 429,
+    retry: 'safe',
+    meaning:
+      'No instance waits for the message yet, and the buffer is at the ceiling in attributes.ceiling. The message was not kept.',
+    remedy: 'Send it again later. Find out with `sutra messages` why messages pile up, or raise the ceiling.',
+  },
+  'SUTRA.BUFFER.EXPIRED': {
+    httpStatus: 410,
+    retry: 'after-change',
+    meaning: 'A buffered message expired before an instance waited for it. It is now a dead letter.',
+    remedy:
+      'Replay the dead letter when the instance waits, or discard it. If this is common, use a longer buffer.',
+  },
+  'SUTRA.BUFFER.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'never',
+    meaning: 'There is no buffered message with that id. It was delivered or discarded, or it has expired.',
+    remedy: 'Nothing was changed. List the messages with GET /admin/buffered-messages.',
+  },
   'SUTRA.CODEC.CONTENT_TYPE_UNSUPPORTED': {
     httpStatus: 415,
     retry: 'after-change',

@@ -36,18 +36,16 @@ export function reasonOf({ code, message }: EngineError): {
 }
 
 export function messageLetter(
-  route: ChannelRoute,
-  { headers, contentType, body }: InboundDelivery,
+  { tenant, module, channel, headers, contentType, body }: InboundDelivery,
   messageKey: string | null,
   error: EngineError,
 ): DeadLetterWrite {
-  const { tenant, module, channel } = route;
   return {
     id: newId(),
     kind: 'message',
     tenant,
     module,
-    channel: channel.name,
+    channel,
     messageKey,
     signalName: null,
     start: null,

@@ -162,6 +162,9 @@ export class InstanceWork {
       case 'recordWritten':
         // Records belong to the tenant, not to the instance: the batch's `RecordView` has taken it.
         return;
+      case 'publicationReceived':
+        // The batch's `Publication` has taken it.
+        return;
       case 'reply':
         this.#reply(effect);
         return;

@@ -48,7 +48,7 @@ export function startsOf(route: ChannelRoute, message: InboundMessage): readonly
   return route.channel.isBroadcast ? starts : starts.slice(0, 1);
 }
 
-function startTargets(
+export function startTargets(
   route: ChannelRoute,
   starts: readonly StartRoute[],
   message: InboundMessage,
@@ -97,7 +97,7 @@ function waitTargets(route: ChannelRoute, message: InboundMessage, budget: TurnB
   return targets;
 }
 
-function keyedTargets(route: ChannelRoute, message: InboundMessage, budget: TurnBudget): Target[] {
+export function keyedTargets(route: ChannelRoute, message: InboundMessage, budget: TurnBudget): Target[] {
   const targets: Target[] = [];
   const aliases = aliasTarget(route, message, budget);
   for (const header of ['correlation-id', 'idempotency-key']) {
@@ -128,8 +128,16 @@ function keyedTargets(route: ChannelRoute, message: InboundMessage, budget: Turn
   return targets;
 }
 
-/** Null when no alias of the channel's waits has a value in this message. */
-function aliasTarget(route: ChannelRoute, message: InboundMessage, budget: TurnBudget): AliasTarget | null {
+/**
+ * Null when no alias of the channel's waits has a value in this message.
+ * @param fallback stands for the value of an alias that gives null
+ */
+export function aliasTarget(
+  route: ChannelRoute,
+  message: InboundMessage,
+  budget: TurnBudget,
+  fallback: string | null = null,
+): AliasTarget | null {
   const values = new Map<string, AliasValue>();
   const multiNames = new Set<string>();
   for (const { alias, variable } of route.aliases) {
@@ -140,7 +148,7 @@ function aliasTarget(route: ChannelRoute, message: InboundMessage, budget: TurnB
       budget,
       `alias ${alias.name}`,
     );
-    const key = aliasText(value);
+    const key = aliasText(value ?? fallback);
     if (key.kind !== 'text') continue;
     values.set(JSON.stringify([alias.name, key.text]), { name: alias.name, value: key.text });
     if (alias.isMulti) multiNames.add(alias.name);

@@ -1,5 +1,6 @@
 /** What the relay and the clocks ask of the intake: turns that settle a row in their own commit. */
 import type { Delivery } from '../ports/transport.ts';
+import type { BufferCheck } from '../store/buffer/checks.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
 import type { DueStartTimer } from '../store/triggers/start-timers.ts';
 import type { CallFailure } from './turn.ts';
@@ -28,6 +29,16 @@ export type SettledSignal = SettledTurn | 'dropped' | 'held';
 export interface SignalPort {
   /** @throws EngineError when a start is refused (the row is gone then), or no turn could be made (it stays). */
   deliverSignal(signal: DueSignal): Promise<SettledSignal>;
+}
+
+/** `more`: the sweep has not finished. `empty`: it has, and the buffer holds nothing. */
+export type BufferSweep = 'more' | 'done' | 'empty';
+
+export interface BufferPort {
+  /** Tries the messages of the check. `busy`: the check stays open. @throws EngineError when no turn could be made. */
+  check(check: BufferCheck): Promise<SettledTurn>;
+  /** Removes some of the messages that have expired, and writes checks for those whose recheck is due. */
+  sweep(): Promise<BufferSweep>;
 }
 
 /** For calls with `q:retry`. */

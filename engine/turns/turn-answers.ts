@@ -18,6 +18,7 @@ export function settledTurn(answer: TurnAnswer): SettledTurn {
     case 'applied':
     case 'duplicate':
     case 'replayed':
+    case 'buffered':
       return 'done';
     case 'gone':
     case 'busy':

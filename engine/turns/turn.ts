@@ -7,6 +7,7 @@
  */
 import type { EngineError } from '../../base/engine-error.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
+import type { BufferedMessage } from '../store/buffer/messages.ts';
 import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
 import type { InboxKey, StoredReply } from '../store/instances/inbox.ts';
@@ -115,13 +116,31 @@ export interface DeadLetterSettlement extends LetterKey {
   readonly kind: 'deadLetter';
 }
 
+/** A buffered message that is delivered, as it was read. */
+export interface BufferedSettlement {
+  readonly kind: 'buffered';
+  readonly id: string;
+  readonly receiverCount: number;
+}
+
 export type Settlement =
   | TaskSettlement
   | TimerSettlement
   | OutboxSettlement
   | SignalSettlement
   | StartTimerSettlement
-  | DeadLetterSettlement;
+  | DeadLetterSettlement
+  | BufferedSettlement;
+
+export interface BufferPlan {
+  readonly message: BufferedMessage;
+  /** How long to keep a message that has just arrived. Zero: it is not kept. */
+  readonly keepMs: number;
+  /** Its place in the buffer; null when it has just arrived. */
+  readonly position: number | null;
+  /** Of a publication: its inbox key in each module that has one. Null: it is a message of one channel. */
+  readonly inboxKeys: readonly InboxKey[] | null;
+}
 
 export interface TurnRequest {
   /** Decides the shard: turns of one instance meet in one, so that they never contend. */
@@ -136,6 +155,8 @@ export interface TurnRequest {
   readonly isDry?: true;
   /** What brought it, for the journal, where neither the stimulus nor the settlement says it. */
   readonly cause?: JournalEntry;
+  /** Its message may be buffered, comes out of the buffer, or is a publication. */
+  readonly buffer?: BufferPlan;
 }
 
 /** As `TurnQueue.submit`. */
@@ -157,7 +178,16 @@ export interface TaskFacts {
   readonly instanceId: string;
 }
 
+/** No instance has received the message yet; it is in the buffer. */
+export interface BufferedAnswer {
+  readonly kind: 'buffered';
+  readonly messageId: string;
+  /** It was there already. */
+  readonly isDuplicate: boolean;
+}
+
 export type TurnAnswer =
+  | BufferedAnswer
   | {
       readonly kind: 'applied';
       readonly instances: readonly InstanceAfterTurn[];

@@ -4,6 +4,7 @@ import { camunda8Routes } from './camunda/v8/index.ts';
 import type { Route } from './http/route.ts';
 import type { RestRoute } from './rest/rest-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
+import { bufferedMessageRoutes } from './rest/routes/buffered-messages.ts';
 import { dataStoreRoutes } from './rest/routes/data-stores.ts';
 import { deadLetterRoutes } from './rest/routes/dead-letters.ts';
 import { deliveryRoutes } from './rest/routes/deliveries.ts';
@@ -41,6 +42,7 @@ export function restRoutes(services: Services): readonly RestRoute[] {
     ...startRoutes(services),
     ...deliveryRoutes(services),
     ...deadLetterRoutes(services),
+    ...bufferedMessageRoutes(services),
     ...incidentRoutes(services),
     ...deploymentRoutes(services),
     ...adminRoutes(services),

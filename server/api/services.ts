@@ -11,6 +11,7 @@ import type { Move } from '../../engine/core/state/stimulus.ts';
 import type { Deployed } from '../../engine/deployments/deployer.ts';
 import type { ProcessRequest } from '../../engine/deployments/start-points.ts';
 import type { LetterCorrection, ReplayedLetter } from '../../engine/intake/dead-letters.ts';
+import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { StartedByConditions, StartedProcess } from '../../engine/intake/process-starts.ts';
 import type { ThrownFromOutside } from '../../engine/intake/throw-signal.ts';
 import type { AddressedInboundPort, Transport } from '../../engine/ports/transport.ts';
@@ -99,6 +100,8 @@ export interface DeploymentCommands {
   drain(deploymentId: string): Promise<void>;
   /** The compiled model of a deployment that this replica can read, retired ones included; else null. */
   model(deploymentId: string): Promise<PackageModel | null>;
+  /** Resolves when this replica routes messages to all of these live deployments. */
+  catchUp(liveIds: readonly string[]): Promise<void>;
 }
 
 /** Repair of what the relay gave up. @throws SUTRA.DELIVERY.NOT_FOUND, SUTRA.DELIVERY.NOT_POISONED. */
@@ -132,6 +135,7 @@ export interface Services {
   readonly deployments: DeploymentCommands;
   readonly deliveries: DeliveryCommands;
   readonly deadLetters: DeadLetterCommands;
+  readonly buffer: Pick<MessageBuffer, 'discard'>;
   readonly httpChannel: HttpIntake;
   /** Messages that no HTTP channel brings: those of the Camunda APIs. */
   readonly inbound: AddressedInboundPort;

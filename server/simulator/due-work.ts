@@ -1,21 +1,24 @@
 /**
- * What comes due: timers of instances, start timers, and signals on their way. Fired through the same ports as the
+ * What comes due: timers of instances, start timers, signals on their way, and buffered messages. Fired through the same ports as the
  * engine's clocks do it, in the order in which they came due.
  *
  * D1 What could not be fired is reported once and not tried again: a scenario has no operator.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { takeBufferChecks } from '../../engine/store/buffer/checks.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { dueSignalDeliveries } from '../../engine/store/triggers/signals.ts';
 import { dueStartTimers, nextStartTimerDue } from '../../engine/store/triggers/start-timers.ts';
 import { dueTimers, nextTimerDue } from '../../engine/store/triggers/timers.ts';
-import type { SignalPort, StartTimerPort, TimerPort } from '../../engine/turns/ports.ts';
+import type { BufferPort, SignalPort, StartTimerPort, TimerPort } from '../../engine/turns/ports.ts';
 import { mismatch, type Mismatch } from './mismatch.ts';
 
 export interface DueWorkOptions {
   readonly database: Database;
   readonly timers: TimerPort;
   readonly starts: StartTimerPort & SignalPort;
+  /** Null: no channel of the package can buffer. */
+  readonly buffer: BufferPort | null;
   readonly report: (mismatch: Mismatch) => void;
 }
 
@@ -36,6 +39,20 @@ export class DueWork {
     const hasTimers = await this.#timers();
     const hasStarts = await this.#startTimers();
     return hasSignals || hasTimers || hasStarts;
+  }
+
+  /** Delivers the buffered messages that can be, and expires those whose time is up; whether there was something. */
+  async runBuffer(): Promise<boolean> {
+    const { database, buffer } = this.#options;
+    if (buffer === null) return false;
+    const isUnswept = (await buffer.sweep()) === 'more';
+    const { rows, hasMore } = await takeBufferChecks(database, [...this.#given], BATCH);
+    await this.#fire(
+      rows,
+      ({ lookupKey }) => lookupKey,
+      (check) => buffer.check(check),
+    );
+    return isUnswept || hasMore;
   }
 
   /** When the next timer is due that is not due yet, or null. */

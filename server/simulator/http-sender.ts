@@ -8,7 +8,7 @@ import { inboundPathOf } from '../../channels/http/bindings.ts';
 import type { HttpIntake, HttpIntakeAnswer, HttpIntakeMatch } from '../../channels/http/intake.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
 import type { SendStep } from '../../definitions/scenarios/scenario.ts';
-import type { InboundOutcome, InboundPort } from '../../engine/ports/transport.ts';
+import type { BufferedOutcome, InboundOutcome, InboundPort } from '../../engine/ports/transport.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
 import { makeProblem, problemOf, PROBLEM_CONTENT_TYPE, type ProblemAnswer } from '../api/errors/problem.ts';
 import type { FoundReply } from './judge.ts';
@@ -20,7 +20,7 @@ export interface HttpSenderOptions {
 
 /** A request that was sent: the engine has taken the message, or has refused it. */
 export interface SentRequest {
-  readonly outcome: InboundOutcome;
+  readonly outcome: InboundOutcome | BufferedOutcome;
   /** Resolves when the engine answers. */
   readonly reply: Promise<FoundReply>;
 }
@@ -34,7 +34,7 @@ interface Held {
 export class HttpSender {
   readonly #options: HttpSenderOptions;
   readonly #held = new Set<Held>();
-  #taken: ((outcome: InboundOutcome) => void) | null = null;
+  #taken: ((outcome: SentRequest['outcome']) => void) | null = null;
 
   constructor(options: HttpSenderOptions) {
     this.#options = options;
@@ -57,7 +57,7 @@ export class HttpSender {
     const match = path === null ? null : this.#options.intake().match(path);
     if (match === null) return null;
     const leave = new AbortController();
-    const taken = new Promise<InboundOutcome>((resolve) => {
+    const taken = new Promise<SentRequest['outcome']>((resolve) => {
       this.#taken = resolve;
     });
     const handled = this.#options.intake().handle(match, {

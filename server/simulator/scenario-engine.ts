@@ -94,7 +94,7 @@ export class ScenarioEngine {
     const deployer = new Deployer({
       database,
       registry: this.registry,
-      ceilings: settings.externalTask,
+      ceilings: { maxBufferMs: settings.buffer.maxDurationMs, ...settings.externalTask },
       transportNames: this.transports.map(({ name }) => name),
       registeredNames: new Set(this.#registeredNames),
       activated: () => {},

@@ -13,7 +13,7 @@ import type { PackageFile, PackageModel } from '../../definitions/model/package-
 import type { CompleteStep, Scenario, ScenarioStep, SendStep } from '../../definitions/scenarios/scenario.ts';
 import { processToStart } from '../../engine/deployments/start-points.ts';
 import { throwSignal } from '../../engine/intake/throw-signal.ts';
-import type { InboundOutcome } from '../../engine/ports/transport.ts';
+import type { BufferedOutcome, InboundOutcome } from '../../engine/ports/transport.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { AnswerBook } from './answer-book.ts';
 import { Deliveries } from './deliveries.ts';
@@ -91,7 +91,9 @@ export class ScenarioRun {
     });
     const { intake, transports, pull } = this.#engine;
     this.#deliveries = new Deliveries({ database, transports, loopback: intake, settings: settings.outbox });
-    this.#due = new DueWork({ database, timers: intake, starts: intake.starts, report });
+    const buffers = [...options.model.channels.values()].some(({ bufferMs }) => bufferMs !== undefined);
+    const buffer = buffers ? intake.buffer : null;
+    this.#due = new DueWork({ database, timers: intake, starts: intake.starts, buffer, report });
     this.#workers = new ScriptedWorkers({
       database,
       tasks: pull.tasks,
@@ -195,9 +197,10 @@ export class ScenarioRun {
     }
   }
 
-  async #deliver(
-    step: SendStep,
-  ): Promise<{ readonly outcome: InboundOutcome; readonly reply: Promise<FoundReply> | null }> {
+  async #deliver(step: SendStep): Promise<{
+    readonly outcome: InboundOutcome | BufferedOutcome;
+    readonly reply: Promise<FoundReply> | null;
+  }> {
     const { channels, identity } = this.#options.model;
     const channel = channels.get(step.channel);
     const sent =
@@ -216,11 +219,11 @@ export class ScenarioRun {
     return { outcome, reply: null };
   }
 
-  #isAsExpected(step: SendStep, { isDuplicate }: InboundOutcome): boolean {
+  #isAsExpected(step: SendStep, { instanceId, isDuplicate }: InboundOutcome | BufferedOutcome): boolean {
     const { becomes, channel, place } = step;
-    if (becomes === (isDuplicate ? 'duplicate' : 'accepted')) return true;
+    const found = isDuplicate ? 'duplicate' : instanceId === null ? 'buffered' : 'accepted';
+    if (becomes === found || (becomes === 'accepted' && found === 'buffered')) return true;
     const expected = typeof becomes === 'object' ? `refused: ${becomes.refused}` : becomes;
-    const found = isDuplicate ? 'duplicate' : 'accepted';
     const message = `the message on ${channel} became something else`;
     this.#troubles.push(mismatch('SUTRA.SCENARIO.MESSAGE_ACCEPTED', message, place, { expected, found }));
     return false;
@@ -237,6 +240,8 @@ export class ScenarioRun {
   async #rest(): Promise<boolean> {
     const { maxRounds = MAX_ROUNDS } = this.#options;
     for (let round = 0; round < maxRounds; round += 1) {
+      // First, as in an engine: a buffered message reaches its wait before a worker or a peer can end that wait.
+      if (await this.#due.runBuffer()) continue;
       const hasSent = await this.#deliveries.run();
       const hasFired = await this.#due.run();
       const hasWorked = await this.#workers.work();

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { ScenarioResult } from '../../server/simulator/run-scenarios.ts';
+import { bufferPackage } from '../support/buffer-package.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
 import { assertPassed, closeDatabase, runAll } from './run.ts';
 
@@ -43,6 +44,23 @@ ${flows('start -> work-it', 'work-it -> review', 'review -> end')}`,
 const order = 'send: { channel: orders, body: { id: A-1 } }';
 const done = 'workers: { work: { result: { n: 1 } } }';
 const review = '- send: { channel: reviews, body: { id: A-1, ok: true } }';
+
+describe('early messages in a scenario', () => {
+  const early = (wait) => `send: { channel: payments, body: { ref: a, n: 1 }, buffered: true }
+later:
+  - after: ${wait}
+  - send: { channel: collect, body: { ref: a, wanted: 1 } }`;
+  allPass(bufferPackage(), {
+    'a-buffered-message-is-delivered': `${early('PT59M')}\nexpect: { status: completed, variables: { seen: [1] } }`,
+    'a-buffered-message-expires': `${early('PT61M')}\nexpect: { status: running, variables: { seen: [] } }`,
+  });
+
+  it('finds a message that was expected to be buffered and was not', async () => {
+    const text = 'send: { channel: collect, body: { ref: a }, buffered: true }\nexpect: { status: running }';
+    const { mismatches } = (await runAll(bufferPackage(), { wrong: text })).get('wrong');
+    assert.equal(mismatches[0].code, 'SUTRA.SCENARIO.MESSAGE_ACCEPTED');
+  });
+});
 
 describe('messages, tasks and replies in a scenario', () => {
   allPass(orderPackage, {

@@ -19,32 +19,25 @@ import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { RecordState, RecordWrite } from '../../store/instances/data-records.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { LockedInstance } from '../../store/instances/instances.ts';
-import type { PartChoice, PartsRead } from '../../turns/instance-parts.ts';
-import { InstanceWork, type InstanceOrigin, type JournalEntry } from '../../turns/instance-work.ts';
-import type { DryTurn } from '../../turns/turn-preview.ts';
-import type { AliasTarget, InstanceTarget, StartTarget, Target } from '../../turns/turn.ts';
+import type { PartsRead } from '../../turns/instance-parts.ts';
+import { InstanceWork, type InstanceOrigin } from '../../turns/instance-work.ts';
+import type { AliasTarget, InstanceTarget, StartTarget } from '../../turns/turn.ts';
+import type { BufferState } from '../read/buffer-state.ts';
+import { BufferedTurns, type BufferWrites } from './buffered-turns.ts';
 import { calledIn } from './call-targets.ts';
+import { aliasText, inboxText } from './key-texts.ts';
 import { MissingRows } from './missing-rows.ts';
+import {
+  notCorrelated,
+  type AcceptedAttempt,
+  type AppliedTurn,
+  type Attempt,
+  type ReadyTurn,
+  type TurnSteps,
+} from './ready-turn.ts';
 import { RecordView } from './record-view.ts';
 import { partOfStimulus } from './turn-parts.ts';
 import { WorkAdvance, type AdvanceState } from './work-advance.ts';
-
-/** A turn whose settlement holds, with the targets that it turned out to have. */
-export interface ReadyTurn {
-  readonly index: number;
-  readonly targets: readonly Target[];
-  readonly isBroadcast: boolean;
-  /** Nobody listens: what the turn settles is all that it does. */
-  readonly settlesOnly: boolean;
-  readonly dedup: InboxKey | null;
-  /** The delivery that the message answers goes by the turn's own settlement. */
-  readonly settlesDelivery: boolean;
-  /** The part of the snapshot that the turn concerns, where its stimulus does not tell; null: none. */
-  readonly partId: number | null;
-  /** What brought the turn, for the journal. */
-  readonly cause: JournalEntry | null;
-  readonly isDry: boolean;
-}
 
 export interface LockedState extends AdvanceState {
   readonly instances: ReadonlyMap<string, LockedInstance>;
@@ -62,31 +55,18 @@ export interface LockedState extends AdvanceState {
   readonly recordedKeys: ReadonlyMap<string, string>;
   /** By `recordText`: what was read of data stores. */
   readonly records: ReadonlyMap<string, RecordState>;
+  /** Null: no turn of the batch concerns the message buffer. */
+  readonly buffer: BufferState | null;
 }
-
-export type AppliedTurn =
-  | { readonly kind: 'applied'; readonly instanceIds: readonly string[] }
-  | { readonly kind: 'duplicate'; readonly instanceId: string }
-  | { readonly kind: 'previewed'; readonly turn: DryTurn }
-  | { readonly kind: 'busy' }
-  | { readonly kind: 'refused'; readonly error: EngineError };
 
 export interface Applied {
   readonly answers: ReadonlyMap<number, AppliedTurn>;
   readonly works: ReadonlyMap<string, InstanceWork>;
   readonly recordWrites: readonly RecordWrite[];
+  readonly buffer: BufferWrites | null;
   readonly needs: MissingRows;
   /** Indexes of the turns that had needs; of several with the same need, the first. */
   readonly lacking: ReadonlySet<number>;
-}
-
-export function aliasText(key: AliasKey): string {
-  return JSON.stringify([key.tenant, key.module, key.name, key.value]);
-}
-
-/** No text that the database holds has a NUL. */
-export function inboxText(key: InboxKey): string {
-  return `${key.tenant}\0${key.module}\0${key.channel}\0${key.dedupKey}`;
 }
 
 export function applyTurns(turns: readonly ReadyTurn[], state: LockedState): Applied {
@@ -98,26 +78,17 @@ export function applyTurns(turns: readonly ReadyTurn[], state: LockedState): App
     answers.set(turn.index, pass.apply(turn));
     if (pass.needs.count > needCount) lacking.add(turn.index);
   }
-  return { answers, works: pass.works, recordWrites: pass.records.writes(), needs: pass.needs, lacking };
+  const { works, records, buffer, needs } = pass;
+  return { answers, works, recordWrites: records.writes(), buffer, needs, lacking };
 }
-
-type Attempt =
-  | {
-      readonly kind: 'accepted';
-      readonly work: InstanceWork;
-      readonly stimulus: Stimulus;
-      readonly result: Extract<AdvanceResult, { kind: 'advanced' }>;
-      readonly choice: PartChoice;
-    }
-  | { readonly kind: 'busy' }
-  | { readonly kind: 'refused'; readonly error: EngineError };
 
 const NO_ALIASES: ReadonlySet<string> = new Set();
 
-class ApplyPass {
+class ApplyPass implements TurnSteps {
   readonly works = new Map<string, InstanceWork>();
   readonly needs = new MissingRows();
   readonly records: RecordView;
+  readonly buffer: BufferedTurns | null;
   readonly #state: LockedState;
   readonly #advance: WorkAdvance;
   readonly #keysTaken = new Map<string, string>();
@@ -127,10 +98,42 @@ class ApplyPass {
     this.#state = state;
     this.records = new RecordView(state.records);
     this.#advance = new WorkAdvance(state, this.records, this.needs);
+    this.buffer = state.buffer && new BufferedTurns(this, state.buffer, this.needs);
   }
 
   apply(turn: ReadyTurn): AppliedTurn {
     this.records.drop();
+    return turn.buffer === null || this.buffer === null
+      ? this.route(turn)
+      : this.buffer.apply(turn, turn.buffer);
+  }
+
+  recordedFor(key: InboxKey): string | undefined {
+    const text = inboxText(key);
+    return this.#state.recordedKeys.get(text) ?? this.#keysTaken.get(text);
+  }
+
+  record(key: InboxKey, instanceId: string): void {
+    this.#keysTaken.set(inboxText(key), instanceId);
+  }
+
+  holdersOf(key: AliasKey): readonly string[] {
+    return this.#state.aliasHolders.get(aliasText(key)) ?? [];
+  }
+
+  uniqueHolder(key: AliasKey): string | null {
+    const text = aliasText(key);
+    const known = this.#state.uniqueHolders.get(text);
+    if (known === undefined) this.needs.uniqueKeys.set(text, key);
+    return this.#uniqueTaken.get(text) ?? known ?? null;
+  }
+
+  workOf(instanceId: string): InstanceWork | null {
+    const work = this.#workOf(instanceId);
+    return work === 'busy' ? null : work;
+  }
+
+  route(turn: ReadyTurn): AppliedTurn {
     const dedupText = turn.dedup === null ? null : inboxText(turn.dedup);
     if (dedupText !== null) {
       const earlier = this.#state.recordedKeys.get(dedupText) ?? this.#keysTaken.get(dedupText);
@@ -157,20 +160,20 @@ class ApplyPass {
   }
 
   #broadcast(turn: ReadyTurn): AppliedTurn {
-    const attempts: Extract<Attempt, { kind: 'accepted' }>[] = [];
+    const attempts: AcceptedAttempt[] = [];
     for (const target of turn.targets) {
       if (target.kind === 'alias') continue;
-      const attempt = this.#attempt(target, turn);
+      const attempt = this.attempt(target, turn);
       if (attempt.kind !== 'accepted') return attempt;
       attempts.push(attempt);
     }
-    return this.#commit(attempts, turn);
+    return this.commit(attempts, turn);
   }
 
   #preview(turn: ReadyTurn): AppliedTurn {
     const [target] = turn.targets;
     if (target?.kind !== 'instance') throw new Error('a dry turn is one of an instance');
-    const attempt = this.#attempt(target, turn);
+    const attempt = this.attempt(target, turn);
     if (attempt.kind !== 'accepted') return attempt;
     const { work, result, choice } = attempt;
     const { snapshot: after, effects } = result;
@@ -181,25 +184,25 @@ class ApplyPass {
   }
 
   #toOne(target: StartTarget | InstanceTarget, turn: ReadyTurn): AppliedTurn {
-    const attempt = this.#attempt(target, turn);
+    const attempt = this.attempt(target, turn);
     if (attempt.kind === 'busy') return attempt;
-    if (attempt.kind === 'accepted') return this.#commit([attempt], turn);
+    if (attempt.kind === 'accepted') return this.commit([attempt], turn);
     return attempt;
   }
 
   #toAlias(target: AliasTarget, turn: ReadyTurn): AppliedTurn {
     const ids = new Map<string, boolean>();
     for (const key of target.keys) {
-      for (const id of this.#state.aliasHolders.get(aliasText(key)) ?? []) {
+      for (const id of this.holdersOf(key)) {
         ids.set(id, (ids.get(id) ?? true) && target.multiNames.has(key.name));
       }
     }
-    const accepted: Extract<Attempt, { kind: 'accepted' }>[] = [];
+    const accepted: AcceptedAttempt[] = [];
     let isMulti = true;
     let refusal: EngineError | null = null;
     for (const [instanceId, isMultiAlias] of ids) {
       const toHolder = { kind: 'instance', instanceId, scope: null, stimulus: target.stimulus } as const;
-      const attempt = this.#attempt(toHolder, turn);
+      const attempt = this.attempt(toHolder, turn);
       if (attempt.kind === 'busy') return attempt;
       if (attempt.kind === 'refused') {
         // A failed instance that waits is a better reason than "nobody waits".
@@ -225,10 +228,10 @@ class ApplyPass {
         ),
       };
     }
-    return this.#commit(accepted, turn);
+    return this.commit(accepted, turn);
   }
 
-  #attempt(target: StartTarget | InstanceTarget, turn: ReadyTurn): Attempt {
+  attempt(target: StartTarget | InstanceTarget, turn: ReadyTurn): Attempt {
     const work = target.kind === 'start' ? this.#startWork(target) : this.#workOf(target.instanceId);
     if (work === 'busy') return { kind: 'busy' };
     const partId = turn.partId ?? partOfStimulus(target.stimulus);
@@ -273,11 +276,7 @@ class ApplyPass {
   ): UniqueConflict | null {
     for (const effect of result.effects) {
       if (effect.kind !== 'aliasSet' || !effect.isUnique) continue;
-      const key = this.#uniqueKey(work, effect);
-      const text = aliasText(key);
-      const known = this.#state.uniqueHolders.get(text);
-      if (known === undefined) this.needs.uniqueKeys.set(text, key);
-      const holder = this.#uniqueTaken.get(text) ?? known ?? null;
+      const holder = this.uniqueHolder(this.#uniqueKey(work, effect));
       if (holder !== null && holder !== work.origin.id) return { effect, holder };
     }
     return null;
@@ -321,14 +320,16 @@ class ApplyPass {
     const aliases = [{ name, value }];
     const resumed = { kind: 'message', channel: source.channel, key: null, aliases, message } as const;
     const scope = { tenant, module };
-    return this.#attempt({ kind: 'instance', instanceId: holder, scope, stimulus: resumed }, turn);
+    return this.attempt({ kind: 'instance', instanceId: holder, scope, stimulus: resumed }, turn);
   }
 
-  #commit(attempts: readonly Extract<Attempt, { kind: 'accepted' }>[], turn: ReadyTurn): AppliedTurn {
+  commit(attempts: readonly AcceptedAttempt[], turn: ReadyTurn): AppliedTurn {
     this.records.keep();
     for (const { work, stimulus, result, choice } of attempts) {
       for (const effect of result.effects) {
         if (effect.kind !== 'aliasSet' || !effect.isUnique) continue;
+        // An instance that ends in its first turn must not hold up the publications that follow it in the batch.
+        if (turn.buffer !== null && result.snapshot.aliases.length === 0) continue;
         this.#uniqueTaken.set(aliasText(this.#uniqueKey(work, effect)), work.origin.id);
       }
       if (!turn.settlesDelivery) work.withdrawAnswered(stimulus);
@@ -383,12 +384,4 @@ interface UniqueConflict {
 /** A message can be refused and leave nothing; for anything else the element fails that cannot go on. */
 function isRefusable(stimulus: Stimulus): boolean {
   return stimulus.kind === 'start' || stimulus.kind === 'message';
-}
-
-function notCorrelated(): EngineError {
-  return new EngineError(
-    'SUTRA.INBOUND.NOT_CORRELATED',
-    'No waiting instance matches the message: it does not exist, has ended, or does not wait on this channel now.',
-    { attributes: { retryable: false } },
-  );
 }

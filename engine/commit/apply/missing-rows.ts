@@ -11,9 +11,12 @@ export class MissingRows {
   readonly partsOf = new Set<string>();
   /** By `recordText`. */
   readonly records = new Map<string, RecordRequest>();
+  /** A message is to be buffered, and it is not known whether there is room. */
+  lacksBufferRoom = false;
 
   get count(): number {
-    return this.instanceIds.size + this.uniqueKeys.size + this.partsOf.size + this.records.size;
+    const { instanceIds, uniqueKeys, partsOf, records, lacksBufferRoom } = this;
+    return instanceIds.size + uniqueKeys.size + partsOf.size + records.size + Number(lacksBufferRoom);
   }
 
   addRecord(request: RecordRequest): void {

@@ -2,9 +2,9 @@
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { PartKey } from '../../store/instances/parts.ts';
-import { isResult, type Settlement, type TurnRequest } from '../../turns/turn.ts';
-import type { ReadyTurn } from '../apply/apply.ts';
+import { isResult, type Settlement, type TurnRequest, type BufferPlan } from '../../turns/turn.ts';
 import { migrationTargetOf } from '../apply/migration-target.ts';
+import type { ReadyTurn } from '../apply/ready-turn.ts';
 import { partOfStimulus } from '../apply/turn-parts.ts';
 
 export interface Known {
@@ -20,12 +20,13 @@ export interface Known {
 /** Before anything is read. */
 export function knownOf(turns: readonly TurnRequest[]): Known {
   const known: Known = { settlements: [], keys: [], taskIds: [], resultIds: [], instanceIds: [] };
-  for (const { settles, dedup, targets } of turns) {
+  for (const { settles, dedup, targets, buffer } of turns) {
     if (settles !== null) known.settlements.push(settles);
     if (settles?.kind === 'task') {
       known.taskIds.push(settles.taskId);
       if (isResult(settles)) known.resultIds.push(settles.taskId);
     } else if (dedup !== null) known.keys.push(dedup);
+    if (buffer?.inboxKeys) known.keys.push(...buffer.inboxKeys);
     for (const target of targets) if (target.kind === 'instance') known.instanceIds.push(target.instanceId);
   }
   return known;
@@ -38,6 +39,7 @@ export interface ReadSet {
   readonly deploymentIds: string[];
   readonly migrationTargetIds: string[];
   readonly parts: PartKey[];
+  readonly bufferPlans: BufferPlan[];
 }
 
 /** Once what the turns settle is locked. */
@@ -48,8 +50,10 @@ export function readSetOf(turns: readonly ReadyTurn[]): ReadSet {
     deploymentIds: [],
     migrationTargetIds: [],
     parts: [],
+    bufferPlans: [],
   };
   for (const turn of turns) {
+    if (turn.buffer !== null) readSet.bufferPlans.push(turn.buffer);
     for (const target of turn.targets) {
       if (target.kind === 'alias') readSet.aliasKeys.push(...target.keys);
       if (target.kind === 'start') readSet.deploymentIds.push(target.deploymentId);

@@ -8,6 +8,7 @@ import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { lockBufferedMessages } from '../../store/buffer/messages.ts';
 import { findInstancesByAlias, findUniqueConflicts, type AliasKey } from '../../store/instances/aliases.ts';
 import {
   readRecords,
@@ -34,11 +35,13 @@ import {
 } from '../../store/tasks/settle.ts';
 import { lockTimers, timersExist, type TimerKey } from '../../store/triggers/timers.ts';
 import type { PartsRead, StoredPart } from '../../turns/instance-parts.ts';
-import { isResult, type Settlement } from '../../turns/turn.ts';
-import { aliasText, inboxText, type LockedState } from '../apply/apply.ts';
+import { isResult, type Settlement, type BufferPlan } from '../../turns/turn.ts';
+import type { LockedState } from '../apply/apply.ts';
 import { calledDeployments, calledIn, CallTargets } from '../apply/call-targets.ts';
+import { aliasText, inboxText } from '../apply/key-texts.ts';
 import type { MissingRows } from '../apply/missing-rows.ts';
 import { TurnTime } from '../apply/turn-time.ts';
+import { BufferState, type BufferLimits } from './buffer-state.ts';
 import { lockLetters } from './dead-letter-settlements.ts';
 import type { LargeValues } from './large-values.ts';
 import { lockTriggers, type LockedTriggers } from './trigger-settlements.ts';
@@ -53,6 +56,8 @@ export interface LockedSettlements extends LockedTriggers {
   readonly timers: ReadonlyMap<string, number | null>;
   readonly outboxIds: ReadonlySet<string>;
   readonly deadLetterIds: ReadonlySet<string>;
+  /** By id: how many processes have received each buffered message. */
+  readonly buffered: ReadonlyMap<string, number>;
   /** Tasks, timers (`timerText`), outbox rows, dead letters and triggers that exist but are locked by another commit. */
   readonly lockedElsewhere: ReadonlySet<string>;
 }
@@ -71,14 +76,15 @@ export async function lockSettlements(
 ): Promise<LockedSettlements> {
   const lockedElsewhere = new Set<string>();
   const others = settlements.filter((settles) => settles.kind !== 'task');
-  const [{ tasks, receipts }, timers, outboxIds, triggers, deadLetterIds] = await Promise.all([
+  const [{ tasks, receipts }, timers, outboxIds, triggers, deadLetterIds, buffered] = await Promise.all([
     lockTasks(runner, settlements, lockedElsewhere),
     lockDueTimers(runner, others, lockedElsewhere),
     lockOutbox(runner, others, lockedElsewhere),
     lockTriggers(runner, others, lockedElsewhere),
     lockLetters(runner, others, lockedElsewhere),
+    lockBuffered(runner, others),
   ]);
-  return { tasks, receipts, timers, outboxIds, deadLetterIds, lockedElsewhere, ...triggers };
+  return { tasks, receipts, timers, outboxIds, deadLetterIds, buffered, lockedElsewhere, ...triggers };
 }
 
 /** Of a batch that settles these tasks and nothing else. */
@@ -95,6 +101,7 @@ const NOTHING_LOCKED: LockedSettlements = {
   timers: new Map(),
   outboxIds: new Set(),
   deadLetterIds: new Set(),
+  buffered: new Map(),
   lockedElsewhere: new Set(),
   signals: new Set(),
   startTimers: new Map(),
@@ -150,12 +157,22 @@ async function lockOutbox(
   return locked;
 }
 
+/** One that is locked elsewhere counts as gone: in both cases its check is handled again. */
+async function lockBuffered(
+  runner: StatementRunner,
+  settlements: readonly Settlement[],
+): Promise<LockedSettlements['buffered']> {
+  const ids = settlements.flatMap((settles) => (settles.kind === 'buffered' ? [settles.id] : []));
+  return ids.length === 0 ? NOTHING_LOCKED.buffered : lockBufferedMessages(runner, ids);
+}
+
 /** The state that `applyTurns` works on, filled step by step under the locks of one transaction. */
 export interface BatchStateOptions {
   readonly loadModel: LoadModel;
   readonly liveDeployments: () => readonly LiveDeployment[];
   readonly largeValues: LargeValues;
   readonly costLimits: CostLimits;
+  readonly bufferLimits: BufferLimits;
 }
 
 export class BatchState implements LockedState {
@@ -174,6 +191,8 @@ export class BatchState implements LockedState {
   readonly models = new Map<string, PackageModel>();
   readonly calls: CallTargets;
   readonly costLimits: CostLimits;
+  buffer: BufferState | null = null;
+  readonly #bufferLimits: BufferLimits;
   readonly #runner: StatementRunner;
   readonly #loadModel: LoadModel;
   readonly #largeValues: LargeValues;
@@ -182,6 +201,7 @@ export class BatchState implements LockedState {
   constructor(runner: StatementRunner, options: BatchStateOptions) {
     const { loadModel, liveDeployments, largeValues, costLimits } = options;
     this.#runner = runner;
+    this.#bufferLimits = options.bufferLimits;
     this.#largeValues = largeValues;
     this.#loadModel = loadModel;
     this.costLimits = costLimits;
@@ -199,9 +219,18 @@ export class BatchState implements LockedState {
     return this.readInbox([], []);
   }
 
+  async readBuffer(plans: readonly BufferPlan[]): Promise<void> {
+    if (plans.length === 0) return;
+    this.buffer = new BufferState(this.#runner, this.#bufferLimits);
+    await this.buffer.read(plans);
+  }
+
   /** Answers the ids of the instances that hold one of the values. */
   async readAliases(keys: readonly AliasKey[]): Promise<readonly string[]> {
-    const rows = await findInstancesByAlias(this.#runner, keys);
+    if (keys.length === 0) return [];
+    // Once each: many messages of a batch may have the same key.
+    const wanted = new Map(keys.map((key) => [aliasText(key), key]));
+    const rows = await findInstancesByAlias(this.#runner, [...wanted.values()]);
     for (const row of rows) {
       const text = aliasText(row);
       this.aliasHolders.set(text, [...(this.aliasHolders.get(text) ?? []), row.instanceId]);
@@ -294,7 +323,8 @@ export class BatchState implements LockedState {
     const hasLooked = await this.readUnique(needs.uniqueKeys);
     const hasParts = await this.#readAllParts(needs.partsOf);
     const hasRecords = await this.#readRecords(needs.records.values());
-    return hasLocked || hasLooked || hasParts || hasRecords;
+    if (needs.lacksBufferRoom) await this.buffer?.readRoom();
+    return hasLocked || hasLooked || hasParts || hasRecords || needs.lacksBufferRoom;
   }
 
   async loadModels(deploymentIds: readonly string[]): Promise<void> {

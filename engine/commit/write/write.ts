@@ -5,6 +5,7 @@
 import { newId } from '../../../base/new-id.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
+import type { Buffering } from '../../deployments/buffering.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Parking } from '../../ports/transport.ts';
 import type { Transaction } from '../../store/driver/database.ts';
@@ -34,12 +35,14 @@ import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/
 import { holdInstances, type Receipt } from '../../store/tasks/settle.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
-import { inboxText, type Applied } from '../apply/apply.ts';
+import type { Applied } from '../apply/apply.ts';
+import { inboxText } from '../apply/key-texts.ts';
 import { writeLetters, type LetterCounts } from '../read/dead-letter-settlements.ts';
 import type { LargeValues, WrittenSnapshot } from '../read/large-values.ts';
 import { timerText } from '../read/read.ts';
 import type { CachedInstance } from '../read/row-cache.ts';
 import type { SettledTriggers } from '../read/trigger-settlements.ts';
+import { writeBuffer } from './buffer-writes.ts';
 import { journalText } from './journal-text.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
@@ -75,6 +78,7 @@ export interface WriteOptions {
   readonly valueIds: ReadonlyMap<string, ReadonlySet<string>>;
   /** `sutra.dead-letter.max-count`. */
   readonly maxDeadLetters: number;
+  readonly buffering: Buffering;
 }
 
 /** What the parts that wait for commits must be told. */
@@ -83,6 +87,8 @@ export interface Written {
   readonly earliestTimerMs: number | null;
   /** Signals are on their way to others. */
   readonly hasSignals: boolean;
+  /** Buffered messages may have become deliverable. */
+  readonly hasBufferChecks: boolean;
   /** Tasks that went to another deployment and can be fetched there, per channel. */
   readonly fetchable: ReadonlyMap<string, number>;
   /** Starts that were given up. */
@@ -122,15 +128,17 @@ export function writeBatch(
   const triggers = writeTriggers(transaction, changed, settled.triggers);
   const { deadLetterIds, triggers: settledTriggers } = settled;
   const letters = writeLetters(transaction, deadLetterIds, settledTriggers.letters, options.maxDeadLetters);
+  const buffer = writeBuffer(transaction, changed, applied.buffer, options.buffering);
   const awaited = parts.concat(aliases, records, withdrawals, triggers.writes, letters.writes);
   if (awaited.length === 0) transaction.commitBehind();
   const transports = new Set(sent.outbox.map((row) => row.transport));
   const earliestTimerMs =
     timers.inserts.length === 0 ? null : Math.min(...timers.inserts.map((timer) => timer.dueAtMs));
-  return allAnswered(main.concat(calls, others, held, migrations.writes, awaited)).then(async () => ({
+  return allAnswered(main.concat(calls, others, held, migrations.writes, buffer, awaited)).then(async () => ({
     transports,
     earliestTimerMs,
     hasSignals: await triggers.hasSignals,
+    hasBufferChecks: buffer.length > 0,
     fetchable: await migrations.fetchable,
     letters: await letters.counts,
     waiting,

@@ -86,7 +86,7 @@ export function registerAliases(
   step: Step,
   { deploymentId }: LiveScope,
   elementId: string,
-  definitions: readonly AliasDefinition[],
+  definitions: readonly Pick<AliasDefinition, 'name' | 'isUnique' | 'onConflict'>[],
   values: readonly AliasValue[],
 ): void {
   for (const alias of values) {

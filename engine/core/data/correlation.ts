@@ -2,10 +2,10 @@
 import { messageTriggersOf, type FlowNode, type SourceDefinition } from '../../../definitions/model/model.ts';
 import type { AliasValue, Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import type { Stimulus } from '../state/stimulus.ts';
+import type { ProcessChoice, Stimulus } from '../state/stimulus.ts';
 
 type MessageStimulus = Extract<Stimulus, { readonly kind: 'message' }>;
-type MessageWait = Extract<Wait, { readonly kind: 'message' | 'call' }>;
+export type MessageWait = Extract<Wait, { readonly kind: 'message' | 'call' }>;
 type CallWait = Extract<Wait, { readonly kind: 'call' }>;
 
 /** Whether a message of that type (null: it names none) is one that the source takes. */
@@ -59,7 +59,7 @@ export function findCall(step: Step, key: string): CallWait | undefined {
  */
 export function findWait(
   step: Step,
-  { key, aliases, channel, message, isAddressed = false }: MessageStimulus,
+  { key, aliases, channel, message, isAddressed = false, processes }: MessageStimulus,
 ): MessageWait | undefined {
   const call = key === null ? undefined : findCall(step, key);
   if (call !== undefined && (channel === call.channel || channel === call.requestChannel)) return call;
@@ -74,10 +74,15 @@ export function findWait(
     if (!isMeant) continue;
     const holder = step.holderOf(wait);
     const { graph } = 'tokens' in holder ? holder : holder.scope;
+    if (processes !== undefined && !isChosen(processes, graph.process.id)) continue;
     const source = sourceOf(graph.node(wait.elementId), wait.trigger);
     if (source === null || takesMessageType(source, message.messageType)) oldest = wait;
   }
   return oldest;
+}
+
+function isChosen({ only, except }: ProcessChoice, processId: string): boolean {
+  return (only === null || only.includes(processId)) && !except.includes(processId);
 }
 
 function shareAlias(left: readonly AliasValue[], right: readonly AliasValue[]): boolean {

@@ -22,6 +22,8 @@ export type Effect =
       readonly payload: Value;
       readonly elementId: string;
     }
+  /** A wait of this process has received the publication. */
+  | { readonly kind: 'publicationReceived'; readonly processId: string }
   /** The next value of a record of a data store. */
   | { readonly kind: 'recordWritten'; readonly store: string; readonly key: string; readonly value: Value }
   /** The instance runs a process of another deployment, which must stay until the instance has ended. */

@@ -41,6 +41,8 @@ export type Stimulus =
       readonly signal?: Value;
       readonly variables: Context;
       readonly replyTo: ReplyAddress | null;
+      /** A unique alias to register. While the instance runs, it keeps a second one with this key from starting. */
+      readonly startKey?: AliasValue;
     }
   /**
    * A message for a wait on `channel`, found by `key` (implicit) or by `aliases` (evaluated over the message). An
@@ -52,6 +54,8 @@ export type Stimulus =
       readonly key: string | null;
       readonly aliases: readonly AliasValue[];
       readonly isAddressed?: boolean;
+      /** Makes it a publication: each of these processes receives it once, the instance's own and those it has called. */
+      readonly processes?: ProcessChoice;
       readonly message: InboundMessage;
     }
   | { readonly kind: 'timer'; readonly waitId: number }
@@ -94,6 +98,13 @@ export type Stimulus =
       readonly elements: Readonly<Record<string, string>>;
     }
   | { readonly kind: 'cancel'; readonly reason: string };
+
+/** Process ids. */
+export interface ProcessChoice {
+  /** Null: any. */
+  readonly only: readonly string[] | null;
+  readonly except: readonly string[];
+}
 
 /** One token, from the element where it is to another one in the same scope. */
 export interface Move {

@@ -1,7 +1,7 @@
 /**
  * In the place of a batch's reads, when it knows what they would answer: take the same locks, and fail unless it is so.
  *
- * C1 It fails in the database, by a division by zero (`isWriteConflict`). So whatever is sent behind it, COMMIT included,
+ * C1 It fails in the database, with a write conflict (`isWriteConflict`). So whatever is sent behind it, COMMIT included,
  *    is executed only if it holds, and nobody has to wait for its answer.
  * C2 It never waits: a row that is locked elsewhere is not as it was known.
  * C3 A task is known by its lock, which has one generation and one beginning, and by what else of a completion's
@@ -14,6 +14,7 @@ import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
 import type { TaskForCompletion } from '../tasks/settle.ts';
 import { INBOX_KEYS, type InboxKey } from './inbox.ts';
 import type { LockedInstance } from './instances.ts';
+import { guard } from './writes.ts';
 
 /** An instance's row as a commit has left it. */
 export interface WrittenInstance extends LockedInstance {
@@ -65,7 +66,7 @@ WHERE task.holds AND waiting.holds
       AND inbox.channel = task.channel AND inbox.dedup_key = task.idempotency_key
     OFFSET 0
   )`;
-  return `\nSELECT 1 / (${areAllIn(holding)})::integer AS remembered_rows_hold`;
+  return `\nSELECT ${guard(areAllIn(holding))} AS remembered_rows_hold`;
 }
 
 export const CONFIRM_CALL: Statement = { name: 'confirm_call', text: confirmingCalls('one') };
@@ -79,7 +80,7 @@ export function confirmCalls(runner: StatementRunner, calls: readonly KnownCall[
 
 /** Uses `inbox_pkey`. The insert would fail by itself, but with the key in the server's log, and not for a refused turn. */
 const confirmingNewKeys = (form: Form): string => `
-SELECT 1 / (count(*) = 0)::integer AS remembered_rows_hold
+SELECT ${guard('count(*) = 0')} AS remembered_rows_hold
 FROM ${INBOX_KEYS.text(form).rows} AS k
 CROSS JOIN LATERAL (
   SELECT FROM inbox

@@ -4,7 +4,7 @@
  *
  * W1 Whatever does not hold fails in the database, so that COMMIT can be sent right behind: an inbox key that another
  *    commit took meanwhile breaks `inbox_pkey`; an instance that changed or a task that went under its own lock, which only
- *    a bug can cause, divides by zero. `isWriteConflict` knows both.
+ *    a bug can cause, calls `raise_write_conflict`. `isWriteConflict` knows both.
  * W2 Inbox keys are inserted in one order everywhere, so that two commits that race for several keys wait for each other
  *    instead of deadlocking. Nothing else in here can wait: the other rows are new, or locked by this transaction.
  * W3 A receipt of a used (task, generation) is never overwritten: the first answer stands.
@@ -216,7 +216,7 @@ function writing(name: string, form: Form, clauses: readonly Clause[]): Writing 
   }
   return {
     name,
-    text: `\nWITH${texts.join(',')}\nSELECT 1 / (${guards.join(' AND ')})::integer AS guard, pg_current_xact_id()::xid::text AS "writtenBy"`,
+    text: `\nWITH${texts.join(',')}\nSELECT ${guard(guards.join(' AND '))} AS guard, pg_current_xact_id()::xid::text AS "writtenBy"`,
     form,
     clauses,
   };
@@ -281,11 +281,18 @@ function fits({ form, clauses }: Writing, writes: TurnWrites): boolean {
   });
 }
 
-/** Another commit took one of the inbox keys, or a row is not as it was known: nothing was written. */
+/** An SQL expression that fails its statement with a write conflict unless `condition` is true. */
+export function guard(condition: string): string {
+  return `CASE WHEN ${condition} THEN 1 ELSE raise_write_conflict() END`;
+}
+
+/** Another commit took one of the dedup keys, or a row is not as it was known: nothing was written. */
 export function isWriteConflict(error: unknown): boolean {
   if (!(error instanceof Error) || !('code' in error)) return false;
-  if (error.code === '22012') return true;
-  return error.code === '23505' && 'constraint' in error && error.constraint === 'inbox_pkey';
+  // The SQLSTATE of `raise_write_conflict`.
+  if (error.code === 'SU001') return true;
+  if (error.code !== '23505' || !('constraint' in error)) return false;
+  return error.constraint === 'inbox_pkey' || error.constraint === 'buffered_message_dedup';
 }
 
 function encodeReply(reply: StoredReply | null): string | null {

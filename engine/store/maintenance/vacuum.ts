@@ -19,12 +19,19 @@ const tables = [
   'history',
   'incident',
   'data_record',
+  'buffered_message',
+  'buffer_check',
 ] as const;
 
 export type VacuumedTable = (typeof tables)[number];
 
 /** What is claimed in the order of an index, from its start, where the dead entries are. */
-const queues = ['external_task', 'outbox', 'timer'] as const satisfies readonly VacuumedTable[];
+const queues = [
+  'external_task',
+  'outbox',
+  'timer',
+  'buffer_check',
+] as const satisfies readonly VacuumedTable[];
 
 /** A table and what it needs. */
 export interface TableUpkeep {

@@ -80,9 +80,10 @@ export const compatCodes = {
   'SUTRA.COMPAT.MESSAGE_UNCLAIMED': {
     httpStatus: 404,
     retry: 'safe',
-    meaning: 'Nobody waits now for the message that was to be correlated, or to be kept until somebody does.',
+    meaning:
+      'No instance waits for the message, and it was not kept: a correlation is never buffered, and a native channel buffers only with `buffer`.',
     remedy:
-      'Nothing was kept: messages are not buffered. Publish it again once the process waits for it; compare its name, correlation key and tenant with the wait.',
+      'Compare its name, correlation key and tenant with the wait. If it comes early, publish it with a timeToLive, or give the native channel a `buffer`.',
   },
   'SUTRA.COMPAT.COMPLETION_TIMEOUT': {
     httpStatus: 504,

@@ -14,6 +14,35 @@ function channel(...lines: readonly string[]): string {
   return `channels:\n${lines.map((line, index) => `${index === 0 ? '  - ' : '    '}${line}`).join('\n')}\n`;
 }
 
+describe('the buffer of a channel', () => {
+  const faults = (...lines) =>
+    read(channel('name: a', ...lines)).findings.map(({ code, message }) => `${code} ${message}`);
+
+  it('is a duration on http and local channels', () => {
+    for (const transport of ['http', 'local']) {
+      const { channels, findings } = read(channel('name: a', `transport: ${transport}`, 'buffer: PT1H'));
+      assert.deepStrictEqual([findings, channels.get('a')?.bufferMs], [[], 3_600_000]);
+    }
+  });
+
+  it('is refused unless it is a fixed length of time above zero', () => {
+    for (const value of ['PT0S', 'P1M', '1h', 'true', '60']) {
+      assert.match(faults('transport: http', `buffer: ${value}`).join(), /VALUE_INVALID .*buffer/, value);
+    }
+  });
+
+  it('is refused on a channel that takes no messages in', () => {
+    assert.match(
+      faults('transport: pull', 'buffer: PT1H').join(),
+      /NOT_APPLICABLE buffer is for http, local channels/,
+    );
+    assert.match(
+      faults('transport: http', 'bind: https://example.com/a', 'buffer: PT1H').join(),
+      /NOT_APPLICABLE .*outbound/,
+    );
+  });
+});
+
 describe('channels that are right', () => {
   it('have the documented defaults on http', () => {
     const { channels, findings } = read(channel('name: orders', 'transport: http'));

@@ -45,7 +45,7 @@ ${flow('w', 'v')}${flow('v', 'u')}${flow('u', 'r')}${flow('r', 'c')}${flow('c', 
 
 const channels = `  - { name: orders, transport: http, bind: 'POST /channels/orders', payload-cap-bytes: 2000 }
   - { name: others, transport: http, bind: 'POST /channels/others' }
-  - { name: third, transport: http, bind: 'POST /channels/third' }
+  - { name: third, transport: http, bind: 'POST /channels/third', buffer: PT1H }
   - { name: unused, transport: http, bind: 'POST /channels/unused' }
   - { name: near, transport: local }
   - { name: work, transport: pull, task: { lock-duration: PT30S } }`;
@@ -95,6 +95,8 @@ describe('the checks of lint', () => {
   it("hold a package against the operator's ceilings, as a deployment does", () => {
     const [finding] = lintFiles(files({ channels: channels.replace('PT30S', 'PT5M') }), { operator });
     assert.equal(finding?.code, 'SUTRA.CHANNELS.CEILING_EXCEEDED');
+    const [tooLong] = lintFiles(files(), { operator: { maxBufferMs: 60_000, ...operator } });
+    assert.match(tooLong.message, /^buffer is PT1H; the operator's ceiling is PT1M/);
     assert.ok(!lintFiles(files()).some(({ code }) => code === 'SUTRA.CHANNELS.CEILING_EXCEEDED'));
   });
 });

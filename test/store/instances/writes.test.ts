@@ -77,6 +77,13 @@ for (const target of testDatabases()) {
       return rows.length;
     };
 
+    test('a division by zero is no write conflict', async () => {
+      const failure = await database
+        .run({ name: '', text: 'SELECT 1 / 0' }, [])
+        .catch((error: unknown) => error);
+      assert.deepEqual([failure.code, isWriteConflict(failure)], ['22012', false]);
+    });
+
     test('everything of two instances is there after one statement', async () => {
       const [begun, ended] = [randomUUID(), randomUUID()];
       const [taskId = ''] = await seedTasks(database);

@@ -143,7 +143,7 @@ async function deliverToStart(
 ): Promise<Result> {
   const all = withBusinessKey({ ...keys, ...variables }, businessKey);
   const delivery = deliveryOf({ tenant, module, channel }, all, idempotencyKey);
-  const { instanceId }: InboundOutcome = await services.inbound.deliver(delivery);
+  const { instanceId }: InboundOutcome = await services.inbound.deliverNow(delivery);
   return { kind: 'ProcessDefinition', instanceId, tenant };
 }
 

@@ -1,17 +1,20 @@
 /**
- * Messages: to the channel of the message's name, in every module of the tenant that has it.
+ * Publishes and correlates messages. A message goes to the channel of its name in the modules of its tenant.
  *
- * M1 A message starts or resumes what there is now, or nothing: none is kept for who comes later. So a publication with
- *    `timeToLive` that nobody takes is refused; without, it is lost there as here, and the answer is the same.
- * M2 `messageId` is the dedup key of the message, for as long as the engine keeps such keys, whatever `timeToLive` is.
- * M3 The correlation key goes as a header beside the variables: how models for Zeebe find their instance by it is with
- *    the translation of their subscriptions (definitions/dialects/messages.ts).
+ * M1 Camunda 8 models get it by Camunda's rules, all in one commit (engine/commit/apply/publication.ts). Each other
+ *    module gets it first, by the rules of its channel.
+ * M2 A publication with a `timeToLive` is delivered, kept or refused. One without is dropped if nobody waits, as in Camunda.
+ * M3 `messageId` is the dedup key: while the message is buffered, and for `sutra.inbox.retention` once it is received.
+ * M4 The correlation key travels as a header beside the variables (definitions/dialects/messages.ts).
  */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { formatDuration } from '../../../../base/iso8601.ts';
 import { newId } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import { channelNameFault } from '../../../../definitions/bpmn/q-values.ts';
+import { LABEL } from '../../../../definitions/package/identity.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
+import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
@@ -22,15 +25,18 @@ import { route } from './protocol.ts';
 import { requiredBody, type RequestBody } from './request-body.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
 
+const NOT_CORRELATED = 'SUTRA.INBOUND.NOT_CORRELATED';
+
 /** Nobody takes the message: no such channel, no start and no wait on it, or no instance with that key. */
 const UNCLAIMED: ReadonlySet<string> = new Set([
   'SUTRA.INBOUND.CHANNEL_UNKNOWN',
   'SUTRA.INBOUND.NO_SUBSCRIBER',
-  'SUTRA.INBOUND.NOT_CORRELATED',
+  NOT_CORRELATED,
 ]);
 
 interface Message {
   readonly name: string;
+  readonly channel: string;
   readonly correlationKey: string;
   readonly tenant: string;
   readonly headers: Readonly<Record<string, string>>;
@@ -58,25 +64,38 @@ async function publish(services: Services, body: RequestBody): Promise<Answer> {
   if (timeToLiveMs < 0) throw body.refusal('timeToLive', `is ${timeToLiveMs}, but must not be negative`);
   const messageId = body.optionalText('messageId') ?? '';
   const message = messageOf(body, messageId);
-  const outcomes = await deliver(services, message);
-  if (outcomes.length === 0 && timeToLiveMs > 0) throw unclaimed(message, 'and none is kept for later here');
+  const { maxDurationMs } = services.settings.buffer;
+  // Too long a time is no reason to refuse a message that an instance can take now.
+  const isTooLong = timeToLiveMs > maxDurationMs;
+  const outcomes = await deliver(services, message, isTooLong ? 0 : timeToLiveMs, 'deliver');
+  if (outcomes.length === 0 && isTooLong) {
+    const ceiling = `sutra.buffer.max-duration allows ${formatDuration(maxDurationMs)}`;
+    throw body.refusal('timeToLive', `is ${timeToLiveMs} ms, but ${ceiling}`);
+  }
+  if (outcomes.length === 0 && timeToLiveMs > 0) throw unclaimed(message, 'and its channel has no buffer');
   // A repetition after some modules had taken it is news for the others.
   const isKnown = outcomes.length > 0 && outcomes.every(({ isDuplicate }) => isDuplicate);
   if (isKnown) throw published(message, messageId);
+  if (isTooLong)
+    services.log.warn('buffer.not-kept', { channel: message.channel, timeToLiveMs, maxDurationMs });
   return answer(message, {});
 }
 
 async function correlate(services: Services, body: RequestBody): Promise<Answer> {
   const message = messageOf(body, '');
-  const [first] = await deliver(services, message);
-  if (first === undefined) throw unclaimed(message, 'so nothing was correlated');
-  return answer(message, { processInstanceKey: keyOf(first.instanceId) });
+  const [first] = await deliver(services, message, 0, 'deliverNow');
+  const instanceId = first?.instanceId ?? null;
+  if (instanceId === null) throw unclaimed(message, 'so nothing was correlated');
+  return answer(message, { processInstanceKey: keyOf(instanceId) });
 }
 
 function messageOf(body: RequestBody, messageId: string): Message {
   const correlationKey = body.optionalText('correlationKey') ?? '';
+  const name = body.text('name');
   return {
-    name: body.text('name'),
+    name,
+    // As the dialect names a message's channel.
+    channel: name.trim().replace(/\s+/g, '-'),
     correlationKey,
     tenant: tenantOfRequest(body.optionalText('tenantId')),
     headers: {
@@ -88,38 +107,55 @@ function messageOf(body: RequestBody, messageId: string): Message {
   };
 }
 
-/** Into each module one after the other; those that took it. */
-async function deliver(services: Services, message: Message): Promise<readonly InboundOutcome[]> {
-  const outcomes: InboundOutcome[] = [];
-  for (const delivery of await deliveriesOf(services, message)) {
-    try {
-      outcomes.push(await services.inbound.deliver(delivery));
-    } catch (error) {
-      if (!(error instanceof EngineError) || !UNCLAIMED.has(error.code)) throw error;
-    }
+type Outcome = InboundOutcome | BufferedOutcome;
+
+/** The outcomes of those that took the message or kept it. @param toChannel how to deliver to a module that is not Camunda 8's */
+async function deliver(
+  services: Services,
+  { tenant, channel, headers, body }: Message,
+  keepMs: number,
+  toChannel: 'deliver' | 'deliverNow',
+): Promise<readonly Outcome[]> {
+  const delivery = { tenant, channel, headers, body, contentType: 'application/json' };
+  const { others, isCaught } = await receiversOf(services, tenant, channel);
+  const results: (Outcome | string)[] = [];
+  for (const module of others)
+    results.push(await orUnclaimed(services.inbound[toChannel]({ module, ...delivery })));
+  // A message whose name no model uses is kept for one that is deployed later.
+  const isUnknown = results.every((result) => typeof result === 'string' && result !== NOT_CORRELATED);
+  const isPossible = LABEL.test(tenant) && channel.isWellFormed() && channelNameFault(channel) === null;
+  if (isCaught || (keepMs > 0 && isUnknown && isPossible)) {
+    results.push(await orUnclaimed(services.inbound.publish(delivery, keepMs)));
   }
-  return outcomes;
+  return results.filter((result) => typeof result !== 'string');
 }
 
-async function deliveriesOf(
-  services: Services,
-  { name, tenant, headers, body }: Message,
-): Promise<readonly InboundDelivery[]> {
-  // As the dialect names a message's channel.
-  const channel = name.trim().replace(/\s+/g, '-');
-  const modules = new Set<string>();
-  for (const { id, tenant: owner, module } of await listLiveDeployments(services.database)) {
-    if (owner === tenant && (await services.deployments.model(id))?.channels.has(channel) === true)
-      modules.add(module);
+/** The outcome, or the code that says why nobody took the message. */
+async function orUnclaimed(outcome: Promise<Outcome>): Promise<Outcome | string> {
+  try {
+    return await outcome;
+  } catch (error) {
+    if (error instanceof EngineError && UNCLAIMED.has(error.code)) return error.code;
+    throw error;
   }
-  return [...modules].map((module) => ({
-    tenant,
-    module,
-    channel,
-    headers,
-    body,
-    contentType: 'application/json',
-  }));
+}
+
+/** Whether a Camunda 8 model catches the message, and the other modules that have its channel. */
+async function receiversOf(
+  services: Services,
+  tenant: string,
+  channel: string,
+): Promise<{ readonly isCaught: boolean; readonly others: readonly string[] }> {
+  const live = (await listLiveDeployments(services.database)).filter((row) => row.tenant === tenant);
+  await services.deployments.catchUp(live.map(({ id }) => id));
+  const modules = new Map<string, boolean>();
+  for (const { id, module } of live) {
+    const found = (await services.deployments.model(id))?.channels.get(channel);
+    if (found !== undefined && modules.get(module) !== true)
+      modules.set(module, found.takesPublications === true);
+  }
+  const others = [...modules].flatMap(([module, isCamunda8]) => (isCamunda8 ? [] : [module]));
+  return { isCaught: others.length < modules.size, others };
 }
 
 function unclaimed({ name, correlationKey }: Message, so: string): EngineError {

@@ -422,6 +422,24 @@ const deadLetters: Readonly<Record<string, Schema>> = {
     status: { const: 'REPLAYED' },
   }),
   DiscardDeadLetterAnswer: object({ deadLetterId: uuid, status: { const: 'DISCARDED' } }),
+  BufferedMessage: object({
+    id: uuid,
+    tenant: text,
+    module: { ...orNull(text), description: 'Null for a Camunda 8 publication, which is for every module.' },
+    channel: text,
+    correlationKeys: {
+      ...listOf(text),
+      description: 'Its alias values, and the instance whose send it answers.',
+    },
+    dedupKey: orNull(text),
+    receivedBy: { ...listOf(text), description: 'The processes that have received a Camunda 8 publication.' },
+    contentType: orNull(text),
+    bodyBytes: count,
+    createdAt: instant,
+    expiresAt: instant,
+  }),
+  BufferedMessagePage: page('messages', 'BufferedMessage'),
+  DiscardMessageAnswer: object({ messageId: uuid, status: { const: 'DISCARDED' } }),
 };
 
 const incidents: Readonly<Record<string, Schema>> = {

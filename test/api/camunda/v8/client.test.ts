@@ -182,12 +182,11 @@ for (const target of testDatabases()) {
       await client.completeJob({ jobKey: job.jobKey });
     });
 
-    test('a message that nobody waits for is lost, or refused when it was to be kept', async () => {
+    test('a message that nobody waits for is accepted when published, and refused when correlated', async () => {
       await deploy(client, order);
       const message = { name: 'payment received', correlationKey: 'nobody', variables: {} };
       await client.publishMessage({ ...message });
-      const kept = await refusalOf(client.publishMessage({ ...message, timeToLive: 1 }));
-      assert.deepEqual([kept.status, kept.title], [404, 'NOT_FOUND']);
+      await client.publishMessage({ ...message, timeToLive: 1 });
       const correlated = await refusalOf(client.correlateMessage({ ...message }));
       assert.deepEqual([correlated.status, correlated.title], [404, 'NOT_FOUND']);
       assert.match(correlated.detail, /"nobody"/);

@@ -1,0 +1,160 @@
+/**
+ * Applies the turns whose message may be buffered or comes out of the buffer, and collects what they change in it.
+ *
+ * B1 A message never overtakes an older one of its queue. It is buffered behind it, even if an instance waits.
+ * B2 A message that would exceed a ceiling is refused. The ceilings count the messages that no process has received.
+ * B3 A repetition of a message that is still buffered is a duplicate.
+ */
+import { EngineError } from '../../../base/engine-error.ts';
+import type { BufferedMessage, BufferedWrite, MessageGroup, Receivers } from '../../store/buffer/messages.ts';
+import type { InboxRow } from '../../store/instances/inbox.ts';
+import type { BufferPlan } from '../../turns/turn.ts';
+import type { BufferState } from '../read/buffer-state.ts';
+import { inboxText } from './key-texts.ts';
+import type { MissingRows } from './missing-rows.ts';
+import { Publication } from './publication.ts';
+import { notCorrelated, type AppliedTurn, type ReadyTurn, type TurnSteps } from './ready-turn.ts';
+
+/** Refusals that say that no instance can take the message yet. */
+const tooEarlyCodes: ReadonlySet<string> = new Set([
+  'SUTRA.INBOUND.NOT_CORRELATED',
+  'SUTRA.INBOUND.INSTANCE_FAILED',
+  'SUTRA.CORE.INSTANCE_ENDED',
+]);
+
+export function isTooEarly({ code }: EngineError): boolean {
+  return tooEarlyCodes.has(code);
+}
+
+export interface BufferWrites {
+  readonly inserts: readonly BufferedWrite[];
+  readonly receivers: readonly Receivers[];
+  readonly deletedIds: readonly string[];
+  /** Expired messages whose dedup key a new message takes. */
+  readonly releasedIds: readonly string[];
+  /** The keys of publications; those of other messages are recorded with their turns. */
+  readonly inbox: readonly InboxRow[];
+}
+
+export class BufferedTurns implements BufferWrites {
+  readonly inserts: BufferedWrite[] = [];
+  readonly receivers: Receivers[] = [];
+  readonly deletedIds: string[] = [];
+  readonly releasedIds: string[] = [];
+  readonly inbox: InboxRow[] = [];
+  readonly #steps: TurnSteps;
+  readonly #state: BufferState;
+  readonly #needs: MissingRows;
+
+  constructor(steps: TurnSteps, state: BufferState, needs: MissingRows) {
+    this.#steps = steps;
+    this.#state = state;
+    this.#needs = needs;
+  }
+
+  apply(turn: ReadyTurn, plan: BufferPlan): AppliedTurn {
+    const answer =
+      this.#duplicate(turn, plan) ??
+      (plan.inboxKeys === null ? this.#toChannel(turn, plan) : this.#publish(turn, plan));
+    const isDone = answer.kind === 'applied' || answer.kind === 'duplicate';
+    if (isDone && plan.position !== null && plan.inboxKeys === null) this.deletedIds.push(plan.message.id);
+    return answer;
+  }
+
+  #duplicate({ dedup }: ReadyTurn, { message, position, inboxKeys }: BufferPlan): AppliedTurn | null {
+    // A buffered publication has recorded its own key in the modules that have received it.
+    const keys = dedup === null ? (position === null && inboxKeys) || [] : [dedup];
+    for (const key of keys) {
+      const instanceId = this.#steps.recordedFor(key);
+      if (instanceId !== undefined) return { kind: 'duplicate', instanceId };
+    }
+    const text = dedupText(message);
+    if (position !== null || text === null) return null;
+    const stored = this.#state.duplicates.get(text);
+    const earlier =
+      stored?.isExpired === false ? stored : this.inserts.find((row) => dedupText(row) === text);
+    return earlier === undefined ? null : { kind: 'buffered', messageId: earlier.id, isDuplicate: true };
+  }
+
+  #toChannel(turn: ReadyTurn, plan: BufferPlan): AppliedTurn {
+    // A buffered message is tried only as the first of its queue.
+    if (plan.position !== null) return this.#steps.route(turn);
+    const older = this.#olderThan(plan);
+    const answer = older.length === 0 ? this.#steps.route(turn) : null;
+    if (answer !== null && (answer.kind !== 'refused' || !isTooEarly(answer.error))) return answer;
+    return this.#keepWaiting(plan, older);
+  }
+
+  #publish(turn: ReadyTurn, plan: BufferPlan): AppliedTurn {
+    const { message, keepMs, position, inboxKeys } = plan;
+    const older = keepMs > 0 || position !== null ? this.#olderThan(plan) : [];
+    const publication = new Publication(this.#steps, turn, plan, older);
+    const obstacle = publication.correlate();
+    if (obstacle !== null) return obstacle;
+    if (publication.attempts.length === 0) {
+      return keepMs > 0 ? this.#keepWaiting(plan, older) : { kind: 'refused', error: notCorrelated() };
+    }
+    for (const key of inboxKeys ?? []) {
+      const instanceId = publication.firstInModule.get(key.module);
+      if (instanceId === undefined || this.#steps.recordedFor(key) !== undefined) continue;
+      this.#steps.record(key, instanceId);
+      this.inbox.push({ instanceId, ...key });
+    }
+    const receivedBy = [...publication.receivedBy].sort();
+    if (position !== null) this.receivers.push({ id: message.id, receivedBy });
+    // Messages without a key only start instances, and would all pile up in one queue.
+    else if (keepMs > 0 && message.correlationKeys.some((key) => key !== '')) this.#insert(plan, receivedBy);
+    return this.#steps.commit(publication.attempts, turn);
+  }
+
+  #olderThan({ message: { queueKey }, position }: BufferPlan): readonly MessageGroup[] {
+    const stored = this.#state.queues.get(queueKey) ?? [];
+    if (position !== null) return stored.filter(({ firstPosition }) => firstPosition < position);
+    const ofBatch = this.inserts
+      .filter((row) => row.queueKey === queueKey)
+      .map(({ mayStart, receivedBy }) => ({
+        queueKey,
+        mayStart,
+        receivedBy,
+        firstPosition: Infinity,
+        count: 1,
+      }));
+    return [...stored, ...ofBatch];
+  }
+
+  /** Buffers a message that nobody has received. */
+  #keepWaiting(plan: BufferPlan, older: readonly MessageGroup[]): AppliedTurn {
+    const { limits, room } = this.#state;
+    const { id, channel } = plan.message;
+    const waitingCount = older.reduce((sum, group) => sum + (isWaiting(group) ? group.count : 0), 0);
+    if (waitingCount >= limits.maxPerKey) return bufferFull(channel, 'max-per-key', limits.maxPerKey);
+    if (room === null) this.#needs.lacksBufferRoom = true;
+    else if (this.inserts.filter(isWaiting).length >= room) {
+      return bufferFull(channel, 'max-count', limits.maxCount);
+    }
+    this.#insert(plan, []);
+    return { kind: 'buffered', messageId: id, isDuplicate: false };
+  }
+
+  #insert({ message, keepMs }: BufferPlan, receivedBy: readonly string[]): void {
+    const expired = this.#state.duplicates.get(dedupText(message) ?? '');
+    if (expired !== undefined) this.releasedIds.push(expired.id);
+    this.inserts.push({ keepMs, ...message, receivedBy });
+  }
+}
+
+function dedupText({ tenant, module, channel, dedupKey }: BufferedMessage): string | null {
+  return dedupKey === null ? null : inboxText({ tenant, module, channel, dedupKey });
+}
+
+function isWaiting({ receivedBy }: Pick<BufferedMessage, 'receivedBy'>): boolean {
+  return receivedBy.length === 0;
+}
+
+function bufferFull(channel: string, key: 'max-count' | 'max-per-key', limit: number): AppliedTurn {
+  const ceiling = `sutra.buffer.${key}`;
+  const which = key === 'max-count' ? 'messages' : 'messages with the same key';
+  const text = `The message on channel ${channel} would have to wait, and the buffer already holds the ${String(limit)} ${which} that ${ceiling} allows.`;
+  const attributes = { ceiling, limit, channel, retryable: true };
+  return { kind: 'refused', error: new EngineError('SUTRA.INBOUND.BUFFER_FULL', text, { attributes }) };
+}

@@ -1,0 +1,76 @@
+/** A turn as it is applied, and the steps of applying it. */
+import { EngineError } from '../../../base/engine-error.ts';
+import type { AdvanceResult } from '../../core/state/effect.ts';
+import type { Stimulus } from '../../core/state/stimulus.ts';
+import type { AliasKey } from '../../store/instances/aliases.ts';
+import type { InboxKey } from '../../store/instances/inbox.ts';
+import type { PartChoice } from '../../turns/instance-parts.ts';
+import type { InstanceWork, JournalEntry } from '../../turns/instance-work.ts';
+import type { DryTurn } from '../../turns/turn-preview.ts';
+import type { BufferedAnswer, InstanceTarget, StartTarget, Target, BufferPlan } from '../../turns/turn.ts';
+
+/** A turn whose settlement holds, with the targets that it turned out to have. */
+export interface ReadyTurn {
+  readonly index: number;
+  readonly targets: readonly Target[];
+  readonly isBroadcast: boolean;
+  /** Nobody listens: what the turn settles is all that it does. */
+  readonly settlesOnly: boolean;
+  readonly dedup: InboxKey | null;
+  /** The delivery that the message answers goes by the turn's own settlement. */
+  readonly settlesDelivery: boolean;
+  /** The part of the snapshot that the turn concerns, where its stimulus does not tell; null: none. */
+  readonly partId: number | null;
+  /** What brought the turn, for the journal. */
+  readonly cause: JournalEntry | null;
+  readonly isDry: boolean;
+  /** Null: its message is never buffered. */
+  readonly buffer: BufferPlan | null;
+}
+
+export type AppliedTurn =
+  | { readonly kind: 'applied'; readonly instanceIds: readonly string[] }
+  | { readonly kind: 'duplicate'; readonly instanceId: string }
+  | BufferedAnswer
+  | { readonly kind: 'previewed'; readonly turn: DryTurn }
+  | { readonly kind: 'busy' }
+  | { readonly kind: 'refused'; readonly error: EngineError };
+
+/** What an instance would become by a stimulus. Nothing has changed until it is committed. */
+export interface AcceptedAttempt {
+  readonly kind: 'accepted';
+  readonly work: InstanceWork;
+  readonly stimulus: Stimulus;
+  readonly result: Extract<AdvanceResult, { kind: 'advanced' }>;
+  readonly choice: PartChoice;
+}
+
+export type Attempt =
+  | AcceptedAttempt
+  | { readonly kind: 'busy' }
+  | { readonly kind: 'refused'; readonly error: EngineError };
+
+/** One pass over a batch, as the rules for buffered messages and publications use it. */
+export interface TurnSteps {
+  /** Applies the turn by the rules of its channel. */
+  route(turn: ReadyTurn): AppliedTurn;
+  attempt(target: StartTarget | InstanceTarget, turn: ReadyTurn): Attempt;
+  commit(attempts: readonly AcceptedAttempt[], turn: ReadyTurn): AppliedTurn;
+  /** The instance that has received the message with this key. */
+  recordedFor(key: InboxKey): string | undefined;
+  record(key: InboxKey, instanceId: string): void;
+  /** The instances that had the alias when the batch read it, oldest first. */
+  holdersOf(key: AliasKey): readonly string[];
+  /** The instance that holds the unique alias, or null. */
+  uniqueHolder(key: AliasKey): string | null;
+  /** Null: the batch has not locked the instance. */
+  workOf(instanceId: string): InstanceWork | null;
+}
+
+export function notCorrelated(): EngineError {
+  return new EngineError(
+    'SUTRA.INBOUND.NOT_CORRELATED',
+    'No waiting instance matches the message: it does not exist, has ended, or does not wait on this channel now.',
+    { attributes: { retryable: false } },
+  );
+}

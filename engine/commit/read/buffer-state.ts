@@ -1,0 +1,53 @@
+/** What a batch reads of the message buffer. Only a batch with a message that may be buffered reads any of it. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import {
+  findBufferedDuplicates,
+  readBufferQueues,
+  readBufferRoom,
+  type BufferedDuplicate,
+  type MessageGroup,
+} from '../../store/buffer/messages.ts';
+import type { BufferPlan } from '../../turns/turn.ts';
+import { inboxText } from '../apply/key-texts.ts';
+
+/** The operator's ceilings on messages that no process has received. */
+export interface BufferLimits {
+  readonly maxCount: number;
+  readonly maxPerKey: number;
+}
+
+export class BufferState {
+  readonly limits: BufferLimits;
+  /** By queue key. */
+  readonly queues = new Map<string, MessageGroup[]>();
+  /** By `inboxText`. */
+  readonly duplicates = new Map<string, BufferedDuplicate>();
+  /** How many more messages may wait. Null until a turn needs to know. */
+  room: number | null = null;
+  readonly #runner: StatementRunner;
+
+  constructor(runner: StatementRunner, limits: BufferLimits) {
+    this.#runner = runner;
+    this.limits = limits;
+  }
+
+  /** Sends its statements before it returns, so they share a round trip with what the caller sends next. */
+  async read(plans: readonly BufferPlan[]): Promise<void> {
+    const ordered = plans.filter(({ keepMs, position }) => keepMs > 0 || position !== null);
+    const queueKeys = [...new Set(ordered.map(({ message }) => message.queueKey))];
+    const keys = plans.flatMap(({ message: { tenant, module, channel, dedupKey }, position }) =>
+      dedupKey === null || position !== null ? [] : [{ tenant, module, channel, dedupKey }],
+    );
+    const [groups, duplicates] = await Promise.all([
+      queueKeys.length === 0 ? [] : readBufferQueues(this.#runner, queueKeys),
+      keys.length === 0 ? [] : findBufferedDuplicates(this.#runner, keys),
+    ]);
+    for (const group of groups) getOrAdd(this.queues, group.queueKey, () => []).push(group);
+    for (const duplicate of duplicates) this.duplicates.set(inboxText(duplicate), duplicate);
+  }
+
+  async readRoom(): Promise<void> {
+    this.room = await readBufferRoom(this.#runner, this.limits.maxCount);
+  }
+}

@@ -1,0 +1,59 @@
+/** Which channels can hold buffered messages. A commit writes checks for those alone, so other channels cost nothing. */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { startPointsOf } from '../../definitions/model/model.ts';
+import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
+import type { LiveDeployment } from './routing.ts';
+
+export interface BufferingChannel {
+  /** The modules in which a live deployment declares a `buffer`. */
+  readonly buffered: Set<string>;
+  /** The modules in which a Camunda 8 model catches the message. */
+  readonly published: Set<string>;
+}
+
+export interface TenantBuffering {
+  /** By name. */
+  readonly channels: Map<string, BufferingChannel>;
+  /** By process id: those of the channels that start it. */
+  readonly starts: Map<string, Set<string>>;
+}
+
+/** By tenant. Empty when nothing buffers. */
+export type Buffering = ReadonlyMap<string, TenantBuffering>;
+
+const known = new WeakMap<readonly LiveDeployment[], Buffering>();
+
+/** Computed once for each set of live deployments. */
+export function bufferingOf(deployments: readonly LiveDeployment[]): Buffering {
+  const found = known.get(deployments);
+  if (found !== undefined) return found;
+  const tenants = new Map<string, TenantBuffering>();
+  for (const deployment of deployments) addDeployment(tenants, deployment);
+  known.set(deployments, tenants);
+  return tenants;
+}
+
+function canBuffer(channel: ChannelDefinition | undefined): boolean {
+  return channel?.bufferMs !== undefined || channel?.takesPublications === true;
+}
+
+function addDeployment(tenants: Map<string, TenantBuffering>, { model }: LiveDeployment): void {
+  const buffering = [...model.channels.values()].filter(canBuffer);
+  if (buffering.length === 0) return;
+  const { tenant, module } = model.identity;
+  const { channels, starts } = getOrAdd(tenants, tenant, () => ({ channels: new Map(), starts: new Map() }));
+  for (const { name, bufferMs, takesPublications } of buffering) {
+    const modules = getOrAdd(channels, name, () => ({
+      buffered: new Set<string>(),
+      published: new Set<string>(),
+    }));
+    if (bufferMs !== undefined) modules.buffered.add(module);
+    if (takesPublications === true) modules.published.add(module);
+  }
+  for (const process of model.processes.values()) {
+    for (const { event } of startPointsOf(process)) {
+      if (event.kind !== 'message' || !canBuffer(model.channels.get(event.source.channel))) continue;
+      getOrAdd(starts, process.id, () => new Set()).add(event.source.channel);
+    }
+  }
+}

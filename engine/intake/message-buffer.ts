@@ -1,0 +1,167 @@
+/**
+ * Takes messages out of the buffer: delivers them, expires them, discards them. See docs/messages.md.
+ *
+ * U1 A buffered message is delivered by an ordinary turn, which locks its row and settles it in the same commit.
+ * U2 A message that is given up becomes a dead letter in the transaction that deletes it, if its channel asks for that.
+ * U3 A message that is refused permanently is given up at once, so that it does not block its queue.
+ */
+import { EngineError } from '../../base/engine-error.ts';
+import { isTooEarly } from '../commit/apply/buffered-turns.ts';
+import { writeLetters, type LetterCounts } from '../commit/read/dead-letter-settlements.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import {
+  countBufferedMessages,
+  deleteExpiredMessages,
+  finishBufferChecks,
+  readBufferHeads,
+  recheckBufferedMessages,
+  type BufferCheck,
+} from '../store/buffer/checks.ts';
+import { deleteBufferedMessages, readBufferedMessage, type StoredMessage } from '../store/buffer/messages.ts';
+import type { Database } from '../store/driver/database.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+import { isMessageForGood, messageLetter } from '../turns/dead-letter.ts';
+import type { BufferPort, BufferSweep, SettledTurn } from '../turns/ports.ts';
+import type { BufferedAnswer, SubmitTurn, TurnRequest } from '../turns/turn.ts';
+
+export interface MessageBufferOptions {
+  readonly database: Database;
+  readonly submit: SubmitTurn;
+  /** Routes the message as if it arrived now. @throws EngineError of the refusal. */
+  readonly requestOf: (message: StoredMessage) => TurnRequest;
+  readonly maxDeadLetters: number;
+  readonly countLetters: (counts: LetterCounts) => void;
+  readonly meter: Meter;
+  readonly log: Log;
+}
+
+/** Refusals that a later deployment, or the end of another instance, may lift. */
+const passingCodes: ReadonlySet<string> = new Set([
+  'SUTRA.INBOUND.AMBIGUOUS',
+  'SUTRA.INBOUND.ALIAS_TAKEN',
+  'SUTRA.INBOUND.NO_SUBSCRIBER',
+  'SUTRA.INBOUND.CHANNEL_UNKNOWN',
+]);
+
+/** Rows that one sweep handles. Guesses; expired messages bring their bodies along. */
+const EXPIRY_BATCH = 200;
+const RECHECK_BATCH = 200;
+
+export class MessageBuffer implements BufferPort {
+  readonly #options: MessageBufferOptions;
+  #waitingCount = 0;
+
+  constructor(options: MessageBufferOptions) {
+    this.#options = options;
+    options.meter.gauge('sutra_buffer_waiting_messages', () => this.#waitingCount);
+  }
+
+  /** Counts a message that a commit has put into the buffer. */
+  kept({ isDuplicate }: BufferedAnswer): void {
+    if (!isDuplicate) this.#count('kept', 1);
+  }
+
+  /** Stops after the first message that leaves, because the next one of its queue may be older than the other heads. */
+  async check(check: BufferCheck): Promise<SettledTurn> {
+    const { database } = this.#options;
+    let hasLeft = false;
+    for (const id of await readBufferHeads(database, check)) {
+      const outcome = await this.#deliver(id);
+      if (outcome === 'busy') return 'busy';
+      hasLeft = outcome === 'left';
+      if (hasLeft) break;
+    }
+    await finishBufferChecks(database, check, hasLeft);
+    return 'done';
+  }
+
+  async sweep(): Promise<BufferSweep> {
+    const { database, log } = this.#options;
+    const expired = await this.#giveUp((runner) => deleteExpiredMessages(runner, EXPIRY_BATCH), expiry);
+    const lost = expired.filter(({ receivedBy }) => receivedBy.length === 0);
+    if (lost.length > 0) {
+      this.#count('expired', lost.length);
+      const channels = [...new Set(lost.map(({ channel }) => channel))].slice(0, 10);
+      log.warn('buffer.expired', { count: lost.length, channels });
+    }
+    const recheckCount = await recheckBufferedMessages(database, RECHECK_BATCH);
+    if (expired.length === EXPIRY_BATCH || recheckCount === RECHECK_BATCH) return 'more';
+    const { waitingCount, isEmpty } = await countBufferedMessages(database);
+    this.#waitingCount = waitingCount;
+    return isEmpty ? 'empty' : 'done';
+  }
+
+  /** @throws EngineError SUTRA.BUFFER.NOT_FOUND */
+  async discard(id: string): Promise<void> {
+    if ((await deleteBufferedMessages(this.#options.database, [id])) === 0) {
+      throw new EngineError('SUTRA.BUFFER.NOT_FOUND', `There is no buffered message ${id}.`, {
+        attributes: { messageId: id },
+      });
+    }
+    this.#count('discarded', 1);
+    this.#options.log.info('buffer.discarded', { messageId: id });
+  }
+
+  /** `left`: it was delivered or given up. `busy`: it or an instance is locked, or it has changed since it was listed. */
+  async #deliver(id: string): Promise<'left' | 'stays' | 'busy'> {
+    const { database, requestOf, submit } = this.#options;
+    const message = await readBufferedMessage(database, id);
+    if (message === null) return 'busy';
+    try {
+      const detail = { messageId: id };
+      const answer = await submit({
+        ...requestOf(message),
+        settles: { kind: 'buffered', id, receiverCount: message.receivedBy.length },
+        cause: { event: 'messageUnbuffered', elementId: null, detail },
+      });
+      if (answer.kind === 'refused') throw answer.error;
+      if (answer.kind === 'busy' || answer.kind === 'gone') return 'busy';
+      if (answer.kind === 'applied') this.#count('delivered', 1);
+      return 'left';
+    } catch (error) {
+      if (!(error instanceof EngineError)) throw error;
+      if (isTooEarly(error) || passingCodes.has(error.code)) return 'stays';
+      if (!isMessageForGood(error) && error.code !== 'SUTRA.CODEC.PAYLOAD_TOO_LARGE') throw error;
+      await this.#refuse(message, error);
+      return 'left';
+    }
+  }
+
+  async #refuse(message: StoredMessage, refusal: EngineError): Promise<void> {
+    const { id, channel } = message;
+    const remove = async (runner: StatementRunner): Promise<readonly StoredMessage[]> =>
+      (await deleteBufferedMessages(runner, [id])) === 0 ? [] : [message];
+    if ((await this.#giveUp(remove, () => refusal)).length === 0) return;
+    this.#count('refused', 1);
+    this.#options.log.warn('buffer.refused', { messageId: id, channel, code: refusal.code });
+  }
+
+  async #giveUp(
+    remove: (runner: StatementRunner) => Promise<readonly StoredMessage[]>,
+    reasonOf: (message: StoredMessage) => EngineError,
+  ): Promise<readonly StoredMessage[]> {
+    const { database, maxDeadLetters, countLetters } = this.#options;
+    const { messages, counts } = await database.transaction(async (transaction) => {
+      const removed = await remove(transaction);
+      const letters = removed
+        .filter(({ isDeadLettered }) => isDeadLettered)
+        // Without a key: two buffered messages are two letters, and a replay finds the key in the message again.
+        .map((message) => messageLetter(message, null, reasonOf(message)));
+      return {
+        messages: removed,
+        counts: await writeLetters(transaction, [], letters, maxDeadLetters).counts,
+      };
+    });
+    countLetters(counts);
+    return messages;
+  }
+
+  #count(outcome: 'kept' | 'delivered' | 'expired' | 'refused' | 'discarded', amount: number): void {
+    this.#options.meter.add('sutra_buffer_messages_total', amount, { outcome });
+  }
+}
+
+function expiry({ id, channel }: StoredMessage): EngineError {
+  const text = `The buffered message ${id} on channel ${channel} expired before an instance waited for it.`;
+  return new EngineError('SUTRA.BUFFER.EXPIRED', text);
+}

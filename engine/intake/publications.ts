@@ -1,0 +1,64 @@
+/** Camunda 8 publications: one turn for all modules of the tenant whose Camunda 8 models catch the message. */
+import { EngineError } from '../../base/engine-error.ts';
+import type { TurnBudget } from '../../definitions/feel.ts';
+import { dedupKeyOf, idempotencyKeyOf, withKey } from '../codec/dedup.ts';
+import type { InboundMessage } from '../core/state/stimulus.ts';
+import { bufferingOf } from '../deployments/buffering.ts';
+import type { DeploymentRegistry } from '../deployments/registry.ts';
+import type { ChannelRoute } from '../deployments/routing.ts';
+import type { InboundDelivery, PublishedDelivery } from '../ports/transport.ts';
+import type { StoredMessage } from '../store/buffer/messages.ts';
+import type { InboxKey } from '../store/instances/inbox.ts';
+import { publicationTargets, publishedMessage } from '../turns/buffer-plan.ts';
+import { startsOf } from '../turns/message-targets.ts';
+import type { BufferPlan, Target, TurnRequest } from '../turns/turn.ts';
+
+export interface PublicationDeps {
+  readonly deployments: Pick<DeploymentRegistry, 'route' | 'live'>;
+  /** @throws EngineError when the channel refuses the body. */
+  readonly decode: (route: ChannelRoute, delivery: InboundDelivery) => InboundMessage;
+  readonly budget: () => TurnBudget;
+}
+
+/**
+ * @param stored the publication as it is in the buffer; null when it has just arrived
+ * @throws EngineError when a channel refuses a publication that has just arrived
+ */
+export function publicationRequest(
+  { deployments, decode, budget }: PublicationDeps,
+  delivery: PublishedDelivery,
+  keepMs: number,
+  stored: StoredMessage | null,
+): TurnRequest & { readonly buffer: BufferPlan } {
+  const { tenant, channel, headers } = delivery;
+  const correlationKey = headers['correlation-key'] ?? '';
+  const targets: Target[] = [];
+  const inboxKeys: InboxKey[] = [];
+  for (const module of bufferingOf(deployments.live()).get(tenant)?.channels.get(channel)?.published ?? []) {
+    const route = deployments.route(tenant, module, channel);
+    if (route === undefined) continue;
+    try {
+      const message = decode(route, { ...delivery, module });
+      const start = startsOf(route, message)[0]?.source ?? null;
+      const dedupKey = dedupKeyOf(route.channel, start, message, budget());
+      const keyed = withKey(message, dedupKey, start?.dedupKey ?? route.channel.dedupKey);
+      targets.push(...publicationTargets(route, keyed, correlationKey, budget()));
+      if (dedupKey !== null) inboxKeys.push({ tenant, module, channel, dedupKey });
+    } catch (error) {
+      // A module deployed after the message arrived may refuse it. The others still get it.
+      if (stored === null || !(error instanceof EngineError)) throw error;
+    }
+  }
+  const message =
+    stored ??
+    publishedMessage(delivery, correlationKey, idempotencyKeyOf(headers['idempotency-key']), targets);
+  return {
+    // Publications with one key keep their order; those without a key share nothing.
+    shardKey: correlationKey === '' ? (message.dedupKey ?? message.id) : correlationKey,
+    dedup: null,
+    settles: null,
+    targets,
+    isBroadcast: false,
+    buffer: { message, keepMs, position: stored?.position ?? null, inboxKeys },
+  };
+}

@@ -1,0 +1,200 @@
+/**
+ * Checks: requests to try the buffered messages that have one lookup key. See migration 11 for why they exist.
+ *
+ * C1 A check is deleted only after its messages were tried, so it survives a crash. Handling it twice is harmless.
+ * C2 A check applies to the messages that had not expired when it was written, however late it is handled.
+ */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { MESSAGE_COLUMNS, storedMessageOf, type MessageRow, type StoredMessage } from './messages.ts';
+
+export const INSERT_BUFFER_CHECKS = {
+  name: 'insert_buffer_checks',
+  text: `
+INSERT INTO buffer_check (lookup_key)
+SELECT unnest($1::text[])`,
+};
+
+export function insertBufferChecks(runner: StatementRunner, lookupKeys: readonly string[]): Promise<unknown> {
+  return runner.run(INSERT_BUFFER_CHECKS, [lookupKeys]);
+}
+
+/** The open checks of one lookup key. */
+export interface BufferCheck {
+  readonly lookupKey: string;
+  readonly ids: readonly number[];
+  /** When the oldest was written, in milliseconds since the epoch. */
+  readonly sinceMs: number;
+}
+
+/**
+ * Uses `buffer_check_pkey` and `buffered_message_lookup`. Most checks find no message; the statement deletes those
+ * itself. Its row locks end with it.
+ */
+export const TAKE_BUFFER_CHECKS = {
+  name: 'take_buffer_checks',
+  text: `
+WITH taken AS MATERIALIZED (
+  SELECT c.id, c.lookup_key, c.created_at, EXISTS (
+    SELECT
+    FROM (SELECT expires_at FROM buffered_message WHERE lookup_keys @> ARRAY[c.lookup_key] OFFSET 0) AS m
+    WHERE m.expires_at > c.created_at
+  ) AS has_messages
+  FROM (
+    SELECT id, lookup_key, created_at
+    FROM buffer_check
+    WHERE id > 0 AND lookup_key <> ALL($1::text[])
+    ORDER BY id
+    LIMIT $2::integer
+    FOR UPDATE SKIP LOCKED
+  ) AS c
+), done AS (
+  DELETE FROM buffer_check
+  WHERE id = ANY(ARRAY(SELECT id FROM taken WHERE NOT has_messages))
+)
+SELECT CASE WHEN has_messages THEN lookup_key END AS "lookupKey", jsonb_agg(id) AS ids,
+  (extract(epoch FROM min(created_at)) * 1000)::double precision AS "sinceMs"
+FROM taken
+GROUP BY 1`,
+};
+
+/** Looks at the oldest `limit` checks, except those of the keys in `away`. Returns the ones that have messages. */
+export async function takeBufferChecks(
+  runner: StatementRunner,
+  away: readonly string[],
+  limit: number,
+): Promise<{ readonly rows: readonly BufferCheck[]; readonly hasMore: boolean }> {
+  type Group = Omit<BufferCheck, 'lookupKey'> & { readonly lookupKey: string | null };
+  const groups = await runner.run<Group>(TAKE_BUFFER_CHECKS, [away, limit]);
+  const rows = groups.filter((group): group is BufferCheck => group.lookupKey !== null);
+  const count = groups.reduce((sum, { ids }) => sum + ids.length, 0);
+  return { rows, hasMore: rows.length > 0 || count === limit };
+}
+
+/** Uses `buffered_message_lookup`. The later messages of a group can go nowhere that its first one cannot. */
+export const READ_BUFFER_HEADS = {
+  name: 'read_buffer_heads',
+  text: `
+SELECT heads.id
+FROM (
+  SELECT DISTINCT ON (m.queue_key, m.may_start, m.received_by) m.id, m.position
+  FROM (
+    SELECT id, lookup_keys[1] AS queue_key, may_start, received_by, position, expires_at
+    FROM buffered_message
+    WHERE lookup_keys @> ARRAY[$1::text]
+    OFFSET 0
+  ) AS m
+  WHERE m.expires_at > to_timestamp($2::double precision / 1000)
+  ORDER BY m.queue_key, m.may_start, m.received_by, m.position
+) AS heads
+ORDER BY heads.position`,
+};
+
+/** The ids of the messages to try for a check, oldest first. */
+export async function readBufferHeads(
+  runner: StatementRunner,
+  { lookupKey, sinceMs }: BufferCheck,
+): Promise<readonly string[]> {
+  return (await runner.run<{ id: string }>(READ_BUFFER_HEADS, [lookupKey, sinceMs])).map(({ id }) => id);
+}
+
+/** Uses `buffer_check_pkey`. A row that another replica has locked stays, and is handled once more. */
+export const FINISH_BUFFER_CHECKS = {
+  name: 'finish_buffer_checks',
+  text: `
+WITH done AS (
+  DELETE FROM buffer_check
+  WHERE id = ANY(ARRAY(SELECT id FROM buffer_check WHERE id = ANY($1::bigint[]) FOR UPDATE SKIP LOCKED))
+)
+INSERT INTO buffer_check (lookup_key)
+SELECT $2::text
+WHERE $3::boolean`,
+};
+
+/** @param isRenewed a new check of the key takes their place, at the end of the line */
+export async function finishBufferChecks(
+  runner: StatementRunner,
+  { ids, lookupKey }: BufferCheck,
+  isRenewed: boolean,
+): Promise<void> {
+  await runner.run(FINISH_BUFFER_CHECKS, [ids, lookupKey, isRenewed]);
+}
+
+/**
+ * Uses `buffered_message_recheck`. Each recheck comes after twice the time of the one before. They cover what writes no
+ * check: an ambiguous key that has become unique, and a wait opened by a replica that did not know of the buffer yet.
+ */
+export const RECHECK_BUFFERED_MESSAGES = {
+  name: 'recheck_buffered_messages',
+  text: `
+WITH due AS (
+  UPDATE buffered_message
+  SET recheck_at = now() + (now() - created_at)
+  WHERE id = ANY(ARRAY(
+    SELECT id
+    FROM buffered_message
+    WHERE recheck_at <= now()
+    LIMIT $1::integer
+    FOR UPDATE SKIP LOCKED))
+  RETURNING lookup_keys[1] AS queue_key, expires_at
+), written AS (
+  INSERT INTO buffer_check (lookup_key)
+  SELECT DISTINCT queue_key
+  FROM due
+  WHERE expires_at > now()
+)
+SELECT count(*) AS count
+FROM due`,
+};
+
+/** Writes checks for at most `limit` messages whose recheck is due, and returns how many messages there were. */
+export async function recheckBufferedMessages(runner: StatementRunner, limit: number): Promise<number> {
+  const [row] = await runner.run<{ count: number }>(RECHECK_BUFFERED_MESSAGES, [limit]);
+  return row?.count ?? 0;
+}
+
+/**
+ * Uses `buffered_message_expiry` and `buffer_check_pkey`. A message stays while a check is open that was written before
+ * it expired (C2). Only a dead letter needs the body.
+ */
+export const DELETE_EXPIRED_MESSAGES = {
+  name: 'delete_expired_messages',
+  text: `
+DELETE FROM buffered_message
+WHERE id = ANY(ARRAY(
+  SELECT id
+  FROM buffered_message AS m
+  WHERE expires_at <= now()
+    AND NOT EXISTS (
+      SELECT FROM buffer_check AS c
+      WHERE c.id > 0 AND c.created_at < m.expires_at AND c.lookup_key = ANY(m.lookup_keys))
+  ORDER BY expires_at
+  LIMIT $1::integer
+  FOR UPDATE SKIP LOCKED))
+RETURNING ${MESSAGE_COLUMNS.replace(' body,', ` CASE WHEN is_dead_lettered THEN body ELSE '' END AS body,`)}`,
+};
+
+export async function deleteExpiredMessages(
+  runner: StatementRunner,
+  limit: number,
+): Promise<readonly StoredMessage[]> {
+  return (await runner.run<MessageRow>(DELETE_EXPIRED_MESSAGES, [limit])).map(storedMessageOf);
+}
+
+/** Uses `buffered_message_waiting` and `buffered_message_expiry`. */
+export const COUNT_BUFFERED_MESSAGES = {
+  name: 'count_buffered_messages',
+  text: `
+SELECT (SELECT count(*) FROM buffered_message WHERE recheck_at IS NOT NULL AND position > 0) AS "waitingCount",
+  (SELECT min(expires_at) FROM buffered_message) IS NULL AS "isEmpty"`,
+};
+
+export interface BufferCount {
+  /** Messages that no process has received. */
+  readonly waitingCount: number;
+  readonly isEmpty: boolean;
+}
+
+export async function countBufferedMessages(runner: StatementRunner): Promise<BufferCount> {
+  const [row] = await runner.run<BufferCount>(COUNT_BUFFERED_MESSAGES, []);
+  return row ?? { waitingCount: 0, isEmpty: true };
+}

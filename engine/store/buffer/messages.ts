@@ -1,0 +1,270 @@
+/**
+ * Buffered messages as a commit reads and writes them. See docs/messages.md.
+ *
+ * M1 A message of a channel is deleted by the commit that delivers it. A publication stays until it expires, and that
+ *    commit adds the receiving processes to `received_by`.
+ * M2 Only `received_by` changes what a message can do. A turn that locks the row with the same number of receivers
+ *    therefore knows that the row is as it was read.
+ */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { INBOX_KEYS, type InboxKey } from '../instances/inbox.ts';
+
+export interface BufferedMessage {
+  readonly id: string;
+  readonly tenant: string;
+  /** Empty for a publication. */
+  readonly module: string;
+  readonly channel: string;
+  /** Messages with the same queue key fit the same waits, and are delivered in the order of their arrival. */
+  readonly queueKey: string;
+  /** A wait that has one of these lookup keys may take the message. */
+  readonly waitKeys: readonly string[];
+  readonly correlationKeys: readonly string[];
+  readonly dedupKey: string | null;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly contentType: string | null;
+  readonly body: Uint8Array;
+  /** Of a publication: the processes that had a start event for it when it arrived. */
+  readonly mayStart: readonly string[];
+  /** Of a publication: the processes that have received it. */
+  readonly receivedBy: readonly string[];
+  readonly isDeadLettered: boolean;
+}
+
+export interface StoredMessage extends BufferedMessage {
+  readonly position: number;
+}
+
+export interface BufferedWrite extends BufferedMessage {
+  readonly keepMs: number;
+}
+
+export const MESSAGE_COLUMNS = `id, position, tenant, module, channel, lookup_keys[1] AS "queueKey",
+  lookup_keys[2:] AS "waitKeys", correlation_keys AS "correlationKeys", dedup_key AS "dedupKey", headers,
+  content_type AS "contentType", body, may_start AS "mayStart", received_by AS "receivedBy",
+  is_dead_lettered AS "isDeadLettered"`;
+
+export type MessageRow = Omit<StoredMessage, 'headers'> & { readonly headers: string };
+
+export function storedMessageOf(row: MessageRow): StoredMessage {
+  return { ...row, headers: JSON.parse(row.headers) as StoredMessage['headers'] };
+}
+
+/** Uses the primary key. */
+export const READ_BUFFERED_MESSAGE = {
+  name: 'read_buffered_message',
+  text: `
+SELECT ${MESSAGE_COLUMNS}
+FROM buffered_message
+WHERE id = $1::uuid`,
+};
+
+/** Null: it is gone. */
+export async function readBufferedMessage(
+  runner: StatementRunner,
+  id: string,
+): Promise<StoredMessage | null> {
+  const [row] = await runner.run<MessageRow>(READ_BUFFERED_MESSAGE, [id]);
+  return row === undefined ? null : storedMessageOf(row);
+}
+
+/** Uses the primary key. */
+export const LOCK_BUFFERED_MESSAGES = {
+  name: 'lock_buffered_messages',
+  text: `
+SELECT id, cardinality(received_by) AS "receiverCount"
+FROM buffered_message
+WHERE id = ANY($1::uuid[])
+FOR UPDATE SKIP LOCKED`,
+};
+
+/** By id: how many processes have received each message that is now locked (M2). */
+export async function lockBufferedMessages(
+  runner: StatementRunner,
+  ids: readonly string[],
+): Promise<ReadonlyMap<string, number>> {
+  const rows = await runner.run<{ id: string; receiverCount: number }>(LOCK_BUFFERED_MESSAGES, [ids]);
+  return new Map(rows.map(({ id, receiverCount }) => [id, receiverCount]));
+}
+
+/** The messages of one queue that have the same receivers and may start the same processes. */
+export interface MessageGroup {
+  readonly queueKey: string;
+  readonly mayStart: readonly string[];
+  readonly receivedBy: readonly string[];
+  readonly firstPosition: number;
+  readonly count: number;
+}
+
+/** Uses `buffered_message_lookup`. */
+export const READ_BUFFER_QUEUES = {
+  name: 'read_buffer_queues',
+  text: `
+SELECT k.queue_key AS "queueKey", g.may_start AS "mayStart", g.received_by AS "receivedBy",
+  g.first_position AS "firstPosition", g.count
+FROM unnest($1::text[]) AS k (queue_key)
+CROSS JOIN LATERAL (
+  SELECT m.may_start, m.received_by, min(m.position) AS first_position, count(*) AS count
+  FROM (
+    SELECT may_start, received_by, position, expires_at
+    FROM buffered_message
+    WHERE lookup_keys @> ARRAY[k.queue_key]
+    OFFSET 0
+  ) AS m
+  WHERE m.expires_at > now()
+  GROUP BY m.may_start, m.received_by
+) AS g`,
+};
+
+/** Expired messages are left out. */
+export function readBufferQueues(
+  runner: StatementRunner,
+  queueKeys: readonly string[],
+): Promise<readonly MessageGroup[]> {
+  return runner.run<MessageGroup>(READ_BUFFER_QUEUES, [queueKeys]);
+}
+
+export interface BufferedDuplicate extends InboxKey {
+  readonly id: string;
+  readonly isExpired: boolean;
+}
+
+/** Uses `buffered_message_dedup`. */
+export const FIND_BUFFERED_DUPLICATES = {
+  name: 'find_buffered_duplicates',
+  text: `
+SELECT k.tenant, k.module, k.channel, k.dedup_key AS "dedupKey", m.id, m.expires_at <= now() AS "isExpired"
+FROM ${INBOX_KEYS.text('many').rows} AS k
+CROSS JOIN LATERAL (
+  SELECT id, expires_at
+  FROM buffered_message AS b
+  WHERE b.tenant = k.tenant AND b.module = k.module AND b.channel = k.channel AND b.dedup_key = k.dedup_key
+  OFFSET 0
+) AS m`,
+};
+
+export function findBufferedDuplicates(
+  runner: StatementRunner,
+  keys: readonly InboxKey[],
+): Promise<readonly BufferedDuplicate[]> {
+  return runner.run<BufferedDuplicate>(FIND_BUFFERED_DUPLICATES, INBOX_KEYS.values('many', keys));
+}
+
+/**
+ * Uses `buffered_message_waiting`. The span of the positions is at least the number of rows, and costs two look-ups.
+ * The rows are counted only when the span leaves less room than one batch could need.
+ */
+export const READ_BUFFER_ROOM = {
+  name: 'read_buffer_room',
+  text: `
+SELECT $1::integer - CASE
+  WHEN s.span <= $1::integer - 1000 THEN s.span
+  ELSE (
+    SELECT count(*)
+    FROM (SELECT FROM buffered_message WHERE recheck_at IS NOT NULL AND position > 0 LIMIT $1::integer) AS counted)
+  END AS room
+FROM (
+  SELECT COALESCE(max(position) - min(position) + 1, 0) AS span
+  FROM buffered_message
+  WHERE recheck_at IS NOT NULL
+) AS s`,
+};
+
+/** How many more messages may wait, at least. Commits that run at the same time do not count each other's. */
+export async function readBufferRoom(runner: StatementRunner, maxCount: number): Promise<number> {
+  const [row] = await runner.run<{ room: number }>(READ_BUFFER_ROOM, [maxCount]);
+  return row?.room ?? 0;
+}
+
+const list = (column: string): string => `ARRAY(SELECT jsonb_array_elements_text(${column}))`;
+
+/** The first recheck is a safety net, so it may be late (see RECHECK_BUFFERED_MESSAGES). Ten seconds is a guess. */
+export const INSERT_BUFFERED_MESSAGES = {
+  name: 'insert_buffered_messages',
+  text: `
+INSERT INTO buffered_message (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
+  content_type, body, may_start, received_by, is_dead_lettered, expires_at, recheck_at)
+SELECT m.id, m.tenant, m.module, m.channel, ${list('m.lookup_keys')}, ${list('m.correlation_keys')},
+  m.dedup_key, m.headers, m.content_type, m.body, ${list('m.may_start')}, ${list('m.received_by')},
+  m.is_dead_lettered, now() + m.keep_ms * interval '1 millisecond',
+  CASE WHEN m.received_by = '[]' THEN now() + interval '10 seconds' END
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::jsonb[], $6::jsonb[], $7::text[], $8::text[],
+  $9::text[], $10::bytea[], $11::jsonb[], $12::jsonb[], $13::boolean[], $14::double precision[])
+  WITH ORDINALITY AS m (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
+    content_type, body, may_start, received_by, is_dead_lettered, keep_ms, number)
+ORDER BY m.number`,
+};
+
+/** Rejects with a write conflict (`isWriteConflict`) when another commit has buffered one of the dedup keys. */
+export function insertBufferedMessages(
+  runner: StatementRunner,
+  rows: readonly BufferedWrite[],
+): Promise<unknown> {
+  return runner.run(INSERT_BUFFERED_MESSAGES, [
+    rows.map((row) => row.id),
+    rows.map((row) => row.tenant),
+    rows.map((row) => row.module),
+    rows.map((row) => row.channel),
+    rows.map((row) => JSON.stringify([row.queueKey, ...row.waitKeys])),
+    rows.map((row) => JSON.stringify(row.correlationKeys)),
+    rows.map((row) => row.dedupKey),
+    rows.map((row) => JSON.stringify(row.headers)),
+    rows.map((row) => row.contentType),
+    rows.map((row) => row.body),
+    rows.map((row) => JSON.stringify(row.mayStart)),
+    rows.map((row) => JSON.stringify(row.receivedBy)),
+    rows.map((row) => row.isDeadLettered),
+    rows.map((row) => row.keepMs),
+  ]);
+}
+
+/** Uses the primary key. */
+export const RELEASE_BUFFERED_KEYS = {
+  name: 'release_buffered_keys',
+  text: `
+UPDATE buffered_message
+SET dedup_key = NULL
+WHERE id = ANY($1::uuid[])`,
+};
+
+/** Frees the dedup keys of messages that have expired and are not deleted yet. */
+export function releaseBufferedKeys(runner: StatementRunner, ids: readonly string[]): Promise<unknown> {
+  return runner.run(RELEASE_BUFFERED_KEYS, [ids]);
+}
+
+/** Uses the primary key. */
+export const RECORD_RECEIVERS = {
+  name: 'record_receivers',
+  text: `
+UPDATE buffered_message
+SET received_by = ${list('r.received_by')}, recheck_at = NULL
+FROM unnest($1::uuid[], $2::jsonb[]) AS r (id, received_by)
+WHERE buffered_message.id = ANY($1::uuid[]) AND buffered_message.id = r.id`,
+};
+
+export type Receivers = Pick<BufferedMessage, 'id' | 'receivedBy'>;
+
+/** The rows are locked by this transaction. */
+export function recordReceivers(runner: StatementRunner, rows: readonly Receivers[]): Promise<unknown> {
+  return runner.run(RECORD_RECEIVERS, [
+    rows.map(({ id }) => id),
+    rows.map(({ receivedBy }) => JSON.stringify(receivedBy)),
+  ]);
+}
+
+/** Uses the primary key. */
+export const DELETE_BUFFERED_MESSAGES = {
+  name: 'delete_buffered_messages',
+  text: `
+DELETE FROM buffered_message
+WHERE id = ANY($1::uuid[])
+RETURNING id`,
+};
+
+/** Returns how many were there. It waits for a commit that is delivering one of them. */
+export async function deleteBufferedMessages(
+  runner: StatementRunner,
+  ids: readonly string[],
+): Promise<number> {
+  return (await runner.run(DELETE_BUFFERED_MESSAGES, [ids])).length;
+}

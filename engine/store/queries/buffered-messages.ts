@@ -1,0 +1,51 @@
+/** Buffered messages as operators list them: without body and headers, which are the sender's data. */
+import type { Database } from '../driver/database.ts';
+import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+
+/** Null: not filtered by. */
+export interface BufferedMessageFilter {
+  readonly tenant: string | null;
+  readonly module: string | null;
+  readonly channel: string | null;
+  readonly correlationKey: string | null;
+}
+
+export interface BufferedMessageSummary {
+  readonly id: string;
+  readonly tenant: string;
+  /** Null for a Camunda 8 publication. */
+  readonly module: string | null;
+  readonly channel: string;
+  readonly correlationKeys: readonly string[];
+  readonly dedupKey: string | null;
+  readonly receivedBy: readonly string[];
+  readonly contentType: string | null;
+  readonly bodyBytes: number;
+  readonly createdAt: Date;
+  readonly expiresAt: Date;
+}
+
+const LIST = 'list_buffered_messages';
+
+const SUMMARY_COLUMNS = `id, tenant, NULLIF(module, '') AS module, channel, correlation_keys AS "correlationKeys",
+  dedup_key AS "dedupKey", received_by AS "receivedBy", content_type AS "contentType",
+  octet_length(body) AS "bodyBytes", created_at AS "createdAt", expires_at AS "expiresAt"`;
+
+/** The messages that have not expired, oldest first. Uses the primary key. */
+export function listBufferedMessages(
+  database: Database,
+  filter: BufferedMessageFilter,
+  page: PageRequest,
+): Promise<Page<BufferedMessageSummary>> {
+  const builder = database
+    .knex('buffered_message')
+    .select(database.knex.raw(SUMMARY_COLUMNS))
+    .whereRaw('expires_at > now()')
+    .orderBy('id', 'asc');
+  for (const column of ['tenant', 'module', 'channel'] as const) {
+    if (filter[column] !== null) builder.where(column, filter[column]);
+  }
+  if (filter.correlationKey !== null) builder.whereRaw('? = ANY(correlation_keys)', [filter.correlationKey]);
+  if (page.cursor !== null) builder.where('id', '>', decodeCursor(LIST, page.cursor, [UUID_PART])[0] ?? '');
+  return readPage<BufferedMessageSummary>(database, { list: LIST, builder, page }, ({ id }) => [id]);
+}

@@ -1,0 +1,121 @@
+/** Plans for messages that may be buffered: those of a channel with `buffer`, and Camunda 8 publications. */
+import { EngineError } from '../../base/engine-error.ts';
+import { newId } from '../../base/new-id.ts';
+import { transportKindOf } from '../../definitions/channels/transports.ts';
+import type { TurnBudget } from '../../definitions/feel.ts';
+import type { InboundMessage } from '../core/state/stimulus.ts';
+import { matchStarts, type ChannelRoute } from '../deployments/routing.ts';
+import type { InboundDelivery } from '../ports/transport.ts';
+import type { BufferedMessage } from '../store/buffer/messages.ts';
+import { queueKeyOf, storableKey, waitKeyOf } from './buffer-keys.ts';
+import { aliasTarget, keyedTargets, startTargets } from './message-targets.ts';
+import type { AliasTarget, BufferPlan, StartTarget, Target } from './turn.ts';
+
+/** Null: the message has no key that a later wait could have, so there is no point in keeping it. */
+export function channelBufferPlan(
+  route: ChannelRoute,
+  { headers, contentType, body }: InboundDelivery,
+  message: InboundMessage,
+  budget: TurnBudget,
+): BufferPlan | null {
+  const { tenant, module, channel } = route;
+  if (channel.bufferMs === undefined || !route.hasMessageWaits) return null;
+  const keys = laterKeys(route, message, budget);
+  if (keys.length === 0) return null;
+  const values = [...new Set(keys.map(([, value]) => value))];
+  return {
+    message: {
+      id: newId(),
+      tenant,
+      module,
+      channel: channel.name,
+      queueKey: queueKeyOf(tenant, module, channel.name, [message.messageType, keys]),
+      waitKeys: values.map((value) => waitKeyOf(tenant, channel.name, value)),
+      correlationKeys: values,
+      dedupKey: message.dedupKey?.text ?? null,
+      headers,
+      contentType,
+      body,
+      mayStart: [],
+      receivedBy: [],
+      // The sender on a local channel is an instance, and nobody else would hear of the loss.
+      isDeadLettered: channel.keepsDeadLetters || transportKindOf(channel)?.isRemote === false,
+    },
+    keepMs: channel.bufferMs,
+    position: null,
+    inboxKeys: null,
+  };
+}
+
+/** Alias names with their values. An instance whose send is echoed has its id under no name. */
+function laterKeys(
+  route: ChannelRoute,
+  message: InboundMessage,
+  budget: TurnBudget,
+): readonly (readonly [name: string | null, value: string])[] {
+  let targets: readonly Target[];
+  try {
+    targets = keyedTargets(route, message, budget);
+  } catch (error) {
+    // Only a message that starts an instance gets here, and the aliases of waits need not fit it.
+    if (error instanceof EngineError) return [];
+    throw error;
+  }
+  // A call waits from the commit that sends its request, so its answer is never early. A late one must not answer the next call.
+  if (route.hasCallWaits && targets.some(echoesCall)) return [];
+  return targets.flatMap((target): (readonly [string | null, string])[] => {
+    if (target.kind === 'alias') return target.keys.map(({ name, value }) => [name, value]);
+    return echoesCall(target) ? [] : [[null, target.instanceId]];
+  });
+}
+
+function echoesCall({ stimulus }: Target): boolean {
+  return stimulus.kind === 'message' && stimulus.key?.includes('call-') === true;
+}
+
+/** Where a publication can go in one module: the waits with its key, and one start event of each process. */
+export function publicationTargets(
+  route: ChannelRoute,
+  message: InboundMessage,
+  correlationKey: string,
+  budget: TurnBudget,
+): readonly (AliasTarget | StartTarget)[] {
+  const replyTo = { channel: route.channel.name, dedupKey: message.dedupKey?.text ?? null };
+  const starts = startTargets(route, matchStarts(route, message.messageType), message, replyTo).map(
+    (start) => {
+      if (correlationKey === '') return start;
+      const startKey = { name: `correlationKey:${start.processId}`, value: storableKey(correlationKey) };
+      return { ...start, stimulus: { startKey, ...start.stimulus } };
+    },
+  );
+  const waits = aliasTarget(route, message, budget, correlationKey);
+  return waits === null ? starts : [waits, ...starts];
+}
+
+/** What is stored of a publication whose targets are known. */
+export function publishedMessage(
+  { tenant, channel, headers, contentType, body }: Omit<InboundDelivery, 'module'>,
+  correlationKey: string,
+  dedupKey: string | null,
+  targets: readonly Target[],
+): BufferedMessage {
+  const found = targets.flatMap((target) => (target.kind === 'alias' ? target.keys : []));
+  const values = [...new Set([storableKey(correlationKey), ...found.map(({ value }) => value)])];
+  const mayStart = targets.flatMap((target) => (target.kind === 'start' ? [target.processId] : []));
+  return {
+    id: newId(),
+    tenant,
+    module: '',
+    channel,
+    queueKey: queueKeyOf(tenant, '', channel, values),
+    waitKeys: values.map((value) => waitKeyOf(tenant, channel, value)),
+    correlationKeys: values,
+    dedupKey,
+    headers,
+    contentType,
+    body,
+    mayStart: [...new Set(mayStart)].sort(),
+    receivedBy: [],
+    isDeadLettered: false,
+  };
+}

@@ -1,0 +1,50 @@
+/** Lists and discards buffered messages. See docs/messages.md. */
+import { listBufferedMessages } from '../../../../engine/store/queries/buffered-messages.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { uuidOf } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+
+const common = { grant: 'admin', tag: 'buffered messages' } as const;
+
+export function bufferedMessageRoutes({
+  database,
+  buffer,
+}: Pick<Services, 'database' | 'buffer'>): readonly RestRoute[] {
+  const list = defineRoute({
+    method: 'GET',
+    path: '/admin/buffered-messages',
+    operationId: 'listBufferedMessages',
+    summary: 'Lists the buffered messages, oldest first, without headers and bodies.',
+    ...common,
+    query: {
+      correlationKey: q.text('Only messages with this correlation key.'),
+      channel: q.text('Only messages on this channel.'),
+      tenant: q.text('Only messages of this tenant.'),
+      module: q.text('Only messages of this module. This leaves out Camunda 8 publications.'),
+      ...q.paging(),
+    },
+    answers: { 200: jsonDoc('A page of buffered messages.', 'BufferedMessagePage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ query: { limit, cursor, ...filter } }) => {
+      const { rows, nextCursor } = await listBufferedMessages(database, filter, { limit, cursor });
+      return jsonAnswer(200, { messages: rows, nextCursor });
+    },
+  });
+  const discard = defineRoute({
+    method: 'DELETE',
+    path: '/admin/buffered-messages/{id}',
+    operationId: 'discardBufferedMessage',
+    summary: 'Removes a buffered message, so that no instance receives it.',
+    ...common,
+    params: { id: uuidOf("a buffered message's id") },
+    answers: { 200: jsonDoc('Removed.', 'DiscardMessageAnswer') },
+    codes: ['SUTRA.BUFFER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    handle: async ({ params: { id: messageId } }) => {
+      await buffer.discard(messageId);
+      return jsonAnswer(200, { messageId, status: 'DISCARDED' });
+    },
+  });
+  return [list, discard];
+}
