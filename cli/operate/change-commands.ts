@@ -1,19 +1,26 @@
 /**
  * `sutra retry`, `retry-task`, `requeue-delivery`, `replay`, `cancel`, `discard-task`, `discard-delivery`,
- * `discard-dead-letter`: changes to what is named by its ids or, where no instance waits for it, to all that a filter
+ * `discard-dead-letter`, `discard-message`: changes to what is named by its ids or, where no instance waits for it, to all that a filter
  * finds.
  */
 import { Argument, InvalidArgumentError, type Command } from 'commander';
-import { deadLetterColumns, deliveryColumns, instanceColumns, taskColumns } from './columns.ts';
+import {
+  deadLetterColumns,
+  deliveryColumns,
+  instanceColumns,
+  messageColumns,
+  taskColumns,
+} from './columns.ts';
 import { count, operateCommand, uuids } from './command.ts';
 import {
   addFilters,
   deadLetterFilters,
   failedInstanceFilters,
+  messageFilters,
   poisonedDeliveryFilters,
   terminalTaskFilters,
 } from './filters.ts';
-import { deadLetterList, deliveryList, instanceList, taskList } from './pages.ts';
+import { deadLetterList, deliveryList, instanceList, messageList, taskList } from './pages.ts';
 import { DEFAULT_CONCURRENCY, runChange, type ChangeCommand, type ChangeOptions } from './run-change.ts';
 
 const MAX_CONCURRENCY = 64;
@@ -76,6 +83,14 @@ const discardDeadLetter: ChangeCommand = {
   send: (client, id) => client.delete(`/admin/dead-letters/${id}`),
   found: foundDeadLetters,
 };
+const discardMessage: ChangeCommand = {
+  name: 'discard-message',
+  description: 'Remove buffered messages, so that no instance receives them.',
+  noun: 'message',
+  idField: 'messageId',
+  send: (client, id) => client.delete(`/admin/buffered-messages/${id}`),
+  found: { route: messageList, state: {}, filters: messageFilters, columns: messageColumns },
+};
 const cancel: ChangeCommand = {
   name: 'cancel',
   description: 'End instances where they are; their tasks, timers and deliveries go with them.',
@@ -109,6 +124,7 @@ export function changeCommands(): readonly Command[] {
     changeCommand(discardTask),
     changeCommand(discardDelivery),
     changeCommand(discardDeadLetter),
+    changeCommand(discardMessage),
   ];
 }
 

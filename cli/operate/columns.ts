@@ -83,6 +83,19 @@ export const deadLetterColumns: Columns = (nowMs) => [
   field('MESSAGE', 'message'),
 ];
 
+export const messageColumns: Columns = (nowMs) => [
+  id,
+  age('AGE', 'createdAt', nowMs),
+  age('EXPIRES', 'expiresAt', nowMs),
+  field('CHANNEL', 'channel'),
+  list('KEYS', 'correlationKeys'),
+  list('RECEIVED BY', 'receivedBy'),
+];
+
+function list(title: string, name: string): Column<Row> {
+  return { title, value: (row) => (Array.isArray(row[name]) ? row[name].join(', ') : '') };
+}
+
 export const deliveryColumns: Columns = (nowMs) => [
   id,
   { ...field('STATE', 'state'), isWhole: true },

@@ -112,6 +112,13 @@ export const deadLetterFilters: readonly Filter[] = [
   asked('--created-before <instant>', 'only kept before it', 'createdBefore'),
 ];
 
+export const messageFilters: readonly Filter[] = [
+  onChannel,
+  asked('--key <value>', 'only with this correlation key', 'correlationKey'),
+  ofTenant,
+  ofModule,
+];
+
 export function addFilters(command: Command, filters: readonly Filter[]): Command {
   for (const { option } of filters) command.addOption(option);
   return command;

@@ -6,6 +6,7 @@ import {
   incidentColumns,
   incidentGroupColumns,
   instanceColumns,
+  messageColumns,
   taskColumns,
   type Columns,
 } from './columns.ts';
@@ -25,6 +26,7 @@ import {
   deliveryFilters,
   incidentFilters,
   instanceFilters,
+  messageFilters,
   queryOf,
   taskFilters,
   type Filter,
@@ -35,6 +37,7 @@ import {
   incidentList,
   incidentSummary,
   instanceList,
+  messageList,
   readRows,
   taskList,
   type ListRoute,
@@ -97,6 +100,13 @@ const lists: readonly ListCommand[] = [
     route: deadLetterList,
     filters: deadLetterFilters,
     columns: deadLetterColumns,
+  },
+  {
+    name: 'messages',
+    description: 'List buffered messages, oldest first.',
+    route: messageList,
+    filters: messageFilters,
+    columns: messageColumns,
   },
 ];
 

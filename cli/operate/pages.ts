@@ -15,6 +15,7 @@ export const incidentSummary: ListRoute = { path: '/sutra/incidents/summary', fi
 export const deliveryList: ListRoute = { path: '/sutra/deliveries', field: 'deliveries' };
 
 export const deadLetterList: ListRoute = { path: '/admin/dead-letters', field: 'deadLetters' };
+export const messageList: ListRoute = { path: '/admin/buffered-messages', field: 'messages' };
 
 export interface ListPage {
   readonly rows: readonly Row[];

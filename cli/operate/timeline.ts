@@ -14,6 +14,7 @@ const words: Readonly<Record<string, Describe>> = {
     const reason = textOf(detail, 'reason');
     return `an operator said ${shown(detail, 'command')}${reason === null ? '' : `: ${reason}`}`;
   },
+  messageUnbuffered: (detail) => `message ${shown(detail, 'messageId')} taken from the buffer`,
   started: (detail) => `instance of ${shown(detail, 'processId')} started`,
   messageReceived: (detail) => {
     const type = textOf(detail, 'messageType');

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { deliveryId, seedIncident, seedOutbox } from '../store/queries/seed.ts';
+import { bufferPackage } from '../support/buffer-package.ts';
 import { testDatabases } from '../support/database.ts';
 import { freePort } from '../support/engine-process.ts';
 import type { TestEngine } from '../support/engine.ts';
@@ -359,6 +360,18 @@ describe("the operators' commands", () => {
         assert.match(result.stderr, said);
       });
     }
+  });
+
+  it('list buffered messages and discard them', async () => {
+    const files = Object.entries(bufferPackage()).map(([path, text]) => ({ path, text }));
+    await engine.post('/admin/deployments', { files }, { authorization: `Bearer ${ADMIN_KEY}` });
+    const { messageId } = (await engine.post('/channels/payments', { ref: 'A-1' })).body;
+    await engine.post('/channels/payments', { ref: 'A-2' });
+    assert.equal((await engine.get('/admin/buffered-messages')).status, 401);
+    const { stdout } = await run(['messages', '--key', 'A-1']);
+    assert.match(stdout, new RegExp(`^ID .*\\n${messageId} .* in (59 min|1 h) +payments +A-1.*\\n$`));
+    assert.equal((await run(['discard-message', '--channel', 'payments'])).stdout, '2 messages: 2 done\n');
+    assert.deepEqual(await json(['messages']), { messages: [], nextCursor: null });
   });
 
   it('end with 3 when no engine answers', async () => {
