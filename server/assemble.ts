@@ -227,7 +227,7 @@ function folderWatch({ settings, database, log }: EngineDeps, deployer: Deployer
 
 function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): Services['deployments'] {
   return {
-    deploy: (files, folderName) => deployer.deploy(files, folderName),
+    deploy: (files, folderName, succession) => deployer.deploy(files, folderName, succession),
     drain: (deploymentId) => deployer.drain(deploymentId),
     model: (deploymentId) => registry.model(deploymentId),
     catchUp: (liveIds) => registry.catchUp(liveIds),

@@ -1,4 +1,5 @@
 /** The calls that the processes of a package make, of other processes and of decisions. */
+import type { Decision, DecisionModel } from '../dmn/decisions.ts';
 import type { CallBinding, Pin } from '../model/call-binding.ts';
 import type { FlowNode, ProcessDefinition } from '../model/model.ts';
 import type { PackageModel } from '../model/package-model.ts';
@@ -32,6 +33,23 @@ export function callsOf({ nodes }: ProcessDefinition): readonly Call[] {
       },
     ];
   });
+}
+
+export interface CallableDecision {
+  readonly id: string;
+  readonly decision: Decision;
+  readonly model: DecisionModel;
+}
+
+/** The decisions that a call can name, in the order of the files. */
+export function decisionsIn({ decisions }: PackageModel): readonly CallableDecision[] {
+  return decisions.models.flatMap((model) =>
+    model.decisions.flatMap((decision) =>
+      decision.id === null || decision.kind === 'knowledge-model'
+        ? []
+        : [{ id: decision.id, decision, model }],
+    ),
+  );
 }
 
 /** The version tag of the package's process or decision of that id. Null: the package has none of that id. */

@@ -11,7 +11,12 @@ import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { compilePackage, type TaskCeilings } from '../../definitions/package/package.ts';
-import { activateDeployment, drainDeployment, insertDeployment } from '../store/deployments.ts';
+import {
+  activateDeployment,
+  drainDeployment,
+  insertDeployment,
+  type Succession,
+} from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { DeploymentRegistry } from './registry.ts';
@@ -53,7 +58,11 @@ export class Deployer {
    * Stores the package and makes it active.
    * @throws EngineError SUTRA.DEPLOYMENT.INVALID with `attributes.findings`, and the other refusals.
    */
-  async deploy(files: readonly PackageFile[], folderName: string | null): Promise<Deployed> {
+  async deploy(
+    files: readonly PackageFile[],
+    folderName: string | null,
+    succession: Succession | null = null,
+  ): Promise<Deployed> {
     const { model, findings } = compilePackage(files, {
       ...(folderName === null ? {} : { folderName }),
       ceilings: this.#options.ceilings,
@@ -64,8 +73,8 @@ export class Deployer {
     const { database } = this.#options;
     const triggersAt = startTriggersOf(model);
     const stored = { ...model.identity, id: model.deploymentId, files: model.files };
-    const isNew = await insertDeployment(database, stored, triggersAt);
-    if (!isNew) await activateDeployment(database, model.deploymentId, triggersAt);
+    const isNew = await insertDeployment(database, stored, triggersAt, succession);
+    if (!isNew) await activateDeployment(database, model.deploymentId, triggersAt, succession);
     this.#options.registry.keep(model);
     this.#options.activated();
     await this.#published();

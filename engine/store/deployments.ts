@@ -47,6 +47,14 @@ export interface StartTriggers {
 /** The triggers of a deployment that becomes active at `nowMs`, by the database's clock. May throw: nothing is kept. */
 export type StartTriggersAt = (nowMs: number) => StartTriggers;
 
+/** A deployment that was put together from the tenant's active ones, and must not undo a change to them. */
+export interface Succession {
+  /** The tenant's active deployments, as they were read. */
+  readonly seenIds: readonly string[];
+  /** Those of other modules that drain in the same commit. */
+  readonly supersededIds: readonly string[];
+}
+
 const noTriggers: StartTriggersAt = () => ({ timers: [], signals: [] });
 
 interface IdRow {
@@ -121,6 +129,7 @@ export function insertDeployment(
   database: Database,
   deployment: NewDeployment,
   triggersAt: StartTriggersAt = noTriggers,
+  succession: Succession | null = null,
 ): Promise<boolean> {
   const { id, tenant, module, version, files } = deployment;
   return database.transaction(async (connection) => {
@@ -131,7 +140,7 @@ export function insertDeployment(
       files.map((file) => file.path),
       files.map((file) => file.content),
     ]);
-    await activate(connection, id, triggersAt);
+    await activate(connection, id, triggersAt, succession);
     return true;
   });
 }
@@ -145,12 +154,53 @@ export function activateDeployment(
   database: Database,
   id: string,
   triggersAt: StartTriggersAt = noTriggers,
+  succession: Succession | null = null,
 ): Promise<void> {
-  return database.transaction((connection) => activate(connection, id, triggersAt));
+  return database.transaction((connection) => activate(connection, id, triggersAt, succession));
 }
 
-async function activate(connection: Connection, id: string, triggersAt: StartTriggersAt): Promise<void> {
+/** Successions of one tenant take turns. Taken before `LOCK_MODULE`. */
+export const LOCK_TENANT: Statement = {
+  name: 'lock_tenant',
+  text: `
+SELECT pg_advisory_xact_lock(1937077346, hashtext(tenant))
+FROM deployment
+WHERE id = $1::text`,
+};
+
+export const LIST_ACTIVE_OF_TENANT: Statement = {
+  name: 'list_active_of_tenant',
+  text: `
+SELECT d.id
+FROM deployment AS d
+JOIN deployment AS wanted ON wanted.tenant = d.tenant
+WHERE wanted.id = $1::text AND d.state = 'active'`,
+};
+
+/** @throws SUTRA.STORE.DEPLOYMENTS_CHANGED */
+async function succeed(
+  connection: Connection,
+  id: string,
+  { seenIds, supersededIds }: Succession,
+): Promise<void> {
+  const active = await connection.run<IdRow>(LIST_ACTIVE_OF_TENANT, [id]);
+  const seen = new Set(seenIds);
+  if (active.length !== seen.size || !active.every((row) => seen.has(row.id))) {
+    const code: StoreCode = 'SUTRA.STORE.DEPLOYMENTS_CHANGED';
+    throw new EngineError(code, 'other deployments of the tenant were made at the same time');
+  }
+  for (const superseded of supersededIds) await drain(connection, superseded);
+}
+
+async function activate(
+  connection: Connection,
+  id: string,
+  triggersAt: StartTriggersAt,
+  succession: Succession | null,
+): Promise<void> {
+  if (succession !== null) await connection.run(LOCK_TENANT, [id]);
   await connection.run(LOCK_MODULE, [id]);
+  if (succession !== null) await succeed(connection, id, succession);
   await connection.run(DRAIN_OTHER_DEPLOYMENTS, [id]);
   const [activated] = await connection.run<{ hasChanged: boolean; nowMs: number }>(ACTIVATE_DEPLOYMENT, [id]);
   if (activated === undefined) {
@@ -175,12 +225,14 @@ RETURNING id`,
 
 /** It starts no more instances. False when there is no live deployment of this id. */
 export function drainDeployment(database: Database, id: string): Promise<boolean> {
-  return database.transaction(async (connection) => {
-    const drained = await connection.run<IdRow>(DRAIN_DEPLOYMENT, [id]);
-    if (drained.length === 0) return false;
-    await disarmModule(connection, id);
-    return true;
-  });
+  return database.transaction((connection) => drain(connection, id));
+}
+
+async function drain(connection: Connection, id: string): Promise<boolean> {
+  const drained = await connection.run<IdRow>(DRAIN_DEPLOYMENT, [id]);
+  if (drained.length === 0) return false;
+  await disarmModule(connection, id);
+  return true;
 }
 
 /** A scan: there are as many rows as deployments were made. */

@@ -15,6 +15,7 @@ import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { StartedByConditions, StartedProcess } from '../../engine/intake/process-starts.ts';
 import type { ThrownFromOutside } from '../../engine/intake/throw-signal.ts';
 import type { AddressedInboundPort, Transport } from '../../engine/ports/transport.ts';
+import type { Succession } from '../../engine/store/deployments.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import type { Metrics } from '../../engine/telemetry/metrics.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
@@ -95,7 +96,11 @@ export interface CommandOutcome {
 
 export interface DeploymentCommands {
   /** `folderName` gives the identity when `package.yaml` does not. The same bytes twice are a no-op. */
-  deploy(files: readonly PackageFile[], folderName: string | null): Promise<Deployed>;
+  deploy(
+    files: readonly PackageFile[],
+    folderName: string | null,
+    succession?: Succession,
+  ): Promise<Deployed>;
   /** It starts no more instances, and retires when nothing of it is left. @throws SUTRA.DEPLOYMENT.NOT_FOUND */
   drain(deploymentId: string): Promise<void>;
   /** The compiled model of a deployment that this replica can read, retired ones included; else null. */

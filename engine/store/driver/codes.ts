@@ -49,6 +49,12 @@ export const storeCodes = {
     remedy:
       'Start again when the other engine is up. If none is running, look for its session in pg_stat_activity.',
   },
+  'SUTRA.STORE.DEPLOYMENTS_CHANGED': {
+    httpStatus: 503,
+    retry: 'safe',
+    meaning: 'Other deployments of the tenant kept overtaking an upload to a Camunda API.',
+    remedy: 'Nothing was deployed. Upload it again.',
+  },
   'SUTRA.STORE.DEPLOYMENT_UNKNOWN': {
     httpStatus: 404,
     retry: 'after-change',

@@ -52,9 +52,9 @@ export const compatCodes = {
     httpStatus: 400,
     retry: 'after-change',
     meaning:
-      'A process of the upload is already in an active package that also has processes which the upload has not.',
+      'A process or decision of the upload is in an active package whose other parts cannot be carried over: they are in the same file, or the package was not uploaded through a Camunda API.',
     remedy:
-      'Nothing was deployed: two packages would start the same process. Upload all files of that package together, or drain it first (DELETE /admin/deployments/{id}).',
+      'Nothing was deployed: two packages would have the same process or decision. Upload all files of that package together, or drain it first (DELETE /admin/deployments/{id}).',
   },
   'SUTRA.COMPAT.MESSAGE_MISMATCH': {
     httpStatus: 400,

@@ -1,77 +1,86 @@
 /**
- * Deploys what a client of another system uploads. There a process of a newer deployment takes the place of the older
- * one, whatever the deployments are called; here a package takes the place of those of its module.
+ * Deploys what a client of another system uploads, together with what it takes over (joint-package.ts).
  *
- * L1 After an upload no process of it is in another active package of the tenant: packages that have no process which
- *    the upload has not are drained, and an upload that shares a process with another kind of package is refused.
- * L2 A crash between the two leaves both active; uploading again ends it.
+ * L1 After an upload no process of it is in another active package of the tenant.
+ * L2 Uploads at the same time do not undo each other: one that was overtaken is put together again.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
-import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import type { Deployed } from '../../../../engine/deployments/deployer.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import type { Services } from '../../services.ts';
-import { packageOfFiles, type LeftOutFile, type PackageRequest } from './package-of-files.ts';
+import { jointPackage } from './joint-package.ts';
+import { packageOfFiles, type PackageRequest } from './package-of-files.ts';
 
 export interface DeployedUpload {
   readonly deployed: Deployed;
   readonly model: PackageModel;
-  readonly leftOut: readonly LeftOutFile[];
+  /** The paths of the files that were uploaded; the others were carried over. */
+  readonly paths: ReadonlySet<string>;
+  /** Beside those of the deployment. */
+  readonly warnings: readonly string[];
 }
 
 type DeployServices = Pick<Services, 'database' | 'deployments' | 'log'>;
+
+/** Only another replica, or a deployment through another API, can overtake an upload. A guess. */
+const MAX_ATTEMPTS = 20;
+
+/** The last upload of each server. Those of one server take turns, so that they do not overtake each other. */
+const lastUploads = new WeakMap<object, Promise<unknown>>();
 
 /** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED, SUTRA.COMPAT.PROCESS_SHARED, SUTRA.DEPLOYMENT.* */
 export async function deployUpload(
   services: DeployServices,
   request: PackageRequest,
 ): Promise<DeployedUpload> {
-  const { files, folderName, model: compiled, leftOut } = packageOfFiles(request);
-  const superseded = compiled === null ? [] : await supersededBy(services, compiled);
-  const deployed = await services.deployments.deploy(files, folderName);
-  for (const id of superseded) await drain(services, id, deployed.deploymentId);
-  const model = compiled ?? (await services.deployments.model(deployed.deploymentId));
+  const { files, folderName, model: upload, leftOut } = packageOfFiles(request);
+  if (upload === null) {
+    // This throws, with the faults.
+    await services.deployments.deploy(files, folderName);
+    throw new Error('an upload that does not compile was deployed');
+  }
+  const before = lastUploads.get(services.database) ?? Promise.resolve();
+  const deploying = before.then(() => deployJoined(services, upload, 1));
+  lastUploads.set(services.database, Promise.allSettled([deploying]));
+  const { deployed, warnings } = await deploying;
+  const model = await services.deployments.model(deployed.deploymentId);
   if (model === null)
     throw new Error(`the deployment ${deployed.deploymentId} was stored and cannot be read`);
-  return { deployed, model, leftOut };
+  const notes = leftOut.map(({ fileName, reason }) => `${fileName} ${reason}; it was left out`);
+  return {
+    deployed,
+    model,
+    paths: new Set(files.map(({ path }) => path)),
+    warnings: [...notes, ...warnings],
+  };
 }
 
-/** The active deployments of other modules that the upload leaves nothing to start. @throws EngineError (L1) */
-async function supersededBy(
+async function deployJoined(
   services: DeployServices,
-  { identity, processes }: PackageModel,
-): Promise<readonly string[]> {
-  const superseded: string[] = [];
-  for (const { id, tenant, module, state } of await listLiveDeployments(services.database)) {
-    if (state !== 'active' || tenant !== identity.tenant || module === identity.module) continue;
-    const others = [...((await services.deployments.model(id))?.processes.keys() ?? [])];
-    const shared = others.filter((processId) => processes.has(processId));
-    if (shared.length === 0) continue;
-    if (shared.length < others.length) throw processShared(shared, others, module);
-    superseded.push(id);
+  upload: PackageModel,
+  attempt: number,
+): Promise<Pick<DeployedUpload, 'deployed' | 'warnings'>> {
+  const { database, deployments, log } = services;
+  const seenIds = (await listLiveDeployments(database))
+    .filter(({ tenant, state }) => state === 'active' && tenant === upload.identity.tenant)
+    .map(({ id }) => id);
+  const active: PackageModel[] = [];
+  for (const id of seenIds) {
+    const model = await deployments.model(id);
+    if (model !== null) active.push(model);
   }
-  return superseded;
-}
-
-async function drain(services: DeployServices, deploymentId: string, supersededBy: string): Promise<void> {
+  const { files, supersededIds, warnings } = jointPackage(upload, active);
   try {
-    await services.deployments.drain(deploymentId);
-    services.log.info('compat.superseded', { deploymentId, supersededBy });
+    const deployed = await deployments.deploy(files, null, { seenIds, supersededIds });
+    for (const deploymentId of supersededIds)
+      log.info('compat.superseded', { deploymentId, supersededBy: deployed.deploymentId });
+    for (const warning of warnings)
+      log.warn('compat.upload-differs', { deploymentId: deployed.deploymentId, warning });
+    return { deployed, warnings };
   } catch (error) {
-    // Another upload was faster, or it has retired meanwhile: it starts nothing either way.
-    if (!(error instanceof EngineError) || error.code !== 'SUTRA.DEPLOYMENT.NOT_FOUND') throw error;
+    const isOvertaken = error instanceof EngineError && error.code === 'SUTRA.STORE.DEPLOYMENTS_CHANGED';
+    if (!isOvertaken || attempt === MAX_ATTEMPTS) throw error;
+    return deployJoined(services, upload, attempt + 1);
   }
-}
-
-function processShared(shared: readonly string[], others: readonly string[], module: string): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.PROCESS_SHARED';
-  const rest = others.filter((id) => !shared.includes(id));
-  const list = (ids: readonly string[]): string => ids.slice(0, 5).map(quoteText).join(', ');
-  return new EngineError(
-    code,
-    `the process ${list(shared)} of the upload is already in the module ${quoteText(module)}, which also has ${list(rest)}; upload them together`,
-    { attributes: { module, shared, missing: rest } },
-  );
 }

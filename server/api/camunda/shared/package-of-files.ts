@@ -4,13 +4,14 @@
  * U1 The identity follows from the upload alone. The version is the hash of the files, so the same files are the same
  *    package, whoever uploads them to whichever replica, and a changed file is another version of the same module.
  * U2 The module of one process is named for the process, whatever the deployment is called; of several, for the
- *    deployment, else for the first process in the order of ids.
+ *    deployment, else for the first process in the order of ids. Without a process it is named for the first decision.
  * U3 What no package can use is left out and said so, or refused when leaving it out would change what is run.
  */
 import { createHash } from 'node:crypto';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
+import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { identityOfFolderName } from '../../../../definitions/package/identity.ts';
 import { pathFault } from '../../../../definitions/package/layout.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
@@ -83,9 +84,9 @@ export function packageOfFiles({ files, tenant, deploymentName }: PackageRequest
     else if (taken.some((other) => other.path === path)) throw refused(fileName, 'is in the upload twice');
     else taken.push({ path, content });
   }
-  if (!taken.some(({ path }) => path.startsWith('bpmn/'))) {
+  if (taken.length === 0) {
     const why = leftOut.map((file) => ` ${quoteText(file.fileName)} ${file.reason}.`).join('');
-    throw uploadRefused(`the upload has no BPMN model, which ends in .bpmn or .bpmn20.xml.${why}`);
+    throw uploadRefused(`the upload has no BPMN model (.bpmn or .bpmn20.xml) and no DMN model (.dmn).${why}`);
   }
   const version = versionOf(taken);
   const probe = compilePackage(taken, { folderName: folderNameOf(tenant, 'probe', version) });
@@ -117,7 +118,7 @@ function reasonFor(fileName: string): string {
 }
 
 /** 48 bits: two versions of one module never meet by chance, and a person can still compare two. */
-function versionOf(files: readonly PackageFile[]): string {
+export function versionOf(files: readonly PackageFile[]): string {
   const whole = createHash('sha256');
   for (const { path, content } of [...files].sort((one, other) => (one.path < other.path ? -1 : 1))) {
     whole.update(`${path}\n${createHash('sha256').update(content).digest('hex')}\n`);
@@ -126,7 +127,8 @@ function versionOf(files: readonly PackageFile[]): string {
 }
 
 function moduleOf(model: PackageModel | null, deploymentName: string | null): string {
-  const [first = 'upload', ...others] = [...(model?.processes.keys() ?? [])].sort();
+  const [decision = 'upload'] = (model === null ? [] : decisionsIn(model)).map(({ id }) => id).sort();
+  const [first = decision, ...others] = [...(model?.processes.keys() ?? [])].sort();
   return labelOf(others.length === 0 ? first : (deploymentName ?? first));
 }
 

@@ -1,4 +1,6 @@
-/** A process definition as Camunda shows it. */
+/** Process and decision definitions as Camunda shows them. */
+import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import type { LiveDefinition } from '../shared/live-definitions.ts';
 import { definitionIdOf, tenantIdOf } from './engine-ids.ts';
 
@@ -26,8 +28,33 @@ export function definitionView({
     diagram: null,
     suspended: false,
     tenantId: tenantIdOf(deployment.tenant),
-    versionTag: model.identity.version,
+    versionTag: process.versionTag ?? model.identity.version,
     historyTimeToLive: null,
     startableInTasklist: process.start.length > 0,
   };
+}
+
+/** The decisions in these files of the package. */
+export function decisionViews(
+  model: PackageModel,
+  paths: ReadonlySet<string>,
+  version: number,
+): readonly DefinitionView[] {
+  const { deploymentId, identity } = model;
+  return decisionsIn(model)
+    .filter(({ model: { file } }) => paths.has(file))
+    .map(({ id, decision, model: { file, namespace } }) => ({
+      id: `${id}:${identity.version}:${deploymentId}`,
+      key: id,
+      category: namespace,
+      name: decision.name,
+      version,
+      resource: file.replace(/^rules\//, ''),
+      deploymentId,
+      tenantId: tenantIdOf(identity.tenant),
+      decisionRequirementsDefinitionId: null,
+      decisionRequirementsDefinitionKey: null,
+      versionTag: decision.versionTag ?? identity.version,
+      historyTimeToLive: null,
+    }));
 }

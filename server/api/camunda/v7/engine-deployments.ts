@@ -1,4 +1,5 @@
 /** `deployment`: uploads, and what is deployed. */
+import { listNumberedDeployments } from '../../../../engine/store/queries/compat-deployments.ts';
 import {
   isDeploymentId,
   readDeployment,
@@ -13,7 +14,7 @@ import { allDeployments, liveDefinitions } from '../shared/live-definitions.ts';
 import { textOf, type FormPart } from '../shared/multipart.ts';
 import type { CamundaFields } from './camunda-request.ts';
 import { notFound, queryFields, requestInvalid } from './camunda-request.ts';
-import { definitionView } from './definition-view.ts';
+import { decisionViews, definitionView, type DefinitionView } from './definition-view.ts';
 import { camundaDate, hrefOf, tenantIdOf, tenantOf } from './engine-ids.ts';
 import {
   pageOf,
@@ -73,20 +74,28 @@ async function create(services: Services, request: CamundaCall<readonly FormPart
 async function createdView(
   services: Services,
   request: CamundaCall,
-  { deployed, leftOut }: DeployedUpload,
+  upload: DeployedUpload,
   {
     name,
     source,
     isFiltering,
   }: { readonly name: string | null; readonly source: string | null; readonly isFiltering: boolean },
 ): Promise<Record<string, unknown>> {
+  const { deployed, model, paths } = upload;
   const row = await requireDeployment(services, deployed.deploymentId);
-  const definitions = (await liveDefinitions(services)).filter(({ deployment }) => deployment.id === row.id);
+  const definitions = (await liveDefinitions(services)).filter(
+    ({ deployment, process }) => deployment.id === row.id && paths.has(process.place.file ?? ''),
+  );
+  const number = (await listNumberedDeployments(services.database)).find(
+    ({ id }) => id === row.id,
+  )?.versionNumber;
+  const decisions = decisionViews(model, paths, number ?? 1);
   // As there: what a filter has found to be deployed already is not deployed by this request.
   const isNothingNew = isFiltering && !deployed.isNew;
-  const views = definitions.map((definition) => definitionView(definition));
+  const byId = (views: readonly DefinitionView[]): object | null =>
+    isNothingNew || views.length === 0 ? null : Object.fromEntries(views.map((view) => [view.id, view]));
   const warnings = [
-    ...leftOut.map(({ fileName, reason }) => `${fileName} ${reason}; it was left out`),
+    ...upload.warnings,
     ...deployed.warnings.map(({ code, message }) => `${code}: ${message}`),
   ];
   return {
@@ -94,11 +103,9 @@ async function createdView(
     ...deploymentView(row),
     name: name ?? row.module,
     source,
-    deployedProcessDefinitions: isNothingNew
-      ? null
-      : Object.fromEntries(views.map((view) => [view.id, view])),
+    deployedProcessDefinitions: byId(definitions.map((definition) => definitionView(definition))),
     deployedCaseDefinitions: null,
-    deployedDecisionDefinitions: null,
+    deployedDecisionDefinitions: byId(decisions),
     deployedDecisionRequirementsDefinitions: null,
     // Not of Camunda's answer, whose readers pass it over.
     ...(warnings.length === 0 ? {} : { warnings }),

@@ -36,12 +36,12 @@ export class Definitions {
     const model = await this.#services.deployments.model(deploymentId);
     if (model === null)
       throw notFound(`The deployment ${deploymentId} of process ${processId} cannot be read.`);
-    return definitionIn(model, processId, await this.#numberOf(deploymentId));
+    return definitionIn(model, processId, await this.numberOf(deploymentId));
   }
 
   /** All processes of the package, in the order of their ids. */
   async in(model: PackageModel): Promise<readonly Definition[]> {
-    const version = await this.#numberOf(model.deploymentId);
+    const version = await this.numberOf(model.deploymentId);
     return processIdsOf(model).map((processId) => definitionIn(model, processId, version));
   }
 
@@ -54,7 +54,8 @@ export class Definitions {
     throw notFound(`Expected to find a process definition with key ${key.slice(0, 50)}, but none was found.`);
   }
 
-  async #numberOf(deploymentId: string): Promise<number> {
+  /** The version number of all that the deployment has. */
+  async numberOf(deploymentId: string): Promise<number> {
     const isOld = performance.now() - this.#readAtMs > NUMBERS_KEPT_MS;
     if (isOld || !this.#numbers.has(deploymentId)) {
       this.#numbers = versionNumbers(await allDeployments(this.#services.database));

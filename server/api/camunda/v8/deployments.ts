@@ -1,6 +1,8 @@
-/** `POST /v2/deployments`: the uploaded models become a package of their own. */
+/** `POST /v2/deployments`: the uploaded models become a package. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
@@ -10,7 +12,7 @@ import { deployUpload } from '../shared/deploy-upload.ts';
 import { textOf, type FormPart } from '../shared/multipart.ts';
 import { packagePathOf, type UploadedFile } from '../shared/package-of-files.ts';
 import type { Definitions } from './definitions.ts';
-import { deploymentKeyOf } from './keys.ts';
+import { definitionKeyOf, deploymentKeyOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { invalidRequest } from './request-body.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
@@ -33,13 +35,57 @@ async function deploy(
 ): Promise<Answer> {
   const { deployed, model } = await deployUpload(services, { files, tenant, deploymentName: null });
   const byPath = new Map(files.map(({ fileName }) => [packagePathOf(fileName), fileName]));
-  const deployments = (await definitions.in(model)).map((definition) => {
-    const file = model.processes.get(definition.processDefinitionId)?.place.file ?? '';
-    return { processDefinition: { ...definition, resourceName: byPath.get(file) ?? file } };
+  const processes = (await definitions.in(model)).flatMap((definition) => {
+    const resourceName = byPath.get(model.processes.get(definition.processDefinitionId)?.place.file ?? '');
+    return resourceName === undefined ? [] : [{ processDefinition: { ...definition, resourceName } }];
   });
+  const deployments = [
+    ...processes,
+    ...decisionViews(model, byPath, await definitions.numberOf(model.deploymentId)),
+  ];
   const { deploymentId } = deployed;
   const answer = { deploymentKey: deploymentKeyOf(deploymentId), tenantId: tenantIdOf(tenant), deployments };
   return jsonAnswer(200, answer);
+}
+
+/** Of the uploaded files. Their keys follow those of the processes. */
+function decisionViews(
+  model: PackageModel,
+  byPath: ReadonlyMap<string | null, string>,
+  version: number,
+): readonly object[] {
+  const { deploymentId, processes, decisions, identity } = model;
+  const callable = decisionsIn(model);
+  const keyAt = (place: number): string =>
+    definitionKeyOf({ deploymentId, index: processes.size + place + 1 });
+  return decisions.models.flatMap((file, place) => {
+    const resourceName = byPath.get(file.file);
+    if (resourceName === undefined) return [];
+    const common = {
+      decisionRequirementsId: file.id ?? file.name,
+      decisionRequirementsKey: keyAt(callable.length + place),
+      tenantId: tenantIdOf(identity.tenant),
+      version,
+    };
+    const views = callable.flatMap(({ id, decision: { name }, model: owner }, index) =>
+      owner === file
+        ? [
+            {
+              decisionDefinition: {
+                decisionDefinitionId: id,
+                decisionDefinitionKey: keyAt(index),
+                name,
+                ...common,
+              },
+            },
+          ]
+        : [],
+    );
+    return [
+      ...views,
+      { decisionRequirements: { decisionRequirementsName: file.name, resourceName, ...common } },
+    ];
+  });
 }
 
 /** @throws SUTRA.COMPAT.REQUEST_INVALID, UPLOAD_REFUSED */

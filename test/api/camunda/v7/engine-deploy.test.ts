@@ -36,7 +36,6 @@ const refusals: Readonly<
 > = {
   'no file': [{}, { 'deployment-name': 'x' }, 'InvalidRequestException', /no BPMN model/],
   'a form alone': [{ 'a.form': '{}' }, {}, 'InvalidRequestException', /no BPMN model.*"a.form" is a form/],
-  'a decision alone': [{ 'a.dmn': DECISION }, {}, 'InvalidRequestException', /no BPMN model/],
   'a case': [
     { 'a.bpmn': model('refused'), 'b.cmmn': '<definitions/>' },
     {},
@@ -216,8 +215,10 @@ for (const target of testDatabases()) {
       assert.equal((await rest.start('pair1')).definitionId, definitionsOf(fresh)[0]?.id);
     });
 
-    it('refuses an upload that shares a process with a package of more', async () => {
-      const files = { '1.bpmn': model('shared1'), '2.bpmn': model('shared2') };
+    it('refuses an upload that shares a process with a file of more', async () => {
+      const files = {
+        'both.bpmn': camundaModel({ shared1: simple('shared1'), shared2: '<bpmn:startEvent id="other"/>' }),
+      };
       await rest.deploy(files, { 'deployment-name': 'both' });
       const { status, json } = await rest.upload({ '1.bpmn': model('shared1', 'other') });
       const error = json as RestError;

@@ -1,0 +1,175 @@
+/**
+ * Camunda gives each process and decision its own versions; here a package is replaced as a whole. So an upload takes
+ * over the other files of the packages that it replaces.
+ *
+ * J1 An upload replaces the active packages of its tenant that have its module, or one of its processes or decisions.
+ * J2 Their other files are carried over. Calls in those that are bound to their deployment stay bound to it.
+ * J3 Only what was uploaded can be carried over: other packages have channels and settings that their files need.
+ * J4 An upload with processes may keep a copy of a decision that it cannot take over. Its own tasks use that copy.
+ */
+import { EngineError } from '../../../../base/engine-error.ts';
+import { quoteText } from '../../../../base/quote-text.ts';
+import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
+import { callsOf, decisionsIn } from '../../../../definitions/package/calls.ts';
+import { PACKAGE_FILE } from '../../../../definitions/package/identity.ts';
+import { compilePackage } from '../../../../definitions/package/package.ts';
+import type { CompatCode } from '../../errors/camunda-codes.ts';
+import { versionOf } from './package-of-files.ts';
+
+export interface JointPackage {
+  /** With a `package.yaml`. */
+  readonly files: readonly PackageFile[];
+  /** The replaced deployments of other modules. */
+  readonly supersededIds: readonly string[];
+  /** What the uploader should know. */
+  readonly warnings: readonly string[];
+}
+
+/** A process or a decision. */
+interface Definition {
+  readonly id: string;
+  /** As messages have it: `process "order"`. */
+  readonly name: string;
+  readonly file: string;
+}
+
+/** An active package that the upload replaces. */
+interface Overlap {
+  readonly model: PackageModel;
+  readonly carried: readonly PackageFile[];
+  readonly shared: readonly Definition[];
+  /** What would be neither uploaded nor carried over. */
+  readonly lost: readonly Definition[];
+}
+
+/** @param active the tenant's active packages, the oldest first. @throws EngineError SUTRA.COMPAT.PROCESS_SHARED */
+export function jointPackage(upload: PackageModel, active: readonly PackageModel[]): JointPackage {
+  const overlaps = active
+    .map((model) => overlapOf(upload, model))
+    .filter(({ model, shared }) => shared.length > 0 || model.identity.module === upload.identity.module);
+  const needed = overlaps.filter((overlap) => !mayStay(upload, overlap));
+  const refused = needed.find((overlap) => !isReplaceable(upload, overlap));
+  if (refused !== undefined) throw sharedError(refused);
+  const wanted = overlaps.filter((overlap) => isReplaceable(upload, overlap));
+  const isPossible =
+    wanted.length === needed.length || compilePackage(joined(upload, wanted).files).model !== null;
+  const replaced = isPossible ? wanted : needed;
+  const warnings = overlaps.flatMap((overlap) => {
+    const module = quoteText(overlap.model.identity.module);
+    if (!replaced.includes(overlap)) return [`the module ${module} keeps its own ${listOf(overlap.shared)}`];
+    return overlap.lost.length === 0
+      ? []
+      : [`the module ${module} had ${listOf(overlap.lost)}, which the upload removes`];
+  });
+  return { ...joined(upload, replaced), warnings };
+}
+
+function overlapOf(upload: PackageModel, model: PackageModel): Overlap {
+  const uploaded = new Set(definitionsOf(upload).map(({ name }) => name));
+  const definitions = definitionsOf(model);
+  const shared = definitions.filter(({ name }) => uploaded.has(name));
+  const files = modelFilesOf(model);
+  const carried =
+    model.identity.version === versionOf(files)
+      ? files.filter(({ path }) => !shared.some(({ file }) => file === path))
+      : [];
+  const lost = definitions.filter(
+    ({ name, file }) => !uploaded.has(name) && !carried.some(({ path }) => path === file),
+  );
+  return { model, carried, shared, lost };
+}
+
+/** J4 */
+function mayStay(upload: PackageModel, { model }: Overlap): boolean {
+  if (upload.processes.size === 0 || model.identity.module === upload.identity.module) return false;
+  return ![...model.processes.keys()].some((id) => upload.processes.has(id));
+}
+
+/** Nothing is lost, unless the uploader has evidently removed it. */
+function isReplaceable(upload: PackageModel, overlap: Overlap): boolean {
+  const { model, lost } = overlap;
+  if (upload.processes.size > 0 && !mayStay(upload, overlap)) {
+    const hasAllProcesses = [...model.processes.keys()].every((id) => upload.processes.has(id));
+    if (hasAllProcesses || model.identity.module === upload.identity.module) return true;
+  }
+  const isUpload = model.identity.version === versionOf(modelFilesOf(model));
+  return isUpload && lost.every(({ file }) => upload.files.some(({ path }) => path === file));
+}
+
+function joined(upload: PackageModel, replaced: readonly Overlap[]): Omit<JointPackage, 'warnings'> {
+  const files = [...modelFilesOf(upload)];
+  const deployedWith = new Map<string, string>();
+  for (const { model, carried } of replaced) {
+    for (const { path: earlier, content } of carried) {
+      // Modelers suggest the same file name for every new model.
+      const isTaken = files.some(({ path }) => path.toLowerCase() === earlier.toLowerCase());
+      const path = isTaken ? earlier.replace('/', `/${model.deploymentId}/`) : earlier;
+      files.push({ path, content });
+      const origin = originOf(model, earlier);
+      if (origin !== null) deployedWith.set(path, origin);
+    }
+  }
+  const home = replaced.find(({ carried }) => carried.length > 0)?.model ?? upload;
+  const { tenant, module } = home.identity;
+  const version = versionOf(files);
+  const supersededIds = replaced.flatMap(({ model }) =>
+    model.identity.module === module ? [] : [model.deploymentId],
+  );
+  // Nothing is carried over, or the upload changes nothing.
+  if (version === home.identity.version) return { files: home.files, supersededIds };
+  const manifest = { labels: { tenant, module, version }, 'deployed-with': Object.fromEntries(deployedWith) };
+  const content = new TextEncoder().encode(`${JSON.stringify(manifest, null, 2)}\n`);
+  return { files: [...files, { path: PACKAGE_FILE, content }], supersededIds };
+}
+
+/** The deployment that calls of the file are bound to (J2). Null: it has no such call. */
+function originOf({ processes, deploymentId }: PackageModel, path: string): string | null {
+  const calls = [...processes.values()].filter(({ place }) => place.file === path).flatMap(callsOf);
+  for (const { binding } of calls) {
+    if (binding === 'caller') return deploymentId;
+    if (binding !== 'latest' && binding.kind === 'deployment' && typeof binding.value === 'string')
+      return binding.value;
+  }
+  return null;
+}
+
+function modelFilesOf({ files }: PackageModel): readonly PackageFile[] {
+  return files.filter(({ path }) => path !== PACKAGE_FILE);
+}
+
+function definitionsOf(model: PackageModel): readonly Definition[] {
+  return [
+    ...[...model.processes.values()].map(({ id, place }) => ({
+      id,
+      name: `process ${JSON.stringify(id)}`,
+      file: place.file ?? '',
+    })),
+    ...decisionsIn(model).map(({ id, model: { file } }) => ({
+      id,
+      name: `decision ${JSON.stringify(id)}`,
+      file,
+    })),
+  ];
+}
+
+function listOf(definitions: readonly Definition[]): string {
+  return definitions
+    .slice(0, 5)
+    .map(({ name }) => name.slice(0, 200))
+    .join(', ');
+}
+
+function sharedError({ model, shared, lost }: Overlap): EngineError {
+  const code: CompatCode = 'SUTRA.COMPAT.PROCESS_SHARED';
+  const { module } = model.identity;
+  const clash =
+    shared.length === 0 ? 'the upload would replace' : `the ${listOf(shared)} of the upload is already in`;
+  const rest =
+    lost.length === 0
+      ? 'which was not uploaded through a Camunda API'
+      : `which also has ${listOf(lost)}; upload them together`;
+  const ids = (definitions: readonly Definition[]): readonly string[] => definitions.map(({ id }) => id);
+  return new EngineError(code, `${clash} the module ${quoteText(module)}, ${rest}`, {
+    attributes: { module, shared: ids(shared), missing: ids(lost) },
+  });
+}
