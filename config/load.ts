@@ -61,7 +61,8 @@ export interface LoadOptions {
 export class ConfigError extends EngineError {
   readonly faults: readonly Finding[];
 
-  constructor(faults: readonly Finding[]) {
+  constructor(found: readonly Finding[]) {
+    const faults = found.map((fault) => ({ ...fault, message: hideDatabaseUrl(fault.message) }));
     const count = `${faults.length} ${faults.length === 1 ? 'fault' : 'faults'}`;
     const lines = faults.map((fault) => `  ${describePlace(fault.place)}${fault.message} [${fault.code}]`);
     super('SUTRA.CONFIG.INVALID', [`the configuration has ${count}:`, ...lines].join('\n'), {
@@ -277,6 +278,11 @@ class Loader {
   #fault(code: keyof typeof configCodes, message: string, place: Place): void {
     this.#faults.push({ code, severity: 'error', message, place });
   }
+}
+
+/** A URL under the wrong key, or in broken YAML, would be quoted with its password. Our own example stays. */
+function hideDatabaseUrl(message: string): string {
+  return message.replace(/(postgres(?:ql)?:\/\/)(?!user:password@|\s).*/is, '$1***');
 }
 
 function describePlace(place: Place): string {

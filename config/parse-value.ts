@@ -1,4 +1,5 @@
 /** From the text of a setting, wherever it was written, to its value; or the reason why not. */
+import { parseDatabaseUrl } from '../base/database-url.ts';
 import { formatDuration, parseDuration } from '../base/iso8601.ts';
 import { quoteText } from '../base/quote-text.ts';
 import type { SettingRow } from './schema.ts';
@@ -36,7 +37,13 @@ export function parseValue(row: SettingRow, text: string): ParsedValue {
             `must be a path of at most 4096 characters without spaces around it, not ${quoteText(text)}`,
           );
     case 'database-url':
-      return parseDatabaseUrl(text);
+      return parseUrl(text);
+    case 'schema-name':
+      return text.trim() === text && Buffer.byteLength(text) <= 63 && !/^pg_|^\$user$|[",]/.test(text)
+        ? { ok: true, value: text, shown: text }
+        : refuse(
+            `must be the name of one schema, of at most 63 bytes, without quotes and not beginning with pg_, not ${quoteText(text)}`,
+          );
     case 'secret-reference':
       return /^(?:env|secret):/.test(text)
         ? { ok: true, value: text, shown: text }
@@ -70,25 +77,12 @@ function parseBoundedDuration(row: SettingRow & { readonly kind: 'duration' }, t
     : refuse(`must be at most ${formatDuration(row.maxMs)}, not ${text}`);
 }
 
-const PASSWORD_PARAMETERS = ['password', 'sslpassword'];
-
-function parseDatabaseUrl(text: string): ParsedValue {
-  const wrong = refuse(
-    'must be a URL as postgres://user:password@host:5432/name or postgresql://… (not shown: it may hold a password)',
+function parseUrl(text: string): ParsedValue {
+  const parsed = parseDatabaseUrl(text);
+  if (parsed.ok) return { ok: true, value: text, shown: parsed.url.shown };
+  return refuse(
+    `must be a URL as postgres://user:password@host:5432/name, but ${parsed.message} (not shown: it may hold a password)`,
   );
-  if (!/^postgres(?:ql)?:\/\//.test(text) || !URL.canParse(text)) {
-    return wrong;
-  }
-  const url = new URL(text);
-  if (url.password !== '') {
-    url.password = '***';
-  }
-  for (const name of PASSWORD_PARAMETERS) {
-    if (url.searchParams.has(name)) {
-      url.searchParams.set(name, '***');
-    }
-  }
-  return { ok: true, value: text, shown: url.href };
 }
 
 function refuse(message: string): ParsedValue {

@@ -23,6 +23,7 @@ export type SettingRow =
   /** Relative paths start at the working directory. */
   | (RowBase & { readonly kind: 'path' })
   | (RowBase & { readonly kind: 'database-url' })
+  | (RowBase & { readonly kind: 'schema-name' })
   /** `env:NAME` or `secret:NAME`, never the secret itself. */
   | (RowBase & { readonly kind: 'secret-reference' });
 
@@ -63,6 +64,13 @@ export const settingRows = {
     meaning:
       'The PostgreSQL database, as postgres://user:password@host:5432/name. Unset: an embedded database in ' +
       '`sutra.data-dir`.',
+  },
+  'sutra.datasource.schema': {
+    kind: 'schema-name',
+    default: null,
+    meaning:
+      "The PostgreSQL schema of the engine's tables; it is created if it is missing. Unset: the first schema of " +
+      '`search_path` in the URL, else `public`.',
   },
   'sutra.datasource.pool-max': {
     kind: 'integer',
@@ -423,6 +431,13 @@ export const contradictions: readonly Contradiction[] = [
       history !== null && history < instance
         ? `sutra.history.retention ${formatDuration(history)} is less than sutra.instance.retention ` +
           `${formatDuration(instance)}: an instance would be shown without what happened to it`
+        : null,
+  },
+  {
+    keys: ['sutra.datasource.schema', 'sutra.datasource.url'],
+    fault: (values) =>
+      values['sutra.datasource.schema'] !== null && values['sutra.datasource.url'] === null
+        ? 'sutra.datasource.schema is set and sutra.datasource.url is not: the embedded database has one schema'
         : null,
   },
   {

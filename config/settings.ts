@@ -1,7 +1,12 @@
 /** The checked, frozen settings. One field a key of `schema.ts`; durations are milliseconds. */
 export interface Settings {
   readonly http: { readonly port: number; readonly host: string; readonly maxHoldMs: number };
-  readonly datasource: { readonly url: string | null; readonly poolMax: number };
+  readonly datasource: {
+    readonly url: string | null;
+    readonly poolMax: number;
+    /** Absent or null: the URL's `search_path`, else `public`. */
+    readonly schema?: string | null;
+  };
   /** The embedded database's directory, or `memory:`. */
   readonly dataDir: string;
   readonly deployments: { readonly dir: string | null; readonly pollIntervalMs: number };

@@ -9,7 +9,11 @@ export function toSettings(values: SettingValues): Settings {
       host: values['sutra.http.host'],
       maxHoldMs: values['sutra.http.max-hold'],
     },
-    datasource: { url: values['sutra.datasource.url'], poolMax: values['sutra.datasource.pool-max'] },
+    datasource: {
+      url: values['sutra.datasource.url'],
+      poolMax: values['sutra.datasource.pool-max'],
+      schema: values['sutra.datasource.schema'],
+    },
     dataDir: values['sutra.data-dir'],
     deployments: {
       dir: values['sutra.deployments.dir'],

@@ -6,6 +6,7 @@ import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
 import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
 import type { Transport } from '../engine/ports/transport.ts';
+import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { migrate } from '../engine/store/migrate.ts';
@@ -44,12 +45,10 @@ export interface RunningEngine {
 export async function startEngine(options: EngineOptions): Promise<RunningEngine> {
   const log = options.log ?? createLog();
   const { datasource, dataDir } = options.settings;
-  const database =
-    options.database ??
-    (await openDatabase({ url: datasource.url, poolMax: datasource.poolMax, dataDir, log }));
+  const database = options.database ?? (await openDatabase({ dataDir, log, ...datasource }));
   if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
   try {
-    await migrate(database);
+    await migrate(database, { log });
   } catch (error) {
     await database.close();
     throw error;
@@ -71,7 +70,7 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
     return { port, url, database, lifecycle, stop: (reason = 'stop') => lifecycle.shutdown(reason) };
   } catch (error) {
     await lifecycle.shutdown('start failed');
-    throw error;
+    throw withServerReason(error);
   }
 }
 

@@ -16,6 +16,7 @@ import type { CostLimits } from '../../definitions/feel.ts';
 import { bufferingOf } from '../deployments/buffering.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
 import type { Parking } from '../ports/transport.ts';
+import { isRepeatable } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
 import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
 import { isWriteConflict } from '../store/instances/writes.ts';
@@ -144,6 +145,10 @@ export async function runBatch(
         meter.add('sutra_batches_total', 1, OUTDATED);
       }
       if (isConflict(error) && conflicts < maxConflicts) continue;
+      if (isRepeatable(error) && conflicts < maxConflicts) {
+        options.log.warn('batch-rerun', { turnCount: turns.length, error: errorText(error) });
+        continue;
+      }
       if (error instanceof CarriedAlone) return carryApart(turns, error.indexes, options);
       return failed(error, turns, options);
     }

@@ -10,6 +10,7 @@
  * V3 A failing database neither ends it nor makes it spin.
  * V4 A table rests ten times as long as its last vacuum took, however that ended: one that the server cancelled, or
  *    that an open transaction kept from cleaning anything, is not begun again at once.
+ * V5 The embedded database also gets a checkpoint soon after its write-ahead log has grown, so that the log stays small.
  *
  * Each replica has one, and they know nothing of each other: they look at times of their own, a table that one has
  * vacuumed needs no other, and one that somebody is at is passed over.
@@ -18,12 +19,12 @@ import { performance } from 'node:perf_hooks';
 import type { Service } from '../ports/service.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
+  checkpointIfDue,
   readQueuesUpkeep,
   readTablesUpkeep,
   vacuumQueue,
   vacuumTable,
   type TableUpkeep,
-  type VacuumedTable,
 } from '../store/maintenance/vacuum.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel } from './refusal.ts';
@@ -57,6 +58,9 @@ const cares = {
   postgresql: { intervalMs: 2_000, slowMs: 10_000, readUpkeep: readQueuesUpkeep, vacuum: vacuumQueue },
 } satisfies Record<Database['kind'], Care>;
 
+/** Checkpoints are looked for this many times as often as vacuums: a minute of large messages is a gigabyte of log. */
+const CHECKPOINT_CHECKS_PER_INTERVAL = 12;
+
 /** So that vacuums of a table take at most a tenth of a replica's time. A guess. */
 const REST_FACTOR = 10;
 
@@ -72,31 +76,43 @@ export class VacuumLoop implements Service {
   readonly #intervalMs: number;
   readonly #now: () => number;
   readonly #loop: WakeLoop;
+  readonly #checkpoints: WakeLoop | null;
   /** By table: until when it is left alone. */
-  readonly #restingUntil = new Map<VacuumedTable, number>();
+  readonly #restingUntil = new Map<string, number>();
 
   constructor(options: VacuumLoopOptions) {
     this.#options = options;
     this.#care = cares[options.database.kind];
     this.#intervalMs = options.intervalMs ?? this.#care.intervalMs;
     this.#now = options.now ?? (() => performance.now());
-    this.#loop = new WakeLoop({
-      pass: () => this.#pass(),
-      onFailure: (error, failures, delayMs) =>
-        options.log.warn('vacuum.failed', { cause: errorLabel(error), failures, delayMs }),
-      random: Math.random,
-    });
+    const loopOf = (event: string, pass: () => Promise<number>): WakeLoop =>
+      new WakeLoop({
+        pass,
+        onFailure: (error, failures, delayMs) =>
+          options.log.warn(event, { cause: errorLabel(error), failures, delayMs }),
+        random: Math.random,
+      });
+    this.#loop = loopOf('vacuum.failed', () => this.#pass());
+    this.#checkpoints =
+      options.database.kind === 'embedded' ? loopOf('checkpoint.failed', () => this.#checkpoint()) : null;
   }
 
   /** The first look comes at a random time in the second interval: replicas that start together look apart. */
   async start(): Promise<void> {
     await this.#loop.start();
     this.#loop.wakeIn(this.#intervalMs * (1 + Math.random()));
+    await this.#checkpoints?.start();
+    this.#checkpoints?.wakeIn(this.#intervalMs / CHECKPOINT_CHECKS_PER_INTERVAL);
   }
 
   /** Waits for a vacuum under way, on a server at most as long as a statement may take. */
   async stop(): Promise<void> {
-    await this.#loop.stop();
+    await Promise.all([this.#loop.stop(), this.#checkpoints?.stop()]);
+  }
+
+  async #checkpoint(): Promise<number> {
+    await checkpointIfDue(this.#options.database);
+    return this.#intervalMs / CHECKPOINT_CHECKS_PER_INTERVAL;
   }
 
   async #pass(): Promise<number> {

@@ -5,16 +5,22 @@
  *    boots first migrates, the others wait and find it done; a process that dies leaves nothing behind.
  * M2 Forward only. A migration that was applied with another text, or one that this engine does not know,
  *    is refused before anything is changed.
+ * M3 When nothing is missing, it only reads: a role that may create nothing can start the engine.
+ * M4 A migration has no time limit, and neither has the wait for another engine's. Both report to the log.
+ * M5 A migration that waits for a table makes running replicas queue behind it. So it waits briefly, rolls back, lets them
+ *    work, and tries again.
  *
- * knex lends connection and transaction. Its own migrator is not used: its lock is a row that a killed
- * process leaves behind, and it keeps no checksums.
+ * knex's own migrator is not used: its lock is a row that a killed process leaves behind, and it keeps no checksums.
  */
 import { createHash } from 'node:crypto';
-import type { Knex } from 'knex';
+import { setTimeout as sleep } from 'node:timers/promises';
+import pg from 'pg';
 import { EngineError } from '../../base/engine-error.ts';
+import { silentLog, type Log } from '../telemetry/observe.ts';
 import type { StoreCode } from './driver/codes.ts';
-import { asStoreError } from './driver/connection-errors.ts';
-import type { Database } from './driver/database.ts';
+import { causeOf, codeOf, withServerReason } from './driver/connection-errors.ts';
+import type { Connection, Database, Statement } from './driver/database.ts';
+import { checkPrivileges, checkSuitable, readInstallation, type Installation } from './installation.ts';
 import * as initial from './migrations/0001-initial.ts';
 import * as partsRecordsCalls from './migrations/0002-parts-records-calls.ts';
 import * as signalsAndStarts from './migrations/0003-signals-and-starts.ts';
@@ -52,11 +58,22 @@ export const migrations: readonly Migration[] = [
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */
 const LOCK_KEY = [1_937_077_345, 1] as const;
 
-/** Longer than any migration should take on a database in use; then boot fails and says why. */
-const LOCK_WAIT_MS = 60_000;
+const TAKE_LOCK: Statement = {
+  name: '',
+  text: `SELECT pg_advisory_xact_lock(${LOCK_KEY.join(', ')})`,
+  isLong: true,
+};
+
+/** One wait for a lock (M5). Longer than the second after which autovacuum gives way. */
+const LOCK_ATTEMPT_MS = 3_000;
+const PAUSE_MS = 2_000;
+const PROGRESS_MS = 10_000;
+
+/** lock_not_available and deadlock_detected. */
+const BLOCKED = new Set(['55P03', '40P01']);
 
 const LEDGER = `
-CREATE TABLE IF NOT EXISTS schema_migration (
+CREATE TABLE schema_migration (
   version     integer PRIMARY KEY,
   name        text NOT NULL,
   -- SHA-256 of the SQL text, in hex.
@@ -64,11 +81,16 @@ CREATE TABLE IF NOT EXISTS schema_migration (
   applied_at  timestamptz NOT NULL DEFAULT now()
 )`;
 
-interface AppliedRow {
-  readonly version: number;
-  readonly name: string;
-  readonly checksum: string;
-}
+/** The server ends the migration of a process that died, and does not run it to its end. Not every server can. */
+const WATCH_CLIENT = `
+DO $$ BEGIN
+  PERFORM set_config('client_connection_check_interval', '1s', true);
+EXCEPTION WHEN undefined_object OR invalid_parameter_value THEN NULL;
+END $$`;
+
+const RECORD_MIGRATION = `
+INSERT INTO schema_migration (version, name, checksum)
+VALUES ($1::integer, $2::text, $3::text)`;
 
 export function checksumOf(migration: Migration): string {
   return createHash('sha256').update(migration.sql).digest('hex');
@@ -77,54 +99,152 @@ export function checksumOf(migration: Migration): string {
 export interface MigrateOptions {
   /** Default: this engine's own. */
   readonly migrations?: readonly Migration[];
-  /** How long to wait for another engine's migration. Default: one minute. */
+  /** How long to wait for locks that others hold. Default: without a limit. */
   readonly lockWaitMs?: number;
+  readonly log?: Log;
+}
+
+export interface MigrationStatus extends Installation {
+  readonly pending: readonly Migration[];
 }
 
 /**
- * Applies what is missing.
- * @throws SUTRA.STORE.MIGRATION_CHANGED, SUTRA.STORE.MIGRATION_UNKNOWN, SUTRA.STORE.MIGRATION_BUSY
+ * Reads which migrations are missing, and changes nothing.
+ * @throws SUTRA.STORE.MIGRATION_CHANGED, SUTRA.STORE.MIGRATION_UNKNOWN, SUTRA.STORE.PERMISSION_DENIED
  */
-export async function migrate(database: Database, options: MigrateOptions = {}): Promise<void> {
-  const lockWaitMs = options.lockWaitMs ?? LOCK_WAIT_MS;
+export async function readMigrationStatus(
+  connection: Connection,
+  known = migrations,
+): Promise<MigrationStatus> {
+  const installation = await readInstallation(connection);
+  checkApplied(installation.applied, known);
+  const done = new Set(installation.applied.map((row) => row.version));
+  return { pending: known.filter(({ version }) => !done.has(version)), ...installation };
+}
+
+/**
+ * Applies what is missing, and checks that the engine can run on the result. Resolves to the migrations that it applied.
+ * @throws EngineError with the server's own reason, whatever went wrong in the database
+ */
+export async function migrate(
+  database: Database,
+  options: MigrateOptions = {},
+): Promise<readonly Migration[]> {
+  const { migrations: known = migrations, lockWaitMs = Infinity, log = silentLog } = options;
   try {
-    await database.knex.transaction((transaction) =>
-      migrateIn(transaction, options.migrations ?? migrations, lockWaitMs),
-    );
+    const status = await readMigrationStatus(database, known);
+    checkSuitable(status, log);
+    const applied =
+      status.pending.length === 0 ? [] : await new MigrationRun(database, known, log).run(lockWaitMs);
+    await checkPrivileges(database, tablesOf(known));
+    return applied;
   } catch (error) {
-    if (isLockTimeout(error)) {
-      const code: StoreCode = 'SUTRA.STORE.MIGRATION_BUSY';
-      throw new EngineError(code, `waited ${lockWaitMs} ms for another engine's migration`, { cause: error });
+    throw withServerReason(error);
+  }
+}
+
+class MigrationRun {
+  readonly #database: Database;
+  readonly #known: readonly Migration[];
+  readonly #log: Log;
+  /** The migration under way. Null: the run waits for another engine's. */
+  #current: Migration | null = null;
+
+  constructor(database: Database, known: readonly Migration[], log: Log) {
+    this.#database = database;
+    this.#known = known;
+    this.#log = log;
+  }
+
+  async run(lockWaitMs: number): Promise<readonly Migration[]> {
+    const startedAt = performance.now();
+    const elapsedMs = (): number => Math.round(performance.now() - startedAt);
+    const progress = setInterval(() => {
+      const event = this.#current === null ? 'migration.waiting' : 'migration.running';
+      this.#log.info(event, { name: this.#current?.name, elapsedMs: elapsedMs() });
+    }, PROGRESS_MS);
+    try {
+      for (;;) {
+        const applied = await this.#attempt(Math.min(LOCK_ATTEMPT_MS, lockWaitMs));
+        if (applied !== null) {
+          if (applied.length > 0)
+            this.#log.info('migration.done', { count: applied.length, tookMs: elapsedMs() });
+          return applied;
+        }
+        const holder = this.#current === null ? "another engine's migration" : 'a session that uses a table';
+        if (elapsedMs() >= lockWaitMs) {
+          const code: StoreCode = 'SUTRA.STORE.MIGRATION_BUSY';
+          throw new EngineError(code, `waited ${elapsedMs()} ms for ${holder}`);
+        }
+        if (this.#current === null) continue;
+        this.#log.warn('migration.blocked', { name: this.#current.name, by: holder });
+        await sleep(PAUSE_MS);
+      }
+    } finally {
+      clearInterval(progress);
     }
-    throw asStoreError(error);
+  }
+
+  /** Null: a lock was not to be had in time, and nothing was changed. */
+  async #attempt(lockMs: number): Promise<readonly Migration[] | null> {
+    this.#current = null;
+    try {
+      return await this.#database.transaction((transaction) => this.#applyMissing(transaction, lockMs));
+    } catch (error) {
+      if (BLOCKED.has(codeOf(causeOf(error)))) return null;
+      throw error instanceof pg.DatabaseError ? migrationFailed(error, this.#current) : error;
+    }
+  }
+
+  async #applyMissing(transaction: Connection, lockMs: number): Promise<readonly Migration[]> {
+    const run = (text: string, values: readonly unknown[] = []): Promise<unknown> =>
+      transaction.run({ name: '', text }, values);
+    await run(`SET LOCAL lock_timeout = ${Math.max(1, lockMs)}`);
+    await run('SET LOCAL statement_timeout = 0');
+    if (this.#database.kind === 'postgresql') await run(WATCH_CLIENT);
+    await transaction.run(TAKE_LOCK, []);
+    const { pending, schema, hasSchema, hasLedger } = await readMigrationStatus(transaction, this.#known);
+    this.#current = pending[0] ?? null;
+    if (!hasSchema) await run(`CREATE SCHEMA ${pg.escapeIdentifier(schema)}`);
+    if (!hasLedger) await run(LEDGER);
+    for (const migration of pending) {
+      this.#current = migration;
+      // A new database takes them all in a moment.
+      if (hasLedger) this.#log.info('migration.started', { name: migration.name });
+      await transaction.run(scriptOf(migration), []);
+      await run(RECORD_MIGRATION, [migration.version, migration.name, checksumOf(migration)]);
+    }
+    return pending;
   }
 }
 
-async function migrateIn(
-  transaction: Knex.Transaction,
-  known: readonly Migration[],
-  lockWaitMs: number,
-): Promise<void> {
-  await transaction.raw(`SET LOCAL lock_timeout = ${lockWaitMs}`);
-  await transaction.raw('SET LOCAL statement_timeout = 0');
-  await transaction.raw(`SELECT pg_advisory_xact_lock(${LOCK_KEY.join(', ')})`);
-  await transaction.raw(LEDGER);
-  const applied = await transaction<AppliedRow>('schema_migration').select('version', 'name', 'checksum');
-  checkApplied(applied, known);
-  const done = new Set(applied.map((row) => row.version));
-  for (const migration of known) {
-    if (done.has(migration.version)) continue;
-    // knex reads a question mark as a place for a value; our texts have none.
-    await transaction.raw(migration.sql.replaceAll('?', '\\?'));
-    await transaction('schema_migration').insert({
-      version: migration.version,
-      name: migration.name,
-      checksum: checksumOf(migration),
-    });
-  }
+/** A migration has many statements, and the driver's pipeline takes one at a time; EXECUTE takes them all. */
+function scriptOf({ sql }: Migration): Statement {
+  return {
+    name: '',
+    text: `DO ${pg.escapeLiteral(`BEGIN EXECUTE ${pg.escapeLiteral(sql)}; END`)}`,
+    isLong: true,
+  };
 }
 
-function checkApplied(applied: readonly AppliedRow[], known: readonly Migration[]): void {
+/** The engine's own tables: the schema may hold an application's too. */
+function tablesOf(known: readonly Migration[]): string[] {
+  return known.flatMap(({ sql }) => sql.match(/(?<=^CREATE TABLE )\w+/gm) ?? []);
+}
+
+function migrationFailed(error: pg.DatabaseError, migration: Migration | null): EngineError {
+  const isDenied = error.code === '42501';
+  const code: StoreCode = isDenied ? 'SUTRA.STORE.PERMISSION_DENIED' : 'SUTRA.STORE.MIGRATION_FAILED';
+  const remedies: Readonly<Record<string, string>> = {
+    '42501': "; run 'sutra db migrate' as the owner of the schema and its tables",
+    '42P07': '; to run beside the tables of another application, set sutra.datasource.schema',
+  };
+  const what = migration === null ? 'the migrations' : `migration ${migration.name}`;
+  const message = `${what} cannot be applied: ${error.message} (${codeOf(error)})${remedies[codeOf(error)] ?? ''}`;
+  return new EngineError(code, message, { attributes: { causeCode: error.code }, cause: error });
+}
+
+function checkApplied(applied: Installation['applied'], known: readonly Migration[]): void {
   const byVersion = new Map(known.map((migration) => [migration.version, migration]));
   for (const row of applied) {
     const migration = byVersion.get(row.version);
@@ -143,8 +263,4 @@ function checkApplied(applied: readonly AppliedRow[], known: readonly Migration[
       });
     }
   }
-}
-
-function isLockTimeout(error: unknown): boolean {
-  return typeof error === 'object' && error !== null && 'code' in error && error.code === '55P03';
 }

@@ -11,6 +11,8 @@ export interface OpenDatabaseOptions {
   /** `sutra.datasource.url`, or null: embedded. */
   readonly url: string | null;
   readonly poolMax: number;
+  /** `sutra.datasource.schema`. */
+  readonly schema?: string | null;
   /** `sutra.data-dir`: a directory, or `memory:`. */
   readonly dataDir: string;
   readonly log: Log;
@@ -21,7 +23,7 @@ export interface OpenDatabaseOptions {
  * @throws SUTRA.STORE.URL_INVALID, SUTRA.STORE.DIRECTORY_LOCKED, SUTRA.STORE.DIRECTORY_UNUSABLE
  */
 export function openDatabase(options: OpenDatabaseOptions): Promise<Database> {
-  const { url, poolMax, dataDir, log } = options;
-  if (url !== null) return openPgDatabase({ url, poolMax, log });
+  const { url, poolMax, schema = null, dataDir, log } = options;
+  if (url !== null) return openPgDatabase({ url, poolMax, schema, log });
   return openEmbeddedDatabase({ directory: dataDir === IN_MEMORY ? null : dataDir, log });
 }

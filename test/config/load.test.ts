@@ -48,7 +48,7 @@ describe('settings from their sources', () => {
     assert.equal(file, null);
     assert.deepEqual(settings, {
       http: { port: 8080, host: '127.0.0.1', maxHoldMs: 30_000 },
-      datasource: { url: null, poolMax: 10 },
+      datasource: { url: null, poolMax: 10, schema: null },
       dataDir: join(cwd, '.sutra/data'),
       deployments: { dir: null, pollIntervalMs: 2_000 },
       externalTask: {

@@ -103,6 +103,35 @@ describe('the vacuum of the embedded database', { timeout: 120_000 }, () => {
     assert.deepEqual(await count(), [before]);
   });
 
+  it('covers a table that a later migration adds, even if it has few rows with large values', async () => {
+    await sql('CREATE TABLE "Later" (body text)');
+    await sql('ALTER TABLE "Later" ALTER COLUMN body SET STORAGE EXTERNAL');
+    await sql(`INSERT INTO "Later" VALUES (repeat('x', 2000000))`);
+    await sql('DELETE FROM "Later"');
+    await flushCounters();
+    const size = async () =>
+      (await sql<{ bytes: number }>(`SELECT pg_total_relation_size('"Later"') AS bytes`))[0]?.bytes ?? 0;
+    assert.ok((await size()) > 2_000_000);
+    await start(20);
+    await becomes(async () => (await size()) < 200_000);
+    await sql('DROP TABLE "Later"');
+  });
+
+  it('comes with a checkpoint when the write-ahead log has grown (V5)', async () => {
+    const behindMb = async () =>
+      (
+        await sql<{ mb: number }>(
+          'SELECT ((pg_current_wal_insert_lsn() - redo_lsn) / 1e6)::integer AS mb FROM pg_control_checkpoint()',
+        )
+      )[0]?.mb ?? 0;
+    await sql(
+      `SELECT pg_logical_emit_message(false, 'test', repeat('x', 1000000)) FROM generate_series(1, 40)`,
+    );
+    assert.ok((await behindMb()) >= 40);
+    await start(240);
+    await becomes(async () => (await behindMb()) < 5);
+  });
+
   it('runs no statement after it was stopped', async () => {
     const running = await start(1);
     await running.stop();

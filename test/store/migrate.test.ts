@@ -115,7 +115,10 @@ for (const target of testDatabases()) {
 
     it('leaves nothing behind when one fails, and succeeds once it is mended', async () => {
       const broken = { ...second, sql: 'CREATE TABLE two (id integer); SELECT 1 / 0' };
-      await assert.rejects(migrate(database, { migrations: [first, broken] }), { code: '22012' });
+      await assert.rejects(migrate(database, { migrations: [first, broken] }), {
+        code: 'SUTRA.STORE.MIGRATION_FAILED',
+        message: /migration second .*division by zero \(22012\)/,
+      });
       assert.equal(await describeSchema(database), '\n');
       await migrate(database, { migrations: [first, second] });
       assert.deepEqual(await ledger(database), [first, second].map(entry));

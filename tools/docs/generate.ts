@@ -92,6 +92,8 @@ function bounds(row: SettingRow): string {
       return 'host name or address';
     case 'path':
       return 'path';
+    case 'schema-name':
+      return 'name of a schema';
     case 'database-url':
       return 'postgres:// or postgresql:// URL';
     case 'secret-reference':

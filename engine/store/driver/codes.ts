@@ -14,13 +14,35 @@ export const storeCodes = {
     retry: 'safe',
     meaning: 'The database could not be reached, or did not answer in time.',
     remedy:
-      'Work resumes by itself when the database answers. A call that failed while its commit was under way (attributes.outcome is "unknown") may have taken effect: repeat it under the same idempotency key.',
+      'Work resumes by itself when the database answers; at a start, correct what the message names. A call that failed while its commit was under way (attributes.outcome is "unknown") may have taken effect: repeat it under the same idempotency key.',
   },
   'SUTRA.STORE.URL_INVALID': {
     httpStatus: 500,
     retry: 'never',
     meaning: 'The datasource URL cannot be read.',
     remedy: 'Set sutra.datasource.url to postgres://user:password@host:port/database.',
+  },
+  'SUTRA.STORE.DATABASE_UNSUITABLE': {
+    httpStatus: 503,
+    retry: 'after-change',
+    meaning:
+      'The engine cannot run on this database: its encoding is not UTF8, the server is too old, or it refused a statement.',
+    remedy:
+      "Nothing was changed. The message has the reason. Use PostgreSQL 13 or later, and a database created with ENCODING 'UTF8'.",
+  },
+  'SUTRA.STORE.PERMISSION_DENIED': {
+    httpStatus: 503,
+    retry: 'after-change',
+    meaning: 'The database role lacks a privilege that the engine needs.',
+    remedy:
+      'Nothing was changed. If migrations are pending, run `sutra db migrate` as the owner of the tables. Otherwise grant what the message names; docs/production.md has the statements.',
+  },
+  'SUTRA.STORE.MIGRATION_FAILED': {
+    httpStatus: 503,
+    retry: 'after-change',
+    meaning: 'The server refused a statement of a migration.',
+    remedy:
+      "Nothing was changed. The message has the server's reason. If a table of that name belongs to another application, set sutra.datasource.schema.",
   },
   'SUTRA.STORE.TRANSACTION_ABORTED': {
     httpStatus: 500,
@@ -45,9 +67,10 @@ export const storeCodes = {
   'SUTRA.STORE.MIGRATION_BUSY': {
     httpStatus: 503,
     retry: 'safe',
-    meaning: 'Another engine has been migrating the database for longer than this one waits.',
+    meaning:
+      '`sutra db migrate --max-wait` gave up: another migration, or a session that uses a table, held a lock for longer.',
     remedy:
-      'Start again when the other engine is up. If none is running, look for its session in pg_stat_activity.',
+      'Nothing was changed. Run it again later. pg_stat_activity shows the session that holds the lock.',
   },
   'SUTRA.STORE.DEPLOYMENTS_CHANGED': {
     httpStatus: 503,

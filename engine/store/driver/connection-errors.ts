@@ -4,13 +4,23 @@
  * The first becomes `SUTRA.PERSISTENCE_UNAVAILABLE`, whatever the driver, the pool or the server called it;
  * the second passes through as the driver's error, with its SQLSTATE in `code`.
  */
+import pg from 'pg';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { StoreCode } from './codes.ts';
 
-/** What became of the work: `unknown` only for a commit whose answer was lost. */
+/** What became of the work: `unknown` when a commit, or a statement that commits by itself, was sent and not answered. */
 export type UnavailableOutcome = 'not-done' | 'unknown';
 
 const unavailable: StoreCode = 'SUTRA.PERSISTENCE_UNAVAILABLE';
+
+/** read_only_sql_transaction: a standby, after a failover. */
+export const READ_ONLY = '25006';
+
+/** invalid_sql_statement_name: a pooler gave the connection another server session. */
+export const STATEMENT_LOST = '26000';
+
+/** deadlock_detected: possible against a migration, which locks tables in an order of its own. */
+const DEADLOCK = '40P01';
 
 /** SQLSTATEs after which the session is gone or of no use to us. */
 const sessionLost = new Set([
@@ -20,7 +30,8 @@ const sessionLost = new Set([
   '57P05', // idle_session_timeout
   '25P03', // idle_in_transaction_session_timeout
   '25P04', // transaction_timeout
-  '25006', // read_only_sql_transaction: a standby, after a failover
+  READ_ONLY,
+  STATEMENT_LOST,
   '53300', // too_many_connections
   '3D000', // invalid_catalog_name
   '28000', // invalid_authorization_specification
@@ -37,13 +48,14 @@ const serverStruggles = new Set([
 ]);
 
 const systemCodes =
-  /^(ECONN\w+|ENOTFOUND|EAI_\w+|ETIMEDOUT|EHOSTUNREACH|EHOSTDOWN|ENETUNREACH|ENETDOWN|EPIPE|EACCES|ENOENT|ERR_STREAM_\w+|ERR_TLS_\w+)$/;
+  /^(ECONN\w+|ENOTFOUND|EAI_\w+|ETIMEDOUT|EHOSTUNREACH|EHOSTDOWN|ENETUNREACH|ENETDOWN|ENETRESET|EADDRNOTAVAIL|EPROTO|EPIPE|EACCES|ENOENT|ERR_STREAM_\w+|ERR_TLS_\w+|ERR_SSL_\w+)$/;
 
 /** Texts of the driver and the pool, which give these errors no code. */
 const driverTexts =
   /^(Connection terminated|Client has encountered a connection error|Client was closed|timeout expired|timeout exceeded|Query read timeout|The server does not support SSL|There was an error establishing an SSL|Unable to acquire a connection|aborted$|Knex: Timeout acquiring|Received unexpected )/;
 
-function codeOf(error: unknown): string {
+/** The SQLSTATE or the system's code of an error; empty if it has none. */
+export function codeOf(error: unknown): string {
   if (typeof error !== 'object' || error === null || !('code' in error)) return '';
   return typeof error.code === 'string' ? error.code : '';
 }
@@ -53,7 +65,26 @@ export function isConnectionLost(error: unknown): boolean {
   if (error instanceof EngineError) return error.code === unavailable;
   const code = codeOf(error);
   if (sessionLost.has(code) || code.startsWith('08') || systemCodes.test(code)) return true;
+  if (error instanceof pg.DatabaseError) return error.severity === 'FATAL' || error.severity === 'PANIC';
   return error instanceof Error && driverTexts.test(error.message);
+}
+
+/** "cached plan must not change result type": a migration changed a column that a prepared statement returns. */
+export function isStalePlan(error: unknown): boolean {
+  return (
+    error instanceof pg.DatabaseError && error.code === '0A000' && error.routine === 'RevalidateCachedQuery'
+  );
+}
+
+/** The work was rolled back because of a migration or a pooler, and will most likely succeed if it is run again at once. */
+export function isRepeatable(error: unknown): boolean {
+  const cause = causeOf(error);
+  return isStalePlan(cause) || codeOf(cause) === DEADLOCK || codeOf(cause) === STATEMENT_LOST;
+}
+
+/** The driver's error behind a coded one. */
+export function causeOf(error: unknown): unknown {
+  return error instanceof EngineError ? error.cause : error;
 }
 
 export function persistenceUnavailable(
@@ -71,7 +102,44 @@ export function persistenceUnavailable(
 /** The error that callers see: coded when the database cannot be used, else the driver's own. */
 export function asStoreError(error: unknown, outcome: UnavailableOutcome = 'not-done'): unknown {
   if (error instanceof EngineError) return error;
+  // The server refused these before it did anything, and it runs no commit after a refusal.
+  if (codeOf(error) === READ_ONLY) return persistenceUnavailable('it is read-only', error);
+  if (codeOf(error) === STATEMENT_LOST) return persistenceUnavailable('a pooler changed the session', error);
+  if (codeOf(error) === DEADLOCK) return persistenceUnavailable('it ended a deadlock', error);
+  if (isStalePlan(error)) return persistenceUnavailable('a migration has just changed a table', error);
   if (isConnectionLost(error)) return persistenceUnavailable('the connection failed', error, outcome);
   if (serverStruggles.has(codeOf(error))) return persistenceUnavailable('it did not answer in time', error);
   return error;
+}
+
+/**
+ * For a step that follows a request's commit, such as reading its result: if that step fails, the request has taken effect
+ * all the same, and its caller must not be told `not-done`.
+ */
+export async function afterCommit<Result>(step: Promise<Result>, hasCommitted = true): Promise<Result> {
+  try {
+    return await step;
+  } catch (error) {
+    if (!hasCommitted || !(error instanceof EngineError) || error.code !== unavailable) throw error;
+    throw persistenceUnavailable('it failed after the commit', error.cause, 'unknown');
+  }
+}
+
+/**
+ * The error for the operator who starts the engine or a command: it has the server's own reason. Clients over HTTP do not
+ * get that reason, because it names hosts and roles.
+ */
+export function withServerReason(error: unknown): unknown {
+  if (error instanceof pg.DatabaseError) {
+    const code: StoreCode =
+      error.code === '42501' ? 'SUTRA.STORE.PERMISSION_DENIED' : 'SUTRA.STORE.DATABASE_UNSUITABLE';
+    return new EngineError(code, `the database cannot be used: ${error.message} (${codeOf(error)})`, {
+      cause: error,
+    });
+  }
+  if (!(error instanceof EngineError) || error.code !== unavailable || !(error.cause instanceof Error))
+    return error;
+  const { cause, attributes } = error;
+  const reason = cause.message.startsWith('Knex:') ? 'no connection was made in time' : cause.message;
+  return new EngineError(unavailable, `the database cannot be used: ${reason}`, { attributes, cause });
 }

@@ -10,7 +10,11 @@ import type { Knex } from 'knex';
 import type pg from 'pg';
 
 /** A pooled connection, with the mark by which knex throws it away at its next use. */
-export type PooledClient = pg.Client & { __knex__disposed?: unknown };
+export type PooledClient = pg.Client & {
+  __knex__disposed?: unknown;
+  /** Behind a pooler in transaction mode: the values of `SET_SETTINGS`, which each transaction begins with. */
+  transactionSettings?: readonly unknown[];
+};
 
 /** What we use of knex's client, which its typings leave open. */
 interface KnexClient {

@@ -72,7 +72,9 @@ function asRepeatedInstant(): Parse {
 }
 
 function asBytes(text: string): Buffer {
-  // `bytea_output` is set to hex for every session.
+  // Every session sets it. Should the setting get lost, an error is better than a wrong body.
+  if (!text.startsWith('\\x'))
+    throw new RangeError('the session writes bytea with another bytea_output than hex');
   return Buffer.from(text.slice(2), 'hex');
 }
 
@@ -116,28 +118,6 @@ export const resultTypes = {
     if (dataType === oid.timestamptz) return asRepeatedInstant();
     return parsers.get(dataType) ?? driverParser(dataType);
   },
-};
-
-/**
- * What every session of either database is set to: what the text form of results depends on, and how
- * statements are planned.
- */
-export const sessionSettings: Readonly<Record<string, string>> = {
-  TimeZone: 'UTC',
-  DateStyle: 'ISO',
-  IntervalStyle: 'iso_8601',
-  bytea_output: 'hex',
-  extra_float_digits: '1',
-  search_path: 'public',
-  // A queue table is empty one moment and full the next. The plan of a prepared statement that is made while
-  // the table is empty reads it whole, which is cheap then, and is kept until the next ANALYZE, whatever the
-  // table holds meanwhile. Every hot statement has an index made for it; what has none (a few small tables)
-  // is still read whole, because there is no other way. For such a planner, to read another index from end to
-  // end is as good: what the setting cannot prevent, the statements do (test/store/empty-table-plans.test.ts).
-  enable_seqscan: 'off',
-  // A statement for one row or two looks cheaper to the planner when it knows the values, so it would plan each of them
-  // anew, which takes longer than to run it. All hot statements are written for any values.
-  plan_cache_mode: 'force_generic_plan',
 };
 
 function refuse(name: string, position: number, what: string): never {

@@ -17,6 +17,10 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 export interface Statement {
   readonly name: string;
   readonly text: string;
+  /** It cannot run in a transaction (VACUUM), and depends on no session setting. */
+  readonly isOutsideTransaction?: true;
+  /** The engine waits for its answer however long that takes (a migration). */
+  readonly isLong?: true;
 }
 
 export type Connection = StatementRunner;

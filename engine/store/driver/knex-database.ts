@@ -1,17 +1,28 @@
 /**
  * Statements and transactions over a knex pool of `pg` connections: the part that both databases share.
  *
- * knex lends the connection; hot statements then go to it directly, as named prepared statements (`round-trip.ts`).
+ * knex lends the connection; hot statements then go to it directly, as named prepared statements (`pipeline.ts`).
  *
  * K1 A connection goes back to the pool only outside a transaction; if that is not certain, it is marked and
  *    the pool throws it away.
  * K2 A transaction that had a failed statement is never reported as committed.
  * K3 After `transaction` has settled, its connection refuses further statements.
  * K4 A wait for a connection is bounded in time by the pool, and in number here.
+ * K5 A write outside a transaction commits by itself, so its outcome is unknown when its answer is lost.
  */
 import type { Knex } from 'knex';
+import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
-import { asStoreError, isConnectionLost, persistenceUnavailable } from './connection-errors.ts';
+import {
+  asStoreError,
+  causeOf,
+  codeOf,
+  isConnectionLost,
+  isRepeatable,
+  persistenceUnavailable,
+  READ_ONLY,
+  STATEMENT_LOST,
+} from './connection-errors.ts';
 import { ConnectionPool, dispose, type PooledClient } from './connection-pool.ts';
 import type { Database, Statement, Transaction } from './database.ts';
 import { OpenTransaction } from './open-transaction.ts';
@@ -22,6 +33,9 @@ const MAX_NOTIFY_BYTES = 7_900;
 
 /** Above any sensible number of callers (the intake admits 10,000); a guard against a leak, not a limit. */
 const MAX_WAITING_COUNT = 20_000;
+
+/** Every write fails while the database is read-only; the log says so once in this time. */
+const READ_ONLY_LOG_MS = 60_000;
 
 export const NOTIFY: Statement = {
   name: 'notify',
@@ -37,9 +51,9 @@ export interface KnexDatabaseParts {
   readonly kind: Database['kind'];
   readonly poolSize: number;
   readonly knex: Knex;
-  /** False behind a pooler that shares server connections between clients. */
-  readonly hasNamedStatements: boolean;
   readonly log: Log;
+  /** Called when a connection turns out not to keep its server session. */
+  readonly onLostSession?: () => void;
   readonly listen: Listen;
   /** Closes what is beside the pool. Called once, after the pool has drained. */
   readonly closeRest: () => Promise<void>;
@@ -56,6 +70,7 @@ export class KnexDatabase implements Database {
   #commitCount = 0;
   #waitingCount = 0;
   #isReachable = true;
+  #readOnlyLoggedAt = -Infinity;
   #closing: Promise<void> | null = null;
 
   constructor(parts: KnexDatabaseParts) {
@@ -67,27 +82,49 @@ export class KnexDatabase implements Database {
     this.#pool = new ConnectionPool(parts.knex);
   }
 
-  async run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> {
+  async run<Row>(statement: Statement, values: readonly unknown[], isRepeat = false): Promise<Row[]> {
     const client = await this.#acquire();
     try {
-      const trip = new Pipeline(client, this.#parts.hasNamedStatements);
+      if (client.transactionSettings !== undefined && statement.isOutsideTransaction !== true) {
+        return await this.#transactionOn(client, (transaction) => {
+          const rows = transaction.run<Row>(statement, values);
+          transaction.commitBehind();
+          return rows;
+        });
+      }
+      const trip = new Pipeline(client);
       const answer = trip.add<Row>(statement, values);
       trip.send();
       this.#statementCount += 1;
       return (await answer).rows;
     } catch (error) {
-      if (isConnectionLost(error)) dispose(client, error);
-      throw asStoreError(error);
+      if (!(error instanceof EngineError) && isConnectionLost(error)) dispose(client, error);
+      this.#noteFailure(causeOf(error));
+      if (isRepeat || !isRepeatable(error)) throw failureOf(statement, error);
+    } finally {
+      this.#pool.release(client);
+    }
+    return this.run(statement, values, true);
+  }
+
+  async transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result> {
+    const client = await this.#acquire();
+    try {
+      return await this.#transactionOn(client, work);
+    } catch (error) {
+      this.#noteFailure(causeOf(error));
+      throw error;
     } finally {
       this.#pool.release(client);
     }
   }
 
-  async transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result> {
-    const client = await this.#acquire();
+  async #transactionOn<Result>(
+    client: PooledClient,
+    work: (transaction: Transaction) => Promise<Result>,
+  ): Promise<Result> {
     const open = new OpenTransaction({
       client,
-      hasNamedStatements: this.#parts.hasNamedStatements,
       count: () => (this.#statementCount += 1),
       dispose: (why) => dispose(client, why),
     });
@@ -103,7 +140,6 @@ export class KnexDatabase implements Database {
       return result;
     } finally {
       this.#commitCount += open.isCommitted ? 1 : 0;
-      this.#pool.release(client);
     }
   }
 
@@ -149,6 +185,15 @@ export class KnexDatabase implements Database {
     }
   }
 
+  #noteFailure(cause: unknown): void {
+    if (codeOf(cause) === STATEMENT_LOST) this.#parts.onLostSession?.();
+    if (codeOf(cause) !== READ_ONLY || performance.now() - this.#readOnlyLoggedAt < READ_ONLY_LOG_MS) return;
+    this.#readOnlyLoggedAt = performance.now();
+    this.#parts.log.warn('database.read-only', {
+      notice: 'the database is read-only, as a standby is; work resumes when it takes writes again',
+    });
+  }
+
   #noteReachable(isReachable: boolean, cause: unknown): void {
     if (isReachable === this.#isReachable) return;
     this.#isReachable = isReachable;
@@ -160,4 +205,10 @@ export class KnexDatabase implements Database {
         cause: cause instanceof Error ? cause.message : String(cause),
       });
   }
+}
+
+/** K5. Clients repeat a request by themselves only if it was not done, so a plain read must keep saying that. */
+function failureOf({ text }: Statement, error: unknown): unknown {
+  const isRead = /^\s*(?:SELECT|WITH)\b/i.test(text) && !/\b(?:INSERT|UPDATE|DELETE|MERGE)\b/i.test(text);
+  return asStoreError(error, isRead ? 'not-done' : 'unknown');
 }

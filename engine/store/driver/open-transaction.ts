@@ -4,20 +4,20 @@
  *
  * It keeps K1 to K3 of `knex-database.ts`.
  */
-import type pg from 'pg';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { StoreCode } from './codes.ts';
 import { asStoreError, isConnectionLost, type UnavailableOutcome } from './connection-errors.ts';
+import type { PooledClient } from './connection-pool.ts';
 import type { Statement, Transaction } from './database.ts';
 import { Pipeline, type StatementAnswer } from './pipeline.ts';
+import { SET_SETTINGS } from './session-settings.ts';
 
-const BEGIN: Statement = { name: 'BEGIN', text: 'BEGIN' };
+const BEGIN: Statement = { name: 'BEGIN', text: 'BEGIN ISOLATION LEVEL READ COMMITTED' };
 const COMMIT: Statement = { name: 'COMMIT', text: 'COMMIT' };
 const ROLLBACK: Statement = { name: 'ROLLBACK', text: 'ROLLBACK' };
 
 export interface TransactionHost {
-  readonly client: pg.Client;
-  readonly hasNamedStatements: boolean;
+  readonly client: PooledClient;
   /** Called for each statement that is sent. */
   readonly count: () => void;
   /** The connection must not be lent again. */
@@ -44,15 +44,21 @@ export class OpenTransaction implements Transaction {
     if (this.#isSettled)
       return Promise.reject(new TypeError(`${statement.name} was run after its transaction had settled`));
     try {
-      // When it fails, the statement behind it does.
-      if (!this.#hasBegun) void this.#control(BEGIN);
-      this.#hasBegun = true;
+      if (!this.#hasBegun) this.#begin();
       return this.#add<Row>(statement, values).then(rowsOf, this.#failed);
     } catch (error) {
       // Also what could not be sent: a commit on its way behind would make the rest durable.
       this.#failure ??= { error };
       return Promise.resolve(error).then(this.#failed);
     }
+  }
+
+  /** When these fail, the statement behind them does. */
+  #begin(): void {
+    this.#hasBegun = true;
+    void this.#control(BEGIN);
+    const settings = this.#host.client.transactionSettings;
+    if (settings !== undefined) void this.#control(SET_SETTINGS, settings);
   }
 
   readonly #failed = (error: unknown): never => {
@@ -104,9 +110,9 @@ export class OpenTransaction implements Transaction {
   }
 
   /** What the server says it did; null: nothing, and the failure is noted. */
-  async #control(statement: Statement): Promise<string | null> {
+  async #control(statement: Statement, values: readonly unknown[] = []): Promise<string | null> {
     try {
-      return (await this.#add(statement, [])).tag;
+      return (await this.#add(statement, values)).tag;
     } catch (error) {
       this.#failure ??= { error };
       return null;
@@ -114,9 +120,9 @@ export class OpenTransaction implements Transaction {
   }
 
   #add<Row>(statement: Statement, values: readonly unknown[]): Promise<StatementAnswer<Row>> {
-    const { client, hasNamedStatements, count } = this.#host;
+    const { client, count } = this.#host;
     if (this.#trip === null) {
-      this.#trip = new Pipeline(client, hasNamedStatements);
+      this.#trip = new Pipeline(client);
       process.nextTick(() => this.#send());
     }
     count();

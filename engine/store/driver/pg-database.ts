@@ -2,46 +2,30 @@
  * A PostgreSQL server as the engine's database.
  *
  * P1 Opening connects to nothing: the first statement does, and so does every one after an outage.
- * P2 A call waits at most `acquireMs` for a connection and `statementMs` for an answer; a peer that fell
+ * P2 A call waits at most `acquireMs` for a connection and `statementMs` for an answer; a server that fell
  *    silent is given up `silenceMs` after a statement was sent.
- * P3 No error of an idle connection reaches the process: knex marks the connection, the pool drops it.
+ * P3 No error of an idle connection reaches the process: the connection is marked, and the pool drops it.
  */
 import knexFactory from 'knex';
 import type { Knex } from 'knex';
-import pg from 'pg';
-import { EngineError } from '../../../base/engine-error.ts';
 import { silentLog } from '../../telemetry/observe.ts';
 import type { Log } from '../../telemetry/observe.ts';
-import type { StoreCode } from './codes.ts';
-import { resultTypes, sessionSettings } from './database-values.ts';
 import type { Database } from './database.ts';
 import { KnexDatabase } from './knex-database.ts';
 import { PgListener } from './pg-listener.ts';
+import { PgSessions, type PgTimeouts } from './pg-sessions.ts';
+import { readTarget, type PgTarget } from './pg-target.ts';
+import { tlsNotice } from './pg-tls.ts';
 
 export interface PgDatabaseOptions {
-  /** `postgres://user:password@host:port/database?…`; libpq's parameters (`sslmode`, …) are honoured. */
+  /** `postgres://user:password@host:port/database?…`, with the parameters that docs/production.md lists. */
   readonly url: string;
   readonly poolMax: number;
+  /** `sutra.datasource.schema`. Default: as `pg-schema.ts` finds it. */
+  readonly schema?: string | null;
   readonly log?: Log;
-  /**
-   * False behind a pooler in transaction mode: statements are sent without names and no session settings are
-   * asked for (the pooler must give `TimeZone=UTC` itself). Default: true, unless the URL has `pgbouncer=true`.
-   */
-  readonly hasNamedStatements?: boolean;
-  /** For tests of outages. Default: `defaultTimeouts`. */
+  /** For tests of outages. Default: `defaultTimeouts`, or what the URL says. */
   readonly timeouts?: PgTimeouts;
-}
-
-export interface PgTimeouts {
-  /** A TCP connection and the server's greeting. Shorter than `acquireMs`, so that its error is the one seen. */
-  readonly connectMs: number;
-  readonly acquireMs: number;
-  /** The server cancels a statement after this. Long for an engine whose statements take milliseconds. */
-  readonly statementMs: number;
-  /** The server ends a session that holds a transaction open and sends nothing: its row locks block others. */
-  readonly idleInTransactionMs: number;
-  /** Longer than `statementMs`: it is for a peer that vanished without closing the connection. */
-  readonly silenceMs: number;
 }
 
 /** Guesses, but for their order. */
@@ -53,9 +37,8 @@ export const defaultTimeouts: PgTimeouts = {
   silenceMs: 40_000,
 };
 
-/** A pooled connection is closed when it was unused for so long, down to one. */
+/** A pooled connection is closed when it was unused for so long. */
 const IDLE_CONNECTION_MS = 60_000;
-const KEEP_ALIVE_MS = 10_000;
 
 /** Opens the pool. Rejects only for a URL that cannot be read. @throws SUTRA.STORE.URL_INVALID */
 export function openPgDatabase(options: PgDatabaseOptions): Promise<Database> {
@@ -64,46 +47,42 @@ export function openPgDatabase(options: PgDatabaseOptions): Promise<Database> {
 
 function openNow(options: PgDatabaseOptions): Database {
   const log = options.log ?? silentLog;
-  const timeouts = options.timeouts ?? defaultTimeouts;
-  const url = readUrl(options.url);
-  const hasNamedStatements = options.hasNamedStatements ?? !url.isPooled;
-  const session = hasNamedStatements
-    ? {
-        statement_timeout: timeouts.statementMs,
-        idle_in_transaction_session_timeout: timeouts.idleInTransactionMs,
-        options: [url.options, settingsAsOptions()].filter((text) => text !== '').join(' '),
-      }
-    : {};
-  const connection = {
-    connectionString: url.text,
-    application_name: 'sutra',
-    connectionTimeoutMillis: timeouts.connectMs,
-    query_timeout: timeouts.silenceMs,
-    keepAlive: true,
-    keepAliveInitialDelayMillis: KEEP_ALIVE_MS,
-    pipeline: true,
-    types: resultTypes,
-    ...session,
-  };
-  const listener = new PgListener(
-    () => new pg.Client({ ...connection, application_name: 'sutra-listen' }),
-    log,
-  );
+  const target = readTarget(options.url, log);
+  const notice = tlsNotice(target.parameters);
+  if (notice !== null) log.warn('database.tls', { notice });
+  const timeouts = options.timeouts ?? timeoutsOf(target);
+  const sessions = new PgSessions(target, options.schema ?? null, timeouts, log);
+  const listener = new PgListener(() => sessions.openListener(), log);
   return new KnexDatabase({
     kind: 'postgresql',
     poolSize: options.poolMax,
-    knex: createKnex(connection, options.poolMax, timeouts),
-    hasNamedStatements,
+    knex: createKnex(sessions, options.poolMax, timeouts),
     log,
+    onLostSession: () => sessions.noteLostSession(),
     listen: (channel, onNotification) => listener.listen(channel, onNotification),
     closeRest: () => listener.close(),
   });
 }
 
-function createKnex(connection: pg.ClientConfig, poolMax: number, timeouts: PgTimeouts): Knex {
-  return knexFactory.knex({
+/** `connect_timeout` is in seconds and for each host, as in libpq. `query_timeout` is in milliseconds. */
+function timeoutsOf({ parameters, hosts }: PgTarget): PgTimeouts {
+  const positive = (name: string): number | null =>
+    /^[1-9]\d{0,5}$/.test(parameters.get(name) ?? '') ? Number(parameters.get(name)) : null;
+  const { connectMs: defaultConnectMs, acquireMs, silenceMs } = defaultTimeouts;
+  const connectMs = (positive('connect_timeout') ?? defaultConnectMs / 1_000) * 1_000;
+  return {
+    ...defaultTimeouts,
+    connectMs,
+    acquireMs: Math.max(acquireMs, hosts.length * connectMs + acquireMs - defaultConnectMs),
+    silenceMs: positive('query_timeout') ?? silenceMs,
+  };
+}
+
+function createKnex(sessions: PgSessions, poolMax: number, timeouts: PgTimeouts): Knex {
+  const knex = knexFactory.knex({
     client: 'pg',
-    connection: connection as Knex.PgConnectionConfig,
+    // Without one, knex makes no pool.
+    connection: {},
     // Given, so that knex does not ask the server; it changes nothing that we use.
     version: '15.0',
     // knex repeats on the console what the caller gets as an error.
@@ -118,40 +97,6 @@ function createKnex(connection: pg.ClientConfig, poolMax: number, timeouts: PgTi
       propagateCreateError: true,
     },
   });
-}
-
-function settingsAsOptions(): string {
-  // `jit=off`: our statements take milliseconds, and compiling one takes tens of them.
-  return Object.entries({ ...sessionSettings, jit: 'off' })
-    .map(([name, value]) => `-c ${name}=${value}`)
-    .join(' ');
-}
-
-interface ReadUrl {
-  /** Without the parameters that are ours to handle. */
-  readonly text: string;
-  readonly options: string;
-  /** `pgbouncer=true`: the widespread mark of a pooler in transaction mode. */
-  readonly isPooled: boolean;
-}
-
-function readUrl(text: string): ReadUrl {
-  const code: StoreCode = 'SUTRA.STORE.URL_INVALID';
-  // The text is never repeated: it may hold a password.
-  if (!URL.canParse(text)) throw new EngineError(code, 'the datasource URL cannot be read as a URL');
-  const url = new URL(text);
-  if (url.protocol !== 'postgres:' && url.protocol !== 'postgresql:') {
-    throw new EngineError(
-      code,
-      `the datasource URL begins with ${url.protocol}, not with postgres: or postgresql:`,
-    );
-  }
-  const options = url.searchParams.get('options') ?? '';
-  const pooled = url.searchParams.get('pgbouncer');
-  if (pooled !== null && pooled !== 'true' && pooled !== 'false') {
-    throw new EngineError(code, `pgbouncer=${pooled} in the datasource URL is neither true nor false`);
-  }
-  url.searchParams.delete('options');
-  url.searchParams.delete('pgbouncer');
-  return { text: url.href, options, isPooled: pooled === 'true' };
+  Object.assign(knex.client, { acquireRawConnection: () => sessions.open() });
+  return knex;
 }

@@ -17,7 +17,7 @@ const FIRST_DELAY_MS = 200;
 const MAX_DELAY_MS = 10_000;
 
 export class PgListener {
-  readonly #createClient: () => pg.Client;
+  readonly #openClient: () => Promise<pg.Client | null>;
   readonly #log: Log;
   readonly #listeners = new Map<string, Set<OnNotification>>();
   /** The channels that `#client` listens on. */
@@ -28,8 +28,9 @@ export class PgListener {
   #failedCount = 0;
   #isClosed = false;
 
-  constructor(createClient: () => pg.Client, log: Log) {
-    this.#createClient = createClient;
+  /** @param openClient gives null where notifications cannot arrive; no further attempt is made then */
+  constructor(openClient: () => Promise<pg.Client | null>, log: Log) {
+    this.#openClient = openClient;
     this.#log = log;
   }
 
@@ -69,7 +70,8 @@ export class PgListener {
   }
 
   async #attempt(): Promise<void> {
-    const client = this.#createClient();
+    const client = await this.#openClient().catch(() => this.#retryLater());
+    if (client === null) return;
     client.on('notification', ({ channel, payload }) => {
       for (const onNotification of this.#listeners.get(channel) ?? []) onNotification(payload ?? '');
     });
@@ -77,15 +79,10 @@ export class PgListener {
     client.on('end', () => this.#lost(client));
     this.#client = client;
     this.#listened = new Set();
-    try {
-      await client.connect();
-      for (const channel of this.#listeners.keys()) await this.#listenOn(client, channel);
-      if (this.#client !== client) return;
-      if (this.#failedCount > 0) this.#log.info('doorbell.reconnected', { attempts: this.#failedCount });
-      this.#failedCount = 0;
-    } catch {
-      this.#lost(client);
-    }
+    for (const channel of this.#listeners.keys()) await this.#listenOn(client, channel);
+    if (this.#client !== client) return;
+    if (this.#failedCount > 0) this.#log.info('doorbell.reconnected', { attempts: this.#failedCount });
+    this.#failedCount = 0;
   }
 
   async #listenOn(client: pg.Client, channel: string): Promise<void> {
@@ -107,12 +104,17 @@ export class PgListener {
     if (this.#client !== client) return;
     this.#client = null;
     client.end().catch(() => {});
-    if (this.#isClosed || this.#listeners.size === 0) return;
+    this.#retryLater();
+  }
+
+  #retryLater(): null {
+    if (this.#isClosed || this.#listeners.size === 0) return null;
     if (this.#failedCount === 0) this.#log.warn('doorbell.lost');
     const delayMs = Math.min(FIRST_DELAY_MS * 2 ** this.#failedCount, MAX_DELAY_MS);
     this.#failedCount += 1;
     this.#timer = setTimeout(() => void this.#connect(), delayMs * (0.5 + Math.random() / 2));
     this.#timer.unref();
+    return null;
   }
 
   async #drop(): Promise<void> {

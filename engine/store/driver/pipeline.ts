@@ -11,10 +11,12 @@
  * R4 A statement counts as prepared on a connection once it has run there to its end; until then it is prepared anew.
  * R5 A failure, too, is answered only when the server is ready again: it tells of one before it lets go of the locks, and
  *    whoever went on at once, over another connection, would find the rows of the failed statement held.
+ * R6 When a prepared statement no longer fits the tables, all statements are prepared anew, on every connection.
  */
 import pg from 'pg';
 import { bindMessage } from './bind-message.ts';
-import { isConnectionLost } from './connection-errors.ts';
+import { isConnectionLost, isStalePlan } from './connection-errors.ts';
+import type { PooledClient } from './connection-pool.ts';
 import { resultTypes } from './database-values.ts';
 import type { Statement } from './database.ts';
 
@@ -51,25 +53,31 @@ const SYNC = Buffer.from([0x53, 0, 0, 0, 4]);
 /** For a server that falls silent just after an error. A guess: far more than it takes to abort. */
 const READY_AFTER_ERROR_MS = 1_000;
 
+/** The longest time that a timer of the runtime holds: 24 days. */
+const LONGEST_WAIT_MS = 2 ** 31 - 1;
+
 /** By connection, then by name. As many as there are statements, which are constants. */
-const preparedOn = new WeakMap<pg.Client, Map<string, Prepared>>();
+let preparedOn = new WeakMap<pg.Client, Map<string, Prepared>>();
 
 /** The methods named `handle…` are called by the driver, with the server's messages. */
 export class Pipeline extends pg.Query {
+  /** Read by the driver. Zero: the connection's own limit. */
+  query_timeout = 0;
   readonly #client: pg.Client;
   readonly #hasNames: boolean;
   readonly #calls: Call[] = [];
   #doneCount = 0;
 
-  /** @param hasNames false behind a pooler that shares server connections: nothing stays prepared */
-  constructor(client: pg.Client, hasNames: boolean) {
+  constructor(client: PooledClient) {
     super('', (error) => this.#ended(error ?? null));
     this.#client = client;
-    this.#hasNames = hasNames;
+    // Behind a pooler that shares server sessions, nothing stays prepared.
+    this.#hasNames = client.transactionSettings === undefined;
   }
 
   /** Before `send`. @throws TypeError when another statement has the name, or for a value that cannot be bound */
   add<Row>(statement: Statement, values: readonly unknown[]): Promise<StatementAnswer<Row>> {
+    if (statement.isLong === true) this.query_timeout = LONGEST_WAIT_MS;
     const prepared = this.#preparedOf(statement);
     const bind = bindMessage(statement, prepared.name, values);
     return new Promise<StatementAnswer<unknown>>((resolve, reject) => {
@@ -140,6 +148,10 @@ export class Pipeline extends pg.Query {
       this.#answer(error);
       return;
     }
+    // Class 42: the types that were inferred for its parameters may no longer fit.
+    const wasPrepared = this.#calls[this.#doneCount]?.prepared.isPrepared === true;
+    if (isStalePlan(error) || (wasPrepared && error.code?.startsWith('42') === true))
+      preparedOn = new WeakMap();
     const { connection } = this.#client;
     const answer = (): void => {
       clearTimeout(timer);

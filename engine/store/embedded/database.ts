@@ -91,7 +91,6 @@ export function embeddedDatabaseOver(
     kind: 'embedded',
     poolSize: 1,
     knex,
-    hasNamedStatements: true,
     log,
     listen: (channel, onNotification) => listener.listen(channel, onNotification),
     closeRest: closeHost,

@@ -9,7 +9,7 @@
  * H3 After `close` the thread is gone, and nothing of it keeps the process alive.
  */
 import { Worker } from 'node:worker_threads';
-import { sessionSettings } from '../driver/database-values.ts';
+import { plannerSettings, requiredSettings } from '../driver/session-settings.ts';
 import type { EmbeddedWorkerData, FromWorker, ToWorker } from './protocol.ts';
 
 /**
@@ -161,7 +161,7 @@ export class EmbeddedHost {
 }
 
 function sessionSql(): string {
-  return Object.entries(sessionSettings)
+  return Object.entries({ ...requiredSettings, ...plannerSettings, search_path: 'public' })
     .map(([name, value]) => `SET ${name} = '${value}'`)
     .join('; ');
 }

@@ -1,65 +1,50 @@
 /**
- * Vacuums. On the embedded database, what a server's autovacuum does: dead rows of all tables are given back and the
- * planner's statistics follow them. On a server, the queues alone, sooner than autovacuum comes.
+ * Vacuums and checkpoints. The embedded database has no background processes, so the engine does the work of autovacuum and
+ * of the checkpointer. On a server it vacuums only the queues, sooner than autovacuum would.
  */
 import type { Database, Statement } from '../driver/database.ts';
 
-/** Every table that the engine changes as it runs. */
-const tables = [
-  'outbox',
-  'external_task',
-  'timer',
-  'instance',
-  'instance_part',
-  'instance_value',
-  'instance_call',
-  'alias',
-  'inbox',
-  'receipt',
-  'history',
-  'incident',
-  'data_record',
-  'buffered_message',
-  'buffer_check',
-] as const;
-
-export type VacuumedTable = (typeof tables)[number];
-
 /** What is claimed in the order of an index, from its start, where the dead entries are. */
-const queues = [
-  'external_task',
-  'outbox',
-  'timer',
-  'buffer_check',
-] as const satisfies readonly VacuumedTable[];
+const queues = ['external_task', 'outbox', 'timer', 'buffer_check'];
 
 /** A table and what it needs. */
 export interface TableUpkeep {
-  readonly table: VacuumedTable;
+  readonly table: string;
+  /** With its schema, and quoted by the server. */
+  readonly qualifiedName: string;
   readonly isAnalyzeDue: boolean;
 }
 
 /**
- * The thresholds are those of PostgreSQL's autovacuum, but for dead rows 2 % instead of 20 %, as the hot tables
- * have it on a server. Many inserted rows count too: their block range indexes know only what was vacuumed.
+ * Every table of the database, the catalogue included. The thresholds are those of PostgreSQL's autovacuum, but for dead rows
+ * 2 % instead of 20 %, as the hot tables have it on a server.
+ * - Inserted rows count too: block range indexes know only what was vacuumed.
+ * - Large values are rows of a TOAST table, so a few dead rows can hold much space.
+ * - Old rows must be frozen before transaction ids wrap around.
  */
 export const READ_TABLES_UPKEEP: Statement = {
   name: 'read_tables_upkeep',
   text: `
-SELECT relname::text AS "table",
-  n_mod_since_analyze > 50 + 0.1 * n_live_tup AS "isAnalyzeDue"
-FROM pg_stat_user_tables
-WHERE schemaname = 'public'
-  AND relname::text = ANY ($1::text[])
-  AND (n_dead_tup > 50 + 0.02 * n_live_tup
-    OR n_ins_since_vacuum > 1000 + 0.2 * n_live_tup
-    OR n_mod_since_analyze > 50 + 0.1 * n_live_tup)
-ORDER BY relname`,
+SELECT c.relname::text AS "table",
+  format('%I.%I', s.schemaname, c.relname) AS "qualifiedName",
+  a.is_due AS "isAnalyzeDue"
+FROM pg_stat_all_tables s
+JOIN pg_class c ON c.oid = s.relid
+CROSS JOIN LATERAL (
+  SELECT s.schemaname = current_schema() AND s.n_mod_since_analyze > 50 + 0.1 * s.n_live_tup AS is_due
+) a
+WHERE c.relkind = 'r'
+  AND (a.is_due
+    OR s.n_dead_tup > 50 + 0.02 * s.n_live_tup
+    OR s.n_ins_since_vacuum > 1000 + 0.2 * s.n_live_tup
+    OR pg_stat_get_dead_tuples(c.reltoastrelid) > 50 + 0.02 * pg_stat_get_live_tuples(c.reltoastrelid)
+    OR age(c.relfrozenxid) > 200000000)
+ORDER BY c.relname`,
 };
 
 /** The tables that need one, by what was counted since the last one. */
 export function readTablesUpkeep(database: Database): Promise<TableUpkeep[]> {
-  return database.run<TableUpkeep>(READ_TABLES_UPKEEP, [tables]);
+  return database.run<TableUpkeep>(READ_TABLES_UPKEEP, []);
 }
 
 /**
@@ -68,18 +53,24 @@ export function readTablesUpkeep(database: Database): Promise<TableUpkeep[]> {
  * - A 20th of the rows: a vacuum of 300,000 rows took 353 ms, so with 1,000,000 parked tasks some 1.2 s, and then it comes
  *   after 50,000 tasks: 24 µs for each of them. A fifth would save 18 µs of these, and let claims grow to over 40 ms.
  * The counts are a second or so late, which is nothing to them. Statistics are left to autovacuum.
+ * So is a table that the role may not vacuum: each attempt would put a warning into the server's log.
  */
 export const READ_QUEUES_UPKEEP: Statement = {
   name: 'read_queues_upkeep',
   text: `
-SELECT relname::text AS "table",
+SELECT c.relname::text AS "table",
+  format('%I.%I', s.schemaname, c.relname) AS "qualifiedName",
   false AS "isAnalyzeDue"
-FROM pg_stat_user_tables
-WHERE schemaname = 'public'
-  AND relname::text = ANY ($1::text[])
-  AND n_dead_tup > 10000
-  AND n_dead_tup > 0.05 * n_live_tup
-ORDER BY relname`,
+FROM pg_stat_user_tables s
+JOIN pg_class c ON c.oid = s.relid
+WHERE s.schemaname = current_schema()
+  AND c.relname::text = ANY ($1::text[])
+  AND s.n_dead_tup > 10000
+  AND s.n_dead_tup > 0.05 * s.n_live_tup
+  AND (pg_has_role(c.relowner, 'USAGE')
+    OR pg_has_role((SELECT datdba FROM pg_database WHERE datname = current_database()), 'USAGE')
+    OR CASE WHEN current_setting('server_version_num')::integer >= 170000 THEN has_table_privilege(c.oid, 'MAINTAIN') END)
+ORDER BY c.relname`,
 };
 
 /** The queues that cannot wait for autovacuum. */
@@ -87,35 +78,44 @@ export function readQueuesUpkeep(database: Database): Promise<TableUpkeep[]> {
   return database.run<TableUpkeep>(READ_QUEUES_UPKEEP, [queues]);
 }
 
-/** Not exported as constants: `PREPARE` takes no VACUUM, although the protocol does. */
-const vacuum = (table: VacuumedTable): Statement => ({ name: `vacuum_${table}`, text: `VACUUM ${table}` });
-const vacuumAnalyze = (table: VacuumedTable): Statement => ({
-  name: `vacuum_analyze_${table}`,
-  text: `VACUUM (ANALYZE) ${table}`,
-});
-
 /**
  * SKIP_LOCKED: another replica or autovacuum is at it, and one is enough. INDEX_CLEANUP: PostgreSQL 14 and later leave
  * the index entries where they are when less than 2 % of the table's pages have dead ones, and they are what this is
  * for. TRUNCATE: giving pages back to the disk locks out everybody, and the queue needs them again. PARALLEL: as
  * autovacuum, on one processor, the others are for turns.
  */
-const vacuumBusy = (table: VacuumedTable): Statement => ({
-  name: `vacuum_busy_${table}`,
-  text: `VACUUM (SKIP_LOCKED, INDEX_CLEANUP ON, TRUNCATE false, PARALLEL 0) ${table}`,
-});
+const BUSY_OPTIONS = '(SKIP_LOCKED, INDEX_CLEANUP ON, TRUNCATE false, PARALLEL 0)';
 
 /** One table: the session is free for others between two. */
-export async function vacuumTable(database: Database, { table, isAnalyzeDue }: TableUpkeep): Promise<void> {
-  await database.run(isAnalyzeDue ? vacuumAnalyze(table) : vacuum(table), []);
+export async function vacuumTable(
+  database: Database,
+  { qualifiedName, isAnalyzeDue }: TableUpkeep,
+): Promise<void> {
+  const text = `VACUUM ${isAnalyzeDue ? '(ANALYZE) ' : ''}${qualifiedName}`;
+  await database.run({ name: '', text, isOutsideTransaction: true }, []);
 }
 
 /**
- * One queue, while turns go on; resolves also when somebody held it, or the role does not own it: the server then only warns.
+ * One queue, while turns go on; resolves also when somebody held it: the server then only warns.
  * `statement_timeout` is left as it is. To lift it for one statement takes a session of its own, and a vacuum that
  * needs longer is better left to autovacuum, which has no such limit.
  * @throws SUTRA.PERSISTENCE_UNAVAILABLE also when the server cancelled it
  */
-export async function vacuumQueue(database: Database, { table }: TableUpkeep): Promise<void> {
-  await database.run(vacuumBusy(table), []);
+export async function vacuumQueue(database: Database, { table, qualifiedName }: TableUpkeep): Promise<void> {
+  const text = `VACUUM ${BUSY_OPTIONS} ${qualifiedName}`;
+  await database.run({ name: `vacuum_busy_${table}`, text, isOutsideTransaction: true }, []);
+}
+
+/** 32 MB are two files of the log. A start after a kill replays about that much, in a second or so (a guess). */
+export const READ_CHECKPOINT_DUE: Statement = {
+  name: 'read_checkpoint_due',
+  text: `
+SELECT pg_current_wal_insert_lsn() - redo_lsn > 32 * 1024 * 1024 AS "isDue"
+FROM pg_control_checkpoint()`,
+};
+
+/** For the embedded database: only a checkpoint lets PostgreSQL reuse or remove the files of its write-ahead log. */
+export async function checkpointIfDue(database: Database): Promise<void> {
+  const [row] = await database.run<{ isDue: boolean }>(READ_CHECKPOINT_DUE, []);
+  if (row?.isDue === true) await database.run({ name: '', text: 'CHECKPOINT' }, []);
 }

@@ -108,12 +108,13 @@ export async function readDeploymentLoad(database: Database, id: string): Promis
   return row ?? { liveInstances: 0, callingInstances: 0, openTasks: 0, outboxRows: 0 };
 }
 
+/** A read-only session refuses FOR UPDATE, even of no row, and the pool then replaces that connection. */
 export const PROBE_DATABASE = {
   name: 'probe_database',
-  text: 'SELECT 1 AS "one"',
+  text: 'SELECT 1 AS "one" FROM deployment WHERE false FOR UPDATE',
 };
 
-/** Resolves when the database answers. Bounded by the pool; the caller has a shorter limit of its own. */
+/** Resolves when the database answers and takes writes. Bounded by the pool; the caller has a shorter limit of its own. */
 export async function probeDatabase(database: Database): Promise<void> {
   await database.run(PROBE_DATABASE, []);
 }

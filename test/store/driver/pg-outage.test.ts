@@ -169,6 +169,19 @@ for (const target of testDatabases().filter(({ name }) => name === 'postgresql')
       assert.equal(await count(2), 0);
     });
 
+    it('under a statement outside a transaction says that its outcome is unknown (K5)', async () => {
+      proxy.intercept = (bytes) => {
+        // The statement gets through; its answer does not.
+        if (bytes.includes('INSERT')) proxy.freeze();
+        return true;
+      };
+      await assert.rejects(database.run({ ...INSERT, name: '' }, [6]), {
+        ...unavailable,
+        attributes: { outcome: 'unknown' },
+      });
+      assert.equal(await count(6), 1);
+    });
+
     it('that leaves connections open and silent is noticed', async () => {
       await database.run(ONE, []);
       proxy.freeze();

@@ -32,7 +32,7 @@ export function healthRoutes(
       grant: 'public',
       operationId: 'getReady',
       tag: 'health',
-      summary: 'Can this replica take work now? Probes the database.',
+      summary: 'Can this replica take work now? Checks that the database answers and takes writes.',
       answers: { 200: jsonDoc('It can.', 'Ready') },
       codes: ['SUTRA.HEALTH.NOT_READY'],
       handle: async () => {
@@ -45,9 +45,8 @@ export function healthRoutes(
               `the ${transport.name} transport is down: ${detail ?? 'no reason given'}`,
             );
         }
-        if (!(await probe.answers(PROBE_LIMIT_MS))) {
-          throw notReady('database', `the database did not answer within ${String(PROBE_LIMIT_MS)} ms`);
-        }
+        const problem = await probe.problem(PROBE_LIMIT_MS);
+        if (problem !== null) throw notReady('database', problem);
         return jsonAnswer(200, { status: 'ready', database: deps.database.kind });
       },
     }),
@@ -61,25 +60,27 @@ function notReady(reason: string, message: string): EngineError {
 /** One probe at a time, however often readiness is asked: a database that hangs must not collect probes. */
 class DatabaseProbe {
   readonly #database: Database;
-  #running: Promise<boolean> | null = null;
+  #running: Promise<string | null> | null = null;
 
   constructor(database: Database) {
     this.#database = database;
   }
 
-  async answers(limitMs: number): Promise<boolean> {
+  /** Why the database cannot take work, or null. */
+  async problem(limitMs: number): Promise<string | null> {
     this.#running ??= probeDatabase(this.#database)
       .then(
-        () => true,
-        () => false,
+        () => null,
+        // A coded error names no host and no role, and this route is public.
+        (error: unknown) => (error instanceof EngineError ? error.message : 'the database refused the probe'),
       )
       .finally(() => {
         this.#running = null;
       });
     let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<boolean>((resolve) => {
+    const late = new Promise<string>((resolve) => {
       timer = setTimeout(() => {
-        resolve(false);
+        resolve(`the database did not answer within ${String(limitMs)} ms`);
       }, limitMs);
       timer.unref();
     });

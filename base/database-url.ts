@@ -1,0 +1,152 @@
+/**
+ * Reads a PostgreSQL connection URL. Source: PostgreSQL manual, libpq, "Connection URIs".
+ *
+ * The runtime's URL class cannot do it: it takes no list of hosts, and reads a password with `#` or `?` as a port and a
+ * fragment. Where libpq would refuse a URL that node-postgres takes (`+` for a space, a bare `%` or `@` in the password,
+ * an unknown parameter), it is taken here too.
+ *
+ * U1 No message quotes the URL, and `shown` holds no part of a password, encoded or not.
+ */
+
+export interface DatabaseHost {
+  /** A name, an address or the folder of a Unix socket. Empty: the driver's default. */
+  readonly host: string;
+  readonly port: number | null;
+  /** `hostaddr`: connect here, and use `host` only to check the certificate. */
+  readonly address: string | null;
+}
+
+export interface DatabaseUrl {
+  /** At least one, in the order in which they are tried. */
+  readonly hosts: readonly DatabaseHost[];
+  readonly user: string | null;
+  readonly password: string | null;
+  /** The path, without its slash. */
+  readonly database: string | null;
+  /** The known parameters that have a value. Of two with one name, the last counts. */
+  readonly parameters: ReadonlyMap<string, string>;
+  /** The names of the other parameters. Safe to print. */
+  readonly ignored: readonly string[];
+  /** An `@` follows the host, so what was read as host, port and database may be parts of a password. */
+  readonly isAmbiguous: boolean;
+  /** The URL for people to read. */
+  readonly shown: string;
+}
+
+export type DatabaseUrlResult =
+  | { readonly ok: true; readonly url: DatabaseUrl }
+  | { readonly ok: false; readonly message: string };
+
+const KNOWN = new Set([
+  ...['host', 'hostaddr', 'port', 'dbname', 'user', 'password', 'options', 'target_session_attrs'],
+  ...['application_name', 'connect_timeout', 'channel_binding', 'sslmode', 'sslnegotiation'],
+  ...['sslrootcert', 'sslcert', 'sslkey', 'sslpassword', 'sslcrl', 'ssl_min_protocol_version'],
+  // Not libpq's, but common in URLs for other drivers.
+  ...['ssl', 'uselibpqcompat', 'pgbouncer', 'search_path'],
+  ...['statement_timeout', 'lock_timeout', 'idle_in_transaction_session_timeout', 'query_timeout'],
+]);
+
+const SECRET_NAME = /pass|pwd|secret|token/i;
+const HIDDEN = '***';
+
+export function parseDatabaseUrl(text: string): DatabaseUrlResult {
+  const [, scheme, rest] = /^(postgres(?:ql)?:\/\/)(.*)$/is.exec(text.trim()) ?? [];
+  if (scheme === undefined || rest === undefined)
+    return refuse('it does not begin with postgres:// or postgresql://');
+  const at = endOfCredentials(rest);
+  const [, user = '', password] = /^([^:]*)(?::(.*))?$/s.exec(rest.slice(0, Math.max(at, 0))) ?? [];
+  const [, authority = '', path = '', query = '', fragment = ''] =
+    /^([^/?#]*)([^?#]*)(?:\?([^#]*))?(.*)$/s.exec(rest.slice(at + 1)) ?? [];
+  const read = readQuery(query);
+  const hosts = readHosts(authority, read.parameters);
+  if (typeof hosts === 'string') return refuse(hosts);
+  const isAmbiguous = read.hasStrayAt || `${path}${fragment}`.includes('@');
+  const credentials = at < 0 ? '' : `${user}${password === undefined ? '' : `:${HIDDEN}`}@`;
+  const shown = isAmbiguous
+    ? HIDDEN
+    : `${credentials}${authority}${path}${query === '' ? '' : `?${read.shown}`}`;
+  const url: DatabaseUrl = {
+    hosts,
+    user: read.parameters.get('user') ?? (decode(user) || null),
+    password: read.parameters.get('password') ?? (decode(password ?? '') || null),
+    database: decode(path.slice(1)) || null,
+    parameters: read.parameters,
+    ignored: isAmbiguous ? [] : read.ignored,
+    isAmbiguous,
+    shown: `${scheme}${shown}`,
+  };
+  return { ok: true, url };
+}
+
+/** The index of the `@` before the hosts, or -1. An `@` in the value of a parameter is not the one. */
+function endOfCredentials(rest: string): number {
+  const [beforePath = ''] = rest.split('/', 1);
+  const parameter = [...beforePath.matchAll(/[?&]([\w%]+)=/g)].find(
+    ([, name = '']) => KNOWN.has(decode(name)) || SECRET_NAME.test(decode(name)),
+  );
+  return beforePath.lastIndexOf('@', parameter?.index);
+}
+
+function readQuery(query: string): Pick<DatabaseUrl, 'parameters' | 'ignored' | 'shown'> & {
+  readonly hasStrayAt: boolean;
+} {
+  const parameters = new Map<string, string>();
+  const ignored: string[] = [];
+  const shown: string[] = [];
+  let hasStrayAt = false;
+  let isAfterSecret = false;
+  for (const pair of query.split('&').filter((text) => text !== '')) {
+    const [written = ''] = pair.split('=', 1);
+    const name = decode(written);
+    const value = decode(pair.slice(written.length + 1).replaceAll('+', ' '));
+    if (KNOWN.has(name)) {
+      if (value !== '') parameters.set(name, value);
+    } else if (isAfterSecret) {
+      // It may be the rest of a password with a bare `&`.
+      continue;
+    } else {
+      hasStrayAt ||= pair.includes('@');
+      ignored.push(name);
+    }
+    isAfterSecret ||= SECRET_NAME.test(name);
+    const isSecret = SECRET_NAME.test(name) || (name === 'options' && SECRET_NAME.test(value));
+    shown.push(isSecret ? `${written}=${HIDDEN}` : pair);
+  }
+  return { parameters, ignored, shown: shown.join('&'), hasStrayAt };
+}
+
+/** The hosts, or what is wrong with them. Parameters replace what stands before the path. */
+function readHosts(authority: string, parameters: ReadonlyMap<string, string>): DatabaseHost[] | string {
+  const written = authority.split(',').map((part) => /^(?:\[([^\]]+)\]|([^:[\]\s]*))(?::(.*))?$/s.exec(part));
+  if (written.includes(null)) return 'a host cannot be read';
+  const addresses = parameters.get('hostaddr')?.split(',') ?? [];
+  const named =
+    parameters.get('host')?.split(',') ?? written.map((part) => decode(part?.[1] ?? part?.[2] ?? ''));
+  const names = named.join() === '' && addresses.length > 0 ? addresses : named;
+  const ports = parameters.get('port')?.split(',') ?? written.map((part) => part?.[3] ?? '');
+  if (ports.some((port) => !/^\d{0,5}$/.test(port) || Number(port) > 65_535)) {
+    return 'a port is not a number up to 65535; if the password has a /, write it as %2F';
+  }
+  if (ports.length !== 1 && ports.length !== names.length) return 'the numbers of hosts and ports differ';
+  if (addresses.length > 0 && addresses.length !== names.length) {
+    return 'the numbers of hosts and of hostaddr values differ';
+  }
+  return names.map((host, index) => ({
+    host,
+    port: Number(ports[index] ?? ports[0]) || null,
+    address: addresses[index] || null,
+  }));
+}
+
+function decode(text: string): string {
+  try {
+    return decodeURIComponent(text);
+  } catch {
+    // As node-postgres does: beside a bare `%`, only escapes of two decimal digits count.
+    return text.replaceAll(/%[0-7]\d/g, decodeURIComponent);
+  }
+}
+
+function refuse(message: string): DatabaseUrlResult {
+  return { ok: false, message };
+}

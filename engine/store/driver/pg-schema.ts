@@ -1,0 +1,62 @@
+/**
+ * Chooses the schema of the engine's tables.
+ *
+ * `sutra.datasource.schema` is taken as it is. Without it, tables that exist win over the URL's `search_path`: release
+ * 0.1.0 put them into `public` whatever the URL said, or, behind a pooler, into the role's default schema.
+ */
+import type pg from 'pg';
+import type { Log } from '../../telemetry/observe.ts';
+import type { PgTarget } from './pg-target.ts';
+
+export interface SchemaSearch {
+  readonly configured: string | null;
+  readonly target: PgTarget;
+  /** A pooler stands between the engine and the server. */
+  readonly isProxied: boolean;
+}
+
+/** By the catalogue, which every role may read. Two tables, because an application may have one of either name. */
+const FIND_INSTALLATION = `
+SELECT n.nspname::text AS "name"
+FROM pg_catalog.pg_namespace n
+JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid
+WHERE n.nspname = ANY ($1::text[])
+  AND c.relname IN ('schema_migration', 'external_task')
+GROUP BY n.nspname
+HAVING count(*) = 2
+ORDER BY array_position($1::text[], n.nspname::text)`;
+
+const READ_DEFAULTS = `
+SELECT current_schemas(false)::text[] AS "path",
+  (SELECT nspname::text FROM pg_catalog.pg_namespace WHERE nspname = current_user) AS "ofUser"`;
+
+export async function findSchema(client: pg.Client, search: SchemaSearch, log: Log): Promise<string> {
+  const { configured, target, isProxied } = search;
+  if (configured !== null) {
+    const found = await findInstallation(client, [configured, 'public']);
+    if (found !== null && found !== configured) {
+      const notice = `schema ${configured} starts empty, and schema public holds another installation, which is not used`;
+      log.warn('database.other-installation', { notice });
+    }
+    return configured;
+  }
+  if (target.searchPath.length === 0 && !isProxied) return 'public';
+  const [defaults] = (await client.query<{ path: string[]; ofUser: string | null }>(READ_DEFAULTS)).rows;
+  const named = target.searchPath.flatMap((name) => (name === '$user' ? (defaults?.ofUser ?? []) : name));
+  const ofRole = isProxied ? (defaults?.path ?? []) : [];
+  const wanted = named[0] ?? (target.isPooled === true ? ofRole[0] : undefined) ?? 'public';
+  const found = await findInstallation(client, [...named, ...ofRole, 'public']);
+  if (found !== null && named.length > 0 && found !== wanted) {
+    const notice = `the URL's search_path begins with ${wanted}, but the engine's tables are in ${found}, and are used there`;
+    log.warn('database.search-path-ignored', { notice });
+  }
+  return found ?? wanted;
+}
+
+/** The first of the schemas that holds the engine's tables, or null. */
+export async function findInstallation(
+  client: pg.Client,
+  schemas: readonly string[],
+): Promise<string | null> {
+  return (await client.query<{ name: string }>(FIND_INSTALLATION, [schemas])).rows[0]?.name ?? null;
+}

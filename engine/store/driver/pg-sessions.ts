@@ -1,0 +1,212 @@
+/**
+ * Makes a new connection fit for the engine's statements, whatever the server's defaults are and whatever stands between.
+ *
+ * S1 A connection that keeps its server session (direct, or a pooler in session mode) gets its settings once.
+ * S2 A connection that shares server sessions (a pooler in transaction mode) gets them with each transaction, and leaves
+ *    neither a setting nor a prepared statement behind for the pooler's other clients.
+ * S3 Behind a pooler, S2 holds unless S1 was proved: a wrong guess costs speed and never data.
+ */
+import { randomUUID } from 'node:crypto';
+import pg from 'pg';
+import type { DatabaseHost } from '../../../base/database-url.ts';
+import type { Log } from '../../telemetry/observe.ts';
+import { codeOf } from './connection-errors.ts';
+import type { PooledClient } from './connection-pool.ts';
+import { PgConnector, type Connected } from './pg-connector.ts';
+import { findInstallation, findSchema } from './pg-schema.ts';
+import type { PgTarget } from './pg-target.ts';
+import { plannerSettings, requiredSettings, SET_SETTINGS } from './session-settings.ts';
+
+export interface PgTimeouts {
+  /** A TCP connection and the server's greeting. Shorter than `acquireMs`, so that its error is the one seen. */
+  readonly connectMs: number;
+  readonly acquireMs: number;
+  /** The server cancels a statement after this. Long for an engine whose statements take milliseconds. */
+  readonly statementMs: number;
+  /** The server ends a session that holds a transaction open and sends nothing: its row locks block others. */
+  readonly idleInTransactionMs: number;
+  /** Longer than `statementMs`: it is for a server that vanished without closing the connection. */
+  readonly silenceMs: number;
+}
+
+/** How long a notification may take through a pooler in session mode. A guess: hundreds of round trips. */
+const NOTIFICATION_MS = 1_000;
+
+export class PgSessions {
+  readonly #target: PgTarget;
+  readonly #connector: PgConnector;
+  readonly #timeouts: PgTimeouts;
+  readonly #log: Log;
+  readonly #configuredSchema: string | null;
+  readonly #keepsSession = new Map<DatabaseHost, Promise<boolean>>();
+  #hasLostSession = false;
+  #database: string | null | undefined;
+  #schema: string | undefined;
+
+  constructor(target: PgTarget, schema: string | null, timeouts: PgTimeouts, log: Log) {
+    this.#target = target;
+    this.#connector = new PgConnector(target, timeouts);
+    this.#configuredSchema = schema;
+    this.#timeouts = timeouts;
+    this.#log = log;
+  }
+
+  /** A connection for the pool. */
+  async open(): Promise<PooledClient> {
+    const connected = await this.#connect('sutra');
+    const { client, facts } = connected;
+    try {
+      const isShared = this.#target.isPooled === true || !(await this.#isKept(connected));
+      const isProxied = isShared || hasPooler(connected);
+      const search = { configured: this.#configuredSchema, target: this.#target, isProxied };
+      this.#schema ??= await findSchema(client, search, this.#log);
+      const settings = this.#settings(this.#schema, facts.version, isProxied);
+      const values = [[...settings.keys()], [...settings.values()], isShared];
+      if (isShared) client.transactionSettings = values;
+      else await client.query(SET_SETTINGS.text, values);
+      return client;
+    } catch (error) {
+      void client.end();
+      throw error;
+    }
+  }
+
+  /** A connection for LISTEN, or null where notifications cannot arrive. */
+  async openListener(): Promise<pg.Client | null> {
+    const connected = await this.#connect('sutra-listen');
+    const { client, facts } = connected;
+    let isKept = false;
+    try {
+      const isListening = await this.#isKept(connected);
+      if (isListening && facts.version >= 140_000) await client.query('SET idle_session_timeout = 0');
+      isKept = isListening;
+      return isKept ? client : null;
+    } finally {
+      if (!isKept) void client.end();
+    }
+  }
+
+  /** A prepared statement has vanished: the pooler's mode was changed while the engine ran. */
+  noteLostSession(): void {
+    if (!this.#hasLostSession) this.#logShared();
+    this.#hasLostSession = true;
+  }
+
+  async #connect(name: string): Promise<Connected> {
+    if (this.#database === undefined) this.#database = await this.#findDatabase();
+    return this.#connector.connect(name, this.#database);
+  }
+
+  /** `dbname` wins over the path, as in libpq. Release 0.1.0 ignored it, so tables in the other database win over both. */
+  async #findDatabase(): Promise<string | null> {
+    const { database, parameters } = this.#target;
+    const named = parameters.get('dbname') ?? database;
+    if (named === database) return named;
+    const other = await this.#connector.connect('sutra', database).catch((error: unknown) => {
+      // No such database, or not for this role. After any other failure it is not known what the database holds.
+      if (/^(?:3D000|28000|42501|08P01)$/.test(codeOf(error))) return null;
+      throw error;
+    });
+    if (other === null) return named;
+    try {
+      if ((await findInstallation(other.client, ['public'])) === null) return named;
+      this.#log.warn('database.dbname-ignored', { database: other.client.database });
+      return database;
+    } finally {
+      void other.client.end();
+    }
+  }
+
+  /** In order of precedence, the last one winning. The URL's settings reach a server by themselves, but not a pooled one. */
+  #settings(schema: string, version: number, isProxied: boolean): Map<string, string> {
+    const { statementMs, idleInTransactionMs } = this.#timeouts;
+    const defaults = new Map(
+      Object.entries({
+        statement_timeout: String(statementMs),
+        idle_in_transaction_session_timeout: String(idleInTransactionMs),
+        lock_timeout: '0',
+        ...(version >= 140_000 ? { idle_session_timeout: '0' } : {}),
+        ...(version >= 170_000 ? { transaction_timeout: '0' } : {}),
+        ...plannerSettings,
+      }),
+    );
+    const own = [...this.#target.settings].filter(([name]) => isProxied || defaults.has(name));
+    return new Map([
+      ...defaults,
+      ...own,
+      ...Object.entries(requiredSettings),
+      ['search_path', pg.escapeIdentifier(schema)],
+    ]);
+  }
+
+  /** Whether the host keeps a server session for each connection. Each host is asked once. */
+  #isKept(connected: Connected): Promise<boolean> {
+    if (this.#hasLostSession) return Promise.resolve(false);
+    if (this.#target.isPooled === false) return Promise.resolve(true);
+    let answer = this.#keepsSession.get(connected.host);
+    if (answer === undefined) {
+      answer = this.#probe(connected);
+      this.#keepsSession.set(connected.host, answer);
+      answer.catch(() => this.#keepsSession.delete(connected.host));
+    }
+    return answer;
+  }
+
+  async #probe(connected: Connected): Promise<boolean> {
+    const { client } = connected;
+    const isKept = hasPooler(connected)
+      ? await this.#hearsNotification(client)
+      : await keepsStatement(client);
+    if (isKept) return true;
+    // A pooler in statement mode refuses this, and so the start says what is wrong.
+    await client.query('BEGIN');
+    await client.query('ROLLBACK');
+    this.#logShared();
+    return false;
+  }
+
+  /** An idle connection hears another's notification only if a server session stays attached to it. */
+  async #hearsNotification(client: pg.Client): Promise<boolean> {
+    const channel = `"sutra_probe_${randomUUID()}"`;
+    const other = (await this.#connect('sutra')).client;
+    let timer: NodeJS.Timeout | undefined;
+    try {
+      const heard = new Promise<boolean>((resolve) => client.once('notification', () => resolve(true)));
+      await client.query(`LISTEN ${channel}`);
+      await other.query(`NOTIFY ${channel}`);
+      const late = new Promise<boolean>((resolve) => (timer = setTimeout(resolve, NOTIFICATION_MS, false)));
+      const isHeard = await Promise.race([heard, late]);
+      await client.query(`UNLISTEN ${channel}`);
+      return isHeard;
+    } finally {
+      clearTimeout(timer);
+      void other.end();
+    }
+  }
+
+  #logShared(): void {
+    this.#log.info('database.transaction-pooler', {
+      notice:
+        'the connection goes through a pooler in transaction mode, such as PgBouncer: statements are not kept ' +
+        'prepared, and replicas poll instead of notifying each other. Session mode is faster.',
+    });
+  }
+}
+
+/** A pooler makes up the process id in its greeting, because it answers cancel requests itself. */
+function hasPooler({ client, facts }: Connected): boolean {
+  return Reflect.get(client, 'processID') !== facts.pid;
+}
+
+/** For a pooler that passes the server's greeting on. */
+async function keepsStatement(client: pg.Client): Promise<boolean> {
+  const name = `"sutra_probe_${randomUUID()}"`;
+  await client.query(`PREPARE ${name} AS SELECT 1`);
+  try {
+    await client.query(`DEALLOCATE ${name}`);
+    return true;
+  } catch (error) {
+    if (codeOf(error) === '26000') return false;
+    throw error;
+  }
+}

@@ -1,0 +1,92 @@
+/** What the datasource URL asks for: where to connect, how to encrypt, and which session settings to apply. */
+import { parseDatabaseUrl, type DatabaseUrl } from '../../../base/database-url.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import type { Log } from '../../telemetry/observe.ts';
+import type { StoreCode } from './codes.ts';
+
+const SESSION_ATTRIBUTES = [
+  'any',
+  'read-write',
+  'read-only',
+  'primary',
+  'standby',
+  'prefer-standby',
+] as const;
+export type SessionAttributes = (typeof SESSION_ATTRIBUTES)[number];
+
+/** Settings that node-postgres takes as parameters of their own, and `search_path`, which other drivers do. */
+const SETTING_PARAMETERS = [
+  'statement_timeout',
+  'lock_timeout',
+  'idle_in_transaction_session_timeout',
+  'search_path',
+];
+
+export interface PgTarget extends DatabaseUrl {
+  readonly sessionAttributes: SessionAttributes;
+  /** `pgbouncer`: true for a pooler in transaction mode, false for none. Null: find out. */
+  readonly isPooled: boolean | null;
+  /** The settings in `options` and in parameters, by lower-case name. */
+  readonly settings: ReadonlyMap<string, string>;
+  /** The schemas in the URL's `search_path`, unquoted. */
+  readonly searchPath: readonly string[];
+}
+
+/** @throws SUTRA.STORE.URL_INVALID */
+export function readTarget(text: string, log: Log): PgTarget {
+  const parsed = parseDatabaseUrl(text);
+  if (!parsed.ok) throw urlInvalid(`cannot be read: ${parsed.message}`);
+  const { parameters, ignored } = parsed.url;
+  if (ignored.length > 0) log.warn('database.url-parameters-ignored', { names: ignored });
+  const settings = settingsIn(parameters.get('options') ?? '');
+  for (const name of SETTING_PARAMETERS) {
+    const value = parameters.get(name);
+    if (value !== undefined) settings.set(name, value);
+  }
+  const pooled = oneOf(parameters, 'pgbouncer', ['true', 'false']);
+  return {
+    sessionAttributes: oneOf(parameters, 'target_session_attrs', SESSION_ATTRIBUTES) ?? 'any',
+    isPooled: pooled === null ? null : pooled === 'true',
+    settings,
+    searchPath: schemasIn(settings.get('search_path') ?? ''),
+    ...parsed.url,
+  };
+}
+
+function oneOf<Value extends string>(
+  parameters: ReadonlyMap<string, string>,
+  name: string,
+  values: readonly Value[],
+): Value | null {
+  if (!parameters.has(name)) return null;
+  const found = values.find((value) => value === parameters.get(name));
+  if (found === undefined) throw urlInvalid(`has a value for ${name} that is none of ${values.join(', ')}`);
+  return found;
+}
+
+/** `-c name=value`, `-cname=value` and `--name=value`. Spaces separate the words, unless a backslash escapes them. */
+function settingsIn(options: string): Map<string, string> {
+  const words = (options.match(/(?:\\.|[^\s\\])+/gs) ?? []).map((word) => word.replaceAll(/\\(.)/gs, '$1'));
+  const settings = new Map<string, string>();
+  words.forEach((word, index) => {
+    const option = words[index - 1] === '-c' ? `-c${word}` : word;
+    const [, name, value] = /^-[c-]([^=]+)=(.*)$/s.exec(option) ?? [];
+    if (name !== undefined && value !== undefined)
+      settings.set(name.toLowerCase().replaceAll('-', '_'), value);
+  });
+  return settings;
+}
+
+/** A name in double quotes keeps its case; PostgreSQL folds the ASCII letters of the others. */
+function schemasIn(searchPath: string): string[] {
+  return (searchPath.match(/"(?:[^"]|"")+"|[^\s,"]+/g) ?? []).map((name) =>
+    name.startsWith('"')
+      ? name.slice(1, -1).replaceAll('""', '"')
+      : name.replaceAll(/[A-Z]/g, (letter) => letter.toLowerCase()),
+  );
+}
+
+function urlInvalid(why: string): EngineError {
+  const code: StoreCode = 'SUTRA.STORE.URL_INVALID';
+  return new EngineError(code, `the datasource URL ${why}`);
+}

@@ -1,0 +1,39 @@
+/** What every session of either database is set to, so that the engine depends on no default of a server, database or role. */
+import type { Statement } from './database.ts';
+
+/** What statements mean and how results are written depends on these. Nothing overrides them. Names are in lower case. */
+export const requiredSettings: Readonly<Record<string, string>> = {
+  // Claims and locks are written for it: a statement that waited for a row must see what was committed meanwhile.
+  default_transaction_isolation: 'read committed',
+  timezone: 'UTC',
+  datestyle: 'ISO, MDY',
+  intervalstyle: 'iso_8601',
+  bytea_output: 'hex',
+  extra_float_digits: '1',
+  standard_conforming_strings: 'on',
+  array_nulls: 'on',
+  transform_null_equals: 'off',
+};
+
+/** How statements are planned. The URL may override these. */
+export const plannerSettings: Readonly<Record<string, string>> = {
+  // A queue table is empty one moment and full the next. The plan of a prepared statement that is made while
+  // the table is empty reads it whole, which is cheap then, and is kept until the next ANALYZE, whatever the
+  // table holds meanwhile. Every hot statement has an index made for it; what has none (a few small tables)
+  // is still read whole, because there is no other way. For such a planner, to read another index from end to
+  // end is as good: what the setting cannot prevent, the statements do (test/store/empty-table-plans.test.ts).
+  enable_seqscan: 'off',
+  // A statement for one row or two looks cheaper to the planner when it knows the values, so it would plan each of them
+  // anew, which takes longer than to run it. All hot statements are written for any values.
+  plan_cache_mode: 'force_generic_plan',
+  // Our statements take milliseconds, and compiling one takes tens of them.
+  jit: 'off',
+};
+
+/** Takes names, values, and whether they end with the transaction. */
+export const SET_SETTINGS: Statement = {
+  name: 'set_settings',
+  text: `
+SELECT count(pg_catalog.set_config(name, value, $3::boolean)) AS "count"
+FROM unnest($1::text[], $2::text[]) AS s (name, value)`,
+};

@@ -1,0 +1,120 @@
+/** What a database holds of the engine, and whether the engine can run on it. Nothing here changes the database. */
+import { EngineError } from '../../base/engine-error.ts';
+import type { Log } from '../telemetry/observe.ts';
+import type { StoreCode } from './driver/codes.ts';
+import type { Connection, Statement } from './driver/database.ts';
+
+const MIN_SERVER_VERSION = 130_000;
+
+interface InstallationRow {
+  readonly database: string;
+  readonly role: string;
+  readonly schema: string;
+  readonly encoding: string;
+  /** As `server_version_num`: 150004 is 15.4. */
+  readonly serverVersion: number;
+  readonly isReadOnly: boolean;
+  readonly hasSchema: boolean;
+  readonly canUseSchema: boolean;
+  /** The schema has the table in which the engine records its migrations. */
+  readonly hasLedger: boolean;
+}
+
+export interface Installation extends InstallationRow {
+  readonly applied: readonly { readonly version: number; readonly name: string; readonly checksum: string }[];
+}
+
+/** The session's `search_path` is one schema. An application's table named `schema_migration` has other columns. */
+export const READ_INSTALLATION: Statement = {
+  name: 'read_installation',
+  text: `
+SELECT current_database()::text AS "database",
+  current_user::text AS "role",
+  s.name AS "schema",
+  current_setting('server_encoding') AS "encoding",
+  current_setting('server_version_num')::integer AS "serverVersion",
+  current_setting('transaction_read_only') = 'on' AS "isReadOnly",
+  n.oid IS NOT NULL AS "hasSchema",
+  coalesce(has_schema_privilege(n.oid, 'USAGE'), true) AS "canUseSchema",
+  (SELECT count(*) = 4
+   FROM pg_class c
+   JOIN pg_attribute a ON a.attrelid = c.oid
+   WHERE c.relnamespace = n.oid
+     AND c.relname = 'schema_migration'
+     AND a.attname IN ('version', 'name', 'checksum', 'applied_at')) AS "hasLedger"
+FROM unnest(parse_ident(current_setting('search_path'))) AS s (name)
+LEFT JOIN pg_namespace n ON n.nspname = s.name`,
+};
+
+export const READ_APPLIED_MIGRATIONS: Statement = {
+  name: 'read_applied_migrations',
+  text: `
+SELECT version, name, checksum
+FROM schema_migration
+ORDER BY version`,
+};
+
+/** @throws SUTRA.STORE.PERMISSION_DENIED when the role may not use the schema, which would look empty to it */
+export async function readInstallation(connection: Connection): Promise<Installation> {
+  const [row] = await connection.run<InstallationRow>(READ_INSTALLATION, []);
+  if (row === undefined) throw new TypeError('the session has no search_path');
+  if (!row.canUseSchema)
+    throw denied(`the role ${row.role} lacks the privilege USAGE on schema ${row.schema}`);
+  const applied = row.hasLedger
+    ? await connection.run<Installation['applied'][number]>(READ_APPLIED_MIGRATIONS, [])
+    : [];
+  return { applied, ...row };
+}
+
+/**
+ * Refuses to set up a database that cannot store every text. One that holds data already must still open, so it gets a warning.
+ * @throws SUTRA.STORE.DATABASE_UNSUITABLE
+ */
+export function checkSuitable({ database, encoding, serverVersion, applied }: Installation, log: Log): void {
+  const code: StoreCode = 'SUTRA.STORE.DATABASE_UNSUITABLE';
+  if (serverVersion < MIN_SERVER_VERSION) {
+    const major = Math.floor(serverVersion / 10_000);
+    throw new EngineError(code, `the server is PostgreSQL ${major}; the engine needs 13 or later`);
+  }
+  if (encoding === 'UTF8') return;
+  const problem = `the database ${database} has the encoding ${encoding}, and the engine needs UTF8`;
+  if (applied.length === 0) {
+    throw new EngineError(code, `${problem}: create one with ENCODING 'UTF8' TEMPLATE template0`);
+  }
+  log.error('database.encoding', {
+    notice: `${problem}: a request with a character that the encoding lacks fails. Dump it and restore it into a UTF8 database`,
+  });
+}
+
+export const READ_MISSING_PRIVILEGES: Statement = {
+  name: 'read_missing_privileges',
+  text: `
+SELECT current_user::text AS "role",
+  p.name AS "privilege",
+  array_agg(t.name ORDER BY t.name) AS "tables"
+FROM unnest($1::text[]) AS t (name)
+CROSS JOIN unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) AS p (name)
+WHERE NOT has_table_privilege(to_regclass(t.name), p.name)
+GROUP BY p.name
+ORDER BY p.name`,
+};
+
+/**
+ * A missing grant stops the start, and not the first request that needs it.
+ * @throws SUTRA.STORE.PERMISSION_DENIED
+ */
+export async function checkPrivileges(connection: Connection, tables: readonly string[]): Promise<void> {
+  const missing = await connection.run<{ role: string; privilege: string; tables: string[] }>(
+    READ_MISSING_PRIVILEGES,
+    [tables],
+  );
+  if (missing[0] === undefined) return;
+  const privileges = missing.map(({ privilege }) => privilege).join(', ');
+  const names = [...new Set(missing.flatMap((row) => row.tables))].join(', ');
+  throw denied(`the role ${missing[0].role} lacks privileges (${privileges}) on these tables: ${names}`);
+}
+
+function denied(message: string): EngineError {
+  const code: StoreCode = 'SUTRA.STORE.PERMISSION_DENIED';
+  return new EngineError(code, message);
+}

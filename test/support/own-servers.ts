@@ -1,0 +1,186 @@
+/** A PostgreSQL server and a PgBouncer of a test's own, for what must not be done to the shared server. */
+import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { promisify } from 'node:util';
+import pg from 'pg';
+import { freePort } from './engine-process.ts';
+import { recordEvidence } from './evidence.ts';
+
+const DEBIAN = '/usr/lib/postgresql';
+const folders = [
+  ...(process.env['PATH'] ?? '').split(delimiter),
+  '/usr/sbin',
+  ...(existsSync(DEBIAN) ? readdirSync(DEBIAN).map((version) => join(DEBIAN, version, 'bin')) : []),
+];
+const folderOf = (program: string) => folders.find((folder) => existsSync(join(folder, program)));
+
+/** One folder for all of PostgreSQL's programs, so that they have one version. */
+const serverFolder = folders.find((folder) =>
+  ['initdb', 'postgres', 'pg_basebackup', 'pg_dump', 'pg_restore'].every((name) =>
+    existsSync(join(folder, name)),
+  ),
+);
+
+export const hasPgBouncer = folderOf('pgbouncer') !== undefined;
+export const hasServerPrograms = serverFolder !== undefined && folderOf('openssl') !== undefined;
+
+/** Neither server runs as root. */
+const idOf = (flag: string) => Number(spawnSync('id', [flag, 'nobody'], { encoding: 'utf8' }).stdout);
+const user = process.getuid?.() === 0 ? { uid: idOf('-u'), gid: idOf('-g') } : undefined;
+
+function makeDirectory(): string {
+  const directory = mkdtempSync(join(tmpdir(), 'sutra-server-'));
+  if (user !== undefined) chownSync(directory, user.uid, user.gid);
+  return directory;
+}
+
+function pathOf(program: string): string {
+  return join((/^(?:openssl|pgbouncer)$/.test(program) ? folderOf(program) : serverFolder) ?? '', program);
+}
+
+/** Resolves when the server has written `ready` to its log. */
+function launch(program: string, args: string[], cwd: string, ready: RegExp): Promise<ChildProcess> {
+  const child = spawn(pathOf(program), args, { cwd, stdio: ['ignore', 'ignore', 'pipe'], ...user });
+  let log = '';
+  return new Promise((resolve, reject) => {
+    child.stderr.on('data', (chunk: Buffer) => {
+      log = (log + chunk.toString()).slice(-4_000);
+      if (ready.test(log)) resolve(child);
+    });
+    child.once('error', reject).once('exit', () => reject(new Error(`${program} ended: ${log}`)));
+  });
+}
+
+async function end(child: ChildProcess, signal: NodeJS.Signals, directory: string): Promise<void> {
+  if (child.exitCode === null && child.kill(signal)) await once(child, 'exit');
+  rmSync(directory, { recursive: true, force: true });
+}
+
+/** Runs statements, each by itself, on a connection with the server's defaults. Gives the rows of the last. */
+export async function sql(url: string, ...texts: string[]): Promise<Record<string, unknown>[]> {
+  const client = new pg.Client(url);
+  await client.connect();
+  try {
+    let rows: Record<string, unknown>[] = [];
+    for (const text of texts) ({ rows } = await client.query<Record<string, unknown>>(text));
+    return rows;
+  } finally {
+    await client.end();
+  }
+}
+
+/** It has a self-signed certificate for `localhost`. `postgres` needs no password, `tls_only` needs TLS, and `by_cert` a certificate. */
+export class OwnPostgres {
+  readonly directory = makeDirectory();
+  port = 0;
+  #child: ChildProcess | null = null;
+
+  static async start(): Promise<OwnPostgres> {
+    const server = new OwnPostgres();
+    await server.run('initdb', '-D', 'data', '-U', 'postgres', '-E', 'UTF8', '--locale=C', '--no-sync');
+    for (const name of ['localhost', 'by_cert']) {
+      const files = ['-keyout', `${name}.key`, '-out', `${name}.crt`, '-subj', `/CN=${name}`];
+      await server.run(
+        'openssl',
+        ...'req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256'.split(' '),
+        ...files,
+      );
+    }
+    const rules = [
+      'local all all trust',
+      'host all,replication postgres all trust',
+      'hostnossl all tls_only all reject',
+      'hostssl all by_cert all cert',
+      'host all all all scram-sha-256',
+    ];
+    writeFileSync(server.file('data/pg_hba.conf'), rules.join('\n'));
+    await server.#launch({
+      ssl: 'on',
+      ssl_cert_file: server.file('localhost.crt'),
+      ssl_key_file: server.file('localhost.key'),
+      ssl_ca_file: server.file('by_cert.crt'),
+    });
+    recordEvidence('initdb');
+    return server;
+  }
+
+  /** A streaming standby of this server, without TLS. */
+  async startStandby(): Promise<OwnPostgres> {
+    const standby = new OwnPostgres();
+    await standby.run(
+      'pg_basebackup',
+      '-d',
+      this.url(),
+      '-D',
+      'data',
+      '-R',
+      '--checkpoint=fast',
+      '--no-sync',
+    );
+    await standby.#launch({});
+    return standby;
+  }
+
+  file(name: string): string {
+    return join(this.directory, name);
+  }
+
+  url(database = 'postgres', credentials = 'postgres'): string {
+    return `postgres://${credentials}@127.0.0.1:${this.port}/${database}`;
+  }
+
+  async run(program: string, ...args: string[]): Promise<void> {
+    await promisify(execFile)(pathOf(program), args, { cwd: this.directory, ...user });
+  }
+
+  async stop(): Promise<void> {
+    if (this.#child !== null) await end(this.#child, 'SIGINT', this.directory);
+  }
+
+  async #launch(more: Record<string, string>): Promise<void> {
+    this.port = await freePort();
+    const settings = {
+      port: this.port,
+      listen_addresses: '127.0.0.1',
+      unix_socket_directories: this.directory,
+      fsync: 'off',
+      ...more,
+    };
+    const args = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+    this.#child = await launch('postgres', ['-D', 'data', ...args], this.directory, /ready to accept/);
+  }
+}
+
+/** With its default settings but for `settings`, in front of the database at `serverUrl`. */
+export async function startPgBouncer(serverUrl: string, settings: Record<string, string>) {
+  const server = new URL(serverUrl);
+  const directory = makeDirectory();
+  const port = await freePort();
+  const all = {
+    listen_addr: '127.0.0.1',
+    listen_port: port,
+    unix_socket_dir: '',
+    auth_type: 'any',
+    admin_users: server.username,
+    ...settings,
+  };
+  const login = `user=${server.username}${server.password === '' ? '' : ` password=${server.password}`}`;
+  const lines = [
+    '[databases]',
+    `* = host=${server.hostname} port=${server.port || 5432} ${login}`,
+    '[pgbouncer]',
+    ...Object.entries(all).map(([name, value]) => `${name} = ${value}`),
+  ];
+  writeFileSync(join(directory, 'pgbouncer.ini'), lines.join('\n'));
+  const child = await launch('pgbouncer', ['pgbouncer.ini'], directory, /process up/);
+  recordEvidence('pgbouncer');
+  const base = `postgres://${server.username}@127.0.0.1:${port}`;
+  return {
+    url: `${base}${server.pathname}`,
+    adminUrl: `${base}/pgbouncer`,
+    stop: () => end(child, 'SIGTERM', directory),
+  };
+}
