@@ -17,6 +17,7 @@ import {
   insertDeployment,
   type Succession,
 } from '../store/deployments.ts';
+import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { DeploymentRegistry } from './registry.ts';
@@ -93,7 +94,7 @@ export class Deployer {
   }
 
   async #published(): Promise<void> {
-    await this.#options.registry.sync();
+    await afterCommit(this.#options.registry.sync());
     try {
       await this.#options.database.notify(DEPLOYMENTS_CHANGED, '');
     } catch (error) {

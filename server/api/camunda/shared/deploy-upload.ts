@@ -8,6 +8,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import type { Deployed } from '../../../../engine/deployments/deployer.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
+import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { Services } from '../../services.ts';
 import { jointPackage } from './joint-package.ts';
 import { packageOfFiles, type PackageRequest } from './package-of-files.ts';
@@ -44,7 +45,7 @@ export async function deployUpload(
   const deploying = before.then(() => deployJoined(services, upload, 1));
   lastUploads.set(services.database, Promise.allSettled([deploying]));
   const { deployed, warnings } = await deploying;
-  const model = await services.deployments.model(deployed.deploymentId);
+  const model = await afterCommit(services.deployments.model(deployed.deploymentId));
   if (model === null)
     throw new Error(`the deployment ${deployed.deploymentId} was stored and cannot be read`);
   const notes = leftOut.map(({ fileName, reason }) => `${fileName} ${reason}; it was left out`);

@@ -1,5 +1,6 @@
 /** `process-definition`: what is deployed, and starting it. */
 import type { Context } from '../../../../definitions/values/value.ts';
+import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -220,7 +221,7 @@ async function start(
     variables,
     idempotencyHeaderOf(request.headers),
   );
-  const view = await startedView(services, request, { definition, instanceId, variables });
+  const view = await afterCommit(startedView(services, request, { definition, instanceId, variables }));
   return jsonAnswer(200, view);
 }
 

@@ -1,3 +1,4 @@
+import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 /** `deployment`: uploads, and what is deployed. */
 import { listNumberedDeployments } from '../../../../engine/store/queries/compat-deployments.ts';
 import {
@@ -68,7 +69,10 @@ async function create(services: Services, request: CamundaCall<readonly FormPart
     tenant: tenantOf(fields.text('tenant-id')),
     deploymentName: name,
   });
-  return jsonAnswer(200, await createdView(services, request, upload, { name, source, isFiltering }));
+  return jsonAnswer(
+    200,
+    await afterCommit(createdView(services, request, upload, { name, source, isFiltering })),
+  );
 }
 
 async function createdView(

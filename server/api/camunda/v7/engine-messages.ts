@@ -12,6 +12,7 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
 import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
+import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
@@ -73,7 +74,8 @@ async function correlate(
   const results = await deliverAll(services, wanted);
   if (!isResultWanted) return noContent;
   const views = [];
-  for (const result of results) views.push(await resultView(services, result, areVariablesWanted));
+  for (const result of results)
+    views.push(await afterCommit(resultView(services, result, areVariablesWanted)));
   return jsonAnswer(200, views);
 }
 
@@ -110,8 +112,12 @@ async function deliverAll(services: Services, wanted: Correlation): Promise<read
     wanted.processInstanceId !== null ? [] : models.filter((live) => startsOn(live, wanted.channel));
   if (wanted.isForAll) {
     const results: Result[] = [];
-    for (const wait of waits) results.push(...(await tryTo(() => deliverToWait(services, wait, wanted))));
-    for (const live of starts) results.push(...(await tryTo(() => deliverToStart(services, live, wanted))));
+    const deliveries = [
+      ...waits.map((wait) => () => deliverToWait(services, wait, wanted)),
+      ...starts.map((live) => () => deliverToStart(services, live, wanted)),
+    ];
+    for (const deliver of deliveries)
+      results.push(...(await afterCommit(tryTo(deliver), results.length > 0)));
     return results;
   }
   const found = waits.length > 0 ? waits.length : starts.length;

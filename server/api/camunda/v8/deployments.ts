@@ -3,6 +3,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
+import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
@@ -35,13 +36,13 @@ async function deploy(
 ): Promise<Answer> {
   const { deployed, model } = await deployUpload(services, { files, tenant, deploymentName: null });
   const byPath = new Map(files.map(({ fileName }) => [packagePathOf(fileName), fileName]));
-  const processes = (await definitions.in(model)).flatMap((definition) => {
+  const processes = (await afterCommit(definitions.in(model))).flatMap((definition) => {
     const resourceName = byPath.get(model.processes.get(definition.processDefinitionId)?.place.file ?? '');
     return resourceName === undefined ? [] : [{ processDefinition: { ...definition, resourceName } }];
   });
   const deployments = [
     ...processes,
-    ...decisionViews(model, byPath, await definitions.numberOf(model.deploymentId)),
+    ...decisionViews(model, byPath, await afterCommit(definitions.numberOf(model.deploymentId))),
   ];
   const { deploymentId } = deployed;
   const answer = { deploymentKey: deploymentKeyOf(deploymentId), tenantId: tenantIdOf(tenant), deployments };

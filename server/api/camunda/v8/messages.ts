@@ -16,6 +16,7 @@ import { LABEL } from '../../../../definitions/package/identity.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
+import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
@@ -119,13 +120,16 @@ async function deliver(
   const delivery = { tenant, channel, headers, body, contentType: 'application/json' };
   const { others, isCaught } = await receiversOf(services, tenant, channel);
   const results: (Outcome | string)[] = [];
+  const isTaken = (): boolean => results.some((result) => typeof result !== 'string');
   for (const module of others)
-    results.push(await orUnclaimed(services.inbound[toChannel]({ module, ...delivery })));
+    results.push(
+      await afterCommit(orUnclaimed(services.inbound[toChannel]({ module, ...delivery })), isTaken()),
+    );
   // A message whose name no model uses is kept for one that is deployed later.
   const isUnknown = results.every((result) => typeof result === 'string' && result !== NOT_CORRELATED);
   const isPossible = LABEL.test(tenant) && channel.isWellFormed() && channelNameFault(channel) === null;
   if (isCaught || (keepMs > 0 && isUnknown && isPossible)) {
-    results.push(await orUnclaimed(services.inbound.publish(delivery, keepMs)));
+    results.push(await afterCommit(orUnclaimed(services.inbound.publish(delivery, keepMs)), isTaken()));
   }
   return results.filter((result) => typeof result !== 'string');
 }

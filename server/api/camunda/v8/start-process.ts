@@ -6,6 +6,7 @@
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
+import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { readInstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
 import { readDeployment } from '../../../../engine/store/queries/deployments.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
@@ -66,10 +67,10 @@ async function start(
     ? await byKey(services, definitions, body)
     : await byId(services, body);
   const instanceId = await startWanted(services, wanted, variables);
-  const definition = await definitionStarted(services, definitions, wanted, instanceId);
+  const definition = await afterCommit(definitionStarted(services, definitions, wanted, instanceId));
   if (waitMs === null) return started(instanceId, definition, {});
-  await awaitEnd(services, instanceId, waitMs, signal);
-  return started(instanceId, definition, await resultOf(services, instanceId, fetchVariables));
+  await afterCommit(awaitEnd(services, instanceId, waitMs, signal));
+  return started(instanceId, definition, await afterCommit(resultOf(services, instanceId, fetchVariables)));
 }
 
 function refuseWhatIsNotDone(body: RequestBody): void {
