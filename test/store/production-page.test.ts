@@ -1,0 +1,101 @@
+/** Follows docs/production.md with its own statements: separate roles, `sutra db`, a backup and a restore. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { migrations } from '../../engine/store/migrate.ts';
+import { sutra } from '../e2e/command.ts';
+import { postgresqlOnly } from '../support/database.ts';
+import { freePort } from '../support/engine-process.ts';
+import { hasServerPrograms, OwnPostgres, sql } from '../support/own-servers.ts';
+import { beginOrder, finishOrder, runOrder, withEngine } from './on-url.ts';
+
+const page = readFileSync(new URL('../../docs/production.md', import.meta.url), 'utf8');
+const SCHEMA = { SUTRA_DATASOURCE_SCHEMA: 'sutra' };
+
+/** The arguments of the page's one call of `program`. */
+function argumentsOf(program: string, url: string): string[] {
+  const line = new RegExp(`^${program} (.*)$`, 'm').exec(page)?.[1] ?? '';
+  return line.split(' ').map((word) => word.replace(/"\$\w+"/, url));
+}
+
+describe('a command that cannot reach the database', () => {
+  it('ends with exit code 2, the reason and a code, and without the password', async () => {
+    const env = { SUTRA_DATASOURCE_URL: `postgres://app:hunter2@127.0.0.1:${await freePort()}/sutra` };
+    for (const args of [['serve'], ['db', 'status']]) {
+      const { code, stderr } = await sutra(args, env);
+      assert.equal(code, 2);
+      assert.match(stderr, /^sutra: .*connection refused.*\[SUTRA\.PERSISTENCE_UNAVAILABLE\]$/m);
+      assert.doesNotMatch(stderr, /hunter2/);
+    }
+  });
+});
+
+if (hasServerPrograms && postgresqlOnly().length > 0) {
+  describe('an installation with separate roles', { timeout: 120_000 }, () => {
+    let server: OwnPostgres;
+    const owner = (database = 'sutra') => server.url(database, 'sutra_owner:change-me');
+    const app = (database = 'sutra') => server.url(database, 'sutra_app:change-me-too');
+    const db = (url: string, ...args: string[]) =>
+      sutra(['db', ...args], { SUTRA_DATASOURCE_URL: url, ...SCHEMA });
+
+    before(async () => {
+      server = await OwnPostgres.start();
+      const [database = '', roles = ''] = [...page.matchAll(/```sql\n([^`]*)```/g)].map(([, text]) => text);
+      await sql(server.url(), ...database.trim().split('\n'));
+      await sql(server.url('sutra'), roles);
+    });
+    after(() => server.stop());
+
+    it('does not start before its owner has migrated it', async () => {
+      await assert.rejects(withEngine(app(), runOrder, SCHEMA), {
+        code: 'SUTRA.STORE.PERMISSION_DENIED',
+        message: /permission denied for schema sutra.*sutra db migrate/,
+      });
+      const { code, stdout } = await db(app(), 'status');
+      assert.equal(code, 1);
+      assert.match(stdout, /^version +0\npending +0001-initial$/m);
+    });
+
+    it('is migrated by its owner, and then runs under the role that can only read and write', async () => {
+      const migrated = await db(owner(), 'migrate', '--json');
+      assert.equal(migrated.code, 0, migrated.stderr);
+      assert.deepEqual(
+        JSON.parse(migrated.stdout).applied,
+        migrations.map(({ name }) => name),
+      );
+      const { code, stdout } = await db(app(), 'status');
+      assert.equal(code, 0);
+      assert.match(stdout, /up to date/);
+      await withEngine(app(), runOrder, SCHEMA);
+    });
+
+    it('is dumped while it runs, and the restored copy finishes the order that was open', async () => {
+      const instanceId = await withEngine(
+        app(),
+        async (engine) => {
+          const begun = await beginOrder(engine);
+          await server.run('pg_dump', ...argumentsOf('pg_dump', app()));
+          return begun;
+        },
+        SCHEMA,
+      );
+      await sql(server.url(), 'CREATE DATABASE restored OWNER sutra_owner');
+      await server.run('pg_restore', ...argumentsOf('pg_restore', owner('restored')));
+      assert.equal(await withEngine(app('restored'), finishOrder, SCHEMA), instanceId);
+    });
+
+    it('names a grant that is missing', async () => {
+      const denied = (message: RegExp) =>
+        assert.rejects(withEngine(app(), runOrder, SCHEMA), {
+          code: 'SUTRA.STORE.PERMISSION_DENIED',
+          message,
+        });
+      await sql(owner(), 'REVOKE DELETE ON sutra.timer FROM sutra_app');
+      await denied(/\(DELETE\) on these tables: timer$/);
+      await sql(owner(), 'REVOKE SELECT ON sutra.schema_migration FROM sutra_app');
+      await denied(/schema_migration/);
+      await sql(owner(), 'REVOKE USAGE ON SCHEMA sutra FROM sutra_app');
+      await denied(/USAGE on schema sutra/);
+    });
+  });
+}
