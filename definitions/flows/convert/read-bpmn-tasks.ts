@@ -152,11 +152,18 @@ export function readBusinessRuleTask(source: BpmnSource, draft: NodeDraft): Step
       `${label(element)} asks no decision of the package; make it a service task`,
     );
   }
-  if (!checkSayable(source, element, { q: { param: SAID.param, output: SAID.output } })) return null;
+  const decision = trimmed(part(implementation, DECISION_PREFIX.length));
+  // Every decision task of Camunda has a q:call. One that names a version or computes the id cannot be approximated.
+  const call = decision.text.startsWith('=') ? {} : { call: ['binding', 'result'] };
+  if (!checkSayable(source, element, { q: { param: SAID.param, output: SAID.output, ...call } })) return null;
+  if (qChild(element, 'call') !== null) {
+    const message = `the binding and result form of ${label(element)} are not kept: a flow takes the plain value of a decision in its own package`;
+    source.findings.warning('SUTRA.FLOWS.CONVERSION_NOTE', element, message);
+  }
   return {
     ...headOf(source, draft),
     verb: 'decide',
-    decision: trimmed(part(implementation, DECISION_PREFIX.length)),
+    decision,
     input: readParams(source, element),
     output: readOutput(source, qChild(element, 'output')),
   };

@@ -10,6 +10,7 @@ import { bpmnToFlows, flowToBpmn } from '../../../definitions/flows/convert/conv
 import { readBpmn } from '../../../definitions/flows/convert/read-bpmn.ts';
 import type { PackageFile } from '../../../definitions/package-file.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';
+import { camundaBpmn } from '../../support/camunda-decisions.ts';
 import { corpus, hasCorpus } from '../../support/corpus.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
 import { flowTexts } from '../../support/random-flow.ts';
@@ -199,3 +200,14 @@ if (hasCorpus) {
     assert.ok(count >= LEAST_CONVERTED, `${count} of the models became flows`);
   });
 }
+
+test('a decision task of Camunda becomes a step with a note, unless it names a version', () => {
+  const converted = (more) => {
+    const called = `<zeebe:calledDecision decisionId="d" resultVariable="r" ${more}/>`;
+    return bpmnToFlows(fileOf('p.bpmn', camundaBpmn(8, 'p', [['businessRuleTask', '', called]])));
+  };
+  const { flows, findings } = converted('');
+  assert.match(flows[0].text, /decide: d/);
+  assert.ok(findings.some(({ message }) => message.includes('binding and result form')));
+  assert.deepEqual(converted('bindingType="versionTag" versionTag="a"').flows, []);
+});
