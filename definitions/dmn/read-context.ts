@@ -77,7 +77,9 @@ export class ReadContext {
     }
     const source: SourceText = { text: text.text, placeAt: (index) => this.report.placeInText(text, index) };
     const isInputEntry = element.localName === 'inputEntry';
-    const mayBeJuel = language === null && !isInputEntry && this.#isOfEarlyCamunda;
+    // `${…}` is JUEL also in a file that was migrated to a later DMN.
+    const isMarked = this.dialect === 'camunda7' && /^\s*[$#]\{/.test(source.text);
+    const mayBeJuel = language === null && !isInputEntry && (this.#isOfEarlyCamunda || isMarked);
     return isJuel || (mayBeJuel && isOnlyJuel(source))
       ? feelOfJuel(source, isInputEntry, this.report)
       : source;

@@ -120,6 +120,10 @@ describe('Camunda 7', () => {
     assert.equal(called(7, juel, { a: 5, b: 'x' }), null);
   });
 
+  it('knows JUEL by its braces', () => {
+    assert.equal(called(7, only({ inputs: ['${a == 5}'], rules: ['true -> ${a * 2}'] }), { a: 5 }), 10);
+  });
+
   const rows = only({
     hitPolicy: 'RULE ORDER',
     inputs: ['a'],
