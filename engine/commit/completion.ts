@@ -1,9 +1,9 @@
 /**
- * The verdict on a worker's completion, under the task's row lock. See docs/external-tasks.md.
+ * Decides the outcome of a worker's completion, under the task's row lock. See docs/external-tasks.md.
  *
- * C1 A stale worker never gets an answer that it could take for success.
- * C2 `ACCEPTED` is said only for the result, or BPMN error, that the instance received; its repetition under the same
- *    completion id is answered the same. A task ends once: whatever else is said of it later is a conflict.
+ * C1 A worker with a stale lock never gets a response that looks like success.
+ * C2 Only the result or BPMN error that the instance received is `ACCEPTED`. Repeating it with the same completion id gets
+ *    the same response. A task ends once, so any different outcome that is reported later is a conflict.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { sha256 } from '../../base/sha256.ts';

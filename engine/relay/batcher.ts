@@ -1,11 +1,11 @@
 /**
- * Collects single items while a batch is being written, and writes them together next: an idle caller
- * waits for nobody, a busy one shares a statement with the others.
+ * Batches writes. Items that arrive while a batch is being written form the next batch, so there is no delay when idle
+ * and callers share a statement under load.
  *
- * B1 At most one batch is written at a time, of at most `maxItems`.
- * B2 `submit` resolves when the batch that carries the item is written, and rejects with its error.
- * B3 A batch that fails is written again item by item, so that a bad item fails alone; unless the error is
- *    one that would fail every item (`isCommonFailure`).
+ * B1 At most one batch is written at a time, with at most `maxItems` items.
+ * B2 `submit` resolves when the item's batch is written, and rejects with its error.
+ * B3 A failed batch is written again item by item, so that only the bad item fails. This is skipped if the error would
+ *    fail every item (`isCommonFailure`).
  */
 
 export interface BatcherOptions<Item> {

@@ -1,4 +1,4 @@
-/** Why a delivery was poisoned when no other part of the engine refused it. Recorded, never thrown. */
+/** The relay's own codes for poisoned deliveries. They are stored, never thrown. */
 import type { CodeTable } from '../../base/engine-error.ts';
 
 export const relayCodes = {

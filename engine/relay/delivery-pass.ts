@@ -1,4 +1,4 @@
-/** What the relay runs for each transport; one implementation for each kind of sink. */
+/** The interface of a delivery pass, which the relay runs for each transport. Each kind of sink has an implementation. */
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Delivery } from '../ports/transport.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';

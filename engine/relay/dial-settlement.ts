@@ -1,9 +1,8 @@
 /**
- * Makes the result of a dial durable, as long as its row is hidden from the other replicas.
+ * Stores the result of an outgoing request while its outbox row is still hidden from other replicas.
  *
- * Y1 While the database is away or the engine has no room, it tries again; when the row's visibility timeout
- *    is about to pass it gives up: the row then comes due again and is dialled again under the same
- *    idempotency key.
+ * Y1 It retries while the database is unavailable or the engine is at capacity, and gives up just before the row's
+ *    visibility timeout. The row then becomes due again, and is sent again with the same idempotency key.
  */
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-/** One dial of a network sink, bounded whatever the sink does. */
+/** Sends one delivery through a network sink. It ends in bounded time even if the sink hangs or throws. */
 import { setTimeout, clearTimeout } from 'node:timers';
 import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.ts';
 import { errorLabel } from '../scheduler/refusal.ts';

@@ -1,11 +1,10 @@
 /**
- * Hands rows back to this engine's own inbound path: each becomes a turn that deletes the row in its own
- * commit, so there is nothing to settle here when it succeeds.
+ * Delivers outbox rows to this engine's own intake. Each row becomes a turn whose commit deletes it, so a successful
+ * delivery needs no further write.
  *
- * K1 The rows of a batch are handed over together, so that their turns share a commit.
- * K2 A row that is busy is set aside for a moment: it is not handed over again at once, and the rows behind
- *    it are not held up.
- * K3 When the engine itself has no room, the pass ends: what is left comes later, and no attempt is counted.
+ * K1 The rows of a batch are submitted together, so that their turns share a commit.
+ * K2 A busy row gets a short cooldown. It is not submitted again at once, and does not block later rows.
+ * K3 If the engine is at capacity, the pass ends. The remaining rows are delivered later, and no attempt is counted.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Delivery } from '../ports/transport.ts';

@@ -1,18 +1,18 @@
 /**
- * Dials the rows of a network sink: claimed under a visibility timeout, dialled outside any transaction, then
- * settled.
+ * Delivers outbox rows through a network sink. It claims them with a visibility timeout, sends them outside any
+ * transaction, and then stores the results. The code calls one outgoing request a "dial".
  *
- *   claimed --dial--> delivered --> deleted
- *                 |-> answered  --> the answer's turn deletes the row (or its refusal settles it)
- *                 |-> retry     --> put off, or poisoned at the attempt ceiling
+ *   claimed --send--> delivered --> deleted
+ *                 |-> answered  --> the response's turn deletes the row (if it is refused, that is stored)
+ *                 |-> retry     --> rescheduled, or poisoned at the attempt ceiling
  *                 |-> refused   --> poisoned
  *   claimed --(this process dies)--> due again when the visibility timeout has passed
  *
- * N1 A dial ends before its row becomes visible again, with time left to settle it.
- * N2 At most `maxDials` dials run, at most `maxDialsPerChannel` of them for one channel: a receiver that
- *    hangs holds up its own channel, not the others.
- * N3 A row is claimed only when a dial is free for it.
- * N4 `drain` waits for the dials under way, then aborts them; what could not be settled comes due again.
+ * N1 A request ends before its row becomes visible again, with time left to store the result.
+ * N2 At most `maxDials` requests are in flight, and at most `maxDialsPerChannel` for one channel. A receiver that hangs
+ *    therefore blocks only its own channel.
+ * N3 A row is claimed only when its request can start at once.
+ * N4 `drain` waits for requests in flight, then aborts them. A row whose result was not stored becomes due again.
  */
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';

@@ -1,4 +1,4 @@
-/** Which pass delivers to a sink: one for each kind of sink. */
+/** Chooses the delivery pass for a kind of sink. */
 import type { Sink } from '../ports/transport.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { LoopbackPass } from './loopback-pass.ts';

@@ -1,16 +1,16 @@
 /**
- * The outbox relay: takes committed outbox rows to the sinks of their transports. Every replica runs one;
- * they share the work by row locks alone.
+ * The outbox relay hands committed outbox rows to the sinks of their transports. Every replica runs one, and row locks
+ * alone divide the work between them.
  *
- * It is woken by a commit in this process (`wake`), by another replica's notification (`notify`), by the next due
- * time, and by its tick. Only the tick is needed for correctness; the others make it prompt.
+ * It is woken by a commit in this replica (`wake`), by another replica's notification (`notify`), at the next due time,
+ * and by its tick. Only the tick is needed for correctness; the others reduce latency.
  *
- * L1 One loop for each transport: a transport that is slow or broken holds up no other.
- * L2 A wake that comes during a pass causes exactly one more pass; a pass goes on while full batches come.
- * L3 When a row is due is decided by the database. The only times kept here are relative delays, and the
- *    tick and every timed pass ask the database for the next ones, in one statement for all transports.
- * L4 A failing database neither ends a loop nor makes it spin: it is retried with backoff.
- * L5 After `stop` no statement, dial or timer of the relay is left.
+ * L1 Each transport has its own loop, so a slow or broken transport does not block the others.
+ * L2 A wake-up during a pass causes exactly one more pass. A pass continues while it gets full batches.
+ * L3 The database decides when a row is due. The relay keeps only relative delays. The tick and every timed pass read the
+ *    next delays from the database, in one statement for all transports.
+ * L4 A database failure neither ends a loop nor makes it spin: the pass is retried with backoff.
+ * L5 After `stop`, the relay has no statement, request or timer left.
  */
 import type { Settings } from '../../config/settings.ts';
 import type { Service } from '../ports/service.ts';

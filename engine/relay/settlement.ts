@@ -1,12 +1,11 @@
 /**
- * What becomes of the outbox rows that the relay took: deleted, put off, or poisoned. Used by every way of
- * delivery; the statements of many deliveries are written together.
+ * Stores the outcome of delivery attempts: the outbox row is deleted, rescheduled or poisoned. Every kind of pass uses it,
+ * and it batches the writes of many deliveries.
  *
- * E1 A failed attempt is put off by backoff with jitter, for ever, unless the operator set an attempt
- *    ceiling: the attempt that reaches it poisons the row.
- * E2 A call that resolves is durable. One that rejects changed nothing: the row is still there and comes due
- *    again by its `visible_at`.
- * E3 The request of a call with `q:retry` is not poisoned: its instance is told, and the row goes in that turn.
+ * E1 A failed attempt is rescheduled with backoff and jitter. Retries are unlimited unless the operator set an attempt
+ *    ceiling; the attempt that reaches it poisons the row.
+ * E2 If a method resolves, its write is durable. If it rejects, nothing changed, and the row is due again at its `visible_at`.
+ * E3 The request of a call with `q:retry` is not poisoned. Its instance is told of the failure, and that turn deletes the row.
  */
 import { newId } from '../../base/new-id.ts';
 import type { Settings } from '../../config/settings.ts';

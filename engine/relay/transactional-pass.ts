@@ -1,9 +1,9 @@
 /**
- * Moves rows through a transactional sink. Each `move` is one statement, and so its own transaction: a
- * delivery is never in both places nor in neither.
+ * Delivers outbox rows through a transactional sink. Each `move` is one statement and so one transaction: a delivery is
+ * always in exactly one of the two tables.
  *
- * X1 A row that makes the statement fail holds up no other: the batch shrinks to one row, and the row that
- *    fails alone is put off by the ordinary backoff.
+ * X1 A row that makes the statement fail does not block the others. The batch shrinks to one row, and the failing row
+ *    is rescheduled with the usual backoff.
  */
 import type { TransactionalSink } from '../ports/transport.ts';
 import { errorLabel, isOutage } from '../scheduler/refusal.ts';

@@ -1,9 +1,9 @@
 /**
- * Remembers, in this process alone, what is not to be tried again for a moment: rows that someone else
- * holds, or whose turn failed without leaving a mark in the database.
+ * An in-memory cooldown for rows that should not be retried at once: another transaction has locked them, or their turn
+ * failed without writing anything.
  *
- * A1 What is put aside again and again stays away longer each time, up to the cap.
- * A2 At most `capacity` keys are kept; the oldest is forgotten, which only means that it is tried sooner.
+ * A1 Each repeated cooldown of a key is longer, up to the cap.
+ * A2 At most `capacity` keys are kept. The oldest is dropped, which only means that it is retried sooner.
  */
 import { performance } from 'node:perf_hooks';
 import type { BackoffSettings } from './backoff.ts';

@@ -1,16 +1,16 @@
 /**
- * Makes a turn of every row that is due. Every replica runs one for each kind of row (timers of instances, start
- * timers, signals on their way), with no leader: the row's lock decides who makes the turn, and the turn settles
- * the row in its own commit.
+ * A scheduler loop that runs a turn for every due row. Every replica runs one for each kind of row, such as timers, start
+ * timers and signal deliveries. There is no leader: the row lock decides which replica runs the turn, and the turn's
+ * commit deletes or updates ("settles") the row.
  *
- * It sleeps until the next due time, or until it is told that something is due sooner.
+ * The loop sleeps until the next due time, or until it is told of an earlier one.
  *
- * C1 A row is settled once: that another replica has settled it (`gone`) or is about to (`busy`) is normal.
- * C2 Whether a row is due, and how long to sleep, is reckoned by the database's clock. This machine's clock
- *    only measures how much time has passed since the database was last asked.
- * C3 A row whose turn cannot be made is tried again after a growing delay, and holds up no other.
- * C4 No sleep is longer than `maxSleepMs`, so that rows of a replica that died are noticed.
- * C5 A failing database neither ends the loop nor makes it spin: it is retried with backoff.
+ * C1 A row is settled once. It is normal to find that another replica has settled it (`gone`) or is doing so (`busy`).
+ * C2 The database's clock decides whether a row is due and how long to sleep. The local clock only measures the time
+ *    since the last query.
+ * C3 A row whose turn fails is retried with backoff, and does not block other rows.
+ * C4 No sleep is longer than `maxSleepMs`, so that the rows of a crashed replica are found.
+ * C5 A database failure neither ends the loop nor makes it spin: the pass is retried with backoff.
  */
 import { performance } from 'node:perf_hooks';
 import type { Service } from '../ports/service.ts';

@@ -1,4 +1,4 @@
-/** Reads what the engine's own refusal, or failure, means for the delivery that met it. */
+/** Classifies the engine's own errors by their effect on a delivery: outage, overload, retry or permanent refusal. */
 import { EngineError } from '../../base/engine-error.ts';
 import { storeCodes } from '../store/driver/codes.ts';
 import { intakeCodes } from '../turns/codes.ts';

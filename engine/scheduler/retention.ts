@@ -1,10 +1,10 @@
 /**
- * Deletes what is past its retention: dedup keys and receipts, ended instances, their history, dead letters, incidents
- * that nobody needs. Every replica runs one, with no leader: they pass over each other's rows.
+ * The retention sweep deletes expired dedup keys, receipts, ended instances, history, dead letters and obsolete incidents.
+ * Every replica runs one without a leader, and they skip each other's locked rows.
  *
  * T1 A sweep is many small transactions with a pause after each, so turns never queue behind it.
- * T2 A sweep under way ends within one batch of `stop`.
- * T3 A failing database neither ends it nor makes it spin.
+ * T2 After `stop`, a running sweep ends within one batch.
+ * T3 A database failure neither ends the loop nor makes it spin.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Settings } from '../../config/settings.ts';

@@ -1,15 +1,14 @@
 /**
- * Delivers signals: each row that a throw has written becomes one turn, of an instance that waits or of a start
- * event. How it shares them with other replicas, sleeps and recovers: see `engine/scheduler/due-loop.ts`.
- * BPMN 2.0.2 §10.5.5, signal events; §13.5.4.
+ * Delivers signals. A throw writes one row for each waiting instance and each start event, and every row becomes a turn.
+ * `due-loop.ts` describes how replicas share the rows, sleep and recover. Source: BPMN 2.0.2 §10.5.5, signal events; §13.5.4.
  *
- * It is woken by the commit that threw; its longest sleep is for what a replica threw that died since. No notification
- * is sent: the replica that threw is awake already, and the others could only contend with it.
+ * The commit of a throw wakes this replica's loop. The longest sleep only matters if the throwing replica crashes. Other
+ * replicas are not notified, because they could only compete with the one that is already awake.
  *
- * D1 An instance gets its signals in the order in which they were thrown, as far as no turn has to be repeated.
- * D2 One that no longer waits, or has ended, is no failure: the delivery goes, and that is all.
- * D3 A failed instance holds its deliveries until its repair, whose commit wakes this loop again.
- * D4 A start that is refused for good is given up, and leaves a dead letter.
+ * D1 An instance gets its signals in the order in which they were thrown, unless a turn has to be repeated.
+ * D2 If the instance no longer waits or has ended, the delivery is deleted. That is not a failure.
+ * D3 The deliveries of a failed instance are held until its repair, whose commit wakes this loop.
+ * D4 A start that is refused permanently is given up and becomes a dead letter.
  */
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';

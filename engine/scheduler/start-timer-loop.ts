@@ -1,7 +1,7 @@
 /**
- * Fires timer start events of active deployments: the turn that starts the instance moves the timer's row to its
- * next time, or deletes it. How it shares them with other replicas, sleeps and recovers: see `due-loop.ts`.
- * One whose start is refused for good moves on too, and leaves a dead letter. BPMN 2.0.2 §10.5.2, timer start event.
+ * Fires the timer start events of active deployments. The turn that starts the instance advances the timer's row to its
+ * next due time, or deletes it. If the start is refused permanently, the timer still advances and a dead letter is stored.
+ * `due-loop.ts` describes how replicas share the rows, sleep and recover. Source: BPMN 2.0.2 §10.5.2, timer start event.
  */
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';

@@ -1,6 +1,6 @@
 /**
- * Fires due timers of instances: one row for each timer wait, deleted by the turn that fires it. How it shares
- * them with other replicas, sleeps and recovers: see `due-loop.ts`.
+ * Fires the due timers of instances. Each timer wait has a row, which the turn that fires it deletes. `due-loop.ts`
+ * describes how replicas share the rows, sleep and recover.
  */
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';

@@ -1,19 +1,17 @@
 /**
- * Keeps tables small where nobody else does it in time. The embedded database has no autovacuum: there it sees to all
- * tables. A server's autovacuum comes once in its naptime, a minute by default: there it sees to the queues alone,
- * whose claims walk over the index entries of dead rows, and leaves all else to the server.
+ * Vacuums tables that autovacuum does not reach in time. The embedded database has no autovacuum, so there it covers all
+ * tables. On a server, autovacuum runs once a minute by default. That is too rare only for the queue tables, whose claims
+ * step over the index entries of dead rows, so there it covers only those.
  *
- * V1 A table is vacuumed only when enough was written to it since the last time; an idle engine runs one small
- *    statement in each interval.
- * V2 One table at a time, each a statement of its own: on the embedded database turns get the one session in
- *    between, on a server it holds one connection of the pool.
- * V3 A failing database neither ends it nor makes it spin.
- * V4 A table rests ten times as long as its last vacuum took, however that ended: one that the server cancelled, or
- *    that an open transaction kept from cleaning anything, is not begun again at once.
+ * V1 A table is vacuumed only after enough writes. An idle engine runs one small statement in each interval.
+ * V2 Tables are vacuumed one at a time, in separate statements. On the embedded database, turns can use the only session
+ *    in between. On a server, a vacuum holds one connection of the pool.
+ * V3 A database failure neither ends the loop nor makes it spin.
+ * V4 A table is skipped for ten times as long as its last vacuum took, whatever the result. A vacuum that was cancelled,
+ *    or that an open transaction made useless, is thus not repeated at once.
  * V5 The embedded database also gets a checkpoint soon after its write-ahead log has grown, so that the log stays small.
  *
- * Each replica has one, and they know nothing of each other: they look at times of their own, a table that one has
- * vacuumed needs no other, and one that somebody is at is passed over.
+ * Replicas do not coordinate. They check at different times, and skip a table that was just vacuumed or is being vacuumed.
  */
 import { performance } from 'node:perf_hooks';
 import type { Service } from '../ports/service.ts';

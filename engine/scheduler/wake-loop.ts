@@ -1,13 +1,13 @@
 /**
- * Runs a pass over some work whenever it is woken: by a call, or by the one timer that it keeps.
- * The relay has one for each transport, the clock has one.
+ * A background loop that runs one pass of work whenever a call or its single timer wakes it. The relay and the scheduler's
+ * loops are built on it.
  *
  *   stopped --start--> idle --wake--> passing --done--> idle
  *                                        |--failed--> recovering --its delay--> passing
  *
- * W1 At most one pass runs. Any number of wakes during a pass cause exactly one more pass.
- * W2 A pass that fails is run again by itself after a growing, capped delay. Until then wakes change
- *    nothing, so neither an outage nor a bug makes the loop spin, and neither ends it.
+ * W1 At most one pass runs. Any number of wake-ups during a pass cause exactly one more pass.
+ * W2 A failed pass is retried with capped backoff, and wake-ups are ignored until then. Neither an outage nor a bug can
+ *    make the loop spin or end it.
  * W3 `stop` resolves when no pass runs and no timer is left.
  */
 import { performance } from 'node:perf_hooks';

@@ -1,4 +1,4 @@
-/** Which refusals become dead letters, and what is kept of them. */
+/** Decides which refusals become dead letters, and what is stored for them. */
 import type { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';

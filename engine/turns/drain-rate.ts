@@ -1,8 +1,8 @@
 /**
- * How fast turns leave a line that does not run empty: from it follows how long the next one would wait.
+ * Measures how fast turns leave a non-empty queue, to estimate how long the next one would wait.
  *
- * L1 Only time in which turns waited counts: an idle line says nothing of what could be done.
- * L2 The last second or so counts most: a database that slows down is noticed.
+ * L1 Only time in which turns were waiting counts, because an idle queue says nothing about capacity.
+ * L2 The last second or so has the most weight, so a database that slows down is noticed.
  */
 const memoryMs = 1_000;
 

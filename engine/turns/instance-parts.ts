@@ -1,9 +1,9 @@
 /**
- * The parts of one instance inside a batch: those that were read, those that its turns have made, and what is
- * to be written of them. Source: S6 of `engine/core/state/snapshot.ts`.
+ * The parts of one instance within a batch: those that were read, those that its turns created, and the resulting writes.
+ * Source: S6 of `engine/core/state/snapshot.ts`.
  *
- * P1 A part that no turn was given is not touched, whether it was read or not.
- * P2 Only what has changed is written; a part that is made and dropped inside the batch leaves no trace.
+ * P1 A part that was given to no turn is unchanged, whether or not it was read.
+ * P2 Only changes are written. A part that is created and removed within the batch causes no write.
  */
 import { encodePart } from '../core/state/snapshot-codec.ts';
 import type { Part, Snapshot } from '../core/state/snapshot.ts';

@@ -1,11 +1,11 @@
 /**
- * One instance inside a batch: its snapshot as turns are applied, and what they add up to.
+ * The working state of one instance within a batch: its current snapshot, and the combined effects of its turns.
  *
- * W1 Effects that cancel out inside the batch (a timer set and cleared, a call sent and withdrawn)
- *    leave no trace in the writes.
- * W2 `snapshot` holds no parts: those that the batch has read or made are in `parts`, and each turn is given
- *    the ones that it needs (S6 of `engine/core/state/snapshot.ts`).
- * W3 Maps and sets are null until they have had an entry: most instances need none of them.
+ * W1 Effects that cancel out within the batch cause no write, such as a timer that is set and cleared, or a call that is
+ *    sent and withdrawn.
+ * W2 `snapshot` holds no parts. The parts that the batch has read or created are in `parts`, and each turn gets the ones
+ *    that it needs (S6 of `engine/core/state/snapshot.ts`).
+ * W3 Maps and sets are null until their first entry, because most instances need none of them.
  */
 import type { Value } from '../../definitions/values/value.ts';
 import { encodeBody } from '../codec/codec.ts';

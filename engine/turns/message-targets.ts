@@ -1,10 +1,12 @@
 /**
- * Where a message goes. See docs/packages.md.
+ * Routes a message to its possible targets. See docs/packages.md.
  *
- * First the starts of the active deployment, by message type; else the waits on the channel, by the implicit
- * key that the message echoes, then by aliases. Whether an instance really waits is only known under its lock:
- * the targets are alternatives, tried in order. Behind a parallel event-based gateway that instantiates, the
- * waits come first: a message that another of them has made way for starts no second instance.
+ * Start events of the active deployment come first, by message type. Otherwise the targets are the waits on the channel,
+ * first by the implicit key that the message echoes and then by aliases. Whether an instance is really waiting is known
+ * only under its lock, so the targets are alternatives that are tried in order.
+ *
+ * After an instantiating parallel event-based gateway, waits come first. Once one of its messages has started an instance,
+ * the others must go to that instance and not start a second one.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';

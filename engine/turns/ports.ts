@@ -1,4 +1,4 @@
-/** What the relay and the clocks ask of the intake: turns that settle a row in their own commit. */
+/** The intake's interfaces for the relay and the scheduler. Each submits a turn whose commit also deletes or updates its row. */
 import type { Delivery } from '../ports/transport.ts';
 import type { BufferCheck } from '../store/buffer/checks.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';

@@ -1,4 +1,4 @@
-/** What the answers of turns mean to those who submitted them. */
+/** Maps the answer of a turn to the result or error for its caller. */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { SettledTurn } from './ports.ts';

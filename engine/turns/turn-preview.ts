@@ -1,4 +1,4 @@
-/** What a turn that is not written would have done, for people: places and kinds, no bodies and no values. */
+/** The preview of a dry run: what a turn would have done. It has locations and kinds, but no bodies or values. */
 import type { Effect } from '../core/state/effect.ts';
 import type { Snapshot, Wait } from '../core/state/snapshot.ts';
 

@@ -1,20 +1,20 @@
 /**
- * Turns on their way into batches: group commit.
+ * The queue that groups turns into batches for group commit.
  *
- * Q1 While a batch commits, the next one collects; an idle queue commits at once. A second batch begins beside the
- *    first only when it is large: two small ones cost twice the statements of one, and save nobody any time. Unless the
- *    first has been under way for `besideAfterMs` and the thread had little to do meanwhile: then it is the database that
- *    takes its time, and waiting is what costs. A flood of requests cannot hold a batch up.
- * Q2 Turns of one shard key are never in two batches at the same time, and go in order, so that a replica never
- *    contends with itself. Of different keys, those that go on with begun work go first: see `WaitingTurns`.
- * Q3 With `maxInFlight` turns accepted and not yet answered, a message from outside is refused; a turn that goes on
- *    with begun work only with twice as many. These are bounded by what the callers have under way, and refused they
- *    would wait behind the very messages that they make room for.
- * Q4 A turn that finds its instance locked elsewhere comes again after a growing, jittered delay, a
- *    bounded number of times, then answers `busy`.
- * Q5 `stop` refuses what comes, and resolves when every accepted turn is answered.
- * Q6 A message that would wait for its place longer than `maxWaitMs` is refused: by how long the oldest has waited, and by
- *    how many wait and how fast they leave. So latency is bounded on a slow machine, and when a database stands still.
+ * Q1 While one batch commits, the next collects turns. An idle queue commits at once. A second batch runs concurrently
+ *    only if it is large, because two small batches cost twice the statements and save no time. The exception is when the
+ *    first has run for `besideAfterMs` and the thread was mostly idle: the database is then slow, and waiting costs more.
+ *    A flood of requests cannot delay a batch.
+ * Q2 Turns with the same shard key run in order and are never in two batches at once, so a replica never contends with
+ *    itself. Among different keys, turns that continue existing work go first: see `WaitingTurns`.
+ * Q3 With `maxInFlight` unanswered turns, a new message is refused. A turn that continues existing work is refused only at
+ *    twice that number. Such turns are limited by the work that callers already hold, and if refused they would wait
+ *    behind the messages for which they make room.
+ * Q4 A turn whose instance is locked elsewhere is retried with backoff and jitter, a limited number of times. It then
+ *    answers `busy`.
+ * Q5 `stop` refuses new turns, and resolves when every accepted turn is answered.
+ * Q6 A message is refused if it would wait longer than `maxWaitMs`. The estimate uses the age of the oldest message, the
+ *    queue's length and its drain rate. Latency thus stays bounded on a slow machine or a stalled database.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Service } from '../ports/service.ts';

@@ -1,9 +1,9 @@
 /**
- * A turn: one stimulus on its way to its instance (or to the few that a broadcast reaches), with what
- * it settles. What it reaches is decided inside the batch, under the locks.
+ * A turn is one stimulus for one instance, or for the few that a broadcast reaches, together with the row that it settles.
+ * Its receivers are determined inside the batch, under the row locks.
  *
  * U1 A turn is answered exactly once: applied, duplicate, refused or failed.
- * U2 A turn that is not applied changed nothing, its inbox key included.
+ * U2 A turn that is not applied changes nothing, not even its inbox key.
  */
 import type { EngineError } from '../../base/engine-error.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';

@@ -1,19 +1,19 @@
 /**
- * Turns that wait for a batch, and which of them the next batch takes.
+ * Holds the turns that wait for a batch, and selects those of the next batch.
  *
- * A *continuing* turn goes on with work that was taken before (a completion, a due timer, an operator's command); a
- * *new* one is a message from outside. Where more comes in than can be done, an engine that serves them alike only
- * piles up begun work: completions wait behind messages, whose number nothing bounds.
+ * A *continuing* turn advances work that was accepted earlier: a completion, a due timer or an operator's command. A *new*
+ * turn is a message from outside. Under overload, treating both alike would only pile up unfinished work, because
+ * completions would wait behind an unlimited number of messages.
  *
- * W1 A batch takes continuing turns first. New ones that wait keep a quarter of its places, so that neither starves.
- * W2 While there are continuing turns, new ones are at most as many as these in a batch, or `minNew`: a large batch of
- *    new turns is what a completion would wait for, and it makes more work where there is enough.
- * W3 Turns of one key are taken in the order in which they came, whatever they are. A key is in one batch at a time.
- * W4 A turn costs the same however many wait. One whose key is elsewhere is put aside once, in its lane, and comes
- *    back with it.
+ * W1 A batch takes continuing turns first. A quarter of its places is reserved for waiting new turns, so neither kind starves.
+ * W2 While there are continuing turns, a batch takes at most as many new turns as continuing ones, or `minNew` if that is
+ *    more. A large batch of new turns would delay completions and add to the backlog.
+ * W3 Turns with the same key are taken in their order of arrival, whatever their kind. A key is in one batch at a time.
+ * W4 The cost of a turn does not depend on how many are waiting. A turn whose key is in another batch is set aside once,
+ *    in its lane, and returns with that lane.
  *
- * A lane has the waiting turns of one key; a turn that was passed over is *aside*. A lane whose first turn is aside and
- * whose key is in no batch stands in the line `freed` of that turn's kind; a turn that is not aside is in `arrived`.
+ * A *lane* holds the waiting turns of one key. A turn that was skipped is *aside*. If a lane's first turn is aside and its
+ * key is in no batch, the lane is in the `freed` list of that turn's kind. A turn that is not aside is in `arrived`.
  */
 
 import { DrainRate } from './drain-rate.ts';

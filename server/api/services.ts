@@ -1,6 +1,6 @@
 /**
- * What the APIs need of the rest: one interface, implemented by the composition root. Every
- * method rejects with an `EngineError` whose code is in a `codes.ts` table; nothing here answers HTTP.
+ * The services that the APIs use, as one interface that the composition root implements. Every method rejects with an
+ * `EngineError` whose code is in a `codes.ts` table. None of them writes an HTTP response.
  */
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';

@@ -1,10 +1,10 @@
 /**
- * The channels that fetches name. A worker names the same ones again and again; with many channels in all, whatever is kept
- * by a channel's name is not in the processor's caches, and to look each of them up costs more than the rest of a fetch.
+ * Interns the lists of channels that fetches name. A worker sends the same list again and again. With many channels, a
+ * lookup by name misses the CPU cache, and looking up every name would cost more than the rest of the fetch.
  *
- * L1 The same names in the same order give the same array, for as long as it is kept: others remember by it what they have
- *    looked up. Nothing but speed depends on that.
- * L2 Memory is bounded, for any name can be asked for: when the lists have `MAX_NAMES`, all are forgotten.
+ * L1 The same names in the same order give the same array while it is cached, so callers can use it as a key for their
+ *    own lookups. Only speed depends on this.
+ * L2 Memory is bounded, because a client can send any name: the cache is cleared when it holds `MAX_NAMES` names.
  */
 
 /** A guess: the lists of some thousand kinds of workers. */

@@ -1,10 +1,9 @@
 /**
- * What a fetch asks of single channels: a lock duration of their own, a bound on how many of their tasks come.
+ * Per-channel options of a fetch ("terms"): a lock duration and a limit on the number of tasks.
  *
- * C1 Terms that say what the fetch says for all its channels are none: such a fetch waits and is claimed for as one that
- *    names its channels alone.
- * C2 Fetches that share a group share its terms. A bound is on the tasks of one fetch, so a fetch that has one is a group
- *    of its own.
+ * C1 Options that equal those of the whole fetch are dropped, so the fetch is handled as if it only named its channels.
+ * C2 Fetches in one group have the same options. A task limit applies to one fetch, so a fetch with a limit forms a
+ *    group of its own.
  */
 import type { ChannelTerms } from '../../../engine/store/tasks/fetch.ts';
 import type { ChannelList } from './channel-lists.ts';

@@ -1,8 +1,8 @@
 /**
- * Turns the fetches of one moment into one claim, and says whose each claimed task is.
+ * Combines concurrent fetches into one claim, and assigns each claimed task to a fetch.
  *
- * Fetches of the same channels, under the same terms, are one group. Its slots are dealt turn by turn, oldest fetch
- * first, up to each one's `maxTasks`: the first task in rank goes to the longest waiting fetch, the second to the next.
+ * Fetches with the same channels and options form a group. The group's tasks are dealt round-robin, oldest fetch first,
+ * up to each fetch's `maxTasks`: the first task goes to the fetch that has waited longest, the second to the next.
  */
 import { newId } from '../../../base/new-id.ts';
 import { drawRandom } from '../../../base/random-bytes.ts';

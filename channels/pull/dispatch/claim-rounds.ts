@@ -1,6 +1,6 @@
 /**
- * One claim for a batch of fetches: one statement, and a few more only when other replicas or turns hold
- * the very rows that it picked. Those are passed over in the next round, so every round makes progress.
+ * Runs the claim for a batch of fetches. That is one statement, plus a few more if other replicas or turns have locked
+ * the rows that it picked. The next round skips those rows, so every round makes progress.
  */
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { fetchAndLock } from '../../../engine/store/tasks/fetch.ts';

@@ -1,12 +1,12 @@
 /**
- * Channels on which the database had nothing to fetch a moment ago, and of which nothing was heard since. A worker that
- * comes back for more need not have it asked again: it waits at once, and so gets its next task from the commit that makes it.
- * And the claim for a worker of many channels asks only for the others.
+ * A short-lived cache of channels that had no fetchable task and have had no wake-up since. A worker that fetches again
+ * then waits without a query, and gets its next task from the commit that creates it. The claim for a worker with many
+ * channels also leaves these channels out.
  *
- * E1 Only an answer of the database makes a channel empty, and not if something was heard while it was asked.
- * E2 It holds for `FRESH_MS` from the question. So what nobody tells of (a lock that runs out, a lost notification) is not
- *    overtaken by newer tasks for longer.
- * E3 Only channels of live deployments are kept.
+ * E1 Only a query result marks a channel as empty, and only if no wake-up arrived during the query.
+ * E2 The mark expires `FRESH_MS` after the query began. A task without a wake-up (an expired lock, a lost notification)
+ *    is therefore overtaken by newer tasks for at most that long.
+ * E3 Only channels of live deployments are cached.
  */
 
 /** Several times the delay after which the wake clock looks for a fetch that has begun to wait, so that its looks renew it. */

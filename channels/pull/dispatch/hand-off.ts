@@ -1,14 +1,14 @@
 /**
- * Tasks that a turn parks while fetches wait for them: they are born locked, in the turn's own commit, and handed over
- * as soon as it is durable. So an idle worker has its task one commit after the message came, and nobody has to claim it.
+ * Hands new tasks directly to waiting fetches. The turn's commit inserts such a task already locked, and the fetch gets it
+ * once that commit is durable. An idle worker thus has its task one commit after the message arrived, without a claim.
  *
- * H1 Only a fetch that waits idle gets a task so: what was fetchable before, it would have had.
- * H2 Fetches get tasks in the order in which they came, one each and then one more each, tasks of high priority first;
- *    a fetch gets no more than it asked for, of that channel and altogether.
- * H3 A task of an instance that has failed in the same commit is held, and not handed to anybody.
- * H4 When the commit is not made, the fetch looks for itself, and hears of everything that it missed meanwhile. So does
- *    one whose task is not born locked, because its deadline had passed.
- * H5 The bodies that one commit hands over are bounded as those of a claim; the other tasks are born free.
+ * H1 Only an idle fetch gets a task this way. It would already have taken any older task, so none is overtaken.
+ * H2 Tasks are dealt round-robin to fetches in their order of arrival, highest priority first. A fetch gets no more
+ *    than it asked for, for each channel and in total.
+ * H3 A task whose instance failed in the same commit is held, and is not handed off.
+ * H4 If the commit fails, the fetch runs its own claim and gets the wake-ups that it missed. The same happens if its
+ *    task was not inserted locked because the deadline had passed.
+ * H5 The bodies that one commit hands off have the same size limit as those of a claim. Further tasks are inserted unlocked.
  */
 import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
 import type { OutgoingRow, Parking } from '../../../engine/ports/transport.ts';

@@ -1,13 +1,13 @@
 /**
- * Tells the other replicas that tasks were parked, and hears it from them. A hint: what is lost costs a
- * waiting fetch at most one tick of the wake clock.
+ * Notifies other replicas that tasks were parked, and receives their notifications. A notification is only a hint: if one
+ * is lost, a waiting fetch is delayed by at most one tick of the wake timer.
  *
- * B1 At most one notification is under way, and the next waits for `minIntervalMs`, and twice as long each time while they
- *    follow each other, up to `maxIntervalMs`; what is sent meanwhile is added up. The first after a pause leaves at
- *    once. PostgreSQL takes a global lock for each commit that notifies, and each one costs the others a claim.
- * B2 Never inside a transaction of the engine, and never waited for by one.
- * B3 A replica does not hear itself. What cannot be read as a notification is dropped: anyone may notify.
- * B4 On the embedded database there is nobody else: nothing is sent.
+ * B1 At most one notification is in flight. The first after a pause is sent at once. The next waits `minIntervalMs`, and
+ *    the wait doubles up to `maxIntervalMs` while they keep coming; counts are added up meanwhile. The reason is that
+ *    PostgreSQL takes a global lock for each commit that notifies, and each notification costs the other replicas a claim.
+ * B2 A notification is never sent inside a transaction of the engine, and no transaction waits for one.
+ * B3 A replica ignores its own notifications. It also ignores malformed ones, because any session can notify.
+ * B4 Nothing is sent on the embedded database, which has no other replicas.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import type { Service } from '../../../engine/ports/service.ts';

@@ -1,9 +1,9 @@
 /**
- * How long a fetch waits in vain. In a crowd, long waits end on a common beat: a process that is woken for each of them
- * by itself spends most of its time on being woken (`npm run bench:waiting`).
+ * The timeout of a long poll. With many waiting fetches, long timeouts are aligned so that they share a timer tick.
+ * Otherwise the engine would spend most of its time waking up for each one (`npm run bench:waiting`).
  *
- * W1 Never longer than was asked, which the operator's ceiling bounds; shorter by less than `BEAT_MS`.
- * W2 Short waits, and all waits where few fetches wait, are as long as was asked.
+ * W1 A wait is never longer than requested, which the operator's ceiling limits. It is shorter by less than `BEAT_MS`.
+ * W2 Short waits, and all waits while few fetches are waiting, last exactly as long as requested.
  */
 
 /** Guesses. Of 10,000 waits of a minute, some 40 end together, which takes a few milliseconds. */

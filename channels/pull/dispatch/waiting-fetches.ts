@@ -1,16 +1,16 @@
 /**
- * The fetches that wait on this replica: a queue for each channel, first come, first served.
+ * The waiting fetches of this replica, in one FIFO queue for each channel.
  *
- *   due ──claim──► claiming ──nothing there──► idle ──woken──► due
+ *   due ──claim──► claiming ──no task found──► idle ──woken──► due
  *                     ▲                         │
- *                     └──task on its way for it──┘
+ *                     └───hand-off in progress──┘
  *    └─────────────────┴──────────────────────── ┴── answered (tasks, [], or an error)
  *
- * Q1 A fetch has its place by its arrival, in the queues of all its channels, until it is answered. It takes that place when it
- *    first is idle: under load most are answered before, and so cost nothing for each of their channels.
- * Q2 Waking takes idle fetches only, oldest first; one that is due or claiming will look by itself.
- * Q3 Answering is O(channels): the entries stay behind and are dropped when they reach the head, or when
- *    they outnumber the live ones. Queues in which nobody waits stay for the worker's next fetch, `SPARE_QUEUES` at most.
+ * Q1 A fetch keeps its order of arrival, in the queues of all its channels, until it is answered. It is enqueued only when
+ *    it first becomes idle. Under load most fetches are answered earlier, and so have no cost for each channel.
+ * Q2 A wake-up takes only idle fetches, oldest first. A fetch that is due or claiming runs a claim anyway.
+ * Q3 Answering is O(channels). Stale entries stay in the queues until they reach the head or outnumber the live ones.
+ *    Up to `SPARE_QUEUES` empty queues are kept for the workers' next fetches.
  */
 
 import type { FetchTerms } from './channel-terms.ts';

@@ -1,11 +1,11 @@
 /**
- * Looks, at the right moment, whether a task has become visible by the mere passing of time: an expired
- * lock, an elapsed retry. One timer, one statement, for all waiting fetches of a replica.
+ * Polls for tasks that become fetchable as time passes: a lock expires, or a retry is due. All waiting fetches of a
+ * replica share one timer and one statement.
  *
- * C1 While fetches wait, the time between two looks is at most `tickMs`: the backstop for lost notifications.
- * C2 With nobody waiting there is no timer and no statement.
- * C3 Looks are at least `MIN_SPACING_MS` apart, whatever is expected; one is under way at a time.
- * C4 A failed look is repeated at the tick; the first failure in a row is logged.
+ * C1 While fetches wait, polls are at most `tickMs` apart. This covers lost notifications.
+ * C2 While no fetch waits, there is no timer and no statement.
+ * C3 Polls are at least `MIN_SPACING_MS` apart, whatever is due, and only one runs at a time.
+ * C4 A failed poll is repeated at the next tick. Only the first of consecutive failures is logged.
  */
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';

@@ -1,4 +1,4 @@
-/** Wakes that stand: how many tasks came up on a channel for which no fetch has been claimed yet. */
+/** Pending wake-ups for each channel: the number of new tasks for which no claim has run yet. */
 export interface ChannelWakes {
   readonly channel: string;
   readonly total: number;

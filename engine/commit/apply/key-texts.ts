@@ -1,4 +1,4 @@
-/** Rows' keys as strings, for the maps of a batch. */
+/** Encodes row keys as strings, for the maps of a batch. */
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 

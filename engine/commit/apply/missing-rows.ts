@@ -1,4 +1,4 @@
-/** What turned out to be missing as a batch was applied: the caller gets it and applies the batch again. */
+/** The rows that a batch turned out to need while it was applied. The caller reads them and applies the batch again. */
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import { recordText, type RecordRequest } from '../../store/instances/data-records.ts';
 

@@ -1,4 +1,4 @@
-/** A turn as it is applied, and the steps of applying it. */
+/** A turn that is ready to be applied, and the steps that apply it. */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';

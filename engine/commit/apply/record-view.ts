@@ -1,9 +1,9 @@
 /**
- * The records of data stores as the turns of one pass over a batch see them: as they were read, with what
- * earlier turns have written on top.
+ * The data store records that turns see in one pass over a batch: the rows that were read, overlaid with the writes of
+ * earlier turns.
  *
- * V1 What a turn writes is seen by itself as soon as it is accepted, and by others once the turn is kept.
- * V2 Nothing is written that this batch has not read for update.
+ * V1 A turn sees its own write as soon as it is accepted. Other turns see it once the turn is kept.
+ * V2 A record is written only if this batch has read it for update.
  */
 import { encodeValue, parseWithValues } from '../../../definitions/values/value-codec.ts';
 import type { Value } from '../../../definitions/values/value.ts';

@@ -1,4 +1,4 @@
-/** Which parts of a snapshot a turn is known to concern before it runs. */
+/** Finds the parts of a snapshot that a turn is known to need before it runs. */
 import type { Stimulus } from '../../core/state/stimulus.ts';
 import { partOfKey } from '../../turns/implicit-key.ts';
 

@@ -1,7 +1,8 @@
 /**
- * The time of a batch's turns, which is that of its transaction by the database's clock. Many turns do not depend on it.
+ * The current time for a batch's turns: the time of its transaction, by the database's clock. Many turns do not need it.
  *
- * T1 Whoever asks before it was read gets a stand-in, and `isLacking` says so: what was made of that is thrown away.
+ * T1 A caller that asks before the time was read gets a placeholder, and `isLacking` is set. Results that were computed
+ *    from the placeholder are discarded.
  */
 export class TurnTime {
   /** Null: the database has not been asked. */

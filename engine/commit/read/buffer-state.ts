@@ -1,4 +1,4 @@
-/** What a batch reads of the message buffer. Only a batch with a message that may be buffered reads any of it. */
+/** Reads the message buffer for a batch. Only a batch with a message that may be buffered does this. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {

@@ -1,4 +1,4 @@
-/** The dead letters of a batch: those that its turns replay, and those that its refused starts become. */
+/** The dead letters of a batch: those that its turns replay, and those that it creates for refused starts. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
   deadLettersExist,

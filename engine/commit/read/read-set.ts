@@ -1,4 +1,4 @@
-/** Which rows the turns of a batch concern, as far as that is known without running them. */
+/** The read set of a batch: the rows that its turns are known to need before they run. */
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { PartKey } from '../../store/instances/parts.ts';

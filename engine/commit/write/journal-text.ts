@@ -1,7 +1,7 @@
 /**
- * The entries of a turn as its history row has them.
+ * Serialises the history entries of a turn for its history row.
  *
- * J1 Whatever an audited payload holds, the row can be written, and read as `jsonb` by whoever asks in SQL.
+ * J1 Whatever an audited payload contains, the row can be written, and can be cast to `jsonb` in SQL.
  */
 import { toPlainJson } from '../../../definitions/values/plain-json.ts';
 import type { JournalEntry } from '../../turns/instance-work.ts';

@@ -1,4 +1,4 @@
-/** What a batch writes for instances that go on with another deployment, beside their own rows. */
+/** A batch's writes for migrated instances, apart from the instance rows themselves. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {

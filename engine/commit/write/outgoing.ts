@@ -1,6 +1,4 @@
-/**
- * What the turns of a batch send: rows for the outbox, and rows that a transactional sink takes in this very commit.
- */
+/** The outgoing messages of a batch: outbox rows, and rows that a transactional sink stores in the same commit. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Parking, TransactionalSink } from '../../ports/transport.ts';

@@ -1,4 +1,4 @@
-/** What a batch writes beside its instances: their parts, the deployments that they call, records of data stores. */
+/** A batch's writes to side tables: the parts of instances, the deployments that they call, and data store records. */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { deleteCalls, insertCalls } from '../../store/instances/calls.ts';

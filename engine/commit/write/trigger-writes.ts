@@ -1,9 +1,9 @@
 /**
- * What a batch writes of signals and start timers: who waits now, what was thrown, what was settled.
+ * A batch's writes for signals and start timers: new waits, throws, and the rows that its turns have handled.
  *
- * T1 Waits are written before throws: whoever began to wait in this very commit is reached. The turns of one
- *    commit are concurrent, so either order of two instances is right.
- * T2 The thrower is not reached by its own throw: the core has given it the signal already.
+ * T1 Waits are written before throws, so a wait that begins in this commit gets the signal. The turns of one commit are
+ *    concurrent, so either order of two instances is correct.
+ * T2 A throw creates no delivery for the throwing instance, because the core has already given it the signal.
  */
 import { encodeValue } from '../../../definitions/values/value-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';

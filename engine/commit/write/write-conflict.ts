@@ -1,4 +1,4 @@
-/** How a batch finds out at its writes that another commit was faster. */
+/** Write conflicts: a batch's write detects that a concurrent commit came first. */
 
 /** Another commit took an inbox key, a unique alias or a record meanwhile: run the batch again, it will see it. */
 export class WriteConflict extends Error {

@@ -1,6 +1,6 @@
 /**
- * Everything a batch writes: one statement a table, each only when there is something to write, always
- * in this order, so that commits that race for a key wait for each other and never deadlock.
+ * Writes a batch, with one statement for each table that has changes. The tables are always written in the same order, so
+ * commits that compete for a key wait for each other and never deadlock.
  */
 import { newId } from '../../../base/new-id.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';

@@ -1,4 +1,4 @@
-/** Codes of the facades' own refusals: what they cannot take, whatever the engine would say. */
+/** Error codes of the Camunda APIs, for requests that they refuse before the engine sees them. */
 import type { CodeTable } from '../../../base/engine-error.ts';
 
 export const compatCodes = {

@@ -1,4 +1,4 @@
-/** All error codes of the product in one table: what a code means and which HTTP status it answers. */
+/** The registry of all error codes, with the meaning and HTTP status of each. */
 import type { CodeRow, CodeTable } from '../../../base/engine-error.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { httpChannelCodes } from '../../../channels/http/codes.ts';

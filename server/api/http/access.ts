@@ -1,10 +1,10 @@
 /**
- * Who is calling, and what they may do. Everybody has every grant except `admin`, which needs the admin key.
+ * Authentication and authorisation. Every caller has every grant except `admin`, which needs the admin key.
  *
- * A1 Without a configured key admin routes answer 503, unless the operator opened them on loopback.
- * A2 Open admin routes serve only this machine, addressed by a loopback name, and no web page of another
- *    origin: a browser on the machine must not become the attacker's hand (DNS rebinding, cross-site posts).
- * A3 The key is compared in constant time and appears in no answer and no log.
+ * A1 Without a configured key, admin routes answer 503, unless the operator opened them on loopback.
+ * A2 Open admin routes accept only requests from this machine that use a loopback name and do not come from a page of
+ *    another origin. This stops attacks through a local browser (DNS rebinding, cross-site posts).
+ * A3 The key is compared in constant time, and never appears in a response or the log.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';

@@ -1,4 +1,4 @@
-/** What a route answers, before it is written. */
+/** A route's response, before it is written to the socket. */
 
 export type AnswerBody =
   | { readonly kind: 'json'; readonly value: unknown }

@@ -1,4 +1,4 @@
-/** Answers for what never became a request: bytes that are not HTTP, and requests that came too slowly. */
+/** Responses to input that never became a request: bytes that are not HTTP, and requests that arrived too slowly. */
 import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { ServerCode } from '../errors/codes.ts';

@@ -1,4 +1,4 @@
-/** One connection of a client, and what is under way on it. */
+/** A client connection and its requests in progress. */
 import { setMaxListeners } from 'node:events';
 
 export class Connection<Open = unknown> {

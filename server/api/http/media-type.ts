@@ -1,4 +1,4 @@
-/** Content types, as far as they decide how a body travels in JSON. */
+/** Classifies content types by how such a body is embedded in JSON. */
 
 export type BodyForm = 'json' | 'text' | 'bytes';
 

@@ -1,4 +1,4 @@
-/** Parses a part of a request with a zod schema, and words zod's first issue as one field and one reason. */
+/** Parses part of a request with a zod schema, and reports zod's first issue as a field and a reason. */
 import type { ZodType, z } from 'zod';
 import type { EngineError } from '../../../base/engine-error.ts';
 

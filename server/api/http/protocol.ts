@@ -1,4 +1,4 @@
-/** A protocol is one API's way to word refusals: problem documents for our own, and the shapes of Camunda 7 and 8. */
+/** A protocol is an API's error format: problem documents for our own API, and the formats of Camunda 7 and 8. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { encodeProblem, PROBLEM_CONTENT_TYPE, type Problem } from '../errors/problem.ts';
 import { bytesAnswer, type Answer } from './answer.ts';

@@ -1,12 +1,12 @@
 /**
- * Requests that arrived in one round of I/O events are handled together at its end. They then go through each stage side
- * by side, while its code is in the processor's caches; one by one, the whole way from the socket to the queue of turns
- * is too long for these. Source: Larus and Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002.
+ * Batches the requests that arrive in one iteration of the event loop, and handles them together at its end. They then pass
+ * each stage together while its code is in the CPU cache. The whole path from the socket to the turn queue does not fit in
+ * that cache. Source: Larus and Parkes, "Using Cohort Scheduling to Enhance Server Performance", 2002.
  *
- * C1 Each is begun exactly once, in the order of arrival.
- * C2 Fewer than `MAX_BATCH_SIZE` wait: under a flood a round does not end.
- * C3 What a batch puts off to the next round comes behind that round's batch. So a batch of turns also has the requests that
- *    came while its first ones were read, and a fetch that came just behind a message is there to be handed its task.
+ * C1 Each request is started exactly once, in the order of arrival.
+ * C2 Fewer than `MAX_BATCH_SIZE` requests wait, because under a flood an iteration does not end.
+ * C3 Work that a batch defers to the next iteration runs after that iteration's batch. A batch of turns thus includes the
+ *    requests that arrived while its first ones were read, and a fetch that arrived just after a message can be handed its task.
  */
 
 /** A guess: enough to share the cost, and about a millisecond of reading. */

@@ -1,6 +1,6 @@
 /**
- * The body of a deployment: a zip archive, or its files as JSON. Paths, sizes and contents are checked where those of any
- * package are, by the archive's reader and by the compiler.
+ * Parses the body of a deployment: a zip archive, or the files as JSON. The archive reader and the compiler check paths,
+ * sizes and contents, as for any package.
  */
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';

@@ -1,10 +1,10 @@
 /**
- * How an instance is shown to operators.
+ * The operator's view of an instance.
  *
- * S1 A variable that the model declares sensitive is named but never shown, in whatever scope it is: that of the
- *    process and of its sub-processes, and, by the same name, those of the processes that it calls.
- * S2 Without the model nobody knows which those are, so no variable is shown; in a called process, without
- *    those of the process and of all that led to it.
+ * S1 A variable that the model declares sensitive is named but never shown. This holds in the process, in its
+ *    sub-processes, and for variables of the same name in the processes that it calls.
+ * S2 Without the model the sensitive variables are unknown, so none is shown. For a called process this needs its own
+ *    model and those of all its callers.
  */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Context } from '../../../definitions/values/value.ts';

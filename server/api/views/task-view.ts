@@ -1,4 +1,4 @@
-/** How a parked task is shown to operators. */
+/** The operator's view of a parked task. */
 import { isUtf8 } from 'node:buffer';
 import { parseExactJson, parseExactJsonText } from '../../../definitions/values/exact-json.ts';
 import type { TaskRow, TaskSummary } from '../../../engine/store/queries/tasks.ts';

@@ -1,8 +1,8 @@
 /**
- * An instance's history as one line of facts in time order: the journal's turns, and between them what the tables of
- * tasks and incidents know of parking, locking and giving up, which no turn wrote.
+ * Builds an instance's history in time order. It merges the journal's turns with events from the task and incident tables
+ * (parked, locked, given up), which no turn wrote.
  *
- * T1 A fact that no turn wrote is on the page between whose turns it happened, and on no other.
+ * T1 An event that no turn wrote appears on exactly one page: the one between whose turns it happened.
  */
 import { defaultJsonLimits, parseExactJsonText } from '../../../definitions/values/exact-json.ts';
 import { MAX_VALUE_DEPTH } from '../../../definitions/values/value.ts';

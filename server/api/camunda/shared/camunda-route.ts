@@ -1,4 +1,4 @@
-/** Rows of the Camunda APIs. Their schemas wrap each API's tolerant field reader, and they are left out of OpenAPI. */
+/** Route definitions of the Camunda APIs. Their schemas wrap each API's tolerant field reader, and OpenAPI omits them. */
 import { z } from 'zod';
 import type { Answer } from '../../http/answer.ts';
 import type { Protocol } from '../../http/protocol.ts';

@@ -1,8 +1,8 @@
 /**
- * Deploys what a client of another system uploads, together with what it takes over (joint-package.ts).
+ * Deploys a Camunda client's upload, together with the files that it carries over (joint-package.ts).
  *
- * L1 After an upload no process of it is in another active package of the tenant.
- * L2 Uploads at the same time do not undo each other: one that was overtaken is put together again.
+ * L1 After an upload, none of its processes is in another active package of the tenant.
+ * L2 Concurrent uploads do not undo each other: an upload that was overtaken is assembled again.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';

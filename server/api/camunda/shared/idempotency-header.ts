@@ -1,4 +1,4 @@
-/** The `Idempotency-Key` of a request: the clients of other systems know none, but whoever can send one is served by it. */
+/** Reads a request's `Idempotency-Key`. Camunda's clients do not send one, but it is honoured if a caller does. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';

@@ -1,10 +1,10 @@
 /**
- * The processes that are deployed, as other systems list them: definitions with numbers for versions.
+ * Lists the deployed processes as Camunda does: as definitions with version numbers.
  *
- * D1 A version's number is its place among all deployments of its module, in the order in which they became active: 1 is
- *    the first. One that is activated again becomes the last.
- * D2 The latest definition of a process is that of the active deployment; where several modules have the process, that
- *    of the one which became active last.
+ * D1 A version number is the deployment's position among all deployments of its module, in the order of activation,
+ *    starting at 1. A deployment that is activated again becomes the last.
+ * D2 The latest definition of a process is that of the active deployment. If several modules have the process, it is
+ *    that of the module that was activated last.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';

@@ -1,6 +1,6 @@
 /**
- * The business key: the process variable `businessKey`, here as for every client (JUEL's `execution.processBusinessKey`
- * and `camunda:in businessKey` are that variable, too), registered as the alias of that name, by which it is found.
+ * The business key is the process variable `businessKey`, in this API as in the others. JUEL's `execution.processBusinessKey`
+ * and `camunda:in businessKey` use that variable too. It is registered as an alias of the same name, for lookups.
  */
 import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
 import type { CamundaFields } from './camunda-request.ts';

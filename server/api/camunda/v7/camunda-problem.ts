@@ -1,9 +1,9 @@
 /**
- * Refusals as Camunda 7 words them: `{"type", "message", "code"}`, and the statuses that its clients tell apart.
+ * Error responses in Camunda 7's format, `{"type", "message", "code"}`, with the statuses that its clients distinguish.
  *
- * C1 A task that there is no more is 404, one that is another's is 400, and a process that could not go on is 500: so the
- *    clients choose between "gone", "lost" and "failed".
- * C2 Our own code goes along in the header `sutra-code`.
+ * C1 A missing task is 404, a task that another worker holds is 400, and a process that could not continue is 500. The
+ *    clients map these to "gone", "lost" and "failed".
+ * C2 Our own error code is in the header `sutra-code`.
  */
 import type { Problem } from '../../errors/problem.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';

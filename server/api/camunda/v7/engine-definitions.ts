@@ -1,4 +1,4 @@
-/** `process-definition`: what is deployed, and starting it. */
+/** The `process-definition` routes: list deployed processes and start them. */
 import type { Context } from '../../../../definitions/values/value.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';

@@ -1,4 +1,4 @@
-/** How refusals of the engine half are named in Camunda's errors. What is not here is a `RestException`. */
+/** Camunda's exception names for errors of the routes other than external tasks. The default is `RestException`. */
 import type { Problem } from '../../errors/problem.ts';
 
 /** The exception of Camunda by our code. */

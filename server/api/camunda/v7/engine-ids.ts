@@ -1,7 +1,7 @@
 /**
- * What Camunda's ids, tenants and dates are here.
+ * Maps Camunda 7's ids, tenants and dates to ours.
  *
- * | there                   | here                                                          |
+ * | Camunda 7               | Sutra                                                         |
  * |-------------------------|---------------------------------------------------------------|
  * | process instance id     | the instance's id; also that of its only execution            |
  * | process definition key  | the id of the process                                         |

@@ -1,11 +1,11 @@
 /**
- * `message`: correlation by rules that are not those of our channels. A message of that name waits, or starts, on the
- * channel of the name (spaces are `-`), whatever module it is in.
+ * The `message` route, which correlates by Camunda 7's rules and not by those of our channels. A message's waits and start
+ * events are on the channel of its name, with `-` for spaces, in any module.
  *
- * M1 First the waits of live instances, narrowed by the instance's id, its business key, and variables that are equal;
- *    only when none fits, message start events.
- * M2 Without `all`, exactly one must fit. Two that wait in one instance are two.
- * M3 What was found is addressed by its id: if it has moved on since, the message is refused, and nothing else gets it.
+ * M1 Waits of live instances come first, filtered by instance id, business key and equal variables. Message start events
+ *    are considered only if no wait matches.
+ * M2 Without `all`, exactly one must match. Two waits in one instance count as two.
+ * M3 The match is addressed by its id. If it has moved on since, the message is refused and goes nowhere else.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';

@@ -1,4 +1,4 @@
-/** What queries of all kinds have in common: tenants, pages, orders. */
+/** The parameters that all queries share: tenants, paging and sorting. */
 import type { CamundaFields } from './camunda-request.ts';
 import { NO_TENANT } from './engine-ids.ts';
 

@@ -1,10 +1,10 @@
 /**
- * Variables of live instances, under `process-instance/{id}` and under `execution/{id}`: an instance is its own only
- * execution here, whatever scopes it has inside.
+ * The variable routes of live instances, under `process-instance/{id}` and `execution/{id}`. An instance has exactly one
+ * execution here, whatever scopes it contains.
  *
- * V1 A variable is that of the process; one that only an inner scope has is read there, as workers see it.
- * V2 Variables that the model calls sensitive are not there for anyone.
- * V3 What is written is written as `POST /sutra/instances/{id}/variables` does: a turn, with a reason in the history.
+ * V1 A name refers to the process's variable. If only an inner scope has it, it is read there, as workers see it.
+ * V2 Variables that the model declares sensitive are hidden from every caller.
+ * V3 A write works like `POST /sutra/instances/{id}/variables`: it is a turn, with a reason in the history.
  */
 import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
 import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';

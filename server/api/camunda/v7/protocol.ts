@@ -1,4 +1,4 @@
-/** The REST API of Camunda 7 as a protocol, and its rows. */
+/** The `Protocol` of the Camunda 7 REST API, and the definition of its routes. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { routesOf } from '../shared/camunda-route.ts';

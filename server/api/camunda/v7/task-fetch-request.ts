@@ -1,9 +1,9 @@
 /**
- * What a poll of a Camunda client asks for.
+ * Parses a Camunda 7 `fetchAndLock` request.
  *
- * Q1 What cannot be kept exactly is refused: an order or a filter (task-filters.ts) that is passed over would hand a worker
- *    tasks that are not for it. What says nothing (`null`, `false`, `[]`, `{}`) is how clients leave it out, and is taken.
- * Q2 Over a ceiling is refused, in the client's own field and milliseconds; nothing is lowered.
+ * Q1 A sort order or filter (task-filters.ts) that we cannot apply exactly is refused, because ignoring it would give a
+ *    worker the wrong tasks. Empty values (`null`, `false`, `[]`, `{}`) are accepted: clients send them for unset fields.
+ * Q2 A value over a ceiling is refused and never lowered. The error uses the client's field name and milliseconds.
  */
 import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import { CamundaFields, requestInvalid } from './camunda-request.ts';

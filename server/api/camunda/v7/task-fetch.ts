@@ -1,8 +1,8 @@
 /**
- * `POST external-task/fetchAndLock`: the fetch of the task service with Camunda's fields around it.
+ * `POST external-task/fetchAndLock`: the task service's fetch, with Camunda's request and response fields.
  *
- * F1 A poll without `asyncResponseTimeout` is answered at once; every other ends by that time.
- * F2 A lock whose task does not reach the client is given back.
+ * F1 A poll without `asyncResponseTimeout` is answered at once. Any other ends by that timeout.
+ * F2 A task that does not reach the client is unlocked.
  */
 import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';

@@ -1,4 +1,4 @@
-/** External tasks as clients look for them: one, lists, counts, topics. Filters that cannot be kept exactly are refused. */
+/** Queries of external tasks: by id, lists, counts and topics. A filter that we cannot apply exactly is refused. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import type { PullCode } from '../../../../channels/pull/codes.ts';

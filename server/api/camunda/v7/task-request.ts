@@ -1,4 +1,4 @@
-/** Reading what a request about one external task says: its id, its fields, its numbers. */
+/** Parses a request about one external task: its id, fields and numbers. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';

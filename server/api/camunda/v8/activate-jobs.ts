@@ -1,9 +1,9 @@
 /**
- * `POST /v2/jobs/activation`: a fetch-and-lock in other words.
+ * `POST /v2/jobs/activation`: Camunda 8's fetch-and-lock.
  *
- * A1 Ceilings are those of our own API and are refused, never applied in silence.
- * A2 Without `tenantIds` jobs of all tenants are handed out, as by our own fetch. With them, only when no live package
- *    of another tenant has the channel: else refused, and nothing stays locked.
+ * A1 The ceilings of our own API apply. A value over one is refused, never lowered.
+ * A2 Without `tenantIds`, jobs of all tenants are handed out, as in our own API. With `tenantIds`, the request is refused
+ *    if a live package of another tenant has the channel, and nothing stays locked.
  */
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import type { FetchDemand } from '../../../../channels/pull/dispatch/dispatcher.ts';

@@ -1,7 +1,7 @@
 /**
- * Waits for the end of a process instance by looking at its row: whichever replica ends it, the row says so.
+ * Waits for a process instance to end by polling its row, which works whichever replica ends it.
  *
- * W1 Bounded by the time that the caller gives, and over when the client hangs up.
+ * W1 The wait ends at the caller's timeout, or when the client disconnects.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../../../base/engine-error.ts';

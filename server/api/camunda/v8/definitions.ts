@@ -1,8 +1,8 @@
 /**
- * Process definitions as Camunda 8 names them: a key and a whole number as version for each process of a package.
+ * Process definitions as Camunda 8 identifies them: each process of a package has a key and an integer version.
  *
- * D1 A package never changes, so the place of a process in the sorted list of its package's processes is for ever.
- * D2 Version numbers may be some seconds old where jobs are worded: they are for reading.
+ * D1 A package never changes, so a process's position in the sorted list of its package's processes is stable.
+ * D2 The version number in a job may be some seconds out of date. It is only informational.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';

@@ -1,8 +1,8 @@
 /**
- * A locked task as an activated job of Camunda 8.
+ * Serialises a locked task as an activated job of Camunda 8.
  *
- * J1 A JSON object that is the task's body goes out as it is stored: its numbers keep all their digits.
- * J2 What is no object is a variable of its own: `payload`, or `payloadBase64` for bytes.
+ * J1 A body that is a JSON object is sent as it is stored, so its numbers keep all their digits.
+ * J2 Any other body becomes one variable: `payload`, or `payloadBase64` for bytes.
  */
 import { isUtf8 } from 'node:buffer';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';

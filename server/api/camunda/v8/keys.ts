@@ -1,14 +1,14 @@
 /**
- * Camunda 8's keys: decimal numbers as texts, made of our ids and back without a table.
+ * Converts between our ids and Camunda 8's keys, which are decimal strings. No lookup table is needed.
  *
- * | there                     | here                                                                        |
+ * | key of                    | value                                                                       |
  * |---------------------------|-----------------------------------------------------------------------------|
  * | job, process instance     | the 128 bits of the UUID                                                    |
  * | deployment                | the 96 bits of `dep-` and 24 hex digits, then 16 bits that are 0            |
- * | process definition, form… | as the deployment's, with the place of the id in the sorted list, from 1 up |
+ * | process definition, form… | as the deployment's, ending in the id's position in the sorted list, from 1 |
  *
- * K1 Every id has one key, and `idOf(keyOf(id)) === id`; a text that no id makes is no key.
- * K2 A key has up to 39 digits: more than a Java `long`, and than the 25 that the clients' own checks of answers allow.
+ * K1 Every id has one key, and `idOf(keyOf(id)) === id`. A string that no id produces is not a key.
+ * K2 A key has up to 39 digits. That exceeds a Java `long`, and the 25 digits that the clients' response validation allows.
  */
 const UUID_BITS = 128n;
 const INDEX_BITS = 16n;

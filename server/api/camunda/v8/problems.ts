@@ -1,9 +1,8 @@
 /**
- * Refusals as Camunda 8 words them: problem+json whose `title` is the code of the broker's rejection.
+ * Error responses in Camunda 8's format: problem+json whose `title` is the broker's rejection code.
  *
- * R1 What is no more is 404, what cannot be done as things are is 409, what is wrong with the request is 400: there is
- *    no 422 there.
- * R2 A 503 says RESOURCE_EXHAUSTED only when nothing was done: clients repeat such a request by themselves.
+ * R1 A missing resource is 404, a conflict with the current state is 409, and an invalid request is 400. Camunda has no 422.
+ * R2 A 503 says RESOURCE_EXHAUSTED only if nothing was changed, because clients retry such a request automatically.
  */
 import type { Finding } from '../../../../base/engine-error.ts';
 import { PROBLEM_CONTENT_TYPE, type Problem } from '../../errors/problem.ts';

@@ -1,4 +1,4 @@
-/** The REST API of Camunda 8 as a protocol, and its rows. */
+/** The `Protocol` of the Camunda 8 REST API, and the definition of its routes. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { routesOf } from '../shared/camunda-route.ts';
 import { problemAnswer } from './problems.ts';

@@ -1,8 +1,8 @@
 /**
- * `POST /v2/process-instances`: a start of the active definition of a process.
+ * `POST /v2/process-instances`: starts the active definition of a process.
  *
- * P1 Only what is active starts instances: a version or a key that is not the latest one's is refused.
- * P2 With `awaitCompletion` the instance is started all the same when the answer is a refusal: it was not stopped.
+ * P1 Only the active definition starts instances. Any other version or key is refused.
+ * P2 With `awaitCompletion`, an error while waiting does not undo the start: the instance is not cancelled.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Context } from '../../../../definitions/values/value.ts';

@@ -1,4 +1,4 @@
-/** Tenants: Camunda 8's `<default>` is our tenant `default`, both ways; any other has the same name there and here. */
+/** Maps tenants. Camunda 8's `<default>` is our tenant `default`, in both directions. Other names are unchanged. */
 import { invalidRequest } from './request-body.ts';
 
 const DEFAULT_THERE = '<default>';

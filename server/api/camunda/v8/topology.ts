@@ -1,4 +1,4 @@
-/** `GET /v2/topology`: what clients ask to see whether somebody is there. Replicas do not know of each other. */
+/** `GET /v2/topology`, which clients use as a connection check. Replicas do not know of each other. */
 import { jsonAnswer } from '../../http/answer.ts';
 import { route } from './protocol.ts';
 

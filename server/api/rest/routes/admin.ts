@@ -1,4 +1,4 @@
-/** What changes the engine: packages in and out, and the repair of what is stuck. All need the admin key. */
+/** The admin routes that deploy and drain packages and repair stuck work. All need the admin key. */
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { packageBody, packageOf } from '../package-upload.ts';

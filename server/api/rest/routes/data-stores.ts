@@ -1,7 +1,4 @@
-/**
- * The records of data stores: what processes keep there, and the repair of it. All need the admin key, because a
- * record may hold what a process declares sensitive.
- */
+/** Routes that read and correct the records of data stores. All need the admin key, because a record may hold sensitive values. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { encodeValue, parseWithValues } from '../../../../definitions/values/value-codec.ts';

@@ -1,4 +1,4 @@
-/** What could not be processed at all: read, replayed, discarded. All behind the admin key: bodies may hold anything. */
+/** Routes that read, replay and discard dead letters. All need the admin key, because a body may hold anything. */
 import { isUtf8 } from 'node:buffer';
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';

@@ -1,4 +1,4 @@
-/** Deliveries on their way, and those that the relay gave up. */
+/** Lists pending and poisoned deliveries. */
 import { DELIVERY_STATES, listDeliveries } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';

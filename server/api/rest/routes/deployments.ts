@@ -1,4 +1,4 @@
-/** What is deployed: which channels listen where, which processes there are, what still keeps a drained one. */
+/** Routes that show deployments: their channels, their processes, and the work that keeps a draining one from retiring. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { startPointsOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../../definitions/model/package-model.ts';

@@ -1,4 +1,4 @@
-/** What operators see of external tasks. The calls of workers are in `../tasks/`. */
+/** Routes that show external tasks to operators. The workers' routes are in `../tasks/`. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { listExternalTasks, readExternalTask, TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';

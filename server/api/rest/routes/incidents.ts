@@ -1,4 +1,4 @@
-/** Everything that waits for a person. */
+/** Routes that list and summarise incidents. */
 import {
   INCIDENT_KINDS,
   listOpenIncidents,

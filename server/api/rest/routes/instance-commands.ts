@@ -1,4 +1,4 @@
-/** What somebody does inside a running instance: launch ad hoc activities, complete them, write variables. */
+/** Commands on a running instance: start ad hoc activities, complete their sub-process, and set variables. */
 import { z } from 'zod';
 import type { Services } from '../../services.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';

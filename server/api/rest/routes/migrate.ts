@@ -1,4 +1,4 @@
-/** An operator lets an instance go on with another deployment of its module, or asks what that would do. */
+/** The route that migrates an instance to another deployment of its module, or previews the migration. */
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import { isDeploymentId } from '../../../../engine/store/queries/deployments.ts';

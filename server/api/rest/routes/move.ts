@@ -1,4 +1,4 @@
-/** An operator moves tokens of an instance, or asks what that would do. */
+/** The route that moves tokens of an instance, or previews the move. */
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';

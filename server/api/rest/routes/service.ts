@@ -1,4 +1,4 @@
-/** What the service says about itself: metrics and its own description. */
+/** The routes for metrics and the OpenAPI document. */
 import { bytesAnswer, jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { openApiDocument } from '../openapi.ts';

@@ -1,7 +1,4 @@
-/**
- * What starts or wakes instances without a channel: a process by its id, a signal, variables that make conditions
- * true.
- */
+/** Routes that start or wake instances without a channel: by process id, by signal, and by evaluating conditions. */
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import type { Context, Value } from '../../../../definitions/values/value.ts';

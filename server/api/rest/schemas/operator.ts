@@ -1,7 +1,4 @@
-/**
- * The answers of all routes, as JSON Schema. Tests hold every answer against these: an answer that
- * grows a field without its description fails.
- */
+/** JSON Schemas of the routes' responses. Tests validate every response against them, so an undocumented field fails. */
 import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
 import { DELIVERY_STATES } from '../../../../engine/store/queries/deliveries.ts';
 import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.ts';

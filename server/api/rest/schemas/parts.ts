@@ -1,4 +1,4 @@
-/** What the JSON Schemas of answers are put together from. */
+/** Building blocks for the JSON Schemas of responses. */
 
 /** A JSON Schema 2020-12 document, as OpenAPI 3.1 uses it. */
 export type Schema = Readonly<Record<string, unknown>>;

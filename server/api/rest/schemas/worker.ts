@@ -1,4 +1,4 @@
-/** The answers to workers' calls, and to what operators do to tasks. */
+/** JSON Schemas of the responses to workers, and to operators' commands on tasks. */
 import {
   count,
   flag,

@@ -1,8 +1,8 @@
 /**
- * The JSON of fetched tasks. A JSON body's stored bytes go into the answer as they are: numbers stay
- * exact, and nothing is built only to be written again.
+ * Serialises fetched tasks. The stored bytes of a JSON body are copied into the response, which keeps numbers exact and
+ * avoids parsing them only to write them again.
  *
- * J1 The answer is always valid JSON: a body that says JSON or text and is not goes out as `bodyBase64`.
+ * J1 The response is always valid JSON. A body that does not match its JSON or text type is sent as `bodyBase64`.
  */
 import { isUtf8 } from 'node:buffer';
 import { instantText } from '../../../../base/instant-text.ts';

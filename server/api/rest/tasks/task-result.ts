@@ -1,4 +1,4 @@
-/** The result of a completion: its fields, and the bytes of the message that they stand for. */
+/** Converts the result fields of a completion to the bytes of a message. */
 import { isUtf8 } from 'node:buffer';
 import { z } from 'zod';
 import { invalidField } from '../../../../channels/pull/task-limits.ts';
