@@ -203,6 +203,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     repeatableOn: 'all',
     attributes: { code: required('text'), when: required('expression') },
   },
+  compensate: { ...ROW, owners: ['compensateEventDefinition'], attributes: { inside: optional('text') } },
   timeout: { ...ROW, owners: CALLS, attributes: { duration: required('duration') } },
   variables: { ...ROW, owners: ['process'] },
   variable: {

@@ -245,6 +245,7 @@ function readCompensation(
   definition: XmlElement,
 ): CatchDefinition | null {
   booleanOf(context, definition, 'waitForCompletion', true);
+  rejectQ(context, definition, ['compensate'], 'its event catches');
   const compensatedId =
     draft.kind === 'boundaryEvent'
       ? withoutPrefix(attributeOf(draft.element, 'attachedToRef') ?? '')

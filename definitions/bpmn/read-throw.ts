@@ -4,9 +4,10 @@
  * Source: BPMN 2.0.2 §10.5.3-10.5.5, tables 10.88-10.93.
  */
 import type { CompiledExpression } from '../feel.ts';
+import { enclosingIdsOf, type NestedCompensation } from '../model/compensation.ts';
 import type { ThrowDefinition } from '../model/model.ts';
 import type { XmlElement } from '../xml/document.ts';
-import { findAttribute } from '../xml/document.ts';
+import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { isExecutedEvent } from './elements.ts';
 import { codeOf, requireLinkName, signalNameOf } from './event-references.ts';
@@ -179,8 +180,9 @@ function readCompensation(
 ): ThrowDefinition | null {
   const waitsForCompletion = booleanOf(context, definition, 'waitForCompletion', true);
   const attribute = findAttribute(definition, 'activityRef');
+  const nesting = readNesting(context, draft, graph, definition);
   if (attribute === null) {
-    return { kind: 'compensation', activityId: null, waitsForCompletion };
+    return { kind: 'compensation', activityId: null, waitsForCompletion, ...nesting };
   }
   const activity = graph.nodes.get(withoutPrefix(attribute.value));
   const fault =
@@ -190,7 +192,7 @@ function readCompensation(
         ? `which is no activity but of the kind ${activity.kind}`
         : activity.isForCompensation || activity.isEventSubProcess
           ? 'which is never compensated itself'
-          : !scopesReachedFrom(draft, graph).includes(activity.parentId)
+          : nesting.nested === undefined && !scopesReachedFrom(draft, graph).includes(activity.parentId)
             ? 'which is in a scope that this event does not compensate'
             : !canBeCompensated(context, activity, graph)
               ? 'which has no compensation boundary event, so nothing undoes it'
@@ -200,7 +202,26 @@ function readCompensation(
     context.report.attributeError('SUTRA.BPMN.COMPENSATION_ACTIVITY_INVALID', definition, attribute, message);
     return null;
   }
-  return { kind: 'compensation', activityId: activity.id, waitsForCompletion };
+  return { kind: 'compensation', activityId: activity.id, waitsForCompletion, ...nesting };
+}
+
+function readNesting(
+  context: ReadContext,
+  draft: NodeDraft,
+  graph: GraphDraft,
+  definition: XmlElement,
+): { readonly nested?: NestedCompensation } {
+  const element = qChild(definition, 'compensate');
+  if (element === null) return {};
+  const insideIds = attributeOf(element, 'inside')?.trim().split(/\s+/) ?? [];
+  const scopeIds = enclosingIdsOf(graph, draft.id);
+  for (const id of insideIds) {
+    const node = graph.nodes.get(id);
+    if (node !== undefined && SUB_PROCESS_KINDS.has(node.kind) && scopeIds.includes(node.parentId)) continue;
+    const message = `q:compensate of ${label(draft.element)} names ${shown(id)}, which is not a sub-process in a scope around the event`;
+    context.report.error('SUTRA.BPMN.COMPENSATION_ACTIVITY_INVALID', element, message);
+  }
+  return { nested: { insideIds } };
 }
 
 /** What runs a scope is undone by what undoes the activities inside. */

@@ -51,7 +51,7 @@ export const flowsCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      'A warning: something of a BPMN file is left out of the flow, or has another id or form there, and runs as before.',
+      'A warning: something of a BPMN file is left out of the flow, or has another id or form there. It runs as before unless the warning says otherwise.',
     remedy:
       'Nothing, unless instances of the process are running: those keep the version that they were started with.',
   },

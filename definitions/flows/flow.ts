@@ -168,7 +168,7 @@ export interface EscalateStep extends StepBase {
 /** BPMN: intermediate compensation throw event. */
 export interface CompensateStep extends StepBase {
   readonly verb: 'compensate';
-  /** The id of a `try`; null: `all` that is done and can be undone. */
+  /** The id of a step that has `compensate` or contains one; null: `all`. */
   readonly target: Written | null;
 }
 
@@ -277,6 +277,8 @@ export type Handler = {
 /** BPMN: sub-process with boundary events. */
 export interface TryStep extends StepBase {
   readonly verb: 'try';
+  /** The author wrote `compensate` on a single step, and the reader put this `try` around it. */
+  readonly isImplicit?: true;
   readonly steps: Steps;
   readonly handlers: readonly Handler[];
   /** BPMN: a compensation boundary event and, as its handler, a sub-process of these steps. */

@@ -31,6 +31,14 @@ export const lintCodes = {
     'A boundary event waits for what cannot happen at its activity: it is done at once, or can throw nothing of the kind.',
     'Attach the event to the activity that waits or throws, or remove it.',
   ),
+  'SUTRA.LINT.COMPENSATION_EMPTY': row(
+    'A request for compensation can never undo anything: no work with compensation that it reaches has finished by then.',
+    'Ask for compensation after the work that it should undo, in the same scope.',
+  ),
+  'SUTRA.LINT.COMPENSATION_NEVER_RUNS': row(
+    'A process says how to undo some work, but never asks for compensation. A failure does not start compensation by itself.',
+    'Ask for compensation where the failure is handled.',
+  ),
   'SUTRA.LINT.TIMER_VALUE': row(
     'An expression of a timer always gives the same value, and that is no ISO-8601 time of its kind.',
     'Write a duration as PT5M, a date with an offset as 2026-05-01T09:30:00Z, a cycle as R3/PT10S.',

@@ -13,6 +13,7 @@ import { checkAliases } from './colliding-aliases.ts';
 import { checkConstantTimers } from './constant-timers.ts';
 import { checkDeadEnds } from './dead-ends.ts';
 import { checkDeadJoins } from './dead-joins.ts';
+import { checkCompensation } from './idle-compensation.ts';
 import type { LintCheck, LintContext, ProcessCheck } from './lint-check.ts';
 import { checkMessageWaits } from './message-waits.ts';
 import { checkMissingDefaults } from './missing-defaults.ts';
@@ -30,6 +31,7 @@ const processChecks: readonly ProcessCheck[] = [
   checkDeadJoins,
   checkUnjoinedBranches,
   checkBoundaryHosts,
+  checkCompensation,
   checkConstantTimers,
   checkTransientVariables,
   checkUnusedVariables,

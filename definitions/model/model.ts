@@ -11,6 +11,7 @@ import type { Place } from '../../base/engine-error.ts';
 import type { Decision } from '../dmn/decisions.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
+import type { CompensationThrow } from './compensation.ts';
 import type { TimerDefinition } from './timer-definition.ts';
 
 export interface ProcessDefinition {
@@ -271,12 +272,7 @@ export type ThrowDefinition =
   | { readonly kind: 'signal'; readonly name: string; readonly body: CompiledExpression | null }
   | { readonly kind: 'error'; readonly errorCode: string }
   | { readonly kind: 'escalation'; readonly escalationCode: string | null }
-  /** Null activity: everything in the scope that has completed and can be compensated. */
-  | {
-      readonly kind: 'compensation';
-      readonly activityId: string | null;
-      readonly waitsForCompletion: boolean;
-    }
+  | CompensationThrow
   | { readonly kind: 'cancel' }
   | { readonly kind: 'terminate' }
   | { readonly kind: 'link'; readonly targetId: string };

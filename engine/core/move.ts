@@ -11,6 +11,7 @@ import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { removeInside } from './semantics/interrupt.ts';
+import { keepUnfinished } from './semantics/nested-compensation.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { isRun, removeJoining, type LiveScope, type LiveToken } from './state/live-state.ts';
@@ -59,6 +60,7 @@ export function moveTokens(
 
 function moveOne(step: Step, { token, target }: Planned): void {
   step.history('moved', token.elementId, { from: token.elementId, to: target.id, tokenId: token.id });
+  keepUnfinished(step, token);
   removeInside(step, token);
   step.withdrawWaits(token);
   if (token.state === 'joining') removeJoining(token);

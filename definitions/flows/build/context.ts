@@ -3,6 +3,7 @@ import type { Finding } from '../../../base/engine-error.ts';
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import type { Written } from '../../xml/source-text.ts';
 import type { PlaceSource } from '../../xml/translated-document.ts';
+import type { FlowCompensation } from '../compensation.ts';
 import type { BuiltIds } from './ids.ts';
 import type { BuiltRoots } from './roots.ts';
 
@@ -11,6 +12,7 @@ export interface BuildContext {
   readonly ids: BuiltIds;
   /** What stands beside the process. */
   readonly roots: BuiltRoots;
+  readonly compensation: FlowCompensation;
   readonly findings: Finding[];
 }
 

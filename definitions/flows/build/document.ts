@@ -12,6 +12,7 @@ import { ElementMaker } from '../../bpmn/element-maker.ts';
 import type { XmlDocument, XmlElement } from '../../xml/document.ts';
 import { MadeDocument } from '../../xml/made-document.ts';
 import { Origins } from '../../xml/translated-document.ts';
+import { compensationOf } from '../compensation.ts';
 import type { Flow, Start } from '../flow.ts';
 import { made, type BuildContext } from './context.ts';
 import { catching } from './events.ts';
@@ -27,7 +28,13 @@ export function buildDocument(flow: Flow, findings: Finding[]): XmlDocument {
   const origins = new Origins();
   const make = new ElementMaker(origins);
   const ids = new BuiltIds(flow, findings);
-  const context: BuildContext = { make, ids, roots: new BuiltRoots(make, ids), findings };
+  const context: BuildContext = {
+    make,
+    ids,
+    roots: new BuiltRoots(make, ids),
+    compensation: compensationOf(flow),
+    findings,
+  };
   const process = buildProcess(context, flow);
   const at = made(flow.place);
   const attributes = { targetNamespace: made(flow.place, `urn:sutra:flow:${flow.id.text}`) };

@@ -39,10 +39,16 @@ export const buildEscalate: StepBuilder<'escalate'> = (site, step, from) => {
 };
 
 export const buildCompensate: StepBuilder<'compensate'> = (site, step, from) => {
+  const { make, compensation } = site.context;
   const { target, place } = step;
-  const definition = site.context.make.bpmn('compensateEventDefinition', made(place), {
-    activityRef: target,
-  });
+  const at = made(place);
+  const activityRef = target && { ...target, text: compensation.activityIds.get(target.text) ?? target.text };
+  const tryIds = target === null ? (compensation.throws.get(step) ?? []) : [];
+  const inside = tryIds.length === 0 ? null : made(place, tryIds.join(' '));
+  const extensions = compensation.isNested
+    ? [make.bpmn('extensionElements', at, {}, [make.q('compensate', at, { inside })])]
+    : [];
+  const definition = make.bpmn('compensateEventDefinition', at, { activityRef }, extensions);
   return through(site, nodeOf(step, THROW, { children: [definition] }), from);
 };
 

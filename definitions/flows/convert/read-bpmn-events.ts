@@ -112,7 +112,7 @@ export function readThrow(source: BpmnSource, draft: NodeDraft): Step | null {
 
 function readCompensate(source: BpmnSource, draft: NodeDraft, kind: EventKind): Step | null {
   const { element } = draft;
-  if (!checkEvent(source, draft, kind, {}) || kind.definition === null) return null;
+  if (!checkEvent(source, draft, kind, { compensate: ['inside'] }) || kind.definition === null) return null;
   if (
     attributeOf(kind.definition, 'waitForCompletion') !== null &&
     !isTrue(kind.definition, 'waitForCompletion')
@@ -125,11 +125,11 @@ function readCompensate(source: BpmnSource, draft: NodeDraft, kind: EventKind): 
   }
   const target = attribute(source, kind.definition, 'activityRef');
   const activity = target === null ? null : source.graph.nodes.get(withoutPrefix(target.text));
-  if (target !== null && (activity?.kind !== 'subProcess' || activity.element.children.some(isLoop))) {
+  if (target !== null && activity?.kind !== 'subProcess') {
     return refuse(
       source,
       element,
-      `${label(element)} undoes something that is no sub-process without a loop; put that into one and let the event name it`,
+      `${label(element)} undoes something that is no sub-process; put that into one and let the event name it`,
     );
   }
   const id = target === null ? null : plainId(target);
@@ -329,10 +329,6 @@ function rootText(
   const root = id === null ? undefined : source.context.roots.get(withoutPrefix(id));
   const text = root === undefined ? null : attribute(source, root, attributeName);
   return text === null || text.text.trim() === '' ? null : text;
-}
-
-function isLoop({ localName }: XmlElement): boolean {
-  return localName.endsWith('LoopCharacteristics');
 }
 
 function plainId(reference: Written): Written {

@@ -5,10 +5,11 @@
  */
 import { bpmnElements, FLOW_NODES } from '../../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
-import { label } from '../../bpmn/read-context.ts';
+import { bpmnChildren, label, qChild } from '../../bpmn/read-context.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { buildDocument } from '../build/document.ts';
+import { compensationOf } from '../compensation.ts';
 import type { Flow } from '../flow.ts';
 import type { BpmnSource } from './read-bpmn-source.ts';
 
@@ -39,6 +40,7 @@ export function noteChanges({ findings }: BpmnSource, process: XmlElement, flow:
       );
     }
   }
+  noteCompensation(given, flow, note);
   noteFlows(given, built, note, process);
   noteDescriptions(process, note);
 }
@@ -60,6 +62,24 @@ function elementsIn(root: XmlElement): Elements {
   };
   visit(root);
   return { nodes, flows };
+}
+
+/** The one difference in how the two run: see `nested-compensation.ts` in the core. */
+function noteCompensation(
+  given: Elements,
+  flow: Flow,
+  note: (element: XmlElement, message: string) => void,
+): void {
+  if (!compensationOf(flow).isNested) return;
+  for (const element of given.nodes.values()) {
+    const [definition] = bpmnChildren(element, 'compensateEventDefinition');
+    if (element.localName !== 'intermediateThrowEvent' || definition === undefined) continue;
+    if (qChild(definition, 'compensate') !== null) continue;
+    note(
+      element,
+      `in the flow, ${label(element)} also undoes finished steps of sub-processes that were interrupted; in BPMN it does not`,
+    );
+  }
 }
 
 function countOf(nodes: ReadonlyMap<string, XmlElement>, localName: string): number {

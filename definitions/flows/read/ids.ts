@@ -3,7 +3,7 @@ import { MAX_ID_LENGTH } from '../../xml/schema-values.ts';
 import { shown } from '../../xml/shown.ts';
 import type { Written } from '../../xml/source-text.ts';
 import type { YamlFile } from '../../yaml/reader.ts';
-import type { Flow, Handler, Step, Steps } from '../flow.ts';
+import type { Flow, Handler, Step, Steps, TryStep } from '../flow.ts';
 import {
   bareEndIds,
   derivedAlternativeId,
@@ -42,6 +42,10 @@ class AssignedIds {
   }
 
   #giveStep(step: Step): void {
+    if (step.verb === 'try' && step.isImplicit === true) {
+      this.#giveImplicit(step);
+      return;
+    }
     if (step.verb === 'end' && step.name === null && step.id instanceof PendingId)
       this.#bareEnds.push(step.id);
     else this.give(step.id, derivedId(step));
@@ -70,6 +74,14 @@ class AssignedIds {
         break;
       default:
     }
+  }
+
+  /** The step keeps the id that it has without `compensate`, and the `try` around it is named after it. */
+  #giveImplicit({ id, steps, compensation }: TryStep): void {
+    const faultCount = this.#file.findings.length;
+    this.giveAll(steps);
+    if (this.#file.findings.length === faultCount) this.give(id, `${steps[0]?.id.text ?? ''}-try`);
+    this.giveAll(compensation?.steps ?? []);
   }
 
   #giveHandler(tryId: Written, handler: Handler): void {

@@ -16,7 +16,7 @@ import { PendingId } from '../step-ids.ts';
 import { readForm } from './forms.ts';
 import { assignIds } from './ids.ts';
 import { stepsReader } from './steps.ts';
-import { refuseUnknownTries } from './undone.ts';
+import { refuseUnknownTargets } from './undone.ts';
 import { FlowMapping } from './value.ts';
 import { flowForm } from './vocabulary.ts';
 
@@ -59,7 +59,7 @@ function readRoot(file: YamlFile, root: FlowMapping): Flow | null {
   };
   assignIds(flow, file);
   // What has a fault is not in the tree, and would be missed.
-  if (file.findings.length === 0) refuseUnknownTries(flow, file);
+  if (file.findings.length === 0) refuseUnknownTargets(flow, file);
   return flow;
 }
 

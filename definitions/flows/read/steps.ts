@@ -99,7 +99,10 @@ function verbOf(step: FlowMapping): string | null {
   const [verb, second] = verbs;
   if (verb !== undefined && second === undefined) return verb;
   if (verb !== undefined) {
-    const message = `the step has several verbs: ${verbs.join(', ')}; begin a step for each with "- "`;
+    const message =
+      step.get('compensate')?.isList === true && verbs.length === 2
+        ? `${verb === 'compensate' ? second : verb} cannot have compensate; write it on a single step such as call, or on a try around this step`
+        : `the step has several verbs: ${verbs.join(', ')}; begin a step for each with "- "`;
     const at = step.entries.find(({ key }) => key.text === second)?.key.place();
     return step.error('SUTRA.FLOWS.VERB_MISSING', message, at);
   }

@@ -1,5 +1,6 @@
 /** `try`: steps, and what is done when they fail, take too long, escalate or are undone. */
-import type { Handler } from '../flow.ts';
+import type { Handler, Step, TryStep } from '../flow.ts';
+import { PendingId } from '../step-ids.ts';
 import { mapped, oneOrMore, optional, readForm, type FieldValues, type Fields, type Form } from './forms.ts';
 import { code, flag, steps, stepsOrNone, variable, type Kind } from './kinds.ts';
 import { timeFields, timeRules, timerOf } from './triggers.ts';
@@ -82,7 +83,19 @@ const onEscalation = handlers(escalationForm, (base, values) => ({
   steps: values.steps ?? [],
 }));
 
-const undo = mapped(steps, (inside, value) => ({ place: value.place, steps: inside }));
+/** The option `compensate`, of a `try` and of single steps. */
+export const undoField = optional(
+  mapped(steps, (inside, value) => ({ place: value.place, steps: inside })),
+  'The steps that undo this one after it has finished. A compensate step runs them.',
+);
+
+/** A step that has `compensate`, as the `try` that it is short for. */
+export function undoable(step: Step, compensation: TryStep['compensation']): Step {
+  if (compensation === null) return step;
+  const { place } = step;
+  const base = { id: new PendingId(place), isIdGiven: false, name: null, place };
+  return { ...base, verb: 'try', isImplicit: true, steps: [step], handlers: [], compensation };
+}
 
 export const tryVerb = verb({
   verb: 'try',
@@ -92,7 +105,7 @@ export const tryVerb = verb({
     'on-error': optional(onError, 'BPMN errors: those of fail, of throws, SUTRA.CALL.TIMEOUT.'),
     'on-timeout': optional(onTimeout, 'When the steps are not done in time.'),
     'on-escalation': optional(onEscalation, 'Escalations of the steps.'),
-    compensate: optional(undo, 'What undoes the steps, once they are done, when compensate asks for it.'),
+    compensate: undoField,
   },
   build: (base, inside, options) => ({
     ...base,

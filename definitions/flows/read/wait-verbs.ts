@@ -3,6 +3,7 @@ import type { Start, WaitFirstStep } from '../flow.ts';
 import { list, optional, readForm } from './forms.ts';
 import { expression, stepsOrNone, type Kind, type Schema, type StepsReader } from './kinds.ts';
 import { triggerFields, triggerOf, triggerRules } from './triggers.ts';
+import { undoable, undoField } from './try-verb.ts';
 import type { FlowMapping, FlowValue } from './value.ts';
 import {
   BASE_KEYS,
@@ -41,11 +42,11 @@ const waitOne = formVerb({
   verb: 'wait',
   about: 'Waits for a message on a channel, a timer, a signal or a condition; a list: for the first of them.',
   main: 'channel',
-  fields: triggerFields,
+  fields: { ...triggerFields, compensate: undoField },
   rules: triggerRules,
   build: (base, values, step) => {
     const trigger = triggerOf(values, step);
-    return trigger === null ? null : { ...base, verb: 'wait', trigger };
+    return trigger === null ? null : undoable({ ...base, verb: 'wait', trigger }, values.compensate);
   },
 });
 
@@ -57,7 +58,11 @@ export const wait: VerbRow = {
   read: (step, value, reader) => {
     if (!value.isList) return waitOne.read(step, value, reader);
     const base = baseOf(step, reader);
-    step.refuseUnknownKeys(['wait', 'id', 'name'], () => 'it belongs to one of the things in the list');
+    step.refuseUnknownKeys(['wait', 'id', 'name'], (key) =>
+      key === 'compensate'
+        ? 'put the wait into a try that has compensate'
+        : 'it belongs to one of the things in the list',
+    );
     const read = alternatives.read(value, reader);
     return read === null ? null : { ...base, verb: 'wait-first', alternatives: read };
   },

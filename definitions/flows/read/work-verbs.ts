@@ -18,6 +18,7 @@ import {
   retry,
   source,
 } from './messages.ts';
+import { undoable, undoField } from './try-verb.ts';
 import { formVerb, verb } from './verb.ts';
 
 /** A channel, or `registered:` and the name of a function. */
@@ -54,29 +55,34 @@ export const call = verb({
     alias: optional(aliases, 'Keys under which the answer finds the instance, besides that of the request.'),
     response: optional(source, 'The channel on which the answer comes, when it is another.'),
     throws: optional(throws, 'Answers that are BPMN errors.'),
+    compensate: undoField,
   },
-  build: (base, to, options) => ({
-    ...base,
-    verb: 'call',
-    target: to,
-    input: options.input ?? [],
-    output: options.output,
-    headers: options.headers ?? [],
-    timeout: options.timeout,
-    retry: options.retry,
-    aliases: options.alias ?? [],
-    response: options.response,
-    throws: options.throws ?? [],
-  }),
+  build: (base, to, options) =>
+    undoable(
+      {
+        ...base,
+        verb: 'call',
+        target: to,
+        input: options.input ?? [],
+        output: options.output,
+        headers: options.headers ?? [],
+        timeout: options.timeout,
+        retry: options.retry,
+        aliases: options.alias ?? [],
+        response: options.response,
+        throws: options.throws ?? [],
+      },
+      options.compensate,
+    ),
 });
 
 export const send = formVerb({
   verb: 'send',
   about: 'Sends a message on a channel and goes on.',
   main: 'channel',
-  fields: messageFields,
+  fields: { ...messageFields, compensate: undoField },
   rules: messageRules,
-  build: (base, values) => ({ ...base, verb: 'send', message: messageOf(values) }),
+  build: (base, values) => undoable({ ...base, verb: 'send', message: messageOf(values) }, values.compensate),
 });
 
 export const replyVerb = formVerb({
@@ -91,8 +97,9 @@ export const signal = verb({
   verb: 'signal',
   about: 'Throws a signal to all who wait for it.',
   value: name,
-  options: { body: optional(expression, 'The payload.') },
-  build: (base, thrown, { body }) => ({ ...base, verb: 'signal', signal: thrown, body }),
+  options: { body: optional(expression, 'The payload.'), compensate: undoField },
+  build: (base, thrown, options) =>
+    undoable({ ...base, verb: 'signal', signal: thrown, body: options.body }, options.compensate),
 });
 
 export const escalate = verb({
@@ -105,7 +112,7 @@ export const escalate = verb({
 
 export const compensate = verb({
   verb: 'compensate',
-  about: 'Undoes what is done: the id of a try that has compensate, or all.',
+  about: 'Undoes finished steps: all, or the id of a step that has compensate or contains one.',
   value: name,
   options: {},
   build: (base, undone) => ({ ...base, verb: 'compensate', target: undone.text === 'all' ? null : undone }),
@@ -115,14 +122,18 @@ export const decide = verb({
   verb: 'decide',
   about: 'Makes a decision of the package: its id or name.',
   value: name,
-  options: callFields,
-  build: (base, decision, { input, output }) => ({
-    ...base,
-    verb: 'decide',
-    decision,
-    input: input ?? [],
-    output,
-  }),
+  options: { ...callFields, compensate: undoField },
+  build: (base, decision, { input, output, compensate: undo }) =>
+    undoable(
+      {
+        ...base,
+        verb: 'decide',
+        decision,
+        input: input ?? [],
+        output,
+      },
+      undo,
+    ),
 });
 
 export const set = verb({
@@ -131,8 +142,8 @@ export const set = verb({
   value: mapped(pairs('a mapping of variables to FEEL expressions', path), (assignments, value) =>
     assignments.length > 0 ? assignments : value.error('SUTRA.FLOWS.EMPTY', `${value.what} sets nothing`),
   ),
-  options: {},
-  build: (base, assignments) => ({ ...base, verb: 'set', assignments }),
+  options: { compensate: undoField },
+  build: (base, assignments, options) => undoable({ ...base, verb: 'set', assignments }, options.compensate),
 });
 
 /** A process, or FEEL that gives its id. */
@@ -158,14 +169,19 @@ export const flow = verb({
       pairs('a mapping of variables to FEEL expressions', name),
       'Variables here, from FEEL over those of the called process.',
     ),
+    compensate: undoField,
   },
-  build: (base, called, { input, output }) => ({
-    ...base,
-    verb: 'flow',
-    process: called,
-    input: input ?? [],
-    output: output ?? [],
-  }),
+  build: (base, called, { input, output, compensate: undo }) =>
+    undoable(
+      {
+        ...base,
+        verb: 'flow',
+        process: called,
+        input: input ?? [],
+        output: output ?? [],
+      },
+      undo,
+    ),
 });
 
 export const fail = verb({

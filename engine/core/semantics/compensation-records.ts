@@ -121,7 +121,8 @@ function isEventSubProcess({ kind, graph, elementId }: LiveScope): boolean {
   return node?.kind === 'subProcess' && node.variant.kind === 'event';
 }
 
-function activated(record: CompensationRecord): CompensationRecord {
+/** The record, no longer waiting for its activity to complete. */
+export function activated(record: CompensationRecord): CompensationRecord {
   const { pendingTokenId: _, ...rest } = record;
   return rest;
 }

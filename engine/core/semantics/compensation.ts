@@ -8,27 +8,26 @@
  *    its handlers run; it is a `restored` scope.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationGroup, CompensationRecord, CompensationRun } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { compensationHandlerIn, takeRecords } from './compensation-records.ts';
 import { scopeFactsAt } from './event-waits.ts';
 import { triggerEventSubProcess } from './interrupt.ts';
-
-export interface Compensation {
-  /** Null: everything in the token's scope. */
-  readonly activityId: string | null;
-  readonly waitsForCompletion: boolean;
-}
+import { takeNested } from './nested-compensation.ts';
 
 /** @returns `done` when the token need not wait */
 export function throwCompensation(
   step: Step,
   token: LiveToken,
-  { activityId, waitsForCompletion }: Compensation,
+  { activityId, waitsForCompletion, nested }: Omit<CompensationThrow, 'kind'>,
 ): 'done' | 'waits' {
   step.history('compensationThrown', token.elementId, { activityId });
-  const records = takeRecords(step, token.scope, activityId);
+  const records =
+    nested === undefined
+      ? takeRecords(step, token.scope, activityId)
+      : takeNested(step, token.scope, activityId, nested);
   if (records.length === 0) return 'done';
   const runner = waitsForCompletion ? token : step.newWaitingToken(token.scope, token.elementId);
   const groups = [...records].reverse().flatMap((record) => groupsOf(step, runner, record, record.scopeId));

@@ -4,6 +4,7 @@ import type { EventHandler } from '../state/graph.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { collectsOutput } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
+import { keepUnfinished } from './nested-compensation.ts';
 
 /**
  * Lets a boundary event that has been triggered continue. An interrupting one ends the activity and takes
@@ -33,6 +34,7 @@ export function triggerEventSubProcess(
   { subProcess, start }: EventHandler,
 ): LiveToken {
   if (start.isInterrupting) {
+    for (const token of scope.tokens) keepUnfinished(step, token);
     removeTokensOf(step, scope);
     step.withdrawWaits(scope);
   }
@@ -46,6 +48,7 @@ export function triggerEventSubProcess(
 /** Ends all that the activity at which the token is still does: its waits, its calls, what is inside it. */
 export function interruptActivity(step: Step, token: LiveToken): void {
   step.history('interrupted', token.elementId);
+  keepUnfinished(step, token);
   removeInside(step, token);
   step.withdrawWaits(token);
 }

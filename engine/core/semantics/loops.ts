@@ -21,6 +21,7 @@ import { activityAt } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { keepRun, keepRuns } from './compensation-records.ts';
 import { removeInside } from './interrupt.ts';
+import { keepUnfinished } from './nested-compensation.ts';
 
 /** Runs of one activity. A guess: ten times the widest that is measured; above it a turn would take many seconds. */
 export const MAX_RUNS = 100_000;
@@ -242,6 +243,7 @@ function endInstance(
     assign(owner.scope, loop.outputCollection, outputsOf(step, owner, state));
   }
   keepRuns(step, owner, node);
+  keepUnfinished(step, owner);
   removeInside(step, owner);
   step.complete(owner);
 }

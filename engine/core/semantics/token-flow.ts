@@ -5,6 +5,7 @@ import type { Step } from '../state/step.ts';
 import { keepInside } from './compensation-records.ts';
 import { continueCompensation } from './compensation.ts';
 import { removeTokensOf } from './interrupt.ts';
+import { keepUnfinished } from './nested-compensation.ts';
 
 /**
  * Sends the token over the first flow and a token of its own over each other one; with no flow to take
@@ -47,6 +48,7 @@ function hasOnlyEventSubProcesses({ graph, tokens }: LiveScope): boolean {
 
 /** Ends a scope with all that is still in it: its sub-process then continues as usual. §13.5.6 Terminate. */
 export function terminateScope(step: Step, scope: LiveScope): void {
+  for (const token of scope.tokens) keepUnfinished(step, token);
   removeTokensOf(step, scope);
   endScope(step, scope, 'terminated');
 }
@@ -74,7 +76,7 @@ export function endScope(step: Step, scope: LiveScope, outcome: 'completed' | 't
     step.withdrawWaits(scope);
     step.complete(owner);
   } else {
-    if (outcome === 'completed') keepInside(step, scope);
+    if (outcome === 'completed' || scope.graph.hasNestedCompensation) keepInside(step, scope);
     step.removeScope(scope);
     step.complete(owner);
   }

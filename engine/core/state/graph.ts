@@ -2,6 +2,7 @@
  * What the core derives from a process definition once and keeps for as long as the definition lives.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
 import {
   isActivity,
   type Activity,
@@ -50,6 +51,8 @@ export class Graph {
   /** Of the process itself. */
   readonly root: ScopeFacts;
   readonly transientVariables: readonly string[];
+  /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
+  readonly hasNestedCompensation: boolean;
   readonly #facts: ReadonlyMap<string, NodeFacts>;
   readonly #scopes: ReadonlyMap<string, ScopeFacts>;
   /** For each join: node id to the incoming flows of the join that a token there can still reach. */
@@ -61,6 +64,7 @@ export class Graph {
     this.process = process;
     const nodes = [...process.nodes.values()];
     this.#facts = new Map(nodes.map((node) => [node.id, factsOf(process, node)]));
+    this.hasNestedCompensation = nodes.some((node) => nestedThrowsOf(node).length > 0);
     this.root = scopeFactsOf(process, process);
     this.#scopes = new Map(
       nodes.flatMap((node) => (node.kind === 'subProcess' ? [[node.id, scopeFactsOf(process, node)]] : [])),
@@ -149,7 +153,7 @@ function handlerIdOf(boundaries: readonly BoundaryEvent[]): string | null {
 
 /**
  * Whether nothing that can happen elsewhere reaches into the activity's instances: no signal and no
- * condition waits there, nothing there can be compensated later, and no process is called.
+ * condition waits there, nothing there can be compensated later or compensates outside, and no process is called.
  */
 function isPartable(process: ProcessDefinition, node: Activity): boolean {
   const { loop } = node;
@@ -164,9 +168,20 @@ function isSelfContained(process: ProcessDefinition, node: FlowNode): boolean {
     return (
       child !== undefined &&
       !('triggers' in child && child.triggers.some(reachesInside)) &&
+      nestedThrowsOf(child).every(
+        ({ activityId, nested }) =>
+          activityId === null && nested?.insideIds.every((each) => node.children.includes(each)),
+      ) &&
       isSelfContained(process, child)
     );
   });
+}
+
+function nestedThrowsOf(node: FlowNode): readonly CompensationThrow[] {
+  if (node.kind !== 'intermediateThrowEvent' && node.kind !== 'endEvent') return NONE;
+  return node.results.flatMap((each) =>
+    each.kind === 'compensation' && each.nested !== undefined ? [each] : [],
+  );
 }
 
 function reachesInside({ kind }: CatchDefinition): boolean {

@@ -343,12 +343,15 @@ stepsRun(
 );
 
 stepsRun(
-  'what is not done is not undone',
+  'a handler undoes what was done inside its try',
   [attempt('part', [reserve, book], { handlers: [onError('e', [compensate('back'), job('after')])] }), next],
   [
     [begin({ log: [] }), 'a'],
     [answered('a'), 'b'],
-    [(instance) => instance.fail('b', 'X'), { active: 'after', variables: { log: [] } }],
+    [
+      (instance) => instance.fail('b', 'X'),
+      { active: 'after', variables: { log: ['undone-1', 'undone-2'] } },
+    ],
   ],
 );
 

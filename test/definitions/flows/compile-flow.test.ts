@@ -54,13 +54,6 @@ const faults: readonly (readonly [name: string, steps: string, code: string, ele
     'BPMN.ERROR_CATCH_DUPLICATE',
     'c',
   ],
-  [
-    'a part that is undone where it cannot be',
-    `- try: [ { try: [ { call: a } ], id: b, compensate: [ { call: c } ] } ]
-- compensate: ▮b`,
-    'BPMN.COMPENSATION_ACTIVITY_INVALID',
-    'compensate-b',
-  ],
   ['a step behind an end', '- end: a\n- ▮call: b', 'FLOWS.UNREACHABLE', 'call-b'],
   [
     'the id of a join',

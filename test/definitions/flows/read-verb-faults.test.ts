@@ -152,7 +152,10 @@ table(
     ],
     [
       '- signal: news\n  ▮variable: x',
-      ['FLOWS.KEY_UNKNOWN', '"variable" is not a key of signal; its keys are body, id, name, audit.'],
+      [
+        'FLOWS.KEY_UNKNOWN',
+        '"variable" is not a key of signal; its keys are body, compensate, id, name, audit.',
+      ],
     ],
     ['- ▮escalate:', ['FLOWS.VALUE_INVALID', 'escalate is empty; write a code.']],
     ['- fail: ▮5', ['FLOWS.VALUE_INVALID', 'fail must be a code: put it in quotes.']],
@@ -191,14 +194,14 @@ table(
       '- call: a\n- compensate: ▮tri',
       [
         'FLOWS.VALUE_INVALID',
-        'compensate names "tri", which is no id of a try with compensate; no try of this flow has compensate.',
+        'compensate names "tri", which is not the id of a step that has compensate or contains one; no step of this flow has compensate.',
       ],
     ],
     [
       '- try: [ call: a ]\n  id: reserve\n  compensate: [ call: b ]\n- compensate: ▮resrve',
       [
         'FLOWS.VALUE_INVALID',
-        'compensate names "resrve", which is no id of a try with compensate; the nearest is "reserve".',
+        'compensate names "resrve", which is not the id of a step that has compensate or contains one; the nearest is "reserve".',
       ],
     ],
   ],
@@ -277,7 +280,7 @@ table(
       '- wait: a\n  ▮dedup-key: b',
       [
         'FLOWS.KEY_UNKNOWN',
-        '"dedup-key" is not a key of wait; its keys are timer, signal, condition, variable, merge, type, type-pattern, alias, id, name, audit.',
+        '"dedup-key" is not a key of wait; its keys are timer, signal, condition, variable, merge, type, type-pattern, alias, compensate, id, name, audit.',
       ],
     ],
     ['- wait: ▮[ { channel: a } ]', ['FLOWS.VALUE_INVALID', 'wait has only 1 item; it needs at least 2.']],

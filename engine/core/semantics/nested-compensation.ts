@@ -1,0 +1,161 @@
+/**
+ * Compensation of activities inside sub-processes that have not completed (`q:compensate`, which flows use).
+ *
+ * BPMN forgets what completed inside a sub-process when that is interrupted. A saga needs the opposite: the error
+ * that interrupts the sub-process is the reason to undo its finished steps.
+ *
+ * N1 In a process that has such a throw event, a completed activity can still be compensated after the sub-process
+ *    or loop around it was interrupted or terminated. Other processes keep BPMN's rule.
+ * N2 A record is moved, never copied, so an activity is compensated at most once.
+ * N3 The records look like those of a completed sub-process or loop, so the snapshot format is the same.
+ */
+import { enclosingIdsOf, type NestedCompensation } from '../../../definitions/model/compensation.ts';
+import { mergeContext } from '../../../definitions/values/value.ts';
+import { countCopy, ownContext } from '../data/scope-variables.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import type { CompensationRecord } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
+import { activated, takeRecords } from './compensation-records.ts';
+
+type Records = readonly CompensationRecord[];
+
+/** Takes out the records that a nested throw event in `scope` compensates, in order of completion. */
+export function takeNested(
+  step: Step,
+  scope: LiveScope,
+  activityId: string | null,
+  { insideIds }: NestedCompensation,
+): Records {
+  if (activityId !== null) return takeFromScope(step, scopeAround(scope, activityId), activityId);
+  const around = insideIds.reduce(scopeAround, scope);
+  const running = [...around.tokens].filter(({ elementId }) => insideIds.includes(elementId));
+  return [
+    ...takeRecords(step, around, null),
+    ...running.flatMap((token) => takeFromToken(step, token, null)),
+  ];
+}
+
+/** Keeps the completed activities inside the token's activity (N1). Call it before the inside is removed. */
+export function keepUnfinished(step: Step, token: LiveToken): void {
+  if (!token.scope.graph.hasNestedCompensation) return;
+  prepareInterruption(step, token);
+  for (const record of takeFromToken(step, token, null)) step.compensations.add(record);
+}
+
+/** The nearest scope, from this one outwards, that contains the activity at any depth. */
+function scopeAround(from: LiveScope, activityId: string): LiveScope {
+  const enclosingIds = enclosingIdsOf(from.graph.process, activityId);
+  let scope = from;
+  while (scope.parent !== null && scope.kind !== 'called' && !enclosingIds.includes(scope.elementId)) {
+    scope = scope.parent;
+  }
+  return scope;
+}
+
+/** The records of one activity (null: of all) in the scope, and in the activities that still run in it. */
+function takeFromScope(step: Step, scope: LiveScope, activityId: string | null): Records {
+  const { taken, left } = partition(step.compensations.take(scope.id, null), activityId);
+  for (const record of left) step.compensations.add(record);
+  const running = [...scope.tokens].flatMap((token) => takeFromToken(step, token, activityId));
+  return [...taken.toSorted((one, other) => one.id - other.id), ...running];
+}
+
+/** The records inside an activity that has not completed, shaped as if it had (N3). */
+function takeFromToken(step: Step, token: LiveToken, activityId: string | null): Records {
+  const { elementId, scope } = token;
+  const wantedId = activityId === elementId ? null : activityId;
+  const { taken, left } = partition(step.compensations.takePending(token.id), wantedId);
+  for (const record of left) step.compensations.add(record);
+  const running = [...(token.childScopes ?? [])].flatMap((child): Records => {
+    if (child.kind === 'frame') return takeFromScope(step, child, wantedId);
+    // A called process is compensated as a whole, and a compensation handler is never compensated.
+    return child.kind === undefined ? wrapped(step, child, scope, takeFromScope(step, child, wantedId)) : [];
+  });
+  const records = [...taken, ...running].map((record) => ({ ...activated(record), scopeId: scope.id }));
+  if (token.loop === null || records.length === 0) return records;
+  return [{ id: step.allocate(), scopeId: scope.id, elementId, handlerId: null, records }];
+}
+
+/** One record for the inside of a sub-process, with the variables that its handlers will see. */
+function wrapped(step: Step, inside: LiveScope, around: LiveScope, records: Records): Records {
+  if (records.length === 0) return [];
+  const variables = mergeContext(around.kind === 'frame' ? ownContext(around) : {}, ownContext(inside));
+  countCopy(inside, variables);
+  const { elementId } = inside;
+  return [{ id: step.allocate(), scopeId: around.id, elementId, handlerId: null, variables, records }];
+}
+
+/** Splits records into those of the activity (null: all) and the rest, at any depth. */
+function partition(records: Records, activityId: string | null): { taken: Records; left: Records } {
+  if (activityId === null) return { taken: records, left: [] };
+  const taken: CompensationRecord[] = [];
+  const left: CompensationRecord[] = [];
+  for (const record of records) {
+    if (record.elementId === activityId) {
+      taken.push(record);
+      continue;
+    }
+    const inner = partition(record.records ?? [], activityId);
+    if (inner.taken.length === 0) {
+      left.push(record);
+      continue;
+    }
+    taken.push({ ...record, records: inner.taken });
+    if (inner.left.length > 0) left.push({ ...record, records: inner.left });
+  }
+  return { taken, left };
+}
+
+/** Records the work of tokens that are about to be removed, where they have not yet done that themselves. */
+function prepareInterruption(step: Step, token: LiveToken): void {
+  if (token.compensating !== null) returnUnstarted(step, token);
+  const { elementId, scope } = token;
+  const { compensationHandlerId: handlerId } = scope.graph.facts(elementId);
+  if (handlerId !== null && hasDoneItsWork(token)) {
+    // Its own handler takes the place of the handlers inside.
+    takeFromToken(step, token, null);
+    step.compensations.add({ id: step.allocate(), scopeId: scope.id, elementId, handlerId });
+    return;
+  }
+  for (const child of token.childScopes ?? []) {
+    if (child.kind !== undefined && child.kind !== 'frame') continue;
+    for (const inner of child.tokens) prepareInterruption(step, inner);
+  }
+}
+
+/** Whether a sub-process has run its last activity in this turn, and a parallel branch interrupts it on its way out. */
+function hasDoneItsWork({ scope, elementId, state, phase, childScopes }: LiveToken): boolean {
+  const node = scope.graph.node(elementId);
+  if (node.kind !== 'subProcess' || node.loop !== null) return false;
+  if (state === 'ready') return phase === 'completing';
+  const inside = [...(childScopes ?? [])].flatMap(({ tokens }) => [...tokens]);
+  return inside.length > 0 && inside.every((inner) => isAtPlainEnd(inner) || isLastAndDone(inner));
+}
+
+function isAtPlainEnd({ scope, elementId }: Pick<LiveToken, 'scope' | 'elementId'>): boolean {
+  const node = scope.graph.node(elementId);
+  return node.kind === 'endEvent' && node.results.length === 0;
+}
+
+function isLastAndDone(token: LiveToken): boolean {
+  const { scope, elementId } = token;
+  const { outgoing } = scope.graph.facts(elementId);
+  return (
+    hasDoneItsWork(token) && outgoing.every(({ targetId }) => isAtPlainEnd({ scope, elementId: targetId }))
+  );
+}
+
+/** Puts back the records whose handlers an interrupted throw event has not started, for a later one to run. */
+function returnUnstarted(step: Step, runner: LiveToken): void {
+  for (const { record, scopeId } of runner.compensating?.groups.splice(0).flat() ?? []) {
+    if (record.handlerId !== null) step.compensations.add({ ...record, scopeId });
+  }
+  // Inner scopes were opened later, and their records go into the outer ones.
+  for (const scope of [...(runner.childScopes ?? [])].reverse()) {
+    if (scope.kind !== 'restored' || scope.parent === null) continue;
+    const records = takeFromScope(step, scope, null);
+    for (const record of wrapped(step, scope, scope.parent, records)) {
+      step.compensations.add({ ...record, id: records.at(-1)?.id ?? record.id });
+    }
+  }
+}
