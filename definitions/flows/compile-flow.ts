@@ -9,6 +9,7 @@ import { type BpmnOptions, type BpmnResult, compileDocument } from '../compile-b
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { PackageFile } from '../package-file.ts';
 import { buildDocument } from './build/document.ts';
+import { inFlowWords } from './flow-words.ts';
 import type { Flow } from './flow.ts';
 import { readFlow } from './read/read-flow.ts';
 
@@ -31,5 +32,6 @@ export function compileFlowTree(
 ): BpmnResult {
   const findings = [...found];
   const document = buildDocument(flow, findings);
-  return compileDocument(document, findings, decisions, edition);
+  const compiled = compileDocument(document, findings, decisions, edition);
+  return { ...compiled, findings: compiled.findings.map(inFlowWords) };
 }

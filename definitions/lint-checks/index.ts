@@ -5,6 +5,7 @@
  * L2 All are warnings, and each says what to do. A deployment neither runs these checks nor logs what they find.
  */
 import type { Finding } from '../../base/engine-error.ts';
+import { inFlowWords } from '../flows/flow-words.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageModel } from '../model/package-model.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
@@ -47,13 +48,13 @@ const packageChecks: readonly LintCheck[] = [
 
 /** What a process shows by itself, whatever else is in its package. In no order. */
 export function lintProcess(process: ProcessDefinition): readonly Finding[] {
-  return processChecks.flatMap((check) => check(process));
+  return processChecks.flatMap((check) => check(process)).map(inFlowWords);
 }
 
 /** All checks. In no order. */
 export function lintModel(model: PackageModel, context: LintContext): readonly Finding[] {
   return [
     ...[...model.processes.values()].flatMap(lintProcess),
-    ...packageChecks.flatMap((check) => check(model, context)),
+    ...packageChecks.flatMap((check) => check(model, context)).map(inFlowWords),
   ];
 }

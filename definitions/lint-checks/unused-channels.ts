@@ -18,7 +18,7 @@ export const checkUnusedChannels: LintCheck = (model) => {
       warning(
         'SUTRA.LINT.CHANNEL_UNUSED',
         place,
-        `No model uses channel ${quoteText(name)}; name it in a q:source, a q:send or an implementation, or remove it`,
+        `No model uses channel ${quoteText(name)}; let a process receive from it, send to it or call it, or remove it`,
       ),
     );
 };

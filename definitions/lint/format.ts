@@ -6,6 +6,7 @@
  * T2 Nothing in a text controls a terminal, but the colours that were asked for.
  */
 import type { CodeTable, Finding } from '../../base/engine-error.ts';
+import { flowRemedy, isAboutFlowModel } from '../flows/flow-words.ts';
 import { lintCodes } from '../lint-checks/codes.ts';
 
 export interface TextOptions {
@@ -23,7 +24,7 @@ export function formatFindings(
   const { errorCount, warningCount } = countFindings(findings);
   const summary = `${inWords(errorCount, 'error')}, ${inWords(warningCount, 'warning')}`;
   const lines = findings.flatMap((finding) => {
-    const remedy = remedyOf(finding.code, codes);
+    const remedy = remedyOf(finding.code, codes, finding.place);
     const isNews = remedy !== null && !isSaidBy(finding, remedy);
     return [formatFinding(finding, isColoured), ...(isNews ? [`    ${remedy}`] : [])];
   });
@@ -33,7 +34,7 @@ export function formatFindings(
 /** Shape: docs/lint.md. A finding has its remedy, or null. */
 export function formatFindingsJson(findings: readonly Finding[], codes: CodeTable): string {
   const listed = findings.map(({ code, severity, message, place }) => {
-    return { code, severity, message, remedy: remedyOf(code, codes), place };
+    return { code, severity, message, remedy: remedyOf(code, codes, place), place };
   });
   return JSON.stringify({ ...countFindings(findings), findings: listed }, null, 2);
 }
@@ -53,10 +54,11 @@ const SAID_ALREADY = [
 ] as const;
 
 /** What to do about a finding beyond what it says itself, or null. */
-export function remedyOf(code: string, codes: CodeTable): string | null {
+export function remedyOf(code: string, codes: CodeTable, place: Finding['place'] = {}): string | null {
   const row = Object.hasOwn(codes, code) ? codes[code] : undefined;
   const remedy = SAID_ALREADY.reduce((text, part) => text.replace(part, ''), row?.remedy ?? '');
-  return remedy === '' ? null : remedy;
+  if (remedy === '') return null;
+  return isAboutFlowModel({ code, place }) ? flowRemedy(remedy) : remedy;
 }
 
 /** Each sentence of lint's own checks says what to do itself. */

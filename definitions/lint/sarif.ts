@@ -28,7 +28,9 @@ export function formatFindingsSarif(findings: readonly Finding[], options: Sarif
   const driver = {
     name: 'sutra',
     version,
-    rules: codes.map((code) => ruleOf(code, table)),
+    rules: codes.map((code) =>
+      ruleOf(code, findings.find((finding) => finding.code === code)?.place ?? {}, table),
+    ),
   };
   const run = {
     tool: { driver },
@@ -39,9 +41,10 @@ export function formatFindingsSarif(findings: readonly Finding[], options: Sarif
   return JSON.stringify({ $schema: SCHEMA, version: '2.1.0', runs: [run] }, null, 2);
 }
 
-function ruleOf(code: string, codes: CodeTable): unknown {
+/** @param place of its first finding: the remedy is worded for that kind of file */
+function ruleOf(code: string, place: Place, codes: CodeTable): unknown {
   const row = Object.hasOwn(codes, code) ? codes[code] : undefined;
-  const remedy = remedyOf(code, codes);
+  const remedy = remedyOf(code, codes, place);
   return {
     id: code,
     shortDescription: { text: row?.meaning ?? code },

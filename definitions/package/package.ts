@@ -18,6 +18,7 @@ import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import { checkUses } from '../expression-check/check-uses.ts';
 import type { ModelExpression } from '../expression-check/expression-use.ts';
 import { compileFlow } from '../flows/compile-flow.ts';
+import { inFlowWords } from '../flows/flow-words.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import { withOrigins } from './calls.ts';
@@ -83,7 +84,7 @@ export function compilePackage(files: readonly PackageFile[], options: CompileOp
     labels.identity ?? unknownIdentity,
   );
   findings.push(...notes);
-  if (reading.isComplete) findings.push(...crossCheck(channels, processes, schemas.schemas));
+  if (reading.isComplete) findings.push(...crossCheck(channels, processes, schemas.schemas).map(inFlowWords));
   findings.push(
     ...checkUses({
       channels,
