@@ -1,5 +1,6 @@
 /**
- * ISO-8601 durations, instants and repeating intervals, stricter than any library reads them.
+ * ISO-8601 durations of fixed length and instants, stricter than any library reads them. What needs a calendar (months,
+ * zone names, cycles) is for timers alone: see `definitions/time`.
  *
  * I1 Our own grammar decides what is accepted; nothing is read leniently, rounded or clamped.
  * I2 A duration is an exact, non-negative number of milliseconds that a double holds exactly.
@@ -7,11 +8,9 @@
  * I4 A text that is not ISO-8601 and one that is but means something we do not keep (calendar months,
  *    negative time) are refused with different kinds and messages: the remedies differ.
  *
- * Durations are converted here with integers, not by luxon: it takes `PT`, `P1DT` and `-PT-5M`, rounds
- * `PT0.0000001S` to zero and makes 30 days of `P1M`. Instants are converted by luxon, which knows the
- * calendar, after the grammar has passed.
+ * No library does the conversion. luxon takes `PT`, `P1DT` and `-PT-5M`, rounds `PT0.0000001S` to zero, and reads the
+ * clock while it parses an instant, which the core must not do.
  */
-import { DateTime } from 'luxon';
 import { quoteText } from './quote-text.ts';
 
 /** Why a text was refused: it is not ISO-8601 at all, or it is but has no meaning here. */
@@ -26,11 +25,6 @@ export type DurationResult = { readonly ok: true; readonly ms: number } | Iso860
 
 /** `ms` counts from the epoch. */
 export type InstantResult = { readonly ok: true; readonly ms: number } | Iso8601Fault;
-
-/** `repetitions` is at least 1; null: without end. `intervalMs` is at least 1. */
-export type RepeatingIntervalResult =
-  | { readonly ok: true; readonly repetitions: number | null; readonly intervalMs: number }
-  | Iso8601Fault;
 
 /** No text that we accept needs more; longer ones are refused before any pattern sees them. */
 const MAX_TEXT_LENGTH = 100;
@@ -135,45 +129,17 @@ export function parseInstant(text: string): InstantResult {
   if (/[1-9]/.test((match[1] ?? '').slice(3))) {
     return notSupported(text, 'is finer than a millisecond, the smallest unit that is kept');
   }
-  // luxon would take hour 24 and offsets of up to 99 hours.
+  // Date.parse would take hour 24, offsets of up to 23 hours, and 30 February for 2 March.
   const isInRange = !text.includes('T24') && /(?:Z|[+-](?:0\d|1[0-4]):[0-5]\d)$/.test(text);
-  const instant = DateTime.fromISO(text);
-  if (!isInRange || !instant.isValid) {
+  const ms = Date.parse(text);
+  if (
+    !isInRange ||
+    Number.isNaN(ms) ||
+    new Date(text.slice(0, 10)).getUTCDate() !== Number(text.slice(8, 10))
+  ) {
     return notIso(text, 'there is no such date, time or offset');
   }
-  return { ok: true, ms: instant.toMillis() };
-}
-
-/** Reads `R3/PT10S` (three times) or `R/PT1M` (without end). */
-export function parseRepeatingInterval(text: string): RepeatingIntervalResult {
-  const match = text.length <= MAX_TEXT_LENGTH ? /^R(\d*)\/([^/]*)$/.exec(text) : null;
-  if (match === null) {
-    if (/^R\d*\/[^/]{1,40}\/[^/]{1,40}$/.test(text)) {
-      return notSupported(
-        text,
-        'has a start or an end: write only R, the count and the interval, as R3/PT10S',
-      );
-    }
-    return isCron(text)
-      ? notIso(text, 'cron expressions are not accepted: write a repeating interval as R/PT10M')
-      : notIso(text, 'write a repeating interval as R3/PT10S or, without end, R/PT10S');
-  }
-  const [, count = '', durationText = ''] = match;
-  const interval = parseDuration(durationText);
-  if (!interval.ok) {
-    return interval;
-  }
-  if (interval.ms === 0) {
-    return notSupported(text, 'repeats without any time between: the interval must be longer than PT0S');
-  }
-  const repetitions = count === '' ? null : Number(count);
-  if (repetitions === 0) {
-    return notSupported(text, 'never happens: the count must be at least 1');
-  }
-  if (repetitions !== null && !Number.isSafeInteger(repetitions)) {
-    return notSupported(text, 'has a count that is too large: leave it out to repeat without end');
-  }
-  return { ok: true, repetitions, intervalMs: interval.ms };
+  return { ok: true, ms };
 }
 
 /** Finds the most helpful reason for a text that the grammar of `parseDuration` does not take. */

@@ -23,6 +23,7 @@ import { withSharedParts } from './bpmn/shared-parts.ts';
 import { versionTagOf } from './dialects/called-versions.ts';
 import type { ChannelRequest } from './dialects/dialect-context.ts';
 import { feelDialectOf } from './dialects/feel-dialect.ts';
+import { timerDialectOf } from './dialects/made-for.ts';
 import { translateDialects, type TranslateOptions } from './dialects/translate.ts';
 import { DecisionDirectory } from './dmn/decision-directory.ts';
 import { CURRENT_EDITION, type Edition } from './edition.ts';
@@ -100,7 +101,8 @@ function compileRoot(file: Omit<ReadContext, 'structure' | 'roots'>): readonly P
   }
   const structure = new StructureCheck(document, report);
   structure.check(isDocumentation);
-  const context: ReadContext = { structure, roots: rootsById(root), ...file };
+  const timerDialect = timerDialectOf(document);
+  const context: ReadContext = { structure, timerDialect, roots: rootsById(root), ...file };
   const processes = bpmnChildren(root, 'process');
   if (processes.length === 0) {
     report.error('SUTRA.BPMN.PROCESS_MISSING', root, 'the file has no process; add one or remove the file');

@@ -155,9 +155,17 @@ export const bpmnCodes = {
   ),
   'SUTRA.BPMN.TIMER_MISSING': row('A timer has not exactly one duration, date or cycle.', CORRECT),
   'SUTRA.BPMN.TIMER_INVALID': row(
-    'The duration, date or cycle of a timer is not ISO-8601 that is supported.',
-    'Write a duration as PT5M, a date with an offset as 2026-05-01T09:30:00Z, a cycle as R3/PT10S, or FEEL after "=".',
+    'The duration, date or cycle of a timer cannot be read.',
+    'Write a duration as PT5M, a date as 2026-05-01T09:30:00Z, a cycle as R3/PT10S or 0 2 * * * Europe/Berlin, or FEEL after "=".',
   ),
+  'SUTRA.BPMN.TIMER_ZONE_ASSUMED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'A warning: a timer in a Camunda file names no time zone. Camunda reads it in the zone of its server, and Sutra in UTC.',
+    remedy:
+      'If Camunda did not run in UTC, add the zone: 0 0 2 * * ? Europe/Berlin, or 2026-05-01T09:30:00[Europe/Berlin].',
+  },
   'SUTRA.BPMN.SIGNAL_MISSING': row(
     'A signal event refers to no signal with a name.',
     'Set signalRef to a bpmn:signal and give that a name.',

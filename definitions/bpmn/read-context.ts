@@ -2,6 +2,7 @@
 import type { Place } from '../../base/engine-error.ts';
 import type { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { Edition } from '../edition.ts';
+import type { TimerDialect } from '../model/timer-definition.ts';
 import type { XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { collapsed, readBoolean } from '../xml/schema-values.ts';
@@ -22,6 +23,8 @@ export interface ReadContext {
   /** Those of the package, for business rule tasks. */
   readonly decisions: DecisionDirectory;
   readonly edition: Edition;
+  /** The engine that the file was made for. */
+  readonly timerDialect?: TimerDialect | null;
 }
 
 export function bpmnChildren(element: XmlElement, localName: string): readonly XmlElement[] {

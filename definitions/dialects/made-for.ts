@@ -5,7 +5,9 @@
  * M2 Without a namespace of Camunda 7 only what the file itself says of its engine counts, and none of Zeebe's is declared.
  */
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
-import type { XmlElement } from '../xml/document.ts';
+import type { TimerDialect } from '../model/timer-definition.ts';
+import type { XmlDocument, XmlElement } from '../xml/document.ts';
+import { TranslatedDocument } from '../xml/translated-document.ts';
 import { camunda7 } from './camunda7-registry.ts';
 import { JBPM_NAMESPACE } from './jbpm-constants.ts';
 import { startsAsJuel } from './translate-expression.ts';
@@ -36,6 +38,19 @@ export function isMadeForCamunda8(root: XmlElement): boolean {
 
 export function isMadeForJbpm(root: XmlElement): boolean {
   return declares(root, [JBPM_NAMESPACE]) && !declares(root, [Q_NAMESPACE]);
+}
+
+/** Whose way of reading timers a file expects. Null: ours, or the file does not say. */
+export function timerDialectOf(document: XmlDocument): TimerDialect | null {
+  const root = document instanceof TranslatedDocument ? document.writtenRoot : document.root;
+  const platform = root.attributes.find(
+    ({ namespace, localName }) => namespace === PLATFORM.namespace && localName === 'executionPlatform',
+  )?.value;
+  if (declares(root, [Q_NAMESPACE])) return null;
+  // A diagram that was converted from Camunda 7 keeps that namespace.
+  if (platform === 'Camunda Cloud') return 'camunda8';
+  if (!isMadeForCamunda7(root)) return declares(root, zeebe.namespaces) ? 'camunda8' : null;
+  return platform === PLATFORM.value || !declares(root, zeebe.namespaces) ? 'camunda7' : null;
 }
 
 function saysSo({ attributes }: XmlElement): boolean {

@@ -29,7 +29,9 @@ export function isJuelExpression(text: string): boolean {
 
 /** Null: the element is no such expression. */
 export function translateExpression(context: DialectContext, element: XmlElement): XmlElement | null {
-  if (!EXPRESSIONS.has(element.localName) || !isJuelExpression(element.text)) return null;
+  // Timers are often text around an expression, as `R3/PT${hours}H`.
+  const isComposedTime = element.localName.startsWith('time') && /^\s*[RP\d*][^"]*[$#]\{/.test(element.text);
+  if (!EXPRESSIONS.has(element.localName) || !(isJuelExpression(element.text) || isComposedTime)) return null;
   const feel = feelOfJuel(context, writtenText(context.document, element));
   // Reported: the reader need not say it again.
   return context.make.feel(element, feel ?? made(context, element, 'null'));

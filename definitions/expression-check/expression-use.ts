@@ -99,8 +99,8 @@ export const expectations: Readonly<Record<ExpressionRole | 'priority', Expectat
   destination: { what: 'the destination', ...text },
   duration: {
     what: 'the duration',
-    kinds: ['days-time-duration', 'string'],
-    wanted: 'a days and time duration, or its text',
+    kinds: ['days-time-duration', 'years-months-duration', 'string'],
+    wanted: 'a duration, or its text',
   },
   header: {
     what: 'the value of the header',

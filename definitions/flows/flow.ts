@@ -69,6 +69,9 @@ export interface FlowTimer {
   readonly value: Written;
 }
 
+/** The keys of a flow for the kinds of timers. */
+export const TIMER_KEYS = { duration: 'after', date: 'at', cycle: 'every' } as const;
+
 /** What is waited for. */
 export type Trigger =
   | { readonly kind: 'message'; readonly source: FlowSource; readonly aliases: readonly FlowAlias[] }

@@ -2,29 +2,62 @@
 import type { Place } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../feel.ts';
 
-export type TimerDefinition =
-  | {
-      readonly kind: 'duration';
-      readonly expression: CompiledExpression | null;
-      readonly durationMs: number | null;
-      readonly place: Place;
-    }
-  | {
-      readonly kind: 'date';
-      readonly expression: CompiledExpression | null;
-      readonly dueAtMs: number | null;
-      readonly place: Place;
-    }
-  | {
-      readonly kind: 'cycle';
-      /** Yields the text of a repeating interval, as `R3/PT10S`. */
-      readonly expression: CompiledExpression | null;
-      readonly cycle: RepeatingInterval | null;
-      readonly place: Place;
-    };
+export type TimerKind = 'duration' | 'date' | 'cycle';
 
+/** The engine that the file was made for, where engines read the same text differently. */
+export type TimerDialect = 'camunda7' | 'camunda8';
+
+/** Either the expression or the time is null. */
+export type TimerDefinition = {
+  readonly expression: CompiledExpression | null;
+  readonly place: Place;
+  readonly dialect?: TimerDialect;
+} & Timed<null>;
+
+/** What a timer's text says, or its expression gives. */
+export type TimerTime = Timed<never>;
+
+type Timed<Unknown> =
+  /** The months are added first, on the calendar of UTC. */
+  | { readonly kind: 'duration'; readonly durationMs: number | Unknown; readonly months?: number }
+  | { readonly kind: 'date'; readonly dueAtMs: number | Unknown }
+  | { readonly kind: 'cycle'; readonly cycle: RepeatingInterval | CalendarCycle | Unknown };
+
+/** A cycle of fixed length that counts from the moment when the timer begins. */
 export interface RepeatingInterval {
   /** How often in all, at least 1; null: without end. */
   readonly repetitions: number | null;
   readonly intervalMs: number;
+}
+
+export type CalendarCycle =
+  | CronCycle
+  | {
+      readonly kind: 'period';
+      readonly repetitions: number | null;
+      readonly period: Period;
+      /** The first time. Null: one period after the timer begins. */
+      readonly start: ZonedTime | null;
+    };
+
+export interface CronCycle {
+  readonly kind: 'cron';
+  readonly text: string;
+  readonly dialect: TimerDialect | null;
+}
+
+/** Years are counted as 12 months, and weeks as 7 days. */
+export interface Period {
+  readonly months: number;
+  readonly days: number;
+  readonly ms: number;
+}
+
+export interface ZonedTime {
+  /** Milliseconds since the epoch. */
+  readonly atMs: number;
+  /** The time of day and date as written, counted as if they were of UTC. */
+  readonly localMs: number;
+  /** An IANA name, or a fixed offset in milliseconds. */
+  readonly zone: string | number;
 }

@@ -5,10 +5,10 @@
  * S2 A name that the package does not have is a fault of the scenario, found before anything runs.
  */
 import type { Finding } from '../../base/engine-error.ts';
-import { parseInstant } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { PackageFile, PackageModel } from '../model/package-model.ts';
 import { SCENARIOS_FOLDER } from '../package/identity.ts';
+import { parseZonedTime } from '../time/calendar-text.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { checkNames } from './check-names.ts';
 import type { ScenarioCode } from './codes.ts';
@@ -81,8 +81,8 @@ function read(root: YamlEntry): Scenario {
 
 function startsAt(root: YamlEntry): number {
   const text = root.text('at') ?? DEFAULT_START;
-  const instant = parseInstant(text);
-  if (instant.ok) return instant.ms;
+  const time = parseZonedTime(text);
+  if (typeof time !== 'string') return time.atMs;
   root.error(
     yamlCodes.valueInvalid,
     `at is ${quoteText(text)}; it must be an instant such as ${DEFAULT_START}`,

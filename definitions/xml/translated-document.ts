@@ -63,6 +63,11 @@ export class TranslatedDocument implements XmlDocument {
     this.#origins = origins;
   }
 
+  /** The root as the author wrote it. */
+  get writtenRoot(): XmlElement {
+    return this.#base.root;
+  }
+
   placeOf(element: XmlElement): Place {
     return this.#origins.ofElement(element)?.() ?? this.#base.placeOf(element);
   }

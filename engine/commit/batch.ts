@@ -244,7 +244,7 @@ async function carry(
   const ready = sorting.ready(state.time.readMs ?? NaN);
   const applied = await applyUnderLocks(ready, state);
   if (state.time.wasAsked) options.remembered.timeAsked();
-  const { answers, settled, rejectedTaskIds } = sorting.settle(applied);
+  const { answers, settled, rejectedTaskIds } = sorting.settle(applied, state.models);
   if (rejectedTaskIds.length > 0) await graceRejectedTasks(transaction, rejectedTaskIds, options.graceMs);
   const instances = [...applied.works.values()].filter((work) => work.hasChanged).map(afterTurn);
   const writing = writeBatch(transaction, applied, settled, {

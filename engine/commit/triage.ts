@@ -1,3 +1,5 @@
+import { EngineError } from '../../base/engine-error.ts';
+import { instantText } from '../../base/instant-text.ts';
 /**
  * The turns of a batch between their locks and their answers: does what a turn settles hold, what must
  * be applied, and what became of it.
@@ -6,8 +8,7 @@
  * G2 A row is settled only for a turn that was applied, or whose message was recorded before; a refused
  *    completion leaves its task where it is.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import { instantText } from '../../base/instant-text.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { InboxKey, InboxRow } from '../store/instances/inbox.ts';
 import type { Receipt, TaskForCompletion } from '../store/tasks/settle.ts';
 import { taskRefusal } from '../store/tasks/verdict.ts';
@@ -201,13 +202,16 @@ export class Triage {
     return { kind: 'refused', error: rejectedCompletion(settles, error) };
   }
 
-  settle(applied: Applied): { answers: TurnAnswer[]; settled: SettledRows; rejectedTaskIds: string[] } {
+  settle(
+    applied: Applied,
+    models: ReadonlyMap<string, PackageModel>,
+  ): { answers: TurnAnswer[]; settled: SettledRows; rejectedTaskIds: string[] } {
     const taskIds: string[] = [];
     const receipts: Receipt[] = [];
     const timers: { instanceId: string; waitId: number }[] = [];
     const outboxIds: string[] = [];
     const deadLetterIds: string[] = [];
-    const triggers = new TriggerOutcomes(this.#locked, this.#nowMs);
+    const triggers = new TriggerOutcomes(this.#locked, this.#nowMs, models);
     const inbox: InboxRow[] = applied.buffer === null ? [] : [...applied.buffer.inbox];
     const answers = this.#turns.map((turn, index): TurnAnswer => {
       const early = this.#answers.get(index);

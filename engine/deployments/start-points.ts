@@ -6,24 +6,32 @@ import { EngineError } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../../definitions/feel.ts';
 import { startPointsOf, type CatchDefinition, type StartPoint } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
+import type { Schedule } from '../../definitions/time/timer-times.ts';
 import type { StartTriggersAt } from '../store/deployments.ts';
+import type { LockedStartTimer } from '../store/triggers/start-timers.ts';
 import type { LiveDeployment } from './routing.ts';
-import { firstTimes } from './start-timer-times.ts';
+import { firstTimes, startSchedule } from './start-timer-times.ts';
 
 /** What the store arms when the package becomes active. */
 export function startTriggersOf(model: PackageModel): StartTriggersAt {
   const { deploymentId } = model;
   return (nowMs) => ({
-    timers: pointsOf(model, 'timer').map(({ processId, point, event }) => ({
-      ...keyOf(processId, point),
-      deploymentId,
-      ...firstTimes(event.timer, nowMs),
-    })),
+    timers: pointsOf(model, 'timer').flatMap(({ processId, point, event }) => {
+      const times = firstTimes(event.timer, nowMs);
+      return times === null ? [] : [{ ...keyOf(processId, point), deploymentId, ...times }];
+    }),
     signals: pointsOf(model, 'signal').map(({ processId, point, event }) => ({
       ...keyOf(processId, point),
       name: event.name,
     })),
   });
+}
+
+/** The schedule of a start timer of the package, if it is a calendar cycle. */
+export function startScheduleOf(model: PackageModel, row: LockedStartTimer): Schedule | null {
+  const node = model.processes.get(row.processId)?.nodes.get(row.startEventId);
+  const event = node !== undefined && 'triggers' in node ? node.triggers[row.trigger] : undefined;
+  return event?.kind === 'timer' ? startSchedule(event.timer, row.activatedAtMs) : null;
 }
 
 function keyOf(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { Duration } from 'luxon';
-import { formatDuration, parseDuration, parseInstant, parseRepeatingInterval } from '../../base/iso8601.ts';
+import { formatDuration, parseDuration, parseInstant } from '../../base/iso8601.ts';
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60_000;
@@ -209,40 +209,6 @@ describe('instants', () => {
   for (const [text, kind, message] of wrong) {
     test(`${JSON.stringify(text)} is refused as ${kind}`, () => {
       const result = parseInstant(text);
-      assert.ok(!result.ok);
-      assert.equal(result.kind, kind);
-      assert.match(result.message, message);
-    });
-  }
-});
-
-describe('repeating intervals', () => {
-  test('R3/PT10S is three times, R/PT1M is without end', () => {
-    assert.deepEqual(parseRepeatingInterval('R3/PT10S'), { ok: true, repetitions: 3, intervalMs: 10_000 });
-    assert.deepEqual(parseRepeatingInterval('R/PT1M'), {
-      ok: true,
-      repetitions: null,
-      intervalMs: MINUTE_MS,
-    });
-  });
-
-  const wrong: readonly (readonly [string, 'not-iso8601' | 'not-supported', RegExp])[] = [
-    ['R0/PT1S', 'not-supported', /at least 1/],
-    ['R/PT0S', 'not-supported', /longer than PT0S/],
-    [`R${'9'.repeat(30)}/PT1S`, 'not-supported', /too large/],
-    ['R3/2026-05-01T09:30:00Z/PT1S', 'not-supported', /start or an end/],
-    ['R3/P1M', 'not-supported', /years or months/],
-    ['R3/5m', 'not-iso8601', /write a duration/],
-    ['R3/', 'not-iso8601', /write a duration/],
-    ['R-1/PT1S', 'not-iso8601', /write a repeating interval/],
-    ['r3/PT1S', 'not-iso8601', /write a repeating interval/],
-    ['PT5M', 'not-iso8601', /write a repeating interval/],
-    ['0 0 * * *', 'not-iso8601', /cron/],
-    ['', 'not-iso8601', /write a repeating interval/],
-  ];
-  for (const [text, kind, message] of wrong) {
-    test(`${JSON.stringify(text.slice(0, 40))} is refused as ${kind}`, () => {
-      const result = parseRepeatingInterval(text);
       assert.ok(!result.ok);
       assert.equal(result.kind, kind);
       assert.match(result.message, message);

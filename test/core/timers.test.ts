@@ -30,6 +30,9 @@ const durations: readonly (readonly [Value, number])[] = [
   ['PT1.5H', 5_400_000],
   ['P0.5D', 43_200_000],
   ['PT0.001S', 1],
+  ['P1W1D', 8 * 86_400_000],
+  ['P1Y', 365 * 86_400_000],
+  [new Temporal('years-months-duration', 'P2M'), 59 * 86_400_000],
 ];
 for (const [value, offsetMs] of durations) {
   test(`a duration of ${JSON.stringify(value)} is due ${offsetMs} ms after the turn's time`, () => {
@@ -50,14 +53,12 @@ const notDurations: readonly Value[] = [
   'P1DT',
   '5m',
   '-PT5M',
-  'P1M',
-  'P1Y',
+  'P1.5M',
   'PT1.5H2M',
   'P1.5DT1H',
-  'P1W1D',
   'PT5M ',
   'P9999999999W',
-  new Temporal('years-months-duration', 'P1M'),
+  'P999999999Y',
   new Temporal('date', '2026-03-01'),
   [],
 ];
@@ -74,6 +75,8 @@ const instants: readonly (readonly [Value, string])[] = [
   ['2026-03-01T10:00+02:00', '2026-03-01T08:00:00.000Z'],
   ['2026-03-01T10:00:00.25-05:30', '2026-03-01T15:30:00.250Z'],
   [new Temporal('date-time', '2026-03-01T10:00:00Z'), '2026-03-01T10:00:00.000Z'],
+  ['2026-03-01T10:00:00[Europe/Berlin]', '2026-03-01T09:00:00.000Z'],
+  [new Temporal('date-time', '2026-07-01T10:00:00@Europe/Berlin'), '2026-07-01T08:00:00.000Z'],
   ['1999-12-31T23:59:59Z', '1999-12-31T23:59:59.000Z'],
 ];
 for (const [value, iso] of instants) {
@@ -94,7 +97,7 @@ const notInstants: readonly Value[] = [
   '2026-03-01T24:00:00Z',
   '2026-03-01T10:00:00+99:00',
   '20260301T100000Z',
-  '2026-03-01T10:00:00Z[Europe/Berlin]',
+  '2026-03-01T10:00:00Z[Europe/Nowhere]',
   new Temporal('date-time', '2026-03-01T10:00:00'),
   new Temporal('date', '2026-03-01'),
 ];
@@ -219,7 +222,7 @@ for (const value of [
   3,
   'PT10S',
   'R0/PT10S',
-  'R3/P1M',
+  '0 0 30 2 *',
   'R3/',
   'R-1/PT1S',
   'R3/PT0S',

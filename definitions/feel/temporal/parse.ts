@@ -12,7 +12,7 @@
  */
 import type { TemporalKind } from '../../values/value.ts';
 import { dayNumber, isDate } from './calendar.ts';
-import { dateTimeAtLocal, type Point } from './date-time.ts';
+import { dateTimeAtInstant, dateTimeAtLocal, pointOf, type Point } from './date-time.ts';
 import {
   daysTimeFields,
   MONTHS_PER_YEAR,
@@ -77,11 +77,21 @@ export function parseTime(text: string): TimeFields | null {
 /** A date alone is its midnight. It may have an offset, as XML Schema's dates may. */
 export function parseDateTime(text: string): DateTimeFields | null {
   if (text.length > MAX_TEXT_LENGTH) return null;
+  if (text.endsWith(']')) return parseBracketed(text);
   const separator = text.indexOf('T');
   if (separator === -1) return parseMidnight(text);
   const date = parseDate(text.slice(0, separator));
   const time = readTime(text.slice(separator + 1));
   return date === null || time === null ? null : dateTimeAtLocal(endOfDay(date.day, time.nanos), time.zone);
+}
+
+/** `…+02:00[Europe/Berlin]`, as Java writes it: the offset, if there is one, gives the instant. Source: RFC 9557. */
+function parseBracketed(text: string): DateTimeFields | null {
+  const [, plain, id] = /^([^[\]@]+T[^[\]@]+)\[([^[\]]+)\]$/.exec(text) ?? [];
+  const written = plain === undefined ? null : parseDateTime(plain);
+  if (written === null || id === undefined || !isKnownZone(id)) return null;
+  const zone: Zone = { kind: 'iana', id };
+  return written.zone === null ? dateTimeAtLocal(written, zone) : dateTimeAtInstant(pointOf(written), zone);
 }
 
 function parseMidnight(text: string): DateTimeFields | null {

@@ -1,11 +1,11 @@
 /** Events of a BPMN process to what flows wait for, throw, and end with. */
-import { parseDuration, parseInstant, parseRepeatingInterval } from '../../../base/iso8601.ts';
 import { isEventDefinition } from '../../bpmn/elements.ts';
 import type { NodeDraft } from '../../bpmn/graph.ts';
 import { eventKind, findEventDefinitions, label, qChild, withoutPrefix } from '../../bpmn/read-context.ts';
+import { isWrittenTime } from '../../time/timer-text.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { joined, trimmed, type Written } from '../../xml/source-text.ts';
-import type { FlowTimer, Handler, Start, Step, Trigger } from '../flow.ts';
+import { TIMER_KEYS, type FlowTimer, type Handler, type Start, type Step, type Trigger } from '../flow.ts';
 import {
   readFlowAliases,
   readFlowMessage,
@@ -299,20 +299,20 @@ function checkEvent(
 }
 
 const TIMES = [
-  ['timeDuration', 'after', (text: string): boolean => parseDuration(text).ok],
-  ['timeDate', 'at', (text: string): boolean => parseInstant(text).ok],
-  ['timeCycle', 'every', (text: string): boolean => parseRepeatingInterval(text).ok],
+  ['timeDuration', 'duration'],
+  ['timeDate', 'date'],
+  ['timeCycle', 'cycle'],
 ] as const;
 
-/** What is not ISO-8601 is FEEL, and says so in a flow. */
+/** What is not written as a time is FEEL, and says so in a flow. */
 function readFlowTimer(source: BpmnSource, definition: XmlElement | null): FlowTimer | null {
   if (definition === null) return null;
-  for (const [localName, kind, isLiteral] of TIMES) {
+  for (const [localName, kind] of TIMES) {
     const written = childText(source, definition, localName);
     if (written !== null) {
       const value = trimmed(written);
-      const isReady = value.text.startsWith('=') || isLiteral(value.text);
-      return { kind, value: isReady ? value : joined(value, ['=', value]) };
+      const isReady = value.text.startsWith('=') || isWrittenTime(kind, value.text);
+      return { kind: TIMER_KEYS[kind], value: isReady ? value : joined(value, ['=', value]) };
     }
   }
   return null;

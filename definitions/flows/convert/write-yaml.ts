@@ -5,7 +5,9 @@
  * Y2 Nothing is written that goes without saying: an id that is derived anyhow, an option with its default.
  */
 import { stringify } from 'yaml';
+import { timerKindOf } from '../../time/timer-text.ts';
 import type { Written } from '../../xml/source-text.ts';
+import { TIMER_KEYS } from '../flow.ts';
 import type {
   EndStep,
   Audit,
@@ -290,7 +292,7 @@ function triggerEntries(trigger: Trigger): readonly Entry[] {
 /** What is no FEEL shows by its form what it is. */
 function timer({ kind, value }: FlowTimer): Yaml {
   const written = value.text.trim();
-  const shown = /^R\d*\//.test(written) ? 'every' : /^[+-]?P/.test(written) ? 'after' : 'at';
+  const shown = TIMER_KEYS[timerKindOf(written)];
   return kind === shown && !written.startsWith('=') ? written : mapping([kind, written]);
 }
 

@@ -2,7 +2,6 @@
  * Kinds of values in a flow. Each knows how it is read and what an editor may know of it (docs/flow.schema.json), so
  * that the two cannot differ.
  */
-import { parseDuration, parseInstant, parseRepeatingInterval } from '../../../base/iso8601.ts';
 import type { QAttributeKind } from '../../bpmn/q-elements.ts';
 import { isVariableName, valueFault } from '../../bpmn/q-values.ts';
 import { compileExpression, FeelSyntaxError } from '../../feel.ts';
@@ -238,19 +237,6 @@ export function checkExpression(value: FlowValue, written: Written): boolean {
     } else throw error;
     return false;
   }
-}
-
-/** A time as it is written down, and what is wrong with it, or null. */
-export const timeFaults = {
-  after: (text: string) => faultOf(parseDuration(text)),
-  at: (text: string) => faultOf(parseInstant(text)),
-  every: (text: string) => faultOf(parseRepeatingInterval(text)),
-} as const;
-
-function faultOf(
-  result: { readonly ok: true } | { readonly ok: false; readonly message: string },
-): string | null {
-  return result.ok ? null : result.message;
 }
 
 /** Under `definitions` of the schema. */

@@ -1,58 +1,57 @@
 /** What a flow waits for, and what starts it: a message, a time, a signal, a condition. */
 import { parseDuration } from '../../../base/iso8601.ts';
+import { parseTimerText, timerKindOf } from '../../time/timer-text.ts';
 import { shown } from '../../xml/shown.ts';
 import type { Written } from '../../xml/source-text.ts';
-import type { FlowTimer, Trigger } from '../flow.ts';
+import { TIMER_KEYS, type FlowTimer, type Trigger } from '../flow.ts';
 import { form, mapped, optional, shortOr, type FieldValues } from './forms.ts';
-import { channel, checkExpression, expression, name, named, textOf, timeFaults, type Kind } from './kinds.ts';
+import { channel, checkExpression, expression, name, named, textOf, type Kind } from './kinds.ts';
 import { aliases, sourceFields, sourceOf, sourceRules } from './messages.ts';
 import type { FlowMapping } from './value.ts';
 
-type TimerKind = FlowTimer['kind'];
-
-/** A repeating interval, a duration or a date: nothing else is written without a key. */
+/** A duration, a date or a cycle, told apart by its form. */
 const writtenTimer: Kind<FlowTimer> = {
   what: 'a time, as PT5M, R/PT1H or 2030-01-31T09:00:00Z',
-  schema: { type: 'string', pattern: '^(R\\d*/|P|\\d{4}-)' },
+  schema: { type: 'string', pattern: '^(R\\d*/|P|\\d{4}-|@|(CRON_)?TZ=|[\\d*]\\S*\\s)' },
   read: (value) => {
     const text = textOf(value, writtenTimer.what, true);
     if (text === null) return null;
-    const kind = kindOf(text.text);
-    const fault = timeFaults[kind](text.text);
-    if (fault === null) return { kind, value: text };
+    const kind = timerKindOf(text.text);
+    const time = parseTimerText(kind, text.text);
+    if (typeof time !== 'string') return { kind: TIMER_KEYS[kind], value: text };
     return value.invalid(
-      `${value.what} is ${shown(text.text)}: ${fault}; write ${writtenTimer.what}, or FEEL as { after: =expression }, { at: … } or { every: … }`,
+      `${value.what} is ${shown(text.text)}: ${time}; write ${writtenTimer.what}, or FEEL as { after: =expression }, { at: … } or { every: … }`,
     );
   },
 };
 
-function kindOf(text: string): TimerKind {
-  if (/^R\d*\//.test(text)) return 'every';
-  return /^[+-]?P/.test(text) ? 'after' : 'at';
-}
-
-/** Written down, or FEEL: what begins with `=`, and what the reader of models takes for it. */
-function timeOf(kind: TimerKind): Kind<Written> {
-  return {
-    what: 'a time or a FEEL expression',
-    schema: { type: 'string', minLength: 1 },
-    read: (value) => {
-      const text = textOf(value, 'a time or a FEEL expression', true);
-      if (text === null || timeFaults[kind](text.text.trim()) === null) return text;
-      // The rest is told apart where timers of models are read.
-      const isFeel = text.text.trimStart().startsWith('=');
-      return !isFeel || checkExpression(value, text) ? text : null;
-    },
-  };
-}
+/** A time that is written down, or FEEL. The reader of models checks all but FEEL that begins with `=`. */
+const timeOrFeel: Kind<Written> = {
+  what: 'a time or a FEEL expression',
+  schema: { type: 'string', minLength: 1 },
+  read: (value) => {
+    const text = textOf(value, timeOrFeel.what, true);
+    if (text === null) return null;
+    return !text.text.trimStart().startsWith('=') || checkExpression(value, text) ? text : null;
+  },
+};
 
 export const timeFields = {
-  after: optional(timeOf('after'), 'A duration, as PT5M, or FEEL.'),
-  at: optional(timeOf('at'), 'A date and time with a zone, or FEEL.'),
-  every: optional(timeOf('every'), 'A repeating interval, as R3/PT10M, or FEEL.'),
+  after: optional(timeOrFeel, 'A duration, as PT5M or P1M, or FEEL.'),
+  at: optional(timeOrFeel, 'A date and time with an offset or a zone, or FEEL.'),
+  every: optional(
+    timeOrFeel,
+    'A repeating interval as R3/PT10M, a cron expression as 0 2 * * * Europe/Berlin, or FEEL.',
+  ),
 } as const;
 
-export const timeRules = { oneOf: ['after', 'at', 'every'] } as const;
+const ZONE_HINT =
+  'write the zone in the time itself, as every: 0 2 * * * Europe/Berlin or at: 2030-01-31T09:00:00[Europe/Berlin]';
+
+export const timeRules = {
+  oneOf: ['after', 'at', 'every'],
+  hints: { cron: 'write the cron expression under every', zone: ZONE_HINT, timezone: ZONE_HINT },
+} as const;
 
 export function timerOf(values: FieldValues<typeof timeFields>): FlowTimer | null {
   for (const kind of ['after', 'at', 'every'] as const) {

@@ -9,6 +9,8 @@
  * S4 A start that was refused for good becomes a dead letter: nobody else would hear of it.
  */
 import type { EngineError } from '../../../base/engine-error.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { startScheduleOf } from '../../deployments/start-points.ts';
 import { timesAfter } from '../../deployments/start-timer-times.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { DeadLetterWrite } from '../../store/dead-letters.ts';
@@ -16,6 +18,7 @@ import { lockSignalDeliveries, signalDeliveriesExist } from '../../store/trigger
 import {
   lockStartTimers,
   startTimersDue,
+  type LockedStartTimer,
   type StartTimerKey,
   type StartTimerRow,
 } from '../../store/triggers/start-timers.ts';
@@ -27,7 +30,7 @@ export type TriggerSettlement = SignalSettlement | StartTimerSettlement;
 export interface LockedTriggers {
   /** By `triggerText`. */
   readonly signals: ReadonlySet<string>;
-  readonly startTimers: ReadonlyMap<string, StartTimerRow>;
+  readonly startTimers: ReadonlyMap<string, LockedStartTimer>;
 }
 
 export function isTrigger(settles: Settlement): settles is TriggerSettlement {
@@ -63,7 +66,7 @@ export async function lockTriggers(
       for (const id of await signalDeliveriesExist(runner, missing)) lockedElsewhere.add(signalText(id));
     }
   }
-  const startTimers = new Map<string, StartTimerRow>();
+  const startTimers = new Map<string, LockedStartTimer>();
   if (keys.length > 0) {
     for (const row of await lockStartTimers(runner, keys)) startTimers.set(startTimerText(row), row);
     const missing = keys.filter((key) => !startTimers.has(startTimerText(key)));
@@ -96,8 +99,11 @@ export class TriggerOutcomes implements SettledTriggers {
   readonly letters: DeadLetterWrite[] = [];
   readonly #locked: LockedTriggers;
   readonly #nowMs: number;
+  readonly #models: ReadonlyMap<string, PackageModel>;
 
-  constructor(locked: LockedTriggers, nowMs: number) {
+  /** @param models by deployment id; those of the start timers are among them */
+  constructor(locked: LockedTriggers, nowMs: number, models: ReadonlyMap<string, PackageModel>) {
+    this.#models = models;
     this.#locked = locked;
     this.#nowMs = nowMs;
   }
@@ -109,7 +115,8 @@ export class TriggerOutcomes implements SettledTriggers {
     }
     const row = this.#locked.startTimers.get(triggerText(settles));
     if (row === undefined) return;
-    const next = timesAfter(row, this.#nowMs);
+    const model = this.#models.get(row.deploymentId);
+    const next = timesAfter(row, this.#nowMs, model === undefined ? null : startScheduleOf(model, row));
     if (next === null) this.endedTimers.push(row);
     else this.movedTimers.push({ ...row, ...next });
   }

@@ -1,143 +1,53 @@
-/** When a timer is due: durations and instants as timer definitions give them. */
+/** When a timer of an instance is first due. */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import type { RepeatingInterval, TimerDefinition } from '../../../definitions/model/model.ts';
-import { Temporal, type Value } from '../../../definitions/values/value.ts';
+import type { TimerDefinition, TimerTime } from '../../../definitions/model/timer-definition.ts';
+import { LAST_DUE_AT_MS } from '../../../definitions/time/local-time.ts';
+import { timeOfValue, WANTED_TIMES } from '../../../definitions/time/timer-text.ts';
+import { firstTimesOf, writtenTimeOf, type TimerTimes } from '../../../definitions/time/timer-times.ts';
+import { Temporal } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Step } from '../state/step.ts';
 import { evaluate, kindOf, type Site } from './evaluate.ts';
 
-const WEEK_MS = 604_800_000;
-const DAY_MS = 86_400_000;
-const HOUR_MS = 3_600_000;
-const MINUTE_MS = 60_000;
-const SECOND_MS = 1_000;
-
-/** The last millisecond of the year 9999: later ones have no four-digit ISO form. */
-const LAST_DUE_AT_MS = 253_402_300_799_999;
-
-const DURATION =
-  /^P(?:(?<weeks>\d+(?:\.\d+)?)W|(?=[\dT])(?:(?<days>\d+(?:\.\d+)?)D)?(?:T(?=\d)(?:(?<hours>\d+(?:\.\d+)?)H)?(?:(?<minutes>\d+(?:\.\d+)?)M)?(?:(?<seconds>\d+(?:\.\d+)?)S)?)?)$/;
-/** `R[n]/<duration>`; without a number it repeats without end. */
-const REPEATING = /^R(\d{0,9})\/(.+)$/;
-const INSTANT =
-  /^(\d{4})-(\d\d)-(\d\d)T(?:[01]\d|2[0-3]):\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-](?:0\d|1[0-4]):[0-5]\d)$/;
-
-export interface TimerTimes {
-  /** Milliseconds since the epoch. One in the past is due at once. */
-  readonly dueAtMs: number;
-  /** How it goes on after that; null: it does not. */
-  readonly cycle: { readonly remaining: number | null; readonly intervalMs: number } | null;
-}
-
-/** @throws ElementFailure */
-export function timerTimes(step: Step, site: Site, timer: TimerDefinition): TimerTimes {
-  if (timer.kind === 'cycle') return cycleTimes(step, site, timer);
-  const dueAtMs = timer.kind === 'duration' ? durationDue(step, site, timer) : dateDue(step, site, timer);
-  if (dueAtMs > LAST_DUE_AT_MS) invalid(site, 'a time after the year 9999');
-  return { dueAtMs, cycle: null };
-}
+/** Units of the turn's budget for a cron expression or a calendar period. A guess: a few look-ups of a zone's offset. */
+const CALENDAR_UNITS = 1_000;
 
 /**
- * The next time of a cycle that has fired at `nowMs`, or null when it has fired for the last time. Times that
- * passed unnoticed are not made up for, but they count.
+ * A cycle whose times have all passed is due at once, as a date in the past is: the token would wait for ever otherwise.
+ * @param isRepeated the event does not interrupt, so it fires at each time of a cycle
+ * @throws ElementFailure
  */
-export function nextTimes(
-  dueAtMs: number,
-  { remaining, intervalMs }: NonNullable<TimerTimes['cycle']>,
-  nowMs: number,
-): TimerTimes | null {
-  const passed = Math.max(1, Math.floor((nowMs - dueAtMs) / intervalMs) + 1);
-  if (remaining !== null && remaining < passed) return null;
-  const nextDueAtMs = dueAtMs + passed * intervalMs;
-  if (nextDueAtMs > LAST_DUE_AT_MS) return null;
-  return {
-    dueAtMs: nextDueAtMs,
-    cycle: { remaining: remaining === null ? null : remaining - passed, intervalMs },
-  };
+export function timerTimes(step: Step, site: Site, timer: TimerDefinition, isRepeated: boolean): TimerTimes {
+  const time = writtenTimeOf(timer) ?? evaluated(step, site, timer);
+  // Reading the turn's time costs the batch a round trip, and a date does not need it.
+  let nowMs = time.kind === 'date' ? 0 : step.context.nowMs;
+  if (time.kind === 'cycle' && 'kind' in time.cycle) {
+    step.budget.spend(CALENDAR_UNITS);
+    // A loop that comes back to the event must wait for a later time than the one that has just fired.
+    nowMs = Math.max(nowMs, step.firedDueAtMs);
+  }
+  const first = !isRepeated ? 'later' : timer.dialect === 'camunda8' ? 'catch-up' : 'from-now';
+  const times = firstTimesOf(time, nowMs, first) ?? { dueAtMs: nowMs, cycle: null };
+  if (!(times.dueAtMs <= LAST_DUE_AT_MS)) invalid(site, timer, 'a time after the year 9999');
+  return Number.isFinite(times.dueAtMs) ? times : invalid(site, timer, 'a time before the calendar begins');
 }
 
-function cycleTimes(step: Step, site: Site, timer: TimerDefinition & { kind: 'cycle' }): TimerTimes {
-  const { repetitions, intervalMs } = timer.cycle ?? evaluatedCycle(step, site, timer);
-  const dueAtMs = step.context.nowMs + intervalMs;
-  if (dueAtMs > LAST_DUE_AT_MS) invalid(site, 'a time after the year 9999');
-  return { dueAtMs, cycle: { remaining: repetitions === null ? null : repetitions - 1, intervalMs } };
-}
-
-function evaluatedCycle(
-  step: Step,
-  site: Site,
-  timer: TimerDefinition & { kind: 'cycle' },
-): RepeatingInterval {
-  if (timer.expression === null) throw new InvariantError(`the timer of ${site.elementId} has no cycle`);
+function evaluated(step: Step, site: Site, timer: TimerDefinition): TimerTime {
+  if (timer.expression === null) throw new InvariantError(`the timer of ${site.elementId} has no time`);
   const value = evaluate(step, site, timer.expression);
-  const match = typeof value === 'string' ? REPEATING.exec(value) : null;
-  const intervalMs = match === null ? null : parsedDurationMs(match[2] ?? '');
-  const repetitions = match?.[1] === '' ? null : Number(match?.[1]);
-  if (intervalMs === null || intervalMs < 1 || repetitions === 0) invalid(site, described(value));
-  return { repetitions, intervalMs };
+  const time = timeOfValue(timer.kind, value, timer.dialect);
+  if (time !== null && typeof time !== 'string') return time;
+  // A string may be sensitive, so the message does not quote it.
+  return invalid(
+    site,
+    timer,
+    value instanceof Temporal ? `the ${value.kind} ${value.text}` : `a ${kindOf(value)}`,
+  );
 }
 
-function durationDue(step: Step, site: Site, timer: TimerDefinition & { kind: 'duration' }): number {
-  const { nowMs } = step.context;
-  if (timer.durationMs !== null) return nowMs + timer.durationMs;
-  if (timer.expression === null) throw new InvariantError(`the timer of ${site.elementId} has no duration`);
-  const value = evaluate(step, site, timer.expression);
-  return nowMs + (durationMs(value) ?? invalid(site, described(value)));
-}
-
-function dateDue(step: Step, site: Site, timer: TimerDefinition & { kind: 'date' }): number {
-  if (timer.dueAtMs !== null) return timer.dueAtMs;
-  if (timer.expression === null) throw new InvariantError(`the timer of ${site.elementId} has no date`);
-  const value = evaluate(step, site, timer.expression);
-  return instantMs(value) ?? invalid(site, described(value));
-}
-
-/**
- * A days-time duration, or its text. Only a computed one may be negative (`deadline - now()`): it means
- * that the time has passed, whereas a written one is a mistake.
- */
-function durationMs(value: Value): number | null {
-  if (typeof value === 'string') return parsedDurationMs(value);
-  if (!(value instanceof Temporal) || value.kind !== 'days-time-duration') return null;
-  const isNegative = value.text.startsWith('-');
-  const ms = parsedDurationMs(isNegative ? value.text.slice(1) : value.text);
-  return ms !== null && isNegative ? -ms : ms;
-}
-
-function parsedDurationMs(text: string): number | null {
-  const groups = DURATION.exec(text)?.groups;
-  // A fraction is for the last component alone.
-  if (groups === undefined || /\.\d+[WDHM]./.test(text)) return null;
-  const part = (name: string, unitMs: number): number => Number(groups[name] ?? 0) * unitMs;
-  const ms =
-    part('weeks', WEEK_MS) +
-    part('days', DAY_MS) +
-    part('hours', HOUR_MS) +
-    part('minutes', MINUTE_MS) +
-    part('seconds', SECOND_MS);
-  return Number.isFinite(ms) ? Math.round(ms) : null;
-}
-
-/** An instant with its offset. A local time, or a zone by name, would need a clock that knows zones. */
-function instantMs(value: Value): number | null {
-  const isTemporal = value instanceof Temporal && value.kind === 'date-time';
-  const text = isTemporal ? value.text : value;
-  const match = typeof text === 'string' ? INSTANT.exec(text) : null;
-  if (match === null) return null;
-  const [whole, year, month, day] = match;
-  // Date.parse takes 30 February for 2 March.
-  const date = new Date(Date.UTC(Number(year), Number(month) - 1, Number(day)));
-  const ms = Date.parse(whole);
-  return date.getUTCDate() !== Number(day) || Number.isNaN(ms) ? null : ms;
-}
-
-function described(value: Value): string {
-  return value instanceof Temporal ? `the ${value.kind} ${value.text}` : `a ${kindOf(value)}`;
-}
-
-function invalid(site: Site, what: string): never {
+function invalid(site: Site, { kind }: TimerDefinition, what: string): never {
   throw new ElementFailure(
     'SUTRA.CORE.TIMER_VALUE_INVALID',
-    `the timer at ${site.elementId} needs an ISO-8601 duration such as PT5M, a repeating one such as R3/PT5M or an instant with offset, and got ${what}`,
+    `the timer at ${site.elementId} needs ${WANTED_TIMES[kind]}, and got ${what}`,
   );
 }

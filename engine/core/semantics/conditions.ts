@@ -7,7 +7,8 @@ import { holds, siteOf } from '../data/evaluate.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { conditionOccurs, staysOpen } from './occurrences.ts';
+import { staysOpen } from './event-waits.ts';
+import { conditionOccurs } from './occurrences.ts';
 
 type ConditionWait = Extract<Wait, { readonly kind: 'condition' }>;
 

@@ -3,13 +3,15 @@ import type {
   AliasDefinition,
   BoundaryEvent,
   CatchDefinition,
+  FlowNode,
   IntermediateCatchEvent,
   SourceDefinition,
   StartEvent,
 } from '../../../definitions/model/model.ts';
+import type { TimerTimes } from '../../../definitions/time/timer-times.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { siteOf, type Site } from '../data/evaluate.ts';
-import { timerTimes, type TimerTimes } from '../data/timer-value.ts';
+import { timerTimes } from '../data/timer-value.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -71,7 +73,8 @@ export function waitForTrigger(
       waitForMessage(step, holder, elementId, event.source, event.aliases, trigger);
       return;
     case 'timer': {
-      const times = timerTimes(step, siteAt(holder, elementId), event.timer);
+      const site = siteAt(holder, elementId);
+      const times = timerTimes(step, site, event.timer, staysOpen(site.scope.graph.node(elementId)));
       waitForTime(step, holder, elementId, times, trigger);
       return;
     }
@@ -102,12 +105,18 @@ export function waitForTime(
   step: Step,
   holder: LiveToken | LiveScope,
   elementId: string,
-  { dueAtMs, cycle }: TimerTimes,
+  { dueAtMs, cycle, schedule }: TimerTimes,
   trigger: number,
 ): void {
   const base = newWait(step, holder, elementId, trigger);
   const wait: Wait = { kind: 'timer', ...base, dueAtMs, purpose: 'event' };
-  step.addWait(holder, cycle === null ? wait : { ...wait, cycle });
+  step.addWait(holder, cycle === null ? wait : { ...wait, cycle, ...(schedule && { schedule }) });
+}
+
+/** Whether the event goes on waiting after it has occurred: it does not interrupt what it belongs to. */
+export function staysOpen(node: FlowNode): boolean {
+  if (node.kind === 'boundaryEvent') return !node.isInterrupting;
+  return node.kind === 'startEvent' && !node.isInterrupting;
 }
 
 /** Waits until someone does what only a person can decide. */

@@ -1,16 +1,16 @@
 /** What happens when something that a token or a scope waits for has come. */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
+import { nextTimesOf } from '../../../definitions/time/timer-times.ts';
 import { isContext, type Value } from '../../../definitions/values/value.ts';
 import { sourceOf } from '../data/correlation.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
-import { nextTimes } from '../data/timer-value.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
 import { takeAnswer } from './call.ts';
-import { waitForEvent, waitForTime, type CatchEvent } from './event-waits.ts';
+import { staysOpen, waitForEvent, waitForTime, type CatchEvent } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
 
 type WaitOf<Kind extends Wait['kind']> = Extract<Wait, { readonly kind: Kind }>;
@@ -48,9 +48,11 @@ export function timerOccurs(step: Step, wait: WaitOf<'timer'>): void {
   const node = nodeOf(holder, wait);
   // The row of a timer goes when it fires: a cycle goes on under a number of its own.
   step.satisfyWait(wait);
-  const times = wait.cycle === undefined ? null : nextTimes(wait.dueAtMs, wait.cycle, step.context.nowMs);
-  if (times !== null && staysOpen(node) && !isParallelMultiple(node))
-    waitForTime(step, holder, wait.elementId, times, wait.trigger ?? 0);
+  step.firedDueAtMs = wait.dueAtMs;
+  const { cycle } = wait;
+  const goesOn = cycle !== undefined && staysOpen(node) && !isParallelMultiple(node);
+  const times = goesOn ? nextTimesOf({ ...wait, cycle }, step.context.nowMs) : null;
+  if (times !== null) waitForTime(step, holder, wait.elementId, times, wait.trigger ?? 0);
   occur(step, wait, holder, node);
 }
 
@@ -102,12 +104,6 @@ function occur(step: Step, wait: Wait, holder: LiveToken | LiveScope, node: Flow
   }
   if (!staysOpen(node) && step.waits.has(wait.id)) step.satisfyWait(wait);
   return carryOn(step, holder, node);
-}
-
-/** Whether the event goes on waiting after it has occurred: it does not interrupt what it belongs to. */
-export function staysOpen(node: FlowNode): boolean {
-  if (node.kind === 'boundaryEvent') return !node.isInterrupting;
-  return node.kind === 'startEvent' && !node.isInterrupting;
 }
 
 /**

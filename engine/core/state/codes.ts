@@ -96,8 +96,7 @@ export const coreCodes = {
   'SUTRA.CORE.TIMER_VALUE_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning:
-      'A timer expression gave neither an ISO-8601 duration without years and months nor an instant with offset.',
+    meaning: 'A timer expression did not give the duration, date or cycle that its timer needs.',
     remedy:
       'The instance is kept at the element. Correct the variables and retry it, or deploy a corrected model.',
   },

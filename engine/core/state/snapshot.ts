@@ -12,6 +12,7 @@
  *    that it concerns, and a wide multi-instance activity costs no more a turn than a narrow one.
  * Optional properties are absent, not null, when they say nothing: most snapshots have none of them.
  */
+import type { Schedule } from '../../../definitions/time/timer-times.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 
 export type InstanceStatus = 'running' | 'completed' | 'terminated' | 'failed';
@@ -178,6 +179,8 @@ export type Wait =
       readonly retry?: CallAttempt;
       /** How often it fires again after this time (null: without end), and how long after. */
       readonly cycle?: { readonly remaining: number | null; readonly intervalMs: number };
+      /** Of a cycle whose intervals differ: it gives the later times, and `intervalMs` is only the next interval. */
+      readonly schedule?: Schedule;
     })
   | (WaitBase & {
       readonly kind: 'message';

@@ -79,6 +79,8 @@ export class Step {
   endedAs: 'completed' | 'terminated' | null = null;
   /** Instances of parallel multi-instance activities that this step has begun. */
   begunInstanceCount = 0;
+  /** The due time of the timer that caused this step. The turn's own time may be slightly before it. */
+  firedDueAtMs = 0;
 
   readonly #before: Snapshot;
   #nextSequence: number;

@@ -26,6 +26,11 @@ export interface StartTimerTimes {
 
 export type StartTimerRow = StartTimerKey & StartTimerTimes;
 
+export type LockedStartTimer = StartTimerRow & {
+  /** When its deployment became active, which is when the timer was armed. */
+  readonly activatedAtMs: number;
+};
+
 /** A trigger that a signal of the deployment's tenant reaches. */
 export interface SignalStartRow {
   readonly name: string;
@@ -56,7 +61,11 @@ function keyValues(keys: readonly StartTimerKey[]): readonly unknown[] {
 }
 
 function timeValues(rows: readonly StartTimerTimes[]): readonly unknown[] {
-  return [rows.map((row) => row.dueAtMs), rows.map((row) => row.remaining)];
+  return [
+    rows.map((row) => row.dueAtMs),
+    rows.map((row) => row.remaining),
+    rows.map((row) => row.intervalMs),
+  ];
 }
 
 export const INSERT_START_TIMERS = {
@@ -75,11 +84,7 @@ export async function insertStartTimers(
   rows: readonly StartTimerRow[],
 ): Promise<void> {
   if (rows.length === 0) return;
-  await runner.run(INSERT_START_TIMERS, [
-    ...keyValues(rows),
-    ...timeValues(rows),
-    rows.map((row) => row.intervalMs),
-  ]);
+  await runner.run(INSERT_START_TIMERS, [...keyValues(rows), ...timeValues(rows)]);
 }
 
 export const INSERT_SIGNAL_STARTS = {
@@ -136,7 +141,9 @@ export const LOCK_START_TIMERS = {
   name: 'lock_start_timers',
   text: `
 SELECT t.deployment_id, t.process_id, t.start_event_id, t.trigger,
-  (extract(epoch FROM t.due_at) * 1000)::double precision AS due_at_ms, t.remaining, t.interval_ms
+  (extract(epoch FROM t.due_at) * 1000)::double precision AS due_at_ms, t.remaining, t.interval_ms,
+  (SELECT (extract(epoch FROM d.deployed_at) * 1000)::double precision FROM deployment AS d WHERE d.id = t.deployment_id)
+    AS activated_at_ms
 FROM start_timer AS t
 JOIN unnest($1::text[], $2::text[], $3::text[], $4::integer[]) AS k (deployment_id, process_id, start_event_id, trigger)
   ON t.deployment_id = k.deployment_id AND t.process_id = k.process_id
@@ -149,15 +156,21 @@ FOR UPDATE OF t SKIP LOCKED`,
 export async function lockStartTimers(
   runner: StatementRunner,
   keys: readonly StartTimerKey[],
-): Promise<readonly StartTimerRow[]> {
+): Promise<readonly LockedStartTimer[]> {
   const rows = await runner.run<
-    KeyColumns & { due_at_ms: number; remaining: number | null; interval_ms: number | null }
+    KeyColumns & {
+      due_at_ms: number;
+      remaining: number | null;
+      interval_ms: number | null;
+      activated_at_ms: number;
+    }
   >(LOCK_START_TIMERS, keyValues(keys));
   return rows.map((row) => ({
     ...toKey(row),
     dueAtMs: row.due_at_ms,
     remaining: row.remaining,
     intervalMs: row.interval_ms,
+    activatedAtMs: row.activated_at_ms,
   }));
 }
 
@@ -185,9 +198,10 @@ export const MOVE_START_TIMERS = {
   name: 'move_start_timers',
   text: `
 UPDATE start_timer AS t
-SET due_at = to_timestamp(r.due_at_ms / 1000), remaining = r.remaining
-FROM unnest($1::text[], $2::text[], $3::text[], $4::integer[], $5::double precision[], $6::bigint[])
-  AS r (deployment_id, process_id, start_event_id, trigger, due_at_ms, remaining)
+SET due_at = to_timestamp(r.due_at_ms / 1000), remaining = r.remaining, interval_ms = r.interval_ms
+FROM unnest($1::text[], $2::text[], $3::text[], $4::integer[], $5::double precision[], $6::bigint[],
+  $7::double precision[])
+  AS r (deployment_id, process_id, start_event_id, trigger, due_at_ms, remaining, interval_ms)
 WHERE t.deployment_id = r.deployment_id AND t.process_id = r.process_id
   AND t.start_event_id = r.start_event_id AND t.trigger = r.trigger
 RETURNING t.deployment_id`,

@@ -9,17 +9,7 @@ import { assertProcess } from './lint-outline.ts';
 const makers = { duration: timer, date: timerDate, cycle: timerCycleOf } as const;
 
 const wrong: Readonly<Record<keyof typeof makers, readonly string[]>> = {
-  duration: [
-    '"5 minutes"',
-    '"P1M"',
-    '"R3/PT5S"',
-    '5',
-    'null',
-    'date("2026-05-01")',
-    '"PT" + "5"',
-    'true',
-    'duration("P1Y")',
-  ],
+  duration: ['"5 minutes"', '"R3/PT5S"', '5', 'null', 'date("2026-05-01")', '"PT" + "5"', 'true'],
   date: [
     '"tomorrow"',
     '"2026-05-01"',
@@ -29,12 +19,14 @@ const wrong: Readonly<Record<keyof typeof makers, readonly string[]>> = {
     'date("2026-05-01")',
     'date and time("2026-05-01T10:00:00")',
   ],
-  cycle: ['"0 0 * * *"', '"PT5M"', '"R0/PT5M"', '"R3/PT0S"', 'duration("PT5M")', '3'],
+  cycle: ['"0 24 * * *"', '"PT5M"', '"R0/PT5M"', '"R3/PT0S"', 'duration("PT5M")', '3'],
 };
 const right: typeof wrong = {
   duration: [
     '"PT5M"',
     '"P1DT2H"',
+    '"P1M"',
+    'duration("P1Y")',
     'duration("PT5M")',
     '-duration("PT5M")',
     'delay',

@@ -1,0 +1,4 @@
+channels:
+  - { name: list-accounts, transport: pull }
+  - { name: settle, transport: pull }
+  - { name: alerts, transport: pull }
