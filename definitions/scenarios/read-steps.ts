@@ -1,6 +1,6 @@
-/** What comes in, and how time passes: `start`, `signal` and `send` at the top, then `later` in order. */
-import { parseDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
+/** What comes in, and how time passes: `start`, `signal` and `send` at the top, then `later` in order. */
+import { parseTimerText } from '../time/timer-text.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
 import type { AfterStep, CompleteStep, ScenarioStep, SendStep, SignalStep, StartStep } from './scenario.ts';
@@ -59,9 +59,10 @@ function readOne(entry: YamlEntry, kind: (typeof laterKinds)[number]): readonly 
 function readAfter(entry: YamlEntry): readonly AfterStep[] {
   const text = entry.text('after');
   if (text === undefined) return [];
-  const duration = parseDuration(text);
+  const duration = parseTimerText('duration', text);
   const place = entry.file.place(entry.at('after'));
-  if (duration.ok) return [{ kind: 'after', durationMs: duration.ms, place }];
+  if (typeof duration !== 'string' && duration.kind === 'duration')
+    return [{ ...duration, kind: 'after', place }];
   const message = `after is ${quoteText(text)}; it must be an ISO-8601 duration such as PT5M`;
   entry.error(entry.file.codes.valueInvalid, message, 'after');
   return [];

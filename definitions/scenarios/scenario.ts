@@ -56,6 +56,8 @@ export interface CompleteStep {
 
 export interface AfterStep {
   readonly kind: 'after';
+  /** Added first, on the calendar of UTC. Absent: none. */
+  readonly months?: number;
   readonly durationMs: number;
   readonly place: Place;
 }

@@ -10,6 +10,9 @@ export const DAY_MS = 86_400_000;
 /** The last millisecond of the year 9999: later ones have no four-digit ISO form. */
 export const LAST_DUE_AT_MS = 253_402_300_799_999;
 
+/** The earliest time that PostgreSQL stores, in 4714 BC. A computed negative duration could lead before it. */
+export const FIRST_DUE_AT_MS = -210_866_803_200_000;
+
 /** The name of a known IANA zone, or a fixed offset from UTC in milliseconds. */
 export type Zone = string | number;
 

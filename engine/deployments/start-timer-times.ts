@@ -8,7 +8,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import type { TimerDefinition, TimerTime } from '../../definitions/model/timer-definition.ts';
-import { LAST_DUE_AT_MS } from '../../definitions/time/local-time.ts';
+import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../definitions/time/local-time.ts';
 import { timeOfValue, WANTED_TIMES } from '../../definitions/time/timer-text.ts';
 import {
   firstTimesOf,
@@ -32,8 +32,9 @@ export function firstTimes(timer: TimerDefinition, nowMs: number): StartTimerTim
     nowMs,
     timer.dialect === 'camunda8' ? 'catch-up' : 'from-now',
   );
-  if (times !== null && !(Math.abs(times.dueAtMs) <= LAST_DUE_AT_MS))
-    throw invalid(timer, 'a time after the year 9999');
+  if (times === null) return null;
+  if (!(times.dueAtMs <= LAST_DUE_AT_MS)) throw invalid(timer, 'a time after the year 9999');
+  if (times.dueAtMs < FIRST_DUE_AT_MS) throw invalid(timer, 'a time too far in the past');
   return rowOf(times);
 }
 

@@ -11,6 +11,7 @@ import type { Settings } from '../../config/settings.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { CompleteStep, Scenario, ScenarioStep, SendStep } from '../../definitions/scenarios/scenario.ts';
+import { plusDate } from '../../definitions/time/calendar-text.ts';
 import { processToStart } from '../../engine/deployments/start-points.ts';
 import { throwSignal } from '../../engine/intake/throw-signal.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../engine/ports/transport.ts';
@@ -123,7 +124,10 @@ export class ScenarioRun {
 
   /** What is refused unexpectedly, or does not come to rest, ends the scenario: the rest would only be confusing. */
   async #steps(): Promise<void> {
-    for (const step of this.#options.scenario.steps) {
+    const { steps } = this.#options.scenario;
+    // A start timer may be due at once, and then fires before time passes.
+    if ((steps[0]?.kind ?? 'after') === 'after' && !(await this.#rest())) return;
+    for (const step of steps) {
       if (!(await this.#take(step)) || !(await this.#rest())) return;
     }
   }
@@ -132,7 +136,7 @@ export class ScenarioRun {
     const { database, model } = this.#options;
     switch (step.kind) {
       case 'after':
-        return this.#pass(step.durationMs);
+        return this.#pass(plusDate(this.#clock.nowMs, step.months ?? 0, 0) + step.durationMs);
       case 'send':
         return this.#send(step);
       case 'start':
@@ -252,8 +256,7 @@ export class ScenarioRun {
   }
 
   /** From due time to due time (R2). */
-  async #pass(durationMs: number): Promise<boolean> {
-    const untilMs = this.#clock.nowMs + durationMs;
+  async #pass(untilMs: number): Promise<boolean> {
     for (let count = 0; count < MAX_DUE_TIMES; count += 1) {
       const nextMs = await this.#nextDueAtMs();
       const isLast = nextMs === null || nextMs > untilMs;

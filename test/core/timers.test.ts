@@ -59,6 +59,7 @@ const notDurations: readonly Value[] = [
   'PT5M ',
   'P9999999999W',
   'P999999999Y',
+  new Temporal('years-months-duration', '-P99999Y'),
   new Temporal('date', '2026-03-01'),
   [],
 ];

@@ -24,9 +24,9 @@ export const elementNotes: Readonly<Record<string, string>> = {
   intermediateThrowEvent: 'several definitions: all of them, in the order of the file',
   endEvent: 'several definitions: all of them, in the order of the file',
   boundaryEvent: 'on any activity; an association to a compensation activity instead of sequence flows',
-  timeDuration: 'ISO-8601 without years and months, or FEEL',
-  timeDate: 'ISO-8601 with an offset, or FEEL',
-  timeCycle: '`R[n]/<duration>`, or FEEL that yields its text',
+  timeDuration: 'ISO-8601, or FEEL',
+  timeDate: 'ISO-8601 with an offset or a zone name, or FEEL',
+  timeCycle: '`R[n]/[<start>/]<duration>` or cron, or FEEL that yields such a text',
   condition: 'FEEL; evaluated when variables change',
   compensateEventDefinition:
     'without `activityRef`, compensates the whole scope in reverse order of completion',

@@ -150,6 +150,18 @@ function fromBase64(given: string, run: Run): FeelValue {
   return refuse(run, '"value" of from base64() is not Base64');
 }
 
+/** The text of a repeating interval, for a timer. Without repetitions it has no end. */
+function cycleOf(args: readonly (FeelValue | undefined)[], run: Run): FeelValue {
+  const [repetitions = null, interval] = args.length === 1 ? [null, ...args] : args;
+  if (!(interval instanceof Temporal) || !interval.kind.endsWith('duration'))
+    return refuse(run, '"interval" of cycle() must be a duration');
+  if (repetitions === null) return `R/${interval.text}`;
+  const count = isFeelNumber(repetitions) ? wholeNumber(repetitions) : null;
+  return count === null
+    ? refuse(run, '"repetitions" of cycle() must be a whole number')
+    : `R${count}/${interval.text}`;
+}
+
 /** The other arguments describe the value to an AI connector, which reads them from the model. */
 const fromAi = signatureOf(
   value,
@@ -169,6 +181,11 @@ export const addedFunctions: readonly Builtin[] = [
   unary('duplicate values', list, duplicates),
   binary('partition', list, ['size', number], partitioned),
   unary('last day of month', ['date', date], lastDayOfMonth),
+  custom(
+    'cycle',
+    [signatureOf(['interval', any]), signatureOf(['repetitions', any], ['interval', any])],
+    cycleOf,
+  ),
   unary('from json', ['value', text], fromJson),
   unary('to json', value, toJson),
   custom('fromAi', [fromAi], ([given]) => given ?? null),

@@ -101,7 +101,7 @@ function verbOf(step: FlowMapping): string | null {
   if (verb !== undefined) {
     const message =
       step.get('compensate')?.isList === true && verbs.length === 2
-        ? `${verb === 'compensate' ? second : verb} cannot have compensate; write it on a single step such as call, or on a try around this step`
+        ? `${verbs.filter((each) => each !== 'compensate').join()} cannot have compensate; write it on a single step such as call, or on a try around this step`
         : `the step has several verbs: ${verbs.join(', ')}; begin a step for each with "- "`;
     const at = step.entries.find(({ key }) => key.text === second)?.key.place();
     return step.error('SUTRA.FLOWS.VERB_MISSING', message, at);

@@ -1,7 +1,7 @@
 /** When a timer of an instance is first due. */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { TimerDefinition, TimerTime } from '../../../definitions/model/timer-definition.ts';
-import { LAST_DUE_AT_MS } from '../../../definitions/time/local-time.ts';
+import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../../definitions/time/local-time.ts';
 import { timeOfValue, WANTED_TIMES } from '../../../definitions/time/timer-text.ts';
 import { firstTimesOf, writtenTimeOf, type TimerTimes } from '../../../definitions/time/timer-times.ts';
 import { Temporal } from '../../../definitions/values/value.ts';
@@ -29,7 +29,7 @@ export function timerTimes(step: Step, site: Site, timer: TimerDefinition, isRep
   const first = !isRepeated ? 'later' : timer.dialect === 'camunda8' ? 'catch-up' : 'from-now';
   const times = firstTimesOf(time, nowMs, first) ?? { dueAtMs: nowMs, cycle: null };
   if (!(times.dueAtMs <= LAST_DUE_AT_MS)) invalid(site, timer, 'a time after the year 9999');
-  return Number.isFinite(times.dueAtMs) ? times : invalid(site, timer, 'a time before the calendar begins');
+  return times.dueAtMs >= FIRST_DUE_AT_MS ? times : invalid(site, timer, 'a time too far in the past');
 }
 
 function evaluated(step: Step, site: Site, timer: TimerDefinition): TimerTime {

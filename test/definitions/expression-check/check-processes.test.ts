@@ -147,7 +147,7 @@ ${inside('<q:loop collection="«=5" item="line"/>').replace('«=', '=«')}
         `<intermediateCatchEvent id="n"><timerEventDefinition><timeDuration>=«order.amount</timeDuration></timerEventDefinition></intermediateCatchEvent>`,
       ),
       [`warning ${TYPE}`],
-      /the duration must be a days and time duration, or its text, and is a number/,
+      /the duration must be a duration, or its text, and is a number/,
     ],
   ]);
 });

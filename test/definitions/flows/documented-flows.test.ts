@@ -35,8 +35,10 @@ describe('the flows in docs/flows.md', () => {
         'How it starts',
         'Calls, messages, decisions',
         'Waiting',
+        'Timers',
         'Choosing, repeating, doing several things',
         'When it goes wrong',
+        'Undoing steps',
         'Ends',
       ],
     );
