@@ -1,77 +1,44 @@
 import { basename, resolve } from 'node:path';
-import { Command, InvalidArgumentError } from 'commander';
+import { Command } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
-import { processSecrets } from '../config/load.ts';
 import { formatFindings } from '../definitions/lint/format.ts';
 import { readPackageFolder } from '../definitions/package/folder.ts';
-import type { CliCode } from './codes.ts';
+import { Refusal } from './client/engine-client.ts';
+import { clientOf, withAdminOptions, type AdminOptions } from './client/engine-options.ts';
+import { textOf, type Row } from './client/row.ts';
 
-interface DeployAnswer {
-  readonly code?: string;
-  readonly detail?: string;
-  readonly deploymentId?: string;
-  readonly attributes?: { readonly findings?: readonly Finding[] };
-}
+/** A large package takes long to send and to compile. */
+const TIMEOUT_MS = 300_000;
 
 export function deployCommand(): Command {
-  return new Command('deploy')
+  return withAdminOptions(new Command('deploy'))
     .description('Send a package to a running engine.')
     .argument('<package>', 'the package folder')
-    .option('--url <url>', 'the engine', httpUrl, new URL('http://127.0.0.1:8080'))
-    .option('--api-key-env <name>', 'environment variable that holds the admin key', 'ADMIN_API_KEY')
-    .action(async (folder: string, options: { url: URL; apiKeyEnv: string }) => {
-      const answer = await send(folder, options.url, options.apiKeyEnv);
-      process.stdout.write(`deployed ${answer.deploymentId ?? ''}\n`);
+    .action(async (folder: string, options: AdminOptions) => {
+      const answer = await send(folder, options);
+      process.stderr.write(findingLines(answer['warnings']));
+      process.stdout.write(`deployed ${textOf(answer, 'deploymentId') ?? ''}\n`);
     });
 }
 
-function httpUrl(text: string): URL {
-  if (/^https?:/i.test(text) && URL.canParse(text)) return new URL(text);
-  throw new InvalidArgumentError('It must be an http or https URL.');
-}
-
-async function send(folder: string, url: URL, keyName: string): Promise<DeployAnswer> {
+async function send(folder: string, options: AdminOptions): Promise<Row> {
   const files = await readPackageFolder(folder);
-  const found = processSecrets().resolve(`env:${keyName}`);
-  const key = found.ok ? found.secret : undefined;
-  const response = await post(new URL('/admin/deployments', url), key, {
+  const body = {
     folderName: basename(resolve(folder)),
     files: files.map((file) => ({ path: file.path, base64: Buffer.from(file.content).toString('base64') })),
-  });
-  const answer = await readAnswer(response, url);
-  if (response.ok) return answer;
-  const findings = answer.attributes?.findings ?? [];
-  throw new EngineError(
-    answer.code ?? 'SUTRA.DEPLOYMENT.INVALID',
-    `${url.origin} refused the package: ${answer.detail ?? String(response.status)}` +
-      (findings.length === 0 ? '' : `\n${formatFindings(findings)}\n`),
-  );
-}
-
-async function post(url: URL, key: string | undefined, body: unknown): Promise<Response> {
+  };
   try {
-    return await fetch(url, {
-      method: 'POST',
-      headers: {
-        'content-type': 'application/json',
-        ...(key === undefined ? {} : { authorization: `Bearer ${key}` }),
-      },
-      body: JSON.stringify(body),
-    });
-  } catch (cause) {
-    const code: CliCode = 'SUTRA.CLI.ENGINE_UNREACHABLE';
-    // The outer error only says that it failed.
-    const inner = cause instanceof Error ? cause.cause : undefined;
-    const reason = inner instanceof Error && 'code' in inner ? String(inner.code) : 'no connection';
-    throw new EngineError(code, `no engine answers at ${url.origin}: ${reason}`, { cause });
+    return await clientOf(options).post('/admin/deployments', body, TIMEOUT_MS);
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error;
+    const findings = findingLines(error.attributes['findings']);
+    const message = `${options.url.origin} refused the package: ${error.message}${findings && `\n${findings}`}`;
+    throw new EngineError(error.code, message, { cause: error });
   }
 }
 
-async function readAnswer(response: Response, url: URL): Promise<DeployAnswer> {
-  try {
-    return (await response.json()) as DeployAnswer;
-  } catch (cause) {
-    const code: CliCode = 'SUTRA.CLI.ANSWER_UNEXPECTED';
-    throw new EngineError(code, `${url.origin} answered ${String(response.status)} without JSON`, { cause });
-  }
+function findingLines(findings: unknown): string {
+  return Array.isArray(findings) && findings.length > 0
+    ? `${formatFindings(findings as readonly Finding[])}\n`
+    : '';
 }

@@ -1,8 +1,9 @@
+import { randomUUID } from 'node:crypto';
 /**
  * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
  * names concrete components.
  */
-import { randomUUID } from 'node:crypto';
+import { nodeFetch } from '../base/http/node-fetch.ts';
 import { createHttpTransport, type HttpTransport } from '../channels/http/http-transport.ts';
 import { createLocalTransport } from '../channels/local/local-transport.ts';
 import { createPullTransport, type PullTransport } from '../channels/pull/pull-transport.ts';
@@ -201,15 +202,17 @@ function httpTransport(
   { settings, secrets, log }: EngineDeps,
   meter: Services['metrics']['meter'],
 ): HttpTransport {
+  const resolveSecret = (reference: string): string | null => {
+    const found = secrets.resolve(reference);
+    return found.ok ? found.secret : null;
+  };
   return createHttpTransport({
     maxHoldMs: settings.http.maxHoldMs,
     maxPayloadBytes: settings.codec.maxPayloadBytes,
     log,
     meter,
-    resolveSecret: (reference) => {
-      const found = secrets.resolve(reference);
-      return found.ok ? found.secret : null;
-    },
+    resolveSecret,
+    fetch: nodeFetch((name) => resolveSecret(`env:${name}`) ?? undefined),
   });
 }
 

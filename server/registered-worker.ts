@@ -10,7 +10,8 @@
  * W3 A fetch that fails is tried again with a growing delay; `stop` waits for the functions under way.
  */
 import { EngineError } from '../base/engine-error.ts';
-import type { TaskService } from '../channels/pull/task-service.ts';
+import { keepDiagnostic } from '../channels/pull/diagnostics.ts';
+import { MAX_MESSAGE_LENGTH, type TaskService } from '../channels/pull/task-service.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { TaskCompletion } from '../engine/ports/task-completion.ts';
@@ -135,7 +136,7 @@ export class RegisteredWorker implements Service {
     if (fault === null) return;
     const { taskId, lockToken } = task;
     if (hasRetry(deployments.loadedModel(task.deploymentId), task)) {
-      const failure = { code: codeOf(fault), message: messageOf(fault) };
+      const failure = { code: storable(codeOf(fault)), message: storable(messageOf(fault)) };
       await failures.failTask({ taskId, workerId, lockToken }, failure);
     } else {
       await tasks.fail({
@@ -218,6 +219,10 @@ function isPassing(error: unknown): boolean {
 function codeOf(error: unknown): string {
   const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : null;
   return typeof code === 'string' && code !== '' ? code : FUNCTION_FAILED;
+}
+
+function storable(text: string): string {
+  return keepDiagnostic(text, MAX_MESSAGE_LENGTH).text;
 }
 
 function messageOf(error: unknown): string {

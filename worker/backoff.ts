@@ -60,6 +60,11 @@ export class Backoff {
 export function retryAfterMs(value: string | null, date: string | null): number | null {
   if (value === null) return null;
   if (/^\d{1,9}$/.test(value.trim())) return Number(value) * 1_000;
-  const untilMs = Date.parse(value) - (date === null ? Date.now() : Date.parse(date));
+  const untilMs = parseHttpDate(value) - (date === null ? Date.now() : parseHttpDate(date));
   return Number.isFinite(untilMs) ? Math.max(untilMs, 0) : null;
+}
+
+/** NaN: it is no date. The asctime form names no zone, and the runtime would take it for local time. */
+export function parseHttpDate(text: string): number {
+  return Date.parse(/:\d\d \d{4}$/.test(text) ? `${text} GMT` : text);
 }

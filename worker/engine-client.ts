@@ -5,7 +5,7 @@
  *    of the statuses of a verdict. A proxy's page, a cut body, 401, 429 and 5xx are no answer: the call may be repeated.
  * C2 Every call about a lock carries its token, so that two processes of one worker id never act on each other's locks.
  */
-import { retryAfterMs } from './backoff.ts';
+import { parseHttpDate, retryAfterMs } from './backoff.ts';
 import type { HttpAnswer, HttpCaller } from './http-call.ts';
 import { isObject } from './task.ts';
 
@@ -123,7 +123,7 @@ export class EngineClient {
     const body = this.#parse(text);
     const date = headers.get('date');
     if (status === 200) {
-      const serverNowMs = date === null ? Number.NaN : Date.parse(date);
+      const serverNowMs = date === null ? Number.NaN : parseHttpDate(date);
       return body === null
         ? strange(status)
         : {

@@ -6,6 +6,7 @@
  * K2 No redirect is followed: a peer cannot send the engine, with its credentials, elsewhere.
  * K3 No text that leaves here (errors, log lines) holds a URL, a header value or a body.
  */
+import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindPeers, peerKey, type Peer } from './bindings.ts';
@@ -16,8 +17,8 @@ export interface HttpSinkOptions {
   readonly maxPayloadBytes: number;
   readonly meter: Meter;
   readonly resolveSecret: ResolveSecret;
-  /** Default: the runtime's own. Scenarios answer for the peers. */
-  readonly fetch?: typeof fetch;
+  /** `nodeFetch`, or a scenario's scripted answers. It follows no redirect. */
+  readonly fetch: typeof fetch;
 }
 
 /** Statuses below 500 that say "not now" rather than "never". */
@@ -54,7 +55,7 @@ export class HttpSink implements NetworkSink {
       return refused('the URL of the channel carries credentials; declare them as auth');
     }
     try {
-      const response = await dial(peer, delivery, signal, this.#options.fetch ?? fetch);
+      const response = await dial(peer, delivery, signal, this.#options.fetch);
       return await this.#read(response, delivery);
     } catch (error) {
       if (error instanceof HeaderUnsendableError) return refused(error.message);
@@ -112,7 +113,6 @@ function dial(peer: Peer, delivery: Delivery, signal: AbortSignal, request: type
     headers,
     // The bytes of a delivery are never shared memory; a view on a pooled buffer is fine.
     body: new Uint8Array(delivery.body),
-    redirect: 'manual',
     signal,
   });
 }
@@ -142,21 +142,7 @@ async function discard(response: Response): Promise<void> {
 
 /** The system's code of a failed dial (`ECONNREFUSED`), which names no address. */
 function networkReason(error: unknown): string {
-  const cause = error instanceof Error ? error.cause : undefined;
-  for (const candidate of [cause, error]) {
-    if (typeof candidate === 'object' && candidate !== null && 'code' in candidate) {
-      if (typeof candidate.code === 'string') return `the peer could not be reached: ${candidate.code}`;
-    }
-  }
+  const code = error instanceof Error && 'code' in error ? error.code : null;
+  if (typeof code === 'string') return `the peer could not be reached: ${code}`;
   return 'the peer could not be reached';
-}
-
-/** Seconds or an HTTP date (RFC 9110 §10.2.3), as milliseconds from `nowMs`; null for anything else. */
-export function parseRetryAfter(header: string | null, nowMs: number): number | null {
-  if (header === null) return null;
-  const text = header.trim();
-  if (/^\d{1,9}$/.test(text)) return Number(text) * 1000;
-  if (!/^[A-Z][a-z]{2}, \d{2} [A-Z][a-z]{2} \d{4} \d{2}:\d{2}:\d{2} GMT$/.test(text)) return null;
-  const at = Date.parse(text);
-  return Number.isNaN(at) ? null : Math.max(0, at - nowMs);
 }

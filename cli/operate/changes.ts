@@ -6,9 +6,9 @@
  *    waited for, and their results are kept.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { Refusal } from '../client/engine-client.ts';
+import { rowsOf, textOf, type Row } from '../client/row.ts';
 import { cliCodes } from '../codes.ts';
-import { Refusal } from './client.ts';
-import { rowsOf, textOf, type Row } from './row.ts';
 import { onOneLine } from './table.ts';
 
 /** `answer`: the engine's own; null: there is an error instead. */

@@ -1,5 +1,5 @@
 /** The columns of the lists that people see. Programs get what the routes give: `--json`. */
-import { numberOf, rowOf, shown, textOf, type Row } from './row.ts';
+import { numberOf, rowOf, shown, textOf, type Row } from '../client/row.ts';
 import type { Column } from './table.ts';
 import { ageOf } from './time.ts';
 

@@ -5,24 +5,22 @@
  *    answered. docs/cli.md has them for scripts.
  * X2 Standard output has the result alone, with `--json` exactly one JSON document; all else is on standard error.
  */
-import { Command, InvalidArgumentError, Option } from 'commander';
+import { Command, InvalidArgumentError } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
-import { processSecrets } from '../../config/load.ts';
+import { isUuid } from '../../base/new-id.ts';
+import { EngineClient, Refusal } from '../client/engine-client.ts';
+import { checkNamedKey, clientOf, withAdminOptions, type AdminOptions } from '../client/engine-options.ts';
 import { cliCodes, type CliCode } from '../codes.ts';
 import { formatJson } from '../decision-output.ts';
 import { reportFailure } from '../failure.ts';
-import { EngineClient, Refusal } from './client.ts';
 
-export interface OperateOptions {
-  readonly url: URL;
-  readonly apiKeyEnv: string;
+export interface OperateOptions extends AdminOptions {
   readonly json?: true;
 }
 
 export const EXIT_REFUSED = 1;
 const EXIT_USAGE = 2;
 const EXIT_UNREACHABLE = 3;
-const DEFAULT_KEY_VARIABLE = 'ADMIN_API_KEY';
 const unreachable: ReadonlySet<string> = new Set<CliCode>([
   'SUTRA.CLI.ENGINE_UNREACHABLE',
   'SUTRA.CLI.ANSWER_UNEXPECTED',
@@ -30,15 +28,8 @@ const unreachable: ReadonlySet<string> = new Set<CliCode>([
 
 /** A command with the common options. Of a wrong command line it says so with exit code 2. */
 export function operateCommand(name: string): Command {
-  return new Command(name)
+  return withAdminOptions(new Command(name))
     .helpGroup('Commands for a running engine:')
-    .addOption(
-      new Option('--url <url>', 'the engine')
-        .env('ENGINE_URL')
-        .argParser(httpUrl)
-        .default(new URL('http://127.0.0.1:8080'), 'http://127.0.0.1:8080'),
-    )
-    .option('--api-key-env <name>', 'environment variable that holds the admin key', DEFAULT_KEY_VARIABLE)
     .option('--json', "one JSON document with the names of the engine's routes")
     .showHelpAfterError(`(see sutra ${name} --help)`)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE));
@@ -50,7 +41,8 @@ export async function runAgainstEngine(
   run: (client: EngineClient) => Promise<void>,
 ): Promise<void> {
   try {
-    await run(new EngineClient({ url: options.url, key: adminKey(options.apiKeyEnv) }));
+    checkNamedKey(options);
+    await run(clientOf(options));
   } catch (error) {
     reportFailure(error);
     const code = exitCodeOf(error);
@@ -67,25 +59,9 @@ export function exitCodeOf(error: unknown): number | null {
   return Object.hasOwn(cliCodes, error.code) ? EXIT_USAGE : EXIT_REFUSED;
 }
 
-/** An engine with open admin routes needs none, so the usual variable may be missing; one that was named may not. */
-function adminKey(variable: string): string | undefined {
-  const found = processSecrets().resolve(`env:${variable}`);
-  if (found.ok) return found.secret;
-  if (variable === DEFAULT_KEY_VARIABLE) return undefined;
-  const code: CliCode = 'SUTRA.CLI.KEY_MISSING';
-  throw new EngineError(code, `the admin key is missing: ${found.message}`);
-}
-
-export function httpUrl(text: string): URL {
-  if (/^https?:/i.test(text) && URL.canParse(text)) return new URL(text);
-  throw new InvalidArgumentError('It must be an http or https URL.');
-}
-
-const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i;
-
 /** For one id, and for each of several. */
 export function uuid(text: string): string {
-  if (UUID.test(text)) return text.toLowerCase();
+  if (isUuid(text)) return text.toLowerCase();
   throw new InvalidArgumentError('It must be a UUID, as the lists show it.');
 }
 

@@ -1,5 +1,5 @@
 /** One dead letter for somebody who has to find out why nobody could process it. The reason is never cut. */
-import { rowOf, shown, textOf, type Row } from './row.ts';
+import { rowOf, shown, textOf, type Row } from '../client/row.ts';
 import { formatSheet, onOneLine, type Fact } from './table.ts';
 import { bodyLines } from './task-view.ts';
 import { instantWithAge } from './time.ts';

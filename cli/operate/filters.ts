@@ -1,6 +1,6 @@
 /** Filters of lists as options of commands. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import type { Query } from './client.ts';
+import type { Query } from '../client/engine-client.ts';
 import { uuid } from './command.ts';
 
 export interface Filter {

@@ -6,8 +6,8 @@
  * V2 Variables that the engine does not show are named as hidden; nobody takes them for missing.
  */
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import { rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import { taskState } from './columns.ts';
-import { rowOf, rowsOf, shown, textOf, type Row } from './row.ts';
 import { formatSheet, onOneLine, type Fact } from './table.ts';
 import { ageOf, instantWithAge } from './time.ts';
 

@@ -1,5 +1,6 @@
 /** `sutra instances`, `tasks`, `incidents`, `deliveries`, `dead-letters`: what there is, as a table or as JSON. */
 import { Option, type Command } from 'commander';
+import { numberOf, rowsOf } from '../client/row.ts';
 import {
   deadLetterColumns,
   deliveryColumns,
@@ -42,7 +43,6 @@ import {
   taskList,
   type ListRoute,
 } from './pages.ts';
-import { numberOf, rowsOf } from './row.ts';
 import { formatTable } from './table.ts';
 
 interface ListCommand {

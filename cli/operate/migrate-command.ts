@@ -1,12 +1,12 @@
 /** `sutra migrate`: lets instances go on with another deployment, or says for each whether it can. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import type { EngineClient } from '../client/engine-client.ts';
+import { textOf, type Row } from '../client/row.ts';
 import { changeCommand } from './change-commands.ts';
-import type { EngineClient } from './client.ts';
 import { instanceColumns } from './columns.ts';
 import { failedInstanceFilters, type Filter } from './filters.ts';
 import { formatMigrations } from './migrate-view.ts';
 import { instanceList } from './pages.ts';
-import { textOf, type Row } from './row.ts';
 import type { ChangeCommand, ChangeOptions } from './run-change.ts';
 
 /** Those that have not ended. */

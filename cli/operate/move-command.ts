@@ -1,6 +1,7 @@
 /** `sutra move`: puts a token of an instance somewhere else, or says what that would do. */
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
+import { isRow, rowOf, textOf, type Row } from '../client/row.ts';
 import {
   count,
   EXIT_REFUSED,
@@ -14,7 +15,6 @@ import {
   type OperateOptions,
 } from './command.ts';
 import { formatMovePreview } from './move-view.ts';
-import { isRow, rowOf, textOf, type Row } from './row.ts';
 
 interface MoveOptions extends OperateOptions {
   readonly from: string;

@@ -1,6 +1,6 @@
 /** Lists of the engine, read a page at a time. */
-import type { EngineClient, Query } from './client.ts';
-import { rowsOf, textOf, type Row } from './row.ts';
+import type { EngineClient, Query } from '../client/engine-client.ts';
+import { rowsOf, textOf, type Row } from '../client/row.ts';
 
 /** A route that lists, and the field of its answer that has the rows. */
 export interface ListRoute {

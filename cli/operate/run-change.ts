@@ -7,6 +7,8 @@
  * D3 A dry run sends no change.
  * D4 What was done is reported even when the rest could not be.
  */
+import type { EngineClient, Query } from '../client/engine-client.ts';
+import { shown, type Row } from '../client/row.ts';
 import {
   changeEach,
   changeSummary,
@@ -16,7 +18,6 @@ import {
   resultsJson,
   type ChangeResult,
 } from './changes.ts';
-import type { EngineClient, Query } from './client.ts';
 import type { Columns } from './columns.ts';
 import {
   EXIT_REFUSED,
@@ -29,7 +30,6 @@ import {
 } from './command.ts';
 import { hasFilter, queryOf, type Filter } from './filters.ts';
 import { readPages, type ListRoute } from './pages.ts';
-import { shown, type Row } from './row.ts';
 import { formatTable } from './table.ts';
 
 export interface ChangeOptions extends OperateOptions, Readonly<Record<string, unknown>> {

@@ -1,6 +1,7 @@
 /** `sutra instance`, `sutra task`, `sutra dead-letter`: one thing whole. */
 import { Option, type Command } from 'commander';
-import { Refusal, type EngineClient } from './client.ts';
+import { Refusal, type EngineClient } from '../client/engine-client.ts';
+import { rowsOf, textOf, type Row } from '../client/row.ts';
 import {
   count,
   note,
@@ -14,7 +15,6 @@ import {
 } from './command.ts';
 import { formatDeadLetter } from './dead-letter-view.ts';
 import { formatInstance, instanceAdvice } from './instance-view.ts';
-import { rowsOf, textOf, type Row } from './row.ts';
 import { formatTask } from './task-view.ts';
 import { formatTimeline } from './timeline.ts';
 

@@ -1,7 +1,7 @@
 /** One external task for somebody who has to find out why its workers gave it up. The last error is never cut. */
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import { rowOf, shown, textOf, type Row } from '../client/row.ts';
 import { taskState } from './columns.ts';
-import { rowOf, shown, textOf, type Row } from './row.ts';
 import { cut, formatSheet, onOneLine, type Fact } from './table.ts';
 import { instantWithAge } from './time.ts';
 

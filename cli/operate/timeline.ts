@@ -4,7 +4,7 @@
  * L1 An event that is not known here is shown as it is, with its facts: nothing of a history is left out.
  */
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
-import { isRow, shown, textOf, type Row } from './row.ts';
+import { isRow, shown, textOf, type Row } from '../client/row.ts';
 import { formatTable, onOneLine, type Column } from './table.ts';
 
 type Describe = (detail: Row) => string;

@@ -1,4 +1,5 @@
 /** What the answer of an endpoint means for its task. `docs/work-command.md` has the table. */
+import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { failed, type Failed, type Outcome } from './outcome.ts';
 import type { EndpointAnswer } from './post-task.ts';
@@ -61,7 +62,7 @@ function refusal(
   return failed(message, {
     details,
     isRetryable: status < 400 || status >= 500 || retryable4xx.has(status),
-    retryAfterMs: retryAfterMs(headers['retry-after'], nowMs),
+    retryAfterMs: parseRetryAfter(headers['retry-after'] ?? null, nowMs),
   });
 }
 
@@ -71,12 +72,4 @@ function reasonOf(body: Uint8Array): string | null {
   if (!parsed.ok || !isObject(parsed.value)) return null;
   const reason = parsed.value['detail'] ?? parsed.value['title'];
   return typeof reason === 'string' ? reason.slice(0, MAX_REASON_LENGTH) : null;
-}
-
-/** Seconds or a date; null: none, or one that is neither. */
-function retryAfterMs(text: string | undefined, nowMs: number): number | null {
-  if (text === undefined) return null;
-  if (/^\d{1,9}$/.test(text)) return Number(text) * 1000;
-  const at = Date.parse(text);
-  return Number.isNaN(at) ? null : Math.max(0, at - nowMs);
 }

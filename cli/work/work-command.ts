@@ -4,11 +4,12 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { parseDuration } from '../../base/iso8601.ts';
 import { processEnvironment, processSecrets } from '../../config/load.ts';
+import { credentialVariables, resolveHeaders, type HeaderOption } from '../client/credentials.ts';
+import { headersOf, httpUrl, withEngineOptions } from '../client/engine-options.ts';
 import { reportFailure } from '../failure.ts';
-import { count, httpUrl } from '../operate/command.ts';
+import { count } from '../operate/command.ts';
 import { outputKinds, type OutputKind } from './command-outcome.ts';
 import { checkCommand, commandTask } from './command-task.ts';
-import { credentialVariables, readHeader, resolveHeaders, type HeaderOption } from './credentials.ts';
 import { endpointTask } from './endpoint-task.ts';
 import type { RunTask } from './run-task.ts';
 import { inheritedEnvironment } from './task-environment.ts';
@@ -80,19 +81,8 @@ export function workCommand(): Command {
 }
 
 function engineOptions(command: Command): Command {
-  return command
+  return withEngineOptions(command)
     .helpGroup('Commands for a running engine:')
-    .addOption(
-      new Option('--url <url>', 'the engine')
-        .env('ENGINE_URL')
-        .argParser(httpUrl)
-        .default(new URL('http://127.0.0.1:8080'), 'http://127.0.0.1:8080'),
-    )
-    .option(
-      '--header <header>',
-      "sent to the engine with each call, as 'Authorization: Bearer env:NAME'; may be there for several names",
-      (text: string, before: readonly string[] | undefined) => [...(before ?? []), text],
-    )
     .option('--worker-id <id>', 'as which tasks are locked (default: a random one)', workerId)
     .option(
       '--lock-duration <duration>',
@@ -127,7 +117,7 @@ async function run(
   const blank = channels.find((channel) => channel.trim() === '');
   if (blank !== undefined) command.error('error: a channel has a name');
   try {
-    const headers = readHeaders(options, command);
+    const headers = headersOf(options);
     const secrets = processSecrets();
     // Now as well: a worker without its credential had better not begin.
     resolveHeaders(headers, secrets);
@@ -149,16 +139,6 @@ async function run(
     });
   } catch (error) {
     reportFailure(error);
-  }
-}
-
-/** Not by the option's own parser: what that refuses is shown, and this may be a credential. */
-function readHeaders({ header = [] }: WorkCommandOptions, command: Command): readonly HeaderOption[] {
-  try {
-    return header.reduce<readonly HeaderOption[]>((before, text) => readHeader(text, before), []);
-  } catch (error) {
-    if (!(error instanceof InvalidArgumentError)) throw error;
-    command.error(`error: option '--header <header>' is invalid. ${error.message}`);
   }
 }
 

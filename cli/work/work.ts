@@ -6,6 +6,7 @@
  */
 import { formatDuration } from '../../base/iso8601.ts';
 import { Worker } from '../../worker/index.ts';
+import { engineFetch } from '../client/engine-options.ts';
 import { parseWithBodyBytes } from './body-bytes.ts';
 import { HandledTasks } from './handled-tasks.ts';
 import { killAllGroups } from './process-group.ts';
@@ -84,6 +85,7 @@ function workerOf(options: WorkOptions, { handler }: HandledTasks): Worker {
     // A task is given back once nothing of it runs any more.
     abortGrace: formatDuration(options.stopMs + STOP_MARGIN_MS),
     headers: options.headers,
+    fetch: engineFetch(),
     parseJson: parseWithBodyBytes,
     log: options.note,
     channels: Object.fromEntries(channels.map((channel) => [channel, handler])),

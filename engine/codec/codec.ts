@@ -5,6 +5,7 @@
  *    surrogates) is refused. Nothing is repaired.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { encodeText, toUtf8 } from '../../base/http/charset.ts';
 import type { ChannelDefinition, Codec } from '../../definitions/model/package-model.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
@@ -44,9 +45,10 @@ function codecOf(channel: DecodedChannel, contentType: string | null): Codec {
 }
 
 /** @throws EngineError SUTRA.CODEC.* when the body is not what the codec reads. */
-export function decodeBody(channel: DecodedChannel, contentType: string | null, body: Uint8Array): Value {
+export function decodeBody(channel: DecodedChannel, contentType: string | null, given: Uint8Array): Value {
   const codec = codecOf(channel, contentType);
-  if (codec === 'bytes') return Buffer.from(body).toString('base64');
+  if (codec === 'bytes') return Buffer.from(given).toString('base64');
+  const body = inUtf8(given, contentType, channel.name);
   if (codec === 'json') {
     // An empty body carries no payload: the message is the mere fact.
     if (body.length === 0) return null;
@@ -62,6 +64,13 @@ export function decodeBody(channel: DecodedChannel, contentType: string | null, 
     `Codec ${codec} of channel ${channel.name} is not built in.`,
     { attributes: { channel: channel.name, codec } },
   );
+}
+
+function inUtf8(body: Uint8Array, contentType: string | null, channel: string): Uint8Array {
+  const read = toUtf8(body, contentType);
+  if (read.ok) return read.bytes;
+  const code = read.isUnknown ? 'SUTRA.CODEC.CONTENT_TYPE_UNSUPPORTED' : 'SUTRA.CODEC.PAYLOAD_INVALID';
+  throw new EngineError(code, `The body on channel ${channel} ${read.reason}.`, { attributes: { channel } });
 }
 
 /** Values for variables, by name. @throws EngineError SUTRA.CODEC.* when `json` is not the bytes of an object. */
@@ -82,9 +91,13 @@ function decodeText(body: Uint8Array, channel: string): string {
   try {
     text = utf8.decode(body);
   } catch (cause) {
-    throw new EngineError('SUTRA.CODEC.PAYLOAD_INVALID', `The body on channel ${channel} is not UTF-8.`, {
-      cause,
-    });
+    throw new EngineError(
+      'SUTRA.CODEC.PAYLOAD_INVALID',
+      `The body on channel ${channel} is not UTF-8, and its content type names no other charset.`,
+      {
+        cause,
+      },
+    );
   }
   if (text.includes('\u0000')) {
     throw new EngineError(
@@ -101,11 +114,9 @@ export function encodeBody(
   value: Value,
 ): { contentType: string; body: Uint8Array } {
   const type = mediaType(contentType);
-  if (type !== null && !isJsonType(type) && typeof value === 'string') {
-    return {
-      contentType: contentType ?? 'text/plain',
-      body: type === 'application/octet-stream' ? Buffer.from(value, 'base64') : Buffer.from(value, 'utf8'),
-    };
+  if (contentType === null || type === null || isJsonType(type) || typeof value !== 'string') {
+    return encodeText(toPlainJson(value), contentType ?? 'application/json');
   }
-  return { contentType: contentType ?? 'application/json', body: Buffer.from(toPlainJson(value), 'utf8') };
+  if (type === 'application/octet-stream') return { contentType, body: Buffer.from(value, 'base64') };
+  return encodeText(value, contentType);
 }

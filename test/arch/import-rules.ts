@@ -39,7 +39,7 @@ const developmentOnly = ['test', 'bench', 'tools'];
 
 /** From the bottom up: a zone imports only zones that come before it. */
 export const importRules: Readonly<Record<string, ZoneRule>> = {
-  base: { ours: [], packages: ['luxon', 'uuid', 'node:crypto', 'node:fs', 'node:module', 'node:os'] },
+  base: { ours: [], packages: ['luxon', 'uuid', 'node:'] },
   config: { ours: ['base'], packages: ['yaml', 'node:fs', 'node:path'] },
   definitions: {
     ours: ['base'],

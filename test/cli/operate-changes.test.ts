@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { EngineError } from '../../base/engine-error.ts';
+import { Refusal } from '../../cli/client/engine-client.ts';
 import {
   changeEach,
   changeSummary,
@@ -9,7 +10,6 @@ import {
   resultsJson,
   type ChangeResult,
 } from '../../cli/operate/changes.ts';
-import { Refusal } from '../../cli/operate/client.ts';
 import {
   failedInstanceFilters,
   hasFilter,

@@ -4,8 +4,9 @@ import { createServer, type IncomingMessage, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, afterEach, before, describe, it } from 'node:test';
 import { EngineError } from '../../base/engine-error.ts';
+import { nodeFetch } from '../../base/http/node-fetch.ts';
+import { EngineClient, Refusal } from '../../cli/client/engine-client.ts';
 import { formatJson } from '../../cli/decision-output.ts';
-import { EngineClient, Refusal } from '../../cli/operate/client.ts';
 import { exitCodeOf } from '../../cli/operate/command.ts';
 import { incidentList, readPages, readRows } from '../../cli/operate/pages.ts';
 
@@ -49,6 +50,7 @@ describe('the client of an engine', () => {
   const slept: number[] = [];
   const client = (key?: string): EngineClient =>
     new EngineClient({
+      fetch: nodeFetch(() => undefined),
       url,
       key,
       sleep: (ms) => {
@@ -108,7 +110,11 @@ describe('the client of an engine', () => {
   }
 
   it('ends with 3 when nobody is there, and with our own fault for what is no coded error (C2)', async () => {
-    const nobody = new EngineClient({ url: new URL('http://127.0.0.1:9'), key: undefined });
+    const nobody = new EngineClient({
+      fetch: nodeFetch(() => undefined),
+      url: new URL('http://127.0.0.1:9'),
+      key: undefined,
+    });
     await assert.rejects(nobody.get('/x'), { code: 'SUTRA.CLI.ENGINE_UNREACHABLE' });
     assert.equal(exitCodeOf(new EngineError('SUTRA.CLI.ENGINE_UNREACHABLE', '')), 3);
     assert.equal(exitCodeOf(new EngineError('SUTRA.CLI.KEY_MISSING', '')), 2);

@@ -9,7 +9,7 @@ const section = page.split(/^## /m).find((part) => part.startsWith('Commands for
 const commands = operateCommands();
 /** Explained in words, not in the table of filters. */
 const otherOptions: ReadonlySet<string> = new Set([
-  ...['--url', '--api-key-env', '--json'],
+  ...['--url', '--api-key-env', '--header', '--json'],
   ...['--all', '--limit', '--cursor', '--dry-run', '--concurrency', '--reason', '--retries'],
   ...['--from', '--to', '--token', '--variables', '--summary', '--map', '--newest'],
 ]);

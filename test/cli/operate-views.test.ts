@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Decimal } from 'decimal.js';
+import type { Row } from '../../cli/client/row.ts';
 import { taskState } from '../../cli/operate/columns.ts';
 import { formatInstance, instanceAdvice } from '../../cli/operate/instance-view.ts';
-import type { Row } from '../../cli/operate/row.ts';
 import { formatTask } from '../../cli/operate/task-view.ts';
 import { ageOf, instantWithAge } from '../../cli/operate/time.ts';
 import { describeEntry, formatTimeline } from '../../cli/operate/timeline.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvalidArgumentError } from 'commander';
-import { credentialVariables, readHeader, resolveHeaders } from '../../cli/work/credentials.ts';
+import { credentialVariables, readHeader, resolveHeaders } from '../../cli/client/credentials.ts';
 import { secretSource } from '../../config/secrets.ts';
 
 const secrets = secretSource({ TOKEN: 'hunter2\n', EMPTY: '' });

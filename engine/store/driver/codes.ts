@@ -91,6 +91,13 @@ export const storeCodes = {
     remedy:
       'Stop that process (its id is in the message), give this one another sutra.data-dir, or set sutra.datasource.url: several engines can share a PostgreSQL server, never an embedded directory.',
   },
+  'SUTRA.STORE.VALUE_REFUSED': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning:
+      'PostgreSQL cannot hold or compare a value of the request, or one that the process made from it. Nothing was changed.',
+    remedy: 'Correct the kind of value that the detail names: a date, a long key, a NUL character.',
+  },
   'SUTRA.STORE.DIRECTORY_UNUSABLE': {
     httpStatus: 503,
     retry: 'after-change',

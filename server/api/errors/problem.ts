@@ -8,6 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';
 import { EngineError } from '../../../base/engine-error.ts';
+import { valueRefusal } from '../../../engine/store/driver/refused-value.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { codeRegistry } from './code-registry.ts';
 
@@ -48,6 +49,8 @@ export function problemOf(thrown: unknown, log: Log): ProblemAnswer {
       return answer;
     }
   }
+  const refusal = valueRefusal(thrown);
+  if (refusal !== null) return problemOf(refusal, log);
   const errorId = randomUUID();
   log.error('http.internal-error', { errorId, error: thrown });
   return makeProblem(

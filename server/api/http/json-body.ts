@@ -39,6 +39,7 @@ export async function readJsonBody(
   exchange: Exchange,
   maxBytes: number,
   need: 'required' | 'optional',
+  isFailureReport: boolean,
 ): Promise<unknown> {
   const { headers } = exchange.request;
   const isAbsent = headers['content-type'] === undefined && !hasBody(exchange.request);
@@ -48,9 +49,22 @@ export async function readJsonBody(
     if (need === 'required') throw bodyRequired();
     return undefined;
   }
-  const parsed = parseExactJson(bytes);
+  const parsed = parseExactJson(isFailureReport ? mendText(bytes) : bytes);
   if (!parsed.ok) throw new EngineError(parsed.code, `the body cannot be taken as JSON: ${parsed.message}`);
   return parsed.value;
+}
+
+const ESCAPE = /\\(?:ud[89ab]..\\ud[c-f]..|(u0000|ud[89a-f]..)|.)/gi;
+
+/**
+ * JSON in which a NUL, half a surrogate pair and bytes that are not UTF-8 have become U+FFFD. For failure reports alone: they
+ * quote whatever went wrong, and a refused one would let the task come back for ever without using a retry.
+ */
+export function mendText(json: Uint8Array): Uint8Array {
+  const text = Buffer.from(json).toString();
+  return Buffer.from(
+    text.replace(ESCAPE, (escape, unstorable) => (unstorable === undefined ? escape : '\ufffd')),
+  );
 }
 
 function bodyRequired(): EngineError {

@@ -60,6 +60,8 @@ export function defineRoute<Params extends z.ZodRawShape, Query extends z.ZodRaw
 export interface BodyOptions {
   /** What an empty body stands for. Default: it is refused. */
   readonly whenEmpty?: unknown;
+  /** Characters that cannot be stored are replaced, not refused. */
+  readonly isFailureReport?: boolean;
   /** Default: SUTRA.HTTP.FIELD_UNKNOWN and SUTRA.HTTP.FIELD_INVALID. */
   readonly refuse?: (error: FieldError) => EngineError;
 }
@@ -67,14 +69,15 @@ export interface BodyOptions {
 export function jsonBody<Body>(
   name: string,
   schema: z.ZodType<Body>,
-  { whenEmpty, refuse = fieldRefusal }: BodyOptions = {},
+  { whenEmpty, isFailureReport = false, refuse = fieldRefusal }: BodyOptions = {},
 ): RestBody<Body> {
   const isRequired = whenEmpty === undefined;
   return {
     name,
     schema,
     isRequired,
-    read: (exchange, maxBytes) => readJsonBody(exchange, maxBytes, isRequired ? 'required' : 'optional'),
+    read: (exchange, maxBytes) =>
+      readJsonBody(exchange, maxBytes, isRequired ? 'required' : 'optional', isFailureReport),
     parse: (decoded) => parseWith(schema, decoded === undefined ? whenEmpty : decoded, refuse),
   };
 }

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
-import { HttpSink, parseRetryAfter } from '../../../channels/http/sink.ts';
+import { gzipSync } from 'node:zlib';
+import { nodeFetch } from '../../../base/http/node-fetch.ts';
+import { parseRetryAfter } from '../../../base/http/retry-after.ts';
+import { HttpSink } from '../../../channels/http/sink.ts';
 import type { ChannelEndpoint, Delivery, DeliveryResult } from '../../../engine/ports/transport.ts';
 import { silentMeter } from '../../../engine/telemetry/observe.ts';
 
@@ -19,6 +22,7 @@ type Respond = (response: ServerResponse, request: IncomingMessage) => void;
 async function withPeer(
   respond: Respond,
   run: (peer: { readonly url: string; readonly received: Received[] }) => Promise<void>,
+  wantedPort = 0,
 ): Promise<void> {
   const received: Received[] = [];
   const server = createServer((request, response) => {
@@ -31,7 +35,7 @@ async function withPeer(
     });
   });
   await new Promise<void>((resolve) => {
-    server.listen(0, '127.0.0.1', resolve);
+    server.listen(wantedPort, '127.0.0.1', resolve);
   });
   const { port } = server.address() as AddressInfo;
   try {
@@ -44,6 +48,7 @@ async function withPeer(
 
 function sinkTo(bind: string, auth: ChannelEndpoint['auth'] = null): HttpSink {
   const sink = new HttpSink({
+    fetch: nodeFetch(() => undefined),
     maxPayloadBytes: 1_000,
     meter: silentMeter,
     resolveSecret: (reference) => (reference === 'env:TOKEN' ? 'the-secret' : null),
@@ -264,6 +269,67 @@ describe('the HTTP sink', () => {
   });
 });
 
+describe('the sink speaks HTTP as a program does, not as a browser', () => {
+  const deliverTo = (url: string) =>
+    sinkTo(url).deliver(delivery({ expectsAnswer: true }), AbortSignal.timeout(30_000));
+  const bodyOf = (result: DeliveryResult) =>
+    result.kind === 'answered' ? Buffer.from(result.body).toString() : result.kind;
+  const gzipped =
+    (text: string): Respond =>
+    (response) =>
+      response.writeHead(200, { 'content-encoding': 'gzip' }).end(gzipSync(text));
+
+  for (const [title, respond, expected, port] of [
+    [
+      'passes over 1xx answers',
+      (response) => {
+        response.writeContinue();
+        response.writeProcessing();
+        response.end('ok');
+      },
+      'ok',
+    ],
+    ['gives up at a 407', (response) => response.writeHead(407).end(), 'refused'],
+    ['reaches a port that browsers block', (response) => response.end('ok'), 'ok', 10_080],
+    ['decodes a compressed answer', gzipped('ok'), 'ok'],
+    ['holds the cap against what a compressed answer becomes', gzipped('x'.repeat(1_000_000)), 'refused'],
+    [
+      'tries again after a switch of protocols',
+      (response) => response.writeHead(101, { connection: 'upgrade', upgrade: 'x' }).end(),
+      'retry',
+    ],
+  ] as [string, Respond, string, number?][]) {
+    it(title, () =>
+      withPeer(
+        respond,
+        async ({ url, received }) => {
+          assert.equal(bodyOf(await deliverTo(url)), expected);
+          assert.equal(received.length, 1);
+        },
+        port,
+      ),
+    );
+  }
+
+  it('keeps its connection after an answer that it does not read', async () => {
+    const sockets = new Set();
+    await withPeer(
+      (response, request) => {
+        sockets.add(request.socket);
+        response.writeHead(202).end('taken');
+      },
+      async ({ url }) => {
+        const sink = sinkTo(url);
+        for (let count = 0; count < 3; count += 1) {
+          await sink.deliver(delivery(), AbortSignal.timeout(30_000));
+          await new Promise(setImmediate);
+        }
+      },
+    );
+    assert.equal(sockets.size, 1);
+  });
+});
+
 describe('Retry-After', () => {
   const now = Date.parse('2026-03-01T10:00:00Z');
   const cases: readonly [header: string | null, expected: number | null][] = [
@@ -272,6 +338,8 @@ describe('Retry-After', () => {
     [' 120 ', 120_000],
     ['Sun, 01 Mar 2026 10:00:05 GMT', 5_000],
     ['Sun, 01 Mar 2026 09:00:00 GMT', 0],
+    ['Sunday, 01-Mar-26 10:00:05 GMT', 5_000],
+    ['Sun Mar  1 10:00:05 2026', 5_000],
     ['-1', null],
     ['1.5', null],
     ['soon', null],

@@ -11,6 +11,7 @@
  * when there is no `filename`, a `Content-Transfer-Encoding` that changes nothing.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { toUtf8 } from '../../../../base/http/charset.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 
@@ -79,10 +80,12 @@ function readParts(body: Buffer, boundary: string): readonly FormPart[] {
   return parts;
 }
 
-/** The text of a field. @throws EngineError SUTRA.COMPAT.MULTIPART_INVALID unless it is UTF-8. */
-export function textOf({ name, content }: FormPart): string {
+/** The text of a field. @throws EngineError SUTRA.COMPAT.MULTIPART_INVALID unless it is in its charset. */
+export function textOf({ name, content, contentType }: FormPart): string {
+  const read = toUtf8(content, contentType);
+  if (!read.ok) throw invalid(`the field ${quoteText(name)} ${read.reason}`, null);
   try {
-    return decoder.decode(content);
+    return decoder.decode(read.bytes);
   } catch (cause) {
     throw invalid(`the field ${quoteText(name)} is not UTF-8`, null, cause);
   }

@@ -6,9 +6,11 @@
  */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
+import { toUtf8 } from '../../../../base/http/charset.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
+import { mendText } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
 import { bodyOf } from '../shared/camunda-route.ts';
@@ -24,13 +26,15 @@ export function notFound(message: string): EngineError {
 }
 
 /** Null for an empty body, and for the JSON text `null`. @throws EngineError SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
-function decodeJson(bytes: Buffer, contentType = ''): unknown {
+function decodeJson(bytes: Buffer, contentType = '', isFailureReport = false): unknown {
   if (bytes.length === 0) return null;
   if (!/^\s*application\/(?:json|[^;/\s]+\+json)\s*(?:;|$)/i.test(contentType)) {
     const code: CompatCode = 'SUTRA.COMPAT.MEDIA_TYPE';
     throw new EngineError(code, `the body is ${quoteText(contentType.slice(0, 100))}; send application/json`);
   }
-  const parsed = parseExactJson(bytes);
+  const read = toUtf8(bytes, contentType);
+  if (!read.ok) throw new EngineError('SUTRA.COMPAT.MEDIA_TYPE', `the body ${read.reason}`);
+  const parsed = parseExactJson(isFailureReport ? mendText(read.bytes) : read.bytes);
   if (!parsed.ok) throw requestInvalid('the body', `cannot be taken as JSON: ${parsed.message}`);
   return parsed.value;
 }
@@ -46,12 +50,16 @@ export function bodyFields(known: readonly string[]): BodyReader<CamundaFields> 
   );
 }
 
-export function requiredFields(known: readonly string[]): BodyReader<CamundaFields> {
+/** @param isFailureReport characters that cannot be stored are replaced, not refused */
+export function requiredFields(known: readonly string[], isFailureReport = false): BodyReader<CamundaFields> {
   const read = (value: unknown): CamundaFields => {
     if (value === null) throw requestInvalid('the body', 'is missing: send a JSON object');
     return new CamundaFields(value, known);
   };
-  return bodyOf(decodeJson, z.unknown().transform(read));
+  return bodyOf(
+    (bytes, contentType) => decodeJson(bytes, contentType, isFailureReport),
+    z.unknown().transform(read),
+  );
 }
 
 export function queryFields(known: readonly string[]): z.ZodType<CamundaFields> {

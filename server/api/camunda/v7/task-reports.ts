@@ -30,7 +30,7 @@ export function workerRoutes(services: Services): readonly Route[] {
     fields: readonly string[],
     act: (lock: LockProof, body: CamundaFields) => Promise<unknown>,
   ): Route => {
-    const body = requiredFields(['workerId', ...fields]);
+    const body = requiredFields(['workerId', ...fields], name === 'failure');
     return route(
       'POST',
       `external-task/{id}/${name}`,

@@ -44,7 +44,7 @@ export function reportJobsRoutes(services: Services): readonly Route[] {
     report(
       'POST',
       '/failure',
-      optionalBody(['retries', 'errorMessage', 'retryBackOff', 'variables', 'leaseToken']),
+      optionalBody(['retries', 'errorMessage', 'retryBackOff', 'variables', 'leaseToken'], true),
       failJob,
     ),
     report(

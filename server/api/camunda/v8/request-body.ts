@@ -11,6 +11,7 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
+import { mendText } from '../../http/json-body.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
@@ -25,7 +26,7 @@ export function invalidRequest(field: string, message: string): EngineError {
 }
 
 /** `undefined`: there is none. @throws SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
-function decodeJson(bytes: Buffer, contentType: string | undefined): unknown {
+function decodeJson(bytes: Uint8Array, contentType: string | undefined): unknown {
   if (bytes.byteLength === 0) return undefined;
   if (contentType === undefined || bodyFormOf(contentType) !== 'json') {
     const code: CompatCode = 'SUTRA.COMPAT.MEDIA_TYPE';
@@ -46,10 +47,10 @@ export function requiredBody(known: readonly string[]): BodyReader<RequestBody> 
   return bodyOf(decodeJson, z.unknown().transform(read));
 }
 
-/** An empty body has no fields. */
-export function optionalBody(known: readonly string[]): BodyReader<RequestBody> {
+/** An empty body has no fields. @param isFailureReport characters that cannot be stored are replaced, not refused */
+export function optionalBody(known: readonly string[], isFailureReport = false): BodyReader<RequestBody> {
   return bodyOf(
-    decodeJson,
+    (bytes, contentType) => decodeJson(isFailureReport ? mendText(bytes) : bytes, contentType),
     z.unknown().transform((value) => new RequestBody(value ?? {}, known)),
   );
 }

@@ -38,6 +38,8 @@ const TURN_CODES = [
   'SUTRA.INTAKE.TURN_FAILED',
 ];
 
+const FAILURE_REPORT = { isFailureReport: true };
+
 export function outcomeRoutes(deps: Deps): readonly RestRoute[] {
   return [...completionRoutes(deps), ...failureRoutes(deps), bpmnErrorRoute(deps)];
 }
@@ -116,7 +118,7 @@ function failureRoutes({ tasks, log }: Deps): readonly RestRoute[] {
       ...workerCall('{id}/failure', 'failTask'),
       summary: 'Releases the lock and spends one of the retries, or sets the budget.',
       params: { id: taskId },
-      body: taskBody('FailureRequest', object({ workerId, ...fields })),
+      body: taskBody('FailureRequest', object({ workerId, ...fields }), FAILURE_REPORT),
       answers: { 200: jsonDoc('Recorded.', 'FailureAnswer') },
       codes: LOCK_CODES,
       handle: async ({ params, body }) =>
@@ -125,7 +127,7 @@ function failureRoutes({ tasks, log }: Deps): readonly RestRoute[] {
     defineRoute({
       ...workerCall('failure', 'failTasks'),
       summary: 'Reports the failure of many tasks at once, each with the answer of a single call.',
-      body: taskListBody('FailTasksRequest', entry, tasks.limits.maxTasks),
+      body: taskListBody('FailTasksRequest', entry, tasks.limits.maxTasks, FAILURE_REPORT),
       answers: { 200: jsonDoc('An answer or a problem for each task.', 'FailTasksAnswer') },
       codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID'],
       handle: ({ body }) =>

@@ -12,7 +12,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { isJsonObject, parseWith } from '../../http/parse-request.ts';
 import { jsonSchemaOf } from '../openapi.ts';
 import { list, object, rule } from '../request-fields.ts';
-import type { RestBody } from '../rest-route.ts';
+import type { BodyOptions, RestBody } from '../rest-route.ts';
 import { taskBody, taskRefusal, workerId } from './task-requests.ts';
 
 export interface TaskList {
@@ -21,9 +21,14 @@ export interface TaskList {
 }
 
 /** `entry` is only documented here: `answerEach` parses the entries one by one. */
-export function taskListBody(name: string, entry: z.ZodType, { max, maxKey }: Limit): RestBody<TaskList> {
+export function taskListBody(
+  name: string,
+  entry: z.ZodType,
+  { max, maxKey }: Limit,
+  options: BodyOptions = {},
+): RestBody<TaskList> {
   const tasks = list(z.unknown().meta(jsonSchemaOf(entry)), max, maxKey).check(rule(repetitionIn));
-  return taskBody(name, object({ workerId, tasks }));
+  return taskBody(name, object({ workerId, tasks }), options);
 }
 
 function repetitionIn(entries: readonly unknown[]): Violation | null {

@@ -5,8 +5,10 @@
  * C2 Each answer is one of: a JSON object; a `Refusal` with the engine's own code and detail; or an error that says that
  *    no engine answered. Nothing else leaves here.
  * C3 Only a request that the engine has certainly not taken is sent again by itself: one it had no capacity for.
+ * C4 No redirect is followed: it would carry the command, and the key, to an address that nobody named.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
 import type { CliCode } from '../codes.ts';
@@ -15,11 +17,22 @@ import { isRow, rowOf, textOf, type Row } from './row.ts';
 export type Query = Readonly<Record<string, string | undefined>>;
 
 export interface EngineClientOptions {
+  /** Its path is a prefix: the engine may stand behind a proxy. */
   readonly url: URL;
   /** Undefined: an engine whose admin routes are open is meant. */
   readonly key: string | undefined;
+  /** Of every call. */
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly fetch: typeof fetch;
   /** Waits that long before a request is sent again. */
   readonly sleep?: (ms: number) => Promise<void>;
+}
+
+interface Request {
+  readonly method: string;
+  readonly path: string;
+  readonly body?: Row | undefined;
+  readonly timeoutMs?: number | undefined;
 }
 
 /** The engine said no. */
@@ -48,12 +61,16 @@ const MAX_ANSWER_DEPTH = 400;
 export class EngineClient {
   readonly #url: URL;
   readonly #key: string | undefined;
+  readonly #headers: Readonly<Record<string, string>>;
+  readonly #fetch: typeof fetch;
   readonly #sleep: (ms: number) => Promise<void>;
   #nowMs = Date.now();
 
-  constructor({ url, key, sleep = pause }: EngineClientOptions) {
+  constructor({ url, key, headers = {}, fetch, sleep = pause }: EngineClientOptions) {
     this.#url = url;
     this.#key = key;
+    this.#headers = headers;
+    this.#fetch = fetch;
     this.#sleep = sleep;
   }
 
@@ -63,46 +80,51 @@ export class EngineClient {
   }
 
   get(path: string, query: Query = {}): Promise<Row> {
-    const url = new URL(path, this.#url);
-    for (const [name, value] of Object.entries(query)) {
-      if (value !== undefined) url.searchParams.set(name, value);
-    }
-    return this.#request('GET', url);
+    const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined);
+    return this.#request({
+      method: 'GET',
+      path: given.length === 0 ? path : `${path}?${new URLSearchParams(given).toString()}`,
+    });
   }
 
-  post(path: string, body?: Row): Promise<Row> {
-    return this.#request('POST', new URL(path, this.#url), body);
+  post(path: string, body?: Row, timeoutMs?: number): Promise<Row> {
+    return this.#request({ method: 'POST', path, body, timeoutMs });
   }
 
   delete(path: string): Promise<Row> {
-    return this.#request('DELETE', new URL(path, this.#url));
+    return this.#request({ method: 'DELETE', path });
   }
 
-  async #request(method: string, url: URL, body?: Row): Promise<Row> {
+  async #request(request: Request): Promise<Row> {
     for (let sends = 1; ; sends += 1) {
-      const response = await this.#send(method, url, body);
+      const response = await this.#send(request);
       const answer = await this.#read(response);
       if (response.ok) return answer;
       if (response.status !== 429 || sends === MAX_SENDS) throw this.#refusal(response.status, answer);
-      const seconds = Number(response.headers.get('retry-after') ?? '1');
-      await this.#sleep(Math.min(Number.isFinite(seconds) ? seconds * 1000 : 1000, MAX_WAIT_MS));
+      await this.#sleep(
+        Math.min(parseRetryAfter(response.headers.get('retry-after'), this.#nowMs) ?? 1000, MAX_WAIT_MS),
+      );
     }
   }
 
-  async #send(method: string, url: URL, body: Row | undefined): Promise<Response> {
-    const key = url.pathname.startsWith('/admin/') ? this.#key : undefined;
+  async #send({ method, path, body, timeoutMs = TIMEOUT_MS }: Request): Promise<Response> {
+    const headers: Record<string, string> = { ...this.#headers };
+    if (body !== undefined) headers['content-type'] = 'application/json';
+    if (this.#key !== undefined && path.startsWith('/admin/')) {
+      // A proxy in front may need `Authorization` for itself.
+      if ('authorization' in headers) headers['x-api-key'] ??= this.#key;
+      else headers['authorization'] = `Bearer ${this.#key}`;
+    }
     try {
-      const response = await fetch(url, {
-        method,
-        // A redirect would carry the command, and the key, to an address that nobody named.
-        redirect: 'manual',
-        signal: AbortSignal.timeout(TIMEOUT_MS),
-        headers: {
-          ...(body === undefined ? {} : { 'content-type': 'application/json' }),
-          ...(key === undefined ? {} : { authorization: `Bearer ${key}` }),
+      const response = await this.#fetch(
+        `${this.#url.origin}${this.#url.pathname.replace(/\/$/, '')}${path}`,
+        {
+          method,
+          signal: AbortSignal.timeout(timeoutMs),
+          headers,
+          ...(body === undefined ? {} : { body: toPlainJson(body) }),
         },
-        ...(body === undefined ? {} : { body: toPlainJson(body) }),
-      });
+      );
       const date = Date.parse(response.headers.get('date') ?? '');
       this.#nowMs = Number.isNaN(date) ? Date.now() : date;
       return response;
@@ -141,13 +163,10 @@ export class EngineClient {
   }
 }
 
-/** The outer error only says that it failed. */
 function reasonOf(cause: unknown): string {
-  if (cause instanceof Error && cause.name === 'TimeoutError') {
-    return `no answer within ${String(TIMEOUT_MS / 1000)} s`;
-  }
-  const inner = cause instanceof Error ? cause.cause : undefined;
-  return inner instanceof Error && 'code' in inner ? String(inner.code) : 'no connection';
+  if (!(cause instanceof Error)) return 'no connection';
+  if (cause.name === 'TimeoutError') return 'no answer in time';
+  return 'code' in cause ? String(cause.code) : 'no connection';
 }
 
 function pause(ms: number): Promise<void> {

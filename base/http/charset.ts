@@ -1,0 +1,53 @@
+/** The `charset` parameter of a content type: a body is read in it or refused, and one that we write is what it says. */
+import { isAscii } from 'node:buffer';
+
+const CHARSET = /(;\s*charset\s*=\s*)"?([^";\s]*)"?/i;
+/** ASCII is a part of UTF-8, and senders that name it often mean that. */
+const UTF8: ReadonlySet<string> = new Set(['utf-8', 'utf8', 'us-ascii', 'ascii', '']);
+const LATIN1: ReadonlySet<string> = new Set(['iso-8859-1', 'latin1', 'windows-1252', 'cp1252']);
+
+/** In lower case. Null: UTF-8, declared or not. */
+export function charsetOf(contentType: string | null | undefined): string | null {
+  if (contentType?.includes(';') !== true) return null;
+  const charset = CHARSET.exec(contentType)?.[2]?.toLowerCase() ?? '';
+  return UTF8.has(charset) ? null : charset;
+}
+
+export type Transcoded =
+  | { readonly ok: true; readonly bytes: Uint8Array }
+  /** `reason` follows "the body". */
+  | { readonly ok: false; readonly isUnknown: boolean; readonly reason: string };
+
+/** The same text in UTF-8. Bytes that are declared so come back unchecked. */
+export function toUtf8(bytes: Uint8Array, contentType: string | null | undefined): Transcoded {
+  const charset = charsetOf(contentType);
+  const hasUtf8Mark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
+  if (charset === null || hasUtf8Mark) return { ok: true, bytes };
+  const shown = JSON.stringify(charset.slice(0, 40));
+  // Without a byte order mark, a first byte of zero shows the order: text begins with an ASCII character.
+  const isBigEndian = charset === 'utf-16' && (bytes[0] === 0xfe || bytes[0] === 0);
+  let decoder: InstanceType<typeof TextDecoder>;
+  try {
+    decoder = new TextDecoder(isBigEndian ? 'utf-16be' : charset, { fatal: true });
+  } catch {
+    // Only the seven-bit encodings of other alphabets give ASCII bytes another meaning.
+    if (isAscii(bytes) && !/utf-?7|2022|^hz|646/.test(charset)) return { ok: true, bytes };
+    return { ok: false, isUnknown: true, reason: `has the unknown charset ${shown}; send UTF-8` };
+  }
+  try {
+    // As a stream: otherwise Node 20 reads windows-1252 as Latin-1, and loses the euro sign.
+    return { ok: true, bytes: Buffer.from(decoder.decode(bytes, { stream: true }) + decoder.decode()) };
+  } catch {
+    return { ok: false, isUnknown: false, reason: `is not in the charset ${shown} that it declares` };
+  }
+}
+
+/** In Latin-1 if the content type asks for that and it holds the text. Otherwise in UTF-8, and the content type says so. */
+export function encodeText(text: string, contentType: string): { contentType: string; body: Uint8Array } {
+  const charset = charsetOf(contentType);
+  if (charset === null) return { contentType, body: Buffer.from(text) };
+  if (LATIN1.has(charset) && !/[\u0080-\u009f\u0100-\uffff]/.test(text)) {
+    return { contentType, body: Buffer.from(text, 'latin1') };
+  }
+  return { contentType: contentType.replace(CHARSET, '$1utf-8'), body: Buffer.from(text) };
+}

@@ -1,0 +1,126 @@
+/**
+ * A `fetch` over `node:http`, for all requests of the engine and the command line. The runtime's own behaves like a browser:
+ * it refuses some eighty ports, takes an unasked 100 or a 407 for a network error, and knows no proxy.
+ *
+ * It takes a URL and a body of a string or bytes, and never follows a redirect. It rejects with an error that has a `code`.
+ */
+import {
+  Agent as HttpAgent,
+  request as httpRequest,
+  type ClientRequest,
+  type IncomingMessage,
+} from 'node:http';
+import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import { isIP } from 'node:net';
+import { pipeline, type Readable, type Transform } from 'node:stream';
+import { createBrotliDecompress, createUnzip } from 'node:zlib';
+import { getOrAdd } from '../get-or-add.ts';
+import { hostOf, portOf, proxyCredentials, proxyFor, type ReadVariable } from './proxy.ts';
+import { TunnelAgent } from './tunnel-agent.ts';
+
+/** An idle connection closes before the 5 s after which many servers close theirs, so that no request meets a closing one. */
+const POOL = { keepAlive: true, timeout: 4_000 };
+const BODYLESS: ReadonlySet<number> = new Set([204, 205, 304]);
+const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Transform>([
+  ['gzip', createUnzip],
+  ['x-gzip', createUnzip],
+  ['deflate', createUnzip],
+  ['br', createBrotliDecompress],
+]);
+
+export function nodeFetch(readVariable: ReadVariable): typeof fetch {
+  const [plain, secure] = [new HttpAgent(POOL), new HttpsAgent(POOL)];
+  const tunnels = new Map<string, TunnelAgent>();
+  const open = (url: URL, method: string, headers: Record<string, string>): ClientRequest => {
+    const proxy = proxyFor(url, readVariable);
+    if (url.protocol === 'https:') {
+      const agent =
+        proxy === null ? secure : getOrAdd(tunnels, proxy.href, () => new TunnelAgent(proxy, POOL));
+      return httpsRequest(url, { method, headers, agent });
+    }
+    if (proxy === null) return httpRequest(url, { method, headers, agent: plain });
+    const [send, agent] = proxy.protocol === 'https:' ? [httpsRequest, secure] : [httpRequest, plain];
+    const path = `${url.origin}${url.pathname}${url.search}`;
+    const all = { ...headers, host: url.host, ...proxyCredentials(proxy) };
+    return send({
+      host: hostOf(proxy),
+      port: portOf(proxy),
+      servername: serverNameOf(proxy),
+      method,
+      path,
+      headers: all,
+      agent,
+    });
+  };
+  return async (input, { method = 'GET', headers, body, signal } = {}) => {
+    signal?.throwIfAborted();
+    const url = new URL(input as string | URL);
+    if (url.username !== '' || url.password !== '') throw codedError('URL_HAS_CREDENTIALS');
+    const all = {
+      accept: '*/*',
+      'accept-encoding': 'gzip, deflate',
+      ...Object.fromEntries(new Headers(headers)),
+    };
+    const request = open(url, method, all);
+    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+      const abort = (): void => {
+        // A request that waits for its tunnel has no socket yet, and would not report its end.
+        reject(signal?.reason as Error);
+        request.destroy(signal?.reason as Error);
+      };
+      signal?.addEventListener('abort', abort);
+      request.on('error', reject).once('response', resolve);
+      request.once('close', () => {
+        signal?.removeEventListener('abort', abort);
+        reject(codedError('ECONNRESET'));
+      });
+      request.end(body ?? undefined);
+    });
+    return responseOf(answer);
+  };
+}
+
+/** Node would take it from the `Host` header, which names the target. */
+function serverNameOf(proxy: URL): string {
+  return isIP(hostOf(proxy)) === 0 ? proxy.hostname : '';
+}
+
+function responseOf(answer: IncomingMessage): Response {
+  const status = answer.statusCode ?? 0;
+  if (status < 200 || status > 599) {
+    answer.destroy();
+    throw codedError(`STATUS_${status}`);
+  }
+  const headers = Object.entries(answer.headersDistinct).flatMap(([name, values = []]) =>
+    values.map((value): [string, string] => [name, value]),
+  );
+  if (!BODYLESS.has(status)) return new Response(bodyOf(answer), { status, headers });
+  answer.resume();
+  return new Response(null, { status, headers });
+}
+
+/** Decompressed as it is read, so that the reader's bound holds for the result. */
+function bodyOf(answer: IncomingMessage): ReadableStream<Uint8Array> {
+  let chunks: AsyncIterator<Uint8Array, undefined> | null = null;
+  const decoded = (): Readable => {
+    const decoder = DECODERS.get(answer.headers['content-encoding']?.trim().toLowerCase() ?? '');
+    const isEmpty = answer.headers['content-length'] === '0';
+    return decoder === undefined || isEmpty ? answer : pipeline(answer, decoder(), () => {});
+  };
+  return new ReadableStream(
+    {
+      pull: async (controller) => {
+        const { value } = await (chunks ??= decoded()[Symbol.asyncIterator]()).next();
+        if (value === undefined) controller.close();
+        else controller.enqueue(value);
+      },
+      // A body that has arrived whole is dropped without its connection.
+      cancel: () => void (answer.complete && chunks === null ? answer.resume() : answer.destroy()),
+    },
+    { highWaterMark: 0 },
+  );
+}
+
+function codedError(code: string): Error {
+  return Object.assign(new Error(code), { code });
+}

@@ -1,0 +1,30 @@
+import { EngineError } from '../../../base/engine-error.ts';
+import type { StoreCode } from './codes.ts';
+
+/** By SQLSTATE. The server's own message is not passed on: it quotes the value. */
+const REASONS: Readonly<Record<string, string>> = {
+  '22001': 'a string is too long',
+  '22003': 'a number is out of range',
+  '22007': 'a date is outside the years 1 to 9999',
+  '22008': 'a date or a duration is out of range',
+  '22009': 'a date is outside the years 1 to 9999',
+  '22015': 'a duration is out of range',
+  '22021': 'a string has a NUL character',
+  '22P05': 'a string has a NUL character or half of a surrogate pair',
+  '54000': 'a name or key is too long for its index',
+};
+
+/** The coded error for a statement that PostgreSQL refused because of a value in it. Null: `error` is something else. */
+export function valueRefusal(error: unknown): EngineError | null {
+  const sqlState = error instanceof Error && 'code' in error ? String(error.code) : '';
+  if (!Object.hasOwn(REASONS, sqlState)) return null;
+  const code: StoreCode = 'SUTRA.STORE.VALUE_REFUSED';
+  return new EngineError(
+    code,
+    `the database cannot take a value of this request: ${REASONS[sqlState] ?? ''}`,
+    {
+      attributes: { causeCode: sqlState, retryable: false },
+      cause: error,
+    },
+  );
+}
