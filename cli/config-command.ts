@@ -12,6 +12,7 @@ export function configCommand(): Command {
     .option('--json', 'for programs')
     .action((options: { config?: string; json?: boolean }) => {
       const loaded = loadSettings(options.config === undefined ? {} : { configFile: options.config });
+      for (const warning of loaded.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
       process.stdout.write(options.json === true ? formatSettingsJson(loaded) : formatSettings(loaded));
     });
 }

@@ -25,6 +25,7 @@ A second process with the same SUTRA_DATASOURCE_URL and another port is a second
     )
     .action(async (options: { config?: string }) => {
       const loaded = loadSettings(options.config === undefined ? {} : { configFile: options.config });
+      for (const warning of loaded.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
       tuneV8();
       // Only here: the other commands, and the help, need not wait for a whole engine to load.
       const { startEngine } = await loadEngine();

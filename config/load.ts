@@ -7,7 +7,7 @@
  * L3 Nothing that may hold a secret is in a message or in `entries`.
  * L4 The only module that reads the process's environment.
  */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { EngineError } from '../base/engine-error.ts';
 import type { Finding, Place } from '../base/engine-error.ts';
@@ -17,8 +17,9 @@ import type { configCodes } from './codes.ts';
 import { parseValue } from './parse-value.ts';
 import { contradictions, environmentName, isSettingKey, settingKeys, settingRows } from './schema.ts';
 import type { SettingKey, SettingRow, SettingValues } from './schema.ts';
-import { secretSource } from './secrets.ts';
+import { LINE_END, secretSource } from './secrets.ts';
 import type { SecretSource } from './secrets.ts';
+import { isServiceLink } from './service-links.ts';
 import type { Settings } from './settings.ts';
 import { toSettings } from './to-settings.ts';
 import { readSettingsFile } from './yaml-file.ts';
@@ -44,6 +45,8 @@ export interface LoadedSettings {
   readonly file: string | null;
   /** Resolves the references of channels by the same rules as those of the configuration. */
   readonly secrets: SecretSource;
+  /** Likely mistakes that do not stop the start. */
+  readonly warnings?: readonly string[];
 }
 
 export interface LoadOptions {
@@ -108,6 +111,7 @@ class Loader {
   readonly #options: LoadOptions;
   readonly #secrets: SecretSource;
   readonly #faults: Finding[] = [];
+  readonly #warnings: string[] = [];
   readonly #written = new Map<SettingKey, Written>();
   readonly #values = new Map<SettingKey, string | number | boolean | null>();
   readonly #entries: SettingEntry[] = [];
@@ -134,16 +138,21 @@ class Loader {
       entries: Object.freeze(this.#entries),
       file,
       secrets: this.#secrets,
+      warnings: this.#warnings,
     };
   }
 
   #readFile(): string | null {
-    const named = this.#options.configFile ?? this.#env[FILE_VARIABLE];
+    const named = this.#options.configFile ?? this.#env[FILE_VARIABLE]?.replace(LINE_END, '');
     if (named === '') {
       this.#fault('SUTRA.CONFIG.FILE_UNREADABLE', `${FILE_VARIABLE} is empty: name a file or unset it`, {});
       return null;
     }
-    const file = resolve(this.#cwd, named ?? DEFAULT_FILE);
+    const [found = DEFAULT_FILE, ...others] = named === undefined ? defaultFiles(this.#cwd) : [named];
+    this.#warnings.push(
+      ...others.map((other) => `${other} is not read, because ${found} is; remove one of them`),
+    );
+    const file = resolve(this.#cwd, found);
     let content: Buffer;
     try {
       content = readFileSync(file);
@@ -205,7 +214,7 @@ class Loader {
     const keyOf = new Map(settingKeys.map((key) => [environmentName(key), key]));
     for (const [name, text] of Object.entries(this.#env)) {
       const isForeign = !name.startsWith('SUTRA_') || name === FILE_VARIABLE || name.startsWith(TEST_PREFIX);
-      if (isForeign || text === undefined) {
+      if (isForeign || text === undefined || isServiceLink(name, text, keyOf.has(name))) {
         continue;
       }
       const key = keyOf.get(name);
@@ -246,7 +255,7 @@ class Loader {
     }
     this.#entries.push({ key, value: parsed.shown, source: written.source });
     if (row.kind === 'secret-reference') {
-      const resolved = this.#secrets.resolve(written.text);
+      const resolved = this.#secrets.resolve(String(parsed.value));
       if (resolved.ok) {
         this.#values.set(key, resolved.secret);
       } else {
@@ -283,6 +292,17 @@ class Loader {
 /** A URL under the wrong key, or in broken YAML, would be quoted with its password. Our own example stays. */
 function hideDatabaseUrl(message: string): string {
   return message.replace(/(postgres(?:ql)?:\/\/)(?!user:password@|\s).*/is, '$1***');
+}
+
+/** The names in `cwd` that spell the default file in any case, also with `.yml`. The exact name comes first. */
+function defaultFiles(cwd: string): string[] {
+  try {
+    const names = readdirSync(cwd).filter((name) => /^sutra\.ya?ml$/i.test(name));
+    return names.sort().sort((one, other) => Number(other === DEFAULT_FILE) - Number(one === DEFAULT_FILE));
+  } catch {
+    // A folder that cannot be listed may still hold a readable sutra.yaml.
+    return [];
+  }
 }
 
 function describePlace(place: Place): string {

@@ -3,6 +3,7 @@ import { parseDatabaseUrl } from '../base/database-url.ts';
 import { formatDuration, parseDuration } from '../base/iso8601.ts';
 import { quoteText } from '../base/quote-text.ts';
 import type { SettingRow } from './schema.ts';
+import { LINE_END } from './secrets.ts';
 
 /** `shown` is the canonical text, with any password hidden. */
 export type ParsedValue =
@@ -10,12 +11,14 @@ export type ParsedValue =
   | { readonly ok: false; readonly message: string };
 
 /** Parses and checks bounds. A message never quotes what may hold a secret. */
-export function parseValue(row: SettingRow, text: string): ParsedValue {
+export function parseValue(row: SettingRow, written: string): ParsedValue {
+  const text = written.replace(LINE_END, '');
   if (text === '') {
     return refuse('is empty: give it a value or remove it to take the default');
   }
-  if (/\p{Cc}/u.test(text)) {
-    return refuse('holds a control character');
+  const control = /\p{Cc}/u.exec(text)?.[0];
+  if (control !== undefined) {
+    return refuse(`holds a control character, ${JSON.stringify(control)}`);
   }
   switch (row.kind) {
     case 'integer':
@@ -23,8 +26,8 @@ export function parseValue(row: SettingRow, text: string): ParsedValue {
     case 'duration':
       return parseBoundedDuration(row, text);
     case 'boolean':
-      return text === 'true' || text === 'false'
-        ? { ok: true, value: text === 'true', shown: text }
+      return /^(?:true|false)$/i.test(text)
+        ? { ok: true, value: text.toLowerCase() === 'true', shown: text.toLowerCase() }
         : refuse(`must be true or false, not ${quoteText(text)}`);
     case 'host':
       return /^(?:[A-Za-z0-9](?:[A-Za-z0-9.-]{0,252}[A-Za-z0-9])?|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*)$/.test(text)

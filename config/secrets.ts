@@ -6,6 +6,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { decodeFileText } from '../base/file-text.ts';
 import { quoteText } from '../base/quote-text.ts';
 
 export type SecretResult =
@@ -19,7 +20,9 @@ export interface SecretSource {
 
 export const DEFAULT_SECRETS_DIR = '/run/secrets';
 
-const MAX_SECRET_BYTES = 65_536;
+export const MAX_SECRET_BYTES = 65_536;
+/** Editors, `echo` and env files with CRLF leave one on a value. It is not part of the secret. */
+export const LINE_END = /\r?\n$|\r$/;
 
 export function secretSource(
   environment: Readonly<Record<string, string | undefined>>,
@@ -49,7 +52,7 @@ function fromEnvironment(
       `env:${name} names a setting: give the variable of a secret a name that does not begin with SUTRA_`,
     );
   }
-  const secret = Object.hasOwn(environment, name) ? environment[name] : undefined;
+  const secret = Object.hasOwn(environment, name) ? environment[name]?.replace(LINE_END, '') : undefined;
   return secret === undefined || secret === ''
     ? refuse(`the environment variable ${name} is ${secret === undefined ? 'not set' : 'empty'}`)
     : { ok: true, secret };
@@ -70,8 +73,7 @@ function fromFile(secretsDir: string, name: string): SecretResult {
   if (content.byteLength > MAX_SECRET_BYTES) {
     return refuse(`${path} has more than ${MAX_SECRET_BYTES} bytes`);
   }
-  // Editors and `echo` end a file with a newline; it is not part of the secret.
-  const secret = content.toString('utf8').replace(/\r?\n$/, '');
+  const secret = (decodeFileText(content) ?? content.toString('utf8')).replace(LINE_END, '');
   return secret === '' ? refuse(`${path} is empty`) : { ok: true, secret };
 }
 

@@ -11,6 +11,7 @@
 import { Composer, isAlias, isMap, isScalar, LineCounter, Parser } from 'yaml';
 import type { CST, Document, ParsedNode, YAMLError } from 'yaml';
 import type { Finding, Place } from '../base/engine-error.ts';
+import { decodeFileText } from '../base/file-text.ts';
 import { quoteText } from '../base/quote-text.ts';
 
 /** One value of the file. `text` is null where the key has nothing after its colon. */
@@ -29,7 +30,7 @@ export interface FileReading {
 }
 
 /** A file of settings has a few kilobytes; the parser takes a second for one of hostile brackets this large. */
-const MAX_FILE_BYTES = 262_144;
+export const MAX_FILE_BYTES = 262_144;
 /** The deepest key has five parts. */
 const MAX_DEPTH = 16;
 
@@ -55,7 +56,7 @@ class Reader implements FileReading {
       this.#fault(0, `the file has ${content.byteLength} bytes; the limit is ${MAX_FILE_BYTES}`);
       return;
     }
-    const text = decode(content);
+    const text = decodeFileText(content);
     if (text === null) {
       this.#fault(0, 'the file is not UTF-8');
       return;
@@ -152,14 +153,6 @@ class Reader implements FileReading {
   #place(offset: number): Place {
     const { line, col } = this.#lines.linePos(offset);
     return { file: this.#file, line: Math.max(line, 1), column: Math.max(col, 1) };
-  }
-}
-
-function decode(content: Uint8Array): string | null {
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(content);
-  } catch {
-    return null;
   }
 }
 

@@ -52,8 +52,8 @@ function configPage(): string {
       `An environment variable overrides the configuration file, which overrides the default. \`sutra config\` prints every
 setting with its value and its source.
 
-The file is YAML. The engine reads the file that \`SUTRA_CONFIG\` names, else \`sutra.yaml\` in the working directory if it exists.
-Keys can be nested or dotted:
+The file is YAML. The engine reads the file that \`SUTRA_CONFIG\` names, else \`sutra.yaml\` or \`sutra.yml\` in the working
+directory if it exists. Keys can be nested or dotted:
 
 \`\`\`yaml
 sutra:
@@ -64,7 +64,11 @@ sutra:
 
 Durations are ISO-8601 (\`PT30S\`, \`PT5M\`, \`P7D\`); years, months and bare numbers are refused. Relative paths start
 at the working directory. Secrets are references, \`env:NAME\` or \`secret:NAME\` (the file \`/run/secrets/NAME\`); the
-variable of a secret must not begin with \`SUTRA_\`.
+variable of a secret must not begin with \`SUTRA_\`. Booleans are \`true\` and \`false\` in any case. A line end after a
+value or a secret is dropped, so an env file may have CRLF line ends. Files are UTF-8, or UTF-16 with a byte order mark.
+
+Kubernetes gives every pod variables for each Service of its namespace. For a Service whose name begins with \`sutra\`,
+these are ignored: \`SUTRA_SERVICE_HOST\`, \`SUTRA_PORT=tcp://…\`, \`SUTRA_DB_PORT_5432_TCP\` and the like.
 
 The engine does not start with an unknown \`sutra.*\` key, an unknown \`SUTRA_*\` variable, a value outside its bounds
 or two values that contradict each other. It reports all errors at once.`,

@@ -1,0 +1,78 @@
+/** Settings as editors, env files and Kubernetes give them. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { loadSettings } from '../../config/load.ts';
+
+const root = mkdtempSync(join(tmpdir(), 'sutra-saved-'));
+after(() => rmSync(root, { recursive: true, force: true }));
+
+function load(files: Record<string, string | Buffer>, env = {}) {
+  const cwd = mkdtempSync(join(root, 'cwd-'));
+  for (const [name, content] of Object.entries(files)) writeFileSync(join(cwd, name), content);
+  return loadSettings({ cwd, env, secretsDir: cwd });
+}
+
+const yaml = 'sutra:\r\n  http.port: 9090\r\n  outbox.retry.jitter: False\r\n';
+
+for (const [what, files] of Object.entries({
+  'sutra.yml': { 'sutra.yml': yaml },
+  'Sutra.YAML': { 'Sutra.YAML': yaml },
+  'UTF-8 with a byte order mark': { 'sutra.yaml': `\ufeff${yaml}` },
+  'UTF-16': { 'sutra.yaml': Buffer.from(`\ufeff${yaml}`, 'utf16le') },
+})) {
+  test(`a file with CRLF and False is read: ${what}`, () => {
+    const { settings } = load(files);
+    assert.deepEqual([settings.http.port, settings.outbox.retry.jitter], [9090, false]);
+  });
+}
+
+test('sutra.yaml wins over sutra.yml, which is named', () => {
+  const { settings, warnings } = load({ 'sutra.yaml': yaml, 'sutra.yml': 'sutra.http.port: 1' });
+  assert.equal(settings.http.port, 9090);
+  assert.deepEqual(warnings, ['sutra.yml is not read, because sutra.yaml is; remove one of them']);
+});
+
+test('an env file with CRLF gives values and secrets without the carriage return', () => {
+  const env = {
+    SUTRA_CONFIG: 'my.yaml\r',
+    SUTRA_INBOX_RETENTION: 'PT2S\r',
+    SUTRA_ADMIN_API_KEY: 'env:KEY\r',
+    KEY: 'abc\r',
+  };
+  const { settings } = load({ 'my.yaml': yaml }, env);
+  assert.deepEqual(
+    [settings.http.port, settings.inbox.retentionMs, settings.admin.apiKey],
+    [9090, 2_000, 'abc'],
+  );
+});
+
+test('a secret that PowerShell wrote is read without its byte order mark', () => {
+  const files = { key: Buffer.from('\ufeffabc\r\n', 'utf16le') };
+  assert.equal(load(files, { SUTRA_ADMIN_API_KEY: 'secret:key' }).settings.admin.apiKey, 'abc');
+});
+
+for (const service of ['SUTRA', 'SUTRA_DB', 'SUTRA_HTTP']) {
+  test(`the variables of a Kubernetes Service ${service} are no settings`, () => {
+    const links = {
+      SERVICE_HOST: '192.0.2.1',
+      SERVICE_PORT: '80',
+      SERVICE_PORT_HTTP_API: '80',
+      PORT: 'tcp://192.0.2.1:80',
+      PORT_80_TCP: 'tcp://192.0.2.1:80',
+      PORT_80_TCP_PROTO: 'tcp',
+      PORT_80_TCP_PORT: '80',
+      PORT_53_UDP_ADDR: '192.0.2.1',
+    };
+    const env = Object.fromEntries(
+      Object.entries(links).map(([name, value]) => [`${service}_${name}`, value]),
+    );
+    assert.equal(load({ 'sutra.yaml': yaml }, env).settings.http.port, 9090);
+  });
+}
+
+test('SUTRA_PORT with a number is a misspelt setting', () => {
+  assert.throws(() => load({}, { SUTRA_PORT: '9090' }), /"SUTRA_PORT" is not known; the nearest is/);
+});
