@@ -3,7 +3,7 @@ import { EngineError } from '../base/engine-error.ts';
 import { nearestName } from '../base/nearest-name.ts';
 import { quoteText } from '../base/quote-text.ts';
 import type { Decision } from '../definitions/dmn/decisions.ts';
-import { parseExactJson } from '../definitions/values/exact-json.ts';
+import { parseExactJsonFile } from '../definitions/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../definitions/values/value.ts';
 import type { CliCode } from './codes.ts';
 
@@ -13,7 +13,7 @@ const MAX_LISTED = 10;
 /** @throws EngineError SUTRA.CLI.INPUT_INVALID */
 export function readInputs(json: Uint8Array): Context {
   const code: CliCode = 'SUTRA.CLI.INPUT_INVALID';
-  const read = parseExactJson(json);
+  const read = parseExactJsonFile(json);
   if (!read.ok) throw new EngineError(code, `the input is not taken: ${read.message}`);
   const value = read.value as Value;
   if (isContext(value)) return value;

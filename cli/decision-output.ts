@@ -29,7 +29,7 @@ export function formatJson(data: unknown): string {
 }
 
 /** Strings, an empty list or object, and what begins, divides or ends the others. */
-const TOKEN = /"(?:[^"\\]|\\.)*"|\[\]|\{\}|[[{,:}\]]|[^"[\]{},:]+/g;
+const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\[\]|\{\}|[[{,:}\]]|[^"[\]{},:]+/g;
 
 /** The same JSON with a line for each element: on the text, since a JS number would not have all digits. */
 function indent(json: string): string {

@@ -90,6 +90,13 @@ export const definitionsCodes = {
     meaning: 'A payload is not UTF-8, or holds a NUL character or half of a surrogate pair.',
     remedy: 'Nothing was kept. Send well-formed text without NUL; send binary data as base64.',
   },
+  'SUTRA.CODEC.TOO_MANY_VALUES': {
+    httpStatus: 413,
+    retry: 'after-change',
+    meaning: 'A JSON text has more objects, lists and long numbers than fit into the heap of the engine.',
+    remedy:
+      'Nothing was kept. Send the data in several messages, or give the engine a larger heap (docs/limits.md).',
+  },
   'SUTRA.CODEC.TOO_DEEP': {
     httpStatus: 400,
     retry: 'never',

@@ -7,6 +7,7 @@
 import { nearestName } from '../../base/nearest-name.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { Expression, UnaryTests } from '../feel/ast.ts';
+import { MAX_EXPRESSION_LENGTH } from '../feel/check-text.ts';
 import { SyntaxFault } from '../feel/check-text.ts';
 import { constantOf } from '../feel/compile/constants.ts';
 import { heightOf, heightOfAll, unitsOf } from '../feel/compile/cost.ts';
@@ -129,7 +130,8 @@ function read<T>(
   parse: (text: string, options: ParseOptions) => T,
 ): T | null {
   try {
-    const knownNames = nameless.test(source.text) ? noNames : scope.knownNames;
+    const hasNoNames = source.text.length <= MAX_EXPRESSION_LENGTH && nameless.test(source.text);
+    const knownNames = hasNoNames ? noNames : scope.knownNames;
     return parse(source.text, { knownNames, dialect: scope.compilation.feelDialect });
   } catch (error) {
     if (!(error instanceof SyntaxFault)) throw error;

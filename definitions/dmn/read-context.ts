@@ -10,7 +10,7 @@ import { isFeel } from './namespaces.ts';
 import type { Report } from './report.ts';
 
 /** Compiling one costs about as much as parsing 4 kB of XML; the largest known model has some hundreds. */
-const MAX_EXPRESSIONS = 10_000;
+export const MAX_EXPRESSIONS = 10_000;
 
 export class ReadContext {
   readonly report: Report;

@@ -1,5 +1,6 @@
-import { quoteText } from '../../base/quote-text.ts';
 /** What comes in, and how time passes: `start`, `signal` and `send` at the top, then `later` in order. */
+import { isBase64 } from '../../base/base64.ts';
+import { quoteText } from '../../base/quote-text.ts';
 import { parseTimerText } from '../time/timer-text.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
@@ -105,8 +106,6 @@ function readBecomes(entry: YamlEntry): SendStep['becomes'] {
   return entry.boolean('duplicate') === true ? 'duplicate' : 'accepted';
 }
 
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
-
 function readBody(entry: YamlEntry): { readonly contentType: string; readonly body: Uint8Array } {
   const encoder = new TextEncoder();
   const text = entry.text('text');
@@ -115,9 +114,9 @@ function readBody(entry: YamlEntry): { readonly contentType: string; readonly bo
   if (base64 === undefined) {
     return { contentType: 'application/json', body: encoder.encode(valueOf(entry, 'body')?.json ?? 'null') };
   }
-  if (!BASE64.test(base64))
+  if (!isBase64(base64))
     entry.error(entry.file.codes.valueInvalid, `base64 of ${entry.what} is no base64`, 'base64');
-  const bytes = BASE64.test(base64)
+  const bytes = isBase64(base64)
     ? Uint8Array.from(atob(base64), (char) => char.charCodeAt(0))
     : new Uint8Array();
   return { contentType: 'application/octet-stream', body: bytes };

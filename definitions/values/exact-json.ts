@@ -8,7 +8,10 @@
  *    that parse, and searched after it (json-decimals.ts). Only a body that will be refused, or that looks like it, is
  *    read again by `json-faults.ts`.
  * J3 `__proto__` is an own key like any other. Depth is bounded before anything recursive runs.
+ * J4 A text whose values would not fit into the heap is refused before they are made.
  */
+import { decodeFileText } from '../../base/file-text.ts';
+import { heapLimits } from '../../base/heap-limits.ts';
 import { replaceStandIns, withStandIns } from './json-decimals.ts';
 import { findJsonFault, type JsonFault, type JsonLimits } from './json-faults.ts';
 import { mayBeDecimal, readDoubleLiteral } from './number-literal.ts';
@@ -22,21 +25,48 @@ export type ExactJsonResult =
 /** Strict about UTF-8; a byte order mark at the beginning is passed over. */
 const decoder = new TextDecoder('utf-8', { fatal: true });
 
+const NOT_UTF8: ExactJsonResult = {
+  ok: false,
+  code: 'SUTRA.CODEC.TEXT_INVALID',
+  message: 'it is not UTF-8',
+  line: 1,
+  column: 1,
+};
+
+const TOO_MANY_VALUES: ExactJsonResult = {
+  ok: false,
+  code: 'SUTRA.CODEC.TOO_MANY_VALUES',
+  message: `it has more than ${heapLimits.jsonNodeCount} objects and lists, the limit for this heap (a number of over 15 digits counts as two)`,
+  line: 1,
+  column: 1,
+};
+
 /** Reads one JSON value (RFC 8259) from UTF-8 bytes. The message never shows the payload. */
 export function parseExactJson(bytes: Uint8Array, limits: JsonLimits = defaultJsonLimits): ExactJsonResult {
   let text: string;
   try {
     text = decoder.decode(bytes);
   } catch {
-    return { ok: false, code: 'SUTRA.CODEC.TEXT_INVALID', message: 'it is not UTF-8', line: 1, column: 1 };
+    return NOT_UTF8;
   }
   return parseExactJsonText(text, limits);
+}
+
+/** As `parseExactJson`, for a file, which an editor may also have saved as UTF-16. */
+export function parseExactJsonFile(
+  content: Uint8Array,
+  limits: JsonLimits = defaultJsonLimits,
+): ExactJsonResult {
+  const text = decodeFileText(content);
+  return text === null ? NOT_UTF8 : parseExactJsonText(text, limits);
 }
 
 /** As `parseExactJson`, for text that is already decoded. */
 export function parseExactJsonText(text: string, limits: JsonLimits = defaultJsonLimits): ExactJsonResult {
   const traits = scan(text, limits);
   const { spans } = traits;
+  if (traits.isTooDeep) return refused(text, limits);
+  if (traits.collectionCount + spans.length > heapLimits.jsonNodeCount) return TOO_MANY_VALUES;
   let parsed: unknown;
   try {
     parsed = JSON.parse(spans.length === 0 ? text : withStandIns(text, spans));
@@ -59,8 +89,11 @@ function refused(text: string, limits: JsonLimits): ExactJsonResult {
 }
 
 interface Traits {
-  /** A number that cannot be kept, an escape that may spell NUL or half a pair, or too deep. */
+  /** A number that cannot be kept, or an escape that may spell NUL or half a pair. */
   isSuspect: boolean;
+  isTooDeep: boolean;
+  /** Objects and lists. */
+  collectionCount: number;
   /** Literals that the runtime's reader may make another number of: where one starts, where it ends, and so on. */
   readonly spans: number[];
   /** Colons outside strings: the number of keys written. */
@@ -80,7 +113,7 @@ const SAFE_LITERAL_LENGTH = 15;
 
 /** One pass over the characters. On text that is no JSON the answer means nothing, and the parse refuses it. */
 function scan(text: string, { maxDepth, numbers }: JsonLimits): Traits {
-  const traits: Traits = { isSuspect: false, spans: [], colonCount: 0 };
+  const traits: Traits = { isSuspect: false, isTooDeep: false, collectionCount: 0, spans: [], colonCount: 0 };
   const hasEscapes = text.includes('\\');
   let depth = 0;
   for (let at = 0; at < text.length; at += 1) {
@@ -92,7 +125,8 @@ function scan(text: string, { maxDepth, numbers }: JsonLimits): Traits {
       traits.colonCount += 1;
     } else if (char === 0x7b || char === 0x5b) {
       depth += 1;
-      if (depth > maxDepth) traits.isSuspect = true;
+      traits.collectionCount += 1;
+      if (depth > maxDepth) traits.isTooDeep = true;
     } else if (char === 0x7d || char === 0x5d) {
       depth -= 1;
     } else if (char === MINUS || isDigit(char)) {

@@ -12,7 +12,8 @@ export interface JsonFault {
     | 'SUTRA.CODEC.KEY_DUPLICATE'
     | 'SUTRA.CODEC.NUMBER_INEXACT'
     | 'SUTRA.CODEC.TEXT_INVALID'
-    | 'SUTRA.CODEC.TOO_DEEP';
+    | 'SUTRA.CODEC.TOO_DEEP'
+    | 'SUTRA.CODEC.TOO_MANY_VALUES';
   /** One clause for the end of a sentence: what is wrong, with the path and the position. */
   readonly message: string;
   /** Both from 1; columns count UTF-16 units. */
@@ -217,7 +218,8 @@ class Reader {
 
   #fault(code: JsonFault['code'], message: string, at: number): Found {
     const before = this.#text.slice(0, at);
-    const line = before.split('\n').length;
+    let line = 1;
+    for (let end = before.indexOf('\n'); end >= 0; end = before.indexOf('\n', end + 1)) line += 1;
     const column = at - before.lastIndexOf('\n');
     return new Found({ code, message: `${message} (line ${line}, column ${column})`, line, column });
   }

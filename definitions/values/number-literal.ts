@@ -51,7 +51,8 @@ export function readNumberLiteral(literal: string): FeelNumber | null {
   if (isUsual(spelled)) return Number(literal);
   // So far above, too, all is too large.
   if (digits.length > Decimal128.precision || Math.abs(exponent) > MAX_PLACES) return null;
-  return settle(new Decimal128(`${sign}${digits}e${exponent}`));
+  // The copy has no spare room in its list of digits, which halves the memory of a body full of such numbers.
+  return settle(new Decimal128(new Decimal128(`${sign}${digits}e${exponent}`)));
 }
 
 /**

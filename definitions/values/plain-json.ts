@@ -7,6 +7,7 @@
  */
 import { Decimal } from 'decimal.js';
 import { changedEntries, changedList } from './changed-copy.ts';
+import { memorySize } from './memory-size.ts';
 import { numberLiteral } from './number-literal.ts';
 import { tooDeep } from './value-codec.ts';
 import { MAX_VALUE_DEPTH, Temporal, type Value } from './value.ts';
@@ -22,6 +23,41 @@ type Entries = Readonly<Record<string, unknown>>;
  */
 export function toPlainJson(data: unknown): string {
   return holdsDecimal(data, 0) ? written(data) : JSON.stringify(data);
+}
+
+/** The `memorySize` above which data is written in pieces. */
+const PIECE_BYTES = 16 * 1024 * 1024;
+
+/** As `toPlainJson`, but large data gives bytes: its text, in one piece, might not fit into the heap beside it. */
+export function toPlainJsonContent(data: unknown): string | Uint8Array {
+  const hasDecimal = holdsDecimal(data, 0);
+  if (memorySize(data) <= PIECE_BYTES) return hasDecimal ? written(data) : JSON.stringify(data);
+  const buffers: Buffer[] = [];
+  let pending = '';
+  writePieces(data, (text) => {
+    pending += text;
+    if (pending.length < 65_536) return;
+    buffers.push(Buffer.from(pending));
+    pending = '';
+  });
+  return Buffer.concat([...buffers, Buffer.from(pending)]);
+}
+
+function writePieces(node: unknown, write: (text: string) => void): void {
+  if (typeof node !== 'object' || node === null || memorySize(node) <= PIECE_BYTES) {
+    write(toPlainJson(node ?? null));
+    return;
+  }
+  const isList = Array.isArray(node);
+  const entries = node as Readonly<Record<string | number, unknown>>;
+  let separator = isList ? '[' : '{';
+  for (const key of isList ? node.keys() : Object.keys(node)) {
+    if (!isList && entries[key] === undefined) continue;
+    write(isList ? separator : `${separator}${JSON.stringify(key)}:`);
+    writePieces(entries[key], write);
+    separator = ',';
+  }
+  write(isList ? ']' : '}');
 }
 
 /** Visits the whole tree even after a hit, so that `written` may trust its depth. */

@@ -58,9 +58,8 @@ export const xmlCodes = {
   },
   'SUTRA.XML.UNREADABLE': {
     ...refused,
-    meaning: 'Two independent XML readers understand the file differently, so its meaning is in doubt.',
-    remedy:
-      'Nothing was deployed. Remove processing instructions and unusual quoting, or export the file again.',
+    meaning: 'An element or attribute is named `__proto__`, `constructor` or `prototype`.',
+    remedy: 'Nothing was deployed. Rename it.',
   },
 } as const satisfies CodeTable;
 

@@ -27,8 +27,15 @@ export interface XmlElement {
   readonly text: string;
   /** Where the start tag's `<` stands in the decoded file. */
   readonly offset: number;
-  /** Namespaces by the prefixes that hold inside; empty for the default one. For values that are QNames. */
-  readonly prefixes: ReadonlyMap<string, string>;
+  /** For values that are QNames. */
+  readonly prefixes: XmlPrefixes;
+}
+
+export interface XmlPrefixes {
+  /** The namespace of a prefix inside the element. The prefix of the default namespace is empty. */
+  get(prefix: string): string | undefined;
+  /** The namespaces that the element declares, or else its nearest ancestor that declares any. */
+  values(): Iterable<string>;
 }
 
 /** The value of the attribute without a namespace, or null. */

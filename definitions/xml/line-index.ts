@@ -1,16 +1,19 @@
 /** Offsets in a text to lines and columns, both from 1; columns count characters, not UTF-16 units. */
 export class LineIndex {
   /** Offsets at which lines start, ascending. */
-  readonly #lineStarts: readonly number[];
+  readonly #lineStarts: Uint32Array;
   /** Offsets of the second halves of surrogate pairs, ascending: a file on one line must not cost n². */
   readonly #secondHalves: readonly number[];
 
   constructor(text: string) {
-    const lineStarts = [0];
-    for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) {
-      lineStarts.push(at + 1);
+    let lineCount = 1;
+    for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) lineCount += 1;
+    // Outside the heap: a file may have ten million lines.
+    this.#lineStarts = new Uint32Array(lineCount);
+    for (let line = 1, at = 0; line < lineCount; line += 1) {
+      at = text.indexOf('\n', at) + 1;
+      this.#lineStarts[line] = at;
     }
-    this.#lineStarts = lineStarts;
     const secondHalves: number[] = [];
     for (let at = 0; at < text.length; at += 1) {
       const unit = text.charCodeAt(at);
@@ -30,7 +33,7 @@ export class LineIndex {
 }
 
 /** How many of the ascending `values` are at most `limit`. */
-function countUpTo(values: readonly number[], limit: number): number {
+function countUpTo(values: ArrayLike<number>, limit: number): number {
   let low = 0;
   let high = values.length;
   while (low < high) {

@@ -4,7 +4,7 @@
  * W1 Nothing that has a document type declaration gets as far as a parser.
  * W2 A text that passes has one root, matching tags, unique attributes, declared prefixes and only
  *    entities that XML itself defines.
- * W3 The bounds hold before any tree is built, so a hostile file costs one linear scan.
+ * W3 The bounds hold while the tree is built, so a hostile file costs one linear scan.
  */
 import type * as Saxes from 'saxes';
 import { commonJs } from '../../base/load-package.ts';
@@ -13,51 +13,32 @@ import type { XmlCode } from './codes.ts';
 import type { XmlFault } from './decode-bytes.ts';
 import type { LineIndex } from './line-index.ts';
 import { shown } from './shown.ts';
+import type { TreeBuilder } from './tree-builder.ts';
 
 const { SaxesParser } = commonJs('saxes') as typeof Saxes;
-
-/** What this pass saw of one element, in document order; the tree must show the same. */
-export interface SeenElement {
-  readonly name: string;
-  readonly attributeCount: number;
-  /** Of its `<` in the text. */
-  readonly offset: number;
-}
-
-export interface WellFormedResult {
-  readonly faults: readonly XmlFault[];
-  readonly elements: readonly SeenElement[];
-}
 
 const RESERVED_NAMES = new Set(['__proto__', 'constructor', 'prototype']);
 
 /** Ends the scan from inside a handler. */
 class ScanStopped extends Error {}
 
-export function checkWellFormed(text: string, file: string, lines: LineIndex): WellFormedResult {
+/** Returns the errors of the text, and gives its elements to `tree`. The tree is whole only if there is no error. */
+export function checkWellFormed(
+  text: string,
+  file: string,
+  lines: LineIndex,
+  tree: TreeBuilder,
+): readonly XmlFault[] {
   if (text.trim() === '') {
-    return {
-      faults: [
-        {
-          code: 'SUTRA.XML.EMPTY',
-          message: 'the file is empty; export the model again',
-          place: { file, line: 1, column: 1 },
-        },
-      ],
-      elements: [],
-    };
+    const message = 'the file is empty; export the model again';
+    return [{ code: 'SUTRA.XML.EMPTY', message, place: { file, line: 1, column: 1 } }];
   }
   const doctypeAt = findDoctype(text);
   if (doctypeAt !== null) {
     const message = 'a document type declaration is not read; remove the <!DOCTYPE …>';
-    return {
-      faults: [
-        { code: 'SUTRA.XML.DOCTYPE_FORBIDDEN', message, place: { file, ...lines.placeAt(doctypeAt) } },
-      ],
-      elements: [],
-    };
+    return [{ code: 'SUTRA.XML.DOCTYPE_FORBIDDEN', message, place: { file, ...lines.placeAt(doctypeAt) } }];
   }
-  return new Scan(text, file, lines).run();
+  return new Scan(text, file, lines, tree).run();
 }
 
 /** The offset of a document type declaration in the prolog, the only place where XML allows one. */
@@ -91,19 +72,21 @@ class Scan {
   readonly #lines: LineIndex;
   readonly #parser = new SaxesParser({ xmlns: true });
   readonly #faults: XmlFault[] = [];
-  readonly #elements: SeenElement[] = [];
+  readonly #tree: TreeBuilder;
+  #elementCount = 0;
   #depth = 0;
   /** Where the start tag that is being read begins, and how many attributes it has so far. */
   #tagAt = 0;
   #attributeCount = 0;
 
-  constructor(text: string, file: string, lines: LineIndex) {
+  constructor(text: string, file: string, lines: LineIndex, tree: TreeBuilder) {
+    this.#tree = tree;
     this.#text = text;
     this.#file = file;
     this.#lines = lines;
   }
 
-  run(): WellFormedResult {
+  run(): readonly XmlFault[] {
     const parser = this.#parser;
     parser.on('error', (error) => this.#onError(error));
     parser.on('xmldecl', ({ version }) => {
@@ -122,22 +105,18 @@ class Scan {
         parser.position - 1,
       ),
     );
-    parser.on('processinginstruction', ({ target, body }) => {
-      // The tree parser takes quotes in an instruction for those of attributes.
-      if (/["']/.test(`${target} ${body}`.replace(/"[^"]*"|'[^']*'/g, ''))) {
-        const at = this.#text.lastIndexOf(`<?${target}`, parser.position - 1);
-        this.#add('SUTRA.XML.UNREADABLE', `the instruction ${shown(target)} has an odd quote; remove it`, at);
-      }
-    });
     parser.on('opentagstart', (tag) => this.#onOpenTagStart(tag.name));
     parser.on('attribute', ({ name, value }) => this.#onAttribute(name, value));
     parser.on('opentag', (tag) => {
-      const attributeCount = Object.keys(tag.attributes).length;
-      this.#elements.push({ name: tag.name, attributeCount, offset: this.#tagAt });
+      this.#elementCount += 1;
+      this.#tree.open(tag, this.#tagAt);
     });
     parser.on('closetag', () => {
       this.#depth -= 1;
+      this.#tree.close();
     });
+    parser.on('text', (text) => this.#tree.text(text));
+    parser.on('cdata', (text) => this.#tree.text(text));
     try {
       parser.write(this.#text).close();
     } catch (error) {
@@ -145,7 +124,7 @@ class Scan {
         throw error;
       }
     }
-    return { faults: this.#faults, elements: this.#elements };
+    return this.#faults;
   }
 
   #onError(error: Error): void {
@@ -181,7 +160,7 @@ class Scan {
         at,
       );
     }
-    if (this.#elements.length >= xmlBounds.maxElements) {
+    if (this.#elementCount >= xmlBounds.maxElements) {
       this.#stop(
         'SUTRA.XML.TOO_MANY_ELEMENTS',
         `the file has more than the limit of ${xmlBounds.maxElements} elements`,
@@ -219,7 +198,7 @@ class Scan {
     }
   }
 
-  /** Names that the tree parser does not hold: they are members of every JavaScript object's prototype. */
+  /** These names are members of every JavaScript object's prototype, and readers look names up in objects. */
   #refuseReserved(name: string, at: number): void {
     if (RESERVED_NAMES.has(name)) {
       this.#add('SUTRA.XML.UNREADABLE', `the name ${shown(name)} is not read; choose another`, at);

@@ -9,6 +9,7 @@
 import { isMap, isScalar, isSeq } from 'yaml';
 import type { ParsedNode, Scalar, YAMLMap } from 'yaml';
 import type { Finding, Place } from '../../base/engine-error.ts';
+import { decodeFileText } from '../../base/file-text.ts';
 import { nearest } from '../../base/nearest.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../feel.ts';
@@ -25,8 +26,8 @@ export interface YamlCodes {
 }
 
 /** The parser needs seconds for hostile text much larger than this; authors write a few kilobytes. */
-const MAX_FILE_BYTES = 262_144;
-const LIMITS: YamlLimits = { maxDepth: 16 };
+export const MAX_FILE_BYTES = 262_144;
+export const LIMITS: YamlLimits = { maxDepth: 16 };
 
 /** One file: turns offsets into places and collects findings. */
 export class YamlFile {
@@ -87,7 +88,7 @@ export class YamlFile {
       this.error(this.codes.yamlInvalid, message, start);
       return null;
     }
-    const decoded = decodeUtf8(content);
+    const decoded = decodeFileText(content);
     if (decoded === null) {
       this.error(this.codes.yamlInvalid, 'the file is not UTF-8', start);
       return null;
@@ -281,12 +282,4 @@ export function indexOf(text: string, { line, column }: FeelSyntaxError): number
   const lines = text.split(/\r\n|\r|\n/);
   const before = lines.slice(0, line - 1).reduce((length, one) => length + one.length + 1, 0);
   return before + column - 1;
-}
-
-function decodeUtf8(content: Uint8Array): string | null {
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(content);
-  } catch {
-    return null;
-  }
 }

@@ -4,25 +4,15 @@
  * Y1 What JSON has no form for is refused: tags, anchors and aliases, infinity, keys that are no texts.
  * Y2 A number stays the one that is written.
  */
-import {
-  isAlias,
-  isNode,
-  isScalar,
-  parse as parseYaml,
-  visit,
-  YAMLError,
-  type ParsedNode,
-  type Tags,
-} from 'yaml';
+import { isMap, isScalar, isSeq, type ParsedNode, type Scalar } from 'yaml';
 import { EngineError } from '../../base/engine-error.ts';
-import { readNumberLiteral } from '../../definitions/values/number-literal.ts';
+import { numberLiteral, readNumberLiteral } from '../../definitions/values/number-literal.ts';
 import type { FeelNumber } from '../../definitions/values/number.ts';
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
 import { composeYaml } from '../../definitions/yaml/document.ts';
 
 /** YAML is for small, hand-written messages: its parser needs seconds for hostile text beyond this. */
-const MAX_CHARACTERS = 262_144;
-const MAX_DEPTH = 64;
+export const MAX_CHARACTERS = 262_144;
+export const MAX_DEPTH = 64;
 
 /** @throws EngineError SUTRA.CODEC.PAYLOAD_TOO_LARGE, SUTRA.CODEC.PAYLOAD_INVALID, SUTRA.CODEC.NUMBER_INEXACT */
 export function yamlToJson(text: string, channel: string): string {
@@ -33,11 +23,10 @@ export function yamlToJson(text: string, channel: string): string {
       { attributes: { limit: MAX_CHARACTERS } },
     );
   }
-  const { root, faults } = composeYaml(text, { maxDepth: MAX_DEPTH });
+  const { root, faults } = composeYaml(text, { maxDepth: MAX_DEPTH, isCoreOnly: true });
   const [fault] = faults;
   if (fault !== undefined) throw unreadable(channel, fault.message);
-  refuseBeyondJson(root, channel);
-  return toPlainJson(parsed(text, channel) ?? null);
+  return jsonOf(root, channel);
 }
 
 function unreadable(channel: string, reason: string): EngineError {
@@ -47,37 +36,34 @@ function unreadable(channel: string, reason: string): EngineError {
   );
 }
 
-/** Keys as they are written, as JSON has them: `1.10` is the key "1.10", and a list is no key. */
-function parsed(text: string, channel: string): unknown {
-  try {
-    return parseYaml(text, { schema: 'core', stringKeys: true, customTags: withExactNumbers });
-  } catch (cause) {
-    if (cause instanceof YAMLError) throw unreadable(channel, 'a key is no text, or occurs twice');
-    throw cause;
+/** Tags are refused: JSON has no form for the values of `!!binary` or `!!set`. */
+function jsonOf(node: ParsedNode | null, channel: string): string {
+  if (node === null) return 'null';
+  if (isScalar(node) && node.tag === undefined) return scalarJson(node, channel);
+  if (isSeq(node) && node.tag === undefined) {
+    return `[${node.items.map((item) => jsonOf(item, channel)).join(',')}]`;
   }
+  if (!isMap(node) || node.tag !== undefined) throw unreadable(channel, 'tags are not allowed');
+  const keys = new Set<string>();
+  const entries = node.items.map(({ key, value }) => {
+    if (key.tag !== undefined) throw unreadable(channel, 'tags are not allowed');
+    // A key is taken as it is written: `1.10` is the key "1.10".
+    if (!isScalar(key) || keys.has(key.source))
+      throw unreadable(channel, 'a key is no text, or occurs twice');
+    keys.add(key.source);
+    return `${JSON.stringify(key.source)}:${jsonOf(value, channel)}`;
+  });
+  return `{${entries.join(',')}}`;
 }
 
-const NUMBER_TAGS: ReadonlySet<string> = new Set(['tag:yaml.org,2002:int', 'tag:yaml.org,2002:float']);
-
-function withExactNumbers(tags: Tags): Tags {
-  return tags.map((tag) => {
-    const isNumber = typeof tag === 'object' && tag.collection === undefined && NUMBER_TAGS.has(tag.tag);
-    return isNumber ? { ...tag, resolve: readNumber } : tag;
-  });
-}
-
-/** Numbers that would be rounded, and tags: what `!!binary` or `!!set` makes of a value is nothing that JSON has. */
-function refuseBeyondJson(root: ParsedNode | null, channel: string): void {
-  if (root === null) return;
-  visit(root, (_key, node) => {
-    if (!isNode(node)) return;
-    if (!isAlias(node) && node.tag !== undefined) throw unreadable(channel, 'tags are not allowed');
-    if (!isScalar(node) || typeof node.value !== 'number' || readNumber(node.source ?? '') !== null) return;
-    throw new EngineError(
-      'SUTRA.CODEC.NUMBER_INEXACT',
-      `The body on channel ${channel} holds a number that cannot be kept exactly; send it as text.`,
-    );
-  });
+function scalarJson({ value, source }: Scalar.Parsed, channel: string): string {
+  if (typeof value !== 'number') return JSON.stringify(value);
+  const number = readNumber(source);
+  if (number !== null) return numberLiteral(number);
+  throw new EngineError(
+    'SUTRA.CODEC.NUMBER_INEXACT',
+    `The body on channel ${channel} holds a number that cannot be kept exactly; send it as text.`,
+  );
 }
 
 /** No number that is kept has more octal digits; to convert them takes long. */

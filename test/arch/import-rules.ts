@@ -45,8 +45,8 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: ['base'],
     // A package is read from a folder or an archive, its schemas compiled, its bytes hashed.
     packages: [
-      ...['fast-xml-parser', 'saxes', 'yaml', 'lezer-feel', 'decimal.js', 're2js', 'luxon'],
-      ...['fflate', 'ajv', 'ajv-formats', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
+      ...['saxes', 'yaml', 'lezer-feel', 'decimal.js', 're2js', 'luxon'],
+      ...['ajv', 'ajv-formats', 'node:buffer', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
     ],
   },
   'engine/ports': { ours: [], packages: [] },
@@ -56,7 +56,10 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: ['base', 'engine/ports', 'engine/telemetry/observe.ts', 'engine/core'],
     packages: ['knex', 'pg', '@electric-sql/pglite', 'node:'],
   },
-  'engine/codec': { ours: ['base', 'definitions', 'engine/ports', 'engine/core'], packages: ['ajv', 'yaml'] },
+  'engine/codec': {
+    ours: ['base', 'definitions', 'engine/ports', 'engine/core'],
+    packages: ['ajv', 'yaml', 'node:vm'],
+  },
   'engine/deployments': { ours: foundation, packages: ['node:'] },
   'engine/turns': { ours: [...foundation, 'engine/codec', 'engine/deployments'], packages: ['node:'] },
   // The scheduler and the relay submit turns through a port; they do not see the queue or the commit.

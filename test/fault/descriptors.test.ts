@@ -16,11 +16,11 @@ const MAX_DESCRIPTORS = 400;
 /** Arguments of `sh`, before those of Node. */
 const limited = ['-c', `ulimit -n ${MAX_DESCRIPTORS}; exec "$@"`, 'sh', process.execPath];
 
-test('without descriptors no archive or schema is found faulty, and afterwards both are read', () => {
+test('without descriptors an archive is read, and a schema is not found faulty but read afterwards', () => {
   const program = programArguments(new URL('./descriptors-program.ts', import.meta.url));
   const archive = Buffer.from(zipSync({ 'package.yaml': Buffer.from('{}') })).toString('base64');
   assert.deepEqual(JSON.parse(execFileSync('sh', [...limited, ...program, archive], { encoding: 'utf8' })), {
-    without: { paths: 'EMFILE', findings: 'EMFILE' },
+    without: { paths: ['package.yaml'], findings: 'EMFILE' },
     afterwards: { paths: ['package.yaml'], findings: [] },
   });
 });

@@ -109,7 +109,7 @@ describe('a hostile archive', () => {
     ['with too many entries', many, 'TOO_LARGE'],
     ['with a path upwards', zip({ '../a': 'x' }), 'PATH_UNSAFE'],
     ['with an absolute path', zip({ '/a': 'x' }), 'PATH_UNSAFE'],
-    ['with a backslash', zip({ 'a\\b': 'x' }), 'PATH_UNSAFE'],
+    ['with a path upwards in backslashes', zip({ 'a\\..\\..\\b': 'x' }), 'PATH_UNSAFE'],
     ['with a path twice', replaced(ok, 'bbbb', 'aaaa'), 'PATH_DUPLICATE'],
   ];
   for (const [name, bytes, code] of rows) {
@@ -120,7 +120,10 @@ describe('a hostile archive', () => {
 
   it('keeps __proto__ as a path like any other', () => {
     const archive = replaced(zip({ aaaaaaaaa: 'x', b: 'y' }), 'aaaaaaaaa', '__proto__');
-    assert.equal(codeOf(archive), 'SUTRA.PACKAGE.ARCHIVE_INVALID');
+    assert.deepStrictEqual(
+      readPackageArchive(archive).files.map(({ path }) => path),
+      ['__proto__', 'b'],
+    );
     assert.equal(({} as { length?: number }).length, undefined);
   });
 

@@ -210,13 +210,6 @@ const beyondBounds: readonly Refusal[] = [
   ),
   refuse('an element named constructor', '<a>\n<constructor/></a>', 'SUTRA.XML.UNREADABLE', 2, 1),
   refuse('an attribute named __proto__', '<a>\n<b __proto__="1"/></a>', 'SUTRA.XML.UNREADABLE', 2),
-  refuse(
-    'an instruction that two parsers read differently',
-    '<a>\n <?it is Bob\'s?><b c="\'"/></a>',
-    'SUTRA.XML.UNREADABLE',
-    2,
-    2,
-  ),
 ];
 
 function nested(depth: number): string {

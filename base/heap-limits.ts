@@ -1,0 +1,35 @@
+/**
+ * Limits that follow the size of the JavaScript heap (`--max-old-space-size`). A small heap refuses the input that would
+ * end the process, and a large one takes it. docs/limits.md lists them.
+ *
+ * The shares were found by sending the costliest bodies that fit them to an engine with a heap of 512 MB.
+ */
+import { getHeapStatistics } from 'node:v8';
+
+export interface HeapLimits {
+  /** Objects and lists in one JSON text. A number that needs a decimal counts twice. */
+  readonly jsonNodeCount: number;
+  /** The variables of one instance, as `memorySize` estimates them. */
+  readonly instanceBytes: number;
+  /** The values that one commit of several turns holds, and those that are cached between commits. Also estimated. */
+  readonly batchBytes: number;
+  /** The bodies of the requests that are being worked on, and the instances that are being shown, as text. */
+  readonly requestBytes: number;
+  /** The request bodies that wait for their turn. */
+  readonly waitingBytes: number;
+  /** The models and schemas of a new package, weighted by their format. */
+  readonly packageBytes: number;
+}
+
+export function heapLimitsOf(heapBytes: number): HeapLimits {
+  return {
+    jsonNodeCount: Math.floor(heapBytes / 512),
+    instanceBytes: Math.floor(heapBytes / 6),
+    batchBytes: Math.floor(heapBytes / 16),
+    requestBytes: Math.floor(heapBytes / 48),
+    waitingBytes: Math.floor(heapBytes / 2),
+    packageBytes: Math.floor(heapBytes / 64),
+  };
+}
+
+export const heapLimits: HeapLimits = heapLimitsOf(getHeapStatistics().heap_size_limit);

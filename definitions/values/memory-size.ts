@@ -1,0 +1,28 @@
+/** Estimates the memory that a value takes. Text length says little: `{}` takes 2 characters and 64 bytes. */
+import { Decimal } from 'decimal.js';
+import { Temporal } from './value.ts';
+
+/** In bytes, rounded from V8's layout on 64 bits. Strings and keys add one for each character. */
+export const MEMORY_SIZES = { scalar: 8, string: 24, key: 32, collection: 64, decimal: 128 } as const;
+
+/** Values are immutable, so a large one is measured once. */
+const measured = new WeakMap<object, number>();
+const REMEMBERED_FROM_BYTES = 8_192;
+
+/** Takes a value, or plain data whose leaves are values. A value that occurs twice counts twice, as it does in JSON. */
+export function memorySize(value: unknown): number {
+  if (typeof value === 'string') return MEMORY_SIZES.string + value.length;
+  if (typeof value !== 'object' || value === null) return MEMORY_SIZES.scalar;
+  if (value instanceof Decimal || value instanceof Temporal) return MEMORY_SIZES.decimal;
+  const known = measured.get(value);
+  if (known !== undefined) return known;
+  let size: number = MEMORY_SIZES.collection;
+  if (Array.isArray(value)) {
+    for (const item of value as readonly unknown[]) size += memorySize(item);
+  } else {
+    const entries = value as Readonly<Record<string, unknown>>;
+    for (const key in entries) size += MEMORY_SIZES.key + key.length + memorySize(entries[key]);
+  }
+  if (size >= REMEMBERED_FROM_BYTES) measured.set(value, size);
+  return size;
+}
