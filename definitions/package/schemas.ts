@@ -1,7 +1,7 @@
 /** `schemas/<folder>/<name>.json`: read exactly, and compiled once to see that each can be. */
 import type { Finding } from '../../base/engine-error.ts';
 import type { PackageModel } from '../model/package-model.ts';
-import { defaultJsonLimits, parseExactJson } from '../values/exact-json.ts';
+import { defaultJsonLimits, parseExactJsonFile } from '../values/exact-json.ts';
 import { schemaCompiler } from './compile-schema.ts';
 import type { PackageLayout } from './layout.ts';
 
@@ -26,7 +26,7 @@ export function readSchemas(files: PackageLayout['schemas']): SchemasReading {
         place,
       });
     };
-    const parsed = parseExactJson(file.content, { ...defaultJsonLimits, numbers: 'doubles' });
+    const parsed = parseExactJsonFile(file.content, { ...defaultJsonLimits, numbers: 'doubles' });
     if (!parsed.ok) {
       note(`The schema cannot be read: ${parsed.message}`, parsed.line, parsed.column);
       continue;
@@ -47,9 +47,9 @@ function schemaFault(schema: unknown): string | null {
   }
   // An asynchronous validator answers a promise, which would pass for "valid".
   if (typeof schema === 'object' && Object.hasOwn(schema, '$async')) return '$async is not supported';
-  const compile = schemaCompiler();
+  const compile = schemaCompiler(schema);
   try {
-    compile(schema);
+    compile();
     return null;
   } catch (error) {
     return error instanceof Error

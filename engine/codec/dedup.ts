@@ -10,7 +10,7 @@ import type { Value } from '../../definitions/values/value.ts';
 import { keyText } from '../core/data/aliases.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 
-const maxKeyLength = 255;
+export const maxKeyLength = 255;
 
 /** Evaluates over `payload`, `header` and `event` of a message. @throws SUTRA.INBOUND.EXPRESSION_FAILED */
 export function evaluateOverMessage(

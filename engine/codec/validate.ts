@@ -10,14 +10,21 @@ import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { schemaCompiler } from '../../definitions/package/compile-schema.ts';
 import { withDoubles } from '../../definitions/values/plain-json.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
+import { boundedCheck, SCHEMA_CHECK_MS, type BoundedCheck } from './bounded-check.ts';
 import type { DecodedChannel } from './codec.ts';
+
+interface Validator {
+  readonly check: BoundedCheck;
+  /** Holds the errors of the last check. */
+  readonly compiled: ValidateFunction;
+}
 
 export class PayloadValidator {
   /** Keyed by the model object, so that a retired deployment's validators go with it. */
-  readonly #compiled = new WeakMap<PackageModel, Map<string, ValidateFunction>>();
+  readonly #compiled = new WeakMap<PackageModel, Map<string, Validator>>();
 
   /** @throws EngineError SUTRA.INBOUND.VALIDATION_FAILED */
-  validate(model: PackageModel, channel: DecodedChannel, message: InboundMessage): void {
+  validate(model: PackageModel, channel: DecodedChannel, message: InboundMessage, bodyBytes: number): void {
     if (channel.schemaName === null) return;
     const validator = this.#validatorOf(model, channel.schemaName, message.messageType);
     if (validator === null) {
@@ -27,8 +34,10 @@ export class PayloadValidator {
         { attributes: { channel: channel.name } },
       );
     }
-    if (validator(withDoubles(message.payload))) return;
-    const first = validator.errors?.[0];
+    const isValid = validator.check(withDoubles(message.payload), bodyBytes);
+    if (isValid === true) return;
+    if (isValid === null) throw tooCostly(channel);
+    const first = validator.compiled.errors?.[0];
     throw new EngineError(
       'SUTRA.INBOUND.VALIDATION_FAILED',
       `The payload on channel ${channel.name} does not satisfy its schema at ${first?.instancePath === '' ? 'the root' : (first?.instancePath ?? 'the root')}: ${first?.message ?? 'invalid'}.`,
@@ -42,7 +51,7 @@ export class PayloadValidator {
     );
   }
 
-  #validatorOf(model: PackageModel, schemaName: string, messageType: string | null): ValidateFunction | null {
+  #validatorOf(model: PackageModel, schemaName: string, messageType: string | null): Validator | null {
     const folder = model.schemas.get(schemaName);
     if (folder === undefined) return null;
     const byType = messageType !== null && folder.has(messageType) ? messageType : null;
@@ -57,9 +66,19 @@ export class PayloadValidator {
     const key = JSON.stringify([schemaName, name]);
     let validator = compiled.get(key);
     if (validator === undefined) {
-      validator = schemaCompiler()(folder.get(name));
+      const schema = folder.get(name);
+      const validate = schemaCompiler(schema)();
+      validator = { check: boundedCheck(schema, validate), compiled: validate };
       compiled.set(key, validator);
     }
     return validator;
   }
+}
+
+function tooCostly({ name, schemaName }: DecodedChannel): EngineError {
+  return new EngineError(
+    'SUTRA.INBOUND.VALIDATION_FAILED',
+    `The payload on channel ${name} cannot be checked against schemas/${schemaName ?? ''} within ${SCHEMA_CHECK_MS} ms and as much for each MiB. Look for a pattern or format that meets a long string, or a recursive oneOf.`,
+    { attributes: { channel: name, path: '', keyword: null } },
+  );
 }

@@ -26,6 +26,7 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 import { applyTurns, type Applied } from './apply/apply.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
+import { BatchSize, BatchTooLarge } from './batch-size.ts';
 import type { BufferLimits } from './read/buffer-state.ts';
 import type { LargeValues } from './read/large-values.ts';
 import { knownOf, readSetOf, type Known } from './read/read-set.ts';
@@ -51,6 +52,9 @@ const maxConflicts = 5;
  * record after the other needs as many passes. A guess.
  */
 const maxPasses = 16;
+
+/** JSON of many small objects takes so much more memory than its text. */
+const DECODED_BYTES_PER_BYTE = 8;
 
 /** These turns still lack something after `maxPasses`: they are carried alone, and do not hold up the rest. */
 class CarriedAlone extends Error {
@@ -123,7 +127,7 @@ export async function runBatch(
           transaction,
           turns,
           known,
-          state: new BatchState(transaction, options),
+          state: new BatchState(transaction, options, new BatchSize(turns.length)),
           options,
           parkings,
         };
@@ -151,6 +155,7 @@ export async function runBatch(
         continue;
       }
       if (error instanceof CarriedAlone) return carryApart(turns, error.indexes, options);
+      if (error instanceof BatchTooLarge) return carryInHalves(turns, options);
       return failed(error, turns, options);
     }
   }
@@ -158,6 +163,15 @@ export async function runBatch(
 
 function isConflict(error: unknown): boolean {
   return error instanceof WriteConflict || isWriteConflict(error);
+}
+
+async function carryInHalves(
+  turns: readonly TurnRequest[],
+  options: BatchOptions,
+): Promise<readonly TurnAnswer[]> {
+  const half = Math.ceil(turns.length / 2);
+  const first = await runBatch(turns.slice(0, half), options);
+  return [...first, ...(await runBatch(turns.slice(half), options))];
 }
 
 async function carryApart(
@@ -243,6 +257,8 @@ async function carry(
   locked: LockedSettlements,
 ): Promise<Outcome> {
   const tasks = [...locked.tasks.values()];
+  // A completion without a result brings the task's own body, which is decoded below.
+  for (const { body } of tasks) state.size.add(DECODED_BYTES_PER_BYTE * (body?.length ?? 0));
   await state.lock(tasks.map((task) => task.instanceId));
   await state.loadModels(tasks.map((task) => task.deploymentId));
   const sorting = new Triage(turns, locked, options.planCompletion);

@@ -25,6 +25,7 @@ import {
 } from './apply-stimulus.ts';
 import { migrate } from './migration/migrate.ts';
 import { moveTokens } from './move.ts';
+import { mustBeTaken, sizeError } from './size-limit.ts';
 import { startInstance } from './start.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
@@ -45,7 +46,12 @@ export function advance(
   context: AdvanceContext,
 ): AdvanceResult {
   try {
-    return apply(process, snapshot, stimulus, context);
+    const result = apply(process, snapshot, stimulus, context, null);
+    if (result.kind !== 'advanced' || context.maxInstanceBytes === undefined) return result;
+    const error = sizeError(snapshot, result, context.maxInstanceBytes);
+    if (error === null) return result;
+    if (mustBeTaken(stimulus)) return apply(process, snapshot, stimulus, context, error);
+    return refusal('SUTRA.CORE.INSTANCE_TOO_LARGE', error);
   } catch (error) {
     if (error instanceof NeedsParts) return { kind: 'incomplete', needsParts: true, records: [] };
     // What a stimulus brings cannot be taken in, before any token has begun to run.
@@ -60,6 +66,7 @@ function apply(
   snapshot: Snapshot | null,
   stimulus: Stimulus,
   context: AdvanceContext,
+  stopsWith: Step['sizeError'],
 ): AdvanceResult {
   if (stimulus.kind === 'start') {
     if (snapshot !== null)
@@ -71,6 +78,7 @@ function apply(
     throw new InvariantError(`the snapshot is not one of ${context.instanceId} of the process ${process.id}`);
   }
   const step = new Step(process, context, snapshot);
+  step.sizeError = stopsWith;
   switch (stimulus.kind) {
     case 'message':
       return receiveMessage(step, stimulus);

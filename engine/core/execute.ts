@@ -32,7 +32,7 @@ export const STEP_LIMIT = 10_000;
 /** And as many more for each instance of a parallel multi-instance activity that the turn has begun. */
 const LIMIT_PER_INSTANCE = 10;
 /** But no more than this: a loop without a wait may lead around such an activity. */
-const WIDEST_STEP_LIMIT = 60_000;
+export const WIDEST_STEP_LIMIT = 60_000;
 /** Units of the turn's budget for executing a node. */
 const NODE_UNITS = 70;
 
@@ -49,6 +49,10 @@ export function runToQuiescence(step: Step, isFresh = false): void {
       if (executedCount >= stepLimit(step)) {
         const message = `the turn executed ${executedCount} flow nodes without coming to rest`;
         stopAtLimit(step, token, 'SUTRA.CORE.STEP_LIMIT', message);
+        return;
+      }
+      if (step.sizeError !== null) {
+        stopAtLimit(step, token, 'SUTRA.CORE.INSTANCE_TOO_LARGE', step.sizeError);
         return;
       }
       if (step.budget.isSpent) {

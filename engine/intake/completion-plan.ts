@@ -48,7 +48,7 @@ export function planCompletion(
     });
     const message = withKey(decoded, task.idempotencyKey);
     // Without a result the request itself comes back: it was never meant to meet the answer's schema.
-    if (settlement.result !== null) validator.validate(model, channel, message);
+    if (settlement.result !== null) validator.validate(model, channel, message, content.body.length);
     if (task.expectsAnswer) {
       const { channel: name, idempotencyKey: key } = task;
       return toCall(task, { kind: 'message', channel: name, key, aliases: [], message });

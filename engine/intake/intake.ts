@@ -7,7 +7,9 @@
  *    and is answered as the first was.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { heapLimits } from '../../base/heap-limits.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
+import { MemoryGate } from '../../base/memory-gate.ts';
 import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { decodeMessage } from '../codec/decode.ts';
@@ -116,6 +118,8 @@ export class Intake
   readonly #watch: InstanceWatch;
   readonly #validator = new PayloadValidator();
   readonly #remembered = new RowCache();
+  /** The relay brings a hundred bodies at once, which may not fit into the heap when they are decoded. */
+  readonly #relayed = new MemoryGate(heapLimits.requestBytes);
 
   constructor(options: IntakeOptions) {
     this.#options = options;
@@ -370,6 +374,14 @@ export class Intake
     delivery: Delivery,
     answerOfPeer: Parameters<LoopbackPort['deliverFromOutbox']>[1],
   ): Promise<SettledTurn> {
+    const leave = await this.#relayed.enter((answerOfPeer ?? delivery).body.length);
+    return this.#deliverRelayed(delivery, answerOfPeer).finally(leave);
+  }
+
+  async #deliverRelayed(
+    delivery: Delivery,
+    answerOfPeer: Parameters<LoopbackPort['deliverFromOutbox']>[1],
+  ): Promise<SettledTurn> {
     const { tenant, module, channel, idempotencyKey } = delivery;
     const inbound: InboundDelivery = {
       tenant,
@@ -413,7 +425,7 @@ export class Intake
     }
     const message = decodeMessage(route.channel, delivery);
     const model = this.#options.deployments.loadedModel(route.deploymentId);
-    if (model !== undefined) this.#validator.validate(model, route.channel, message);
+    if (model !== undefined) this.#validator.validate(model, route.channel, message, delivery.body.length);
     return message;
   }
 

@@ -1,7 +1,7 @@
 /** What the engine knows of the instances that a scenario has started, read as an operator reads it. */
 import type { ExpectedStatus } from '../../definitions/scenarios/scenario.ts';
 import type { Context } from '../../definitions/values/value.ts';
-import { decodePart, decodeSnapshot } from '../../engine/core/state/snapshot-codec.ts';
+import { decodePart } from '../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../engine/core/state/snapshot.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import {
@@ -9,8 +9,10 @@ import {
   listInstances,
   readHistory,
   readInstance,
+  type InstanceRow,
   type HistoryTurnRow,
 } from '../../engine/store/queries/instances.ts';
+import { wholeInstance } from '../../engine/store/queries/whole-instance.ts';
 import { entriesOf } from '../api/views/timeline.ts';
 
 export interface FoundInstance {
@@ -79,14 +81,9 @@ async function findInstance(database: Database, id: string): Promise<FoundInstan
   };
 }
 
-interface StoredInstance {
-  readonly id: string;
-  readonly snapshot: string;
-  readonly largeValues: Readonly<Record<string, string>>;
-}
-
-async function readSnapshot(database: Database, row: StoredInstance): Promise<Snapshot> {
-  const snapshot = decodeSnapshot(row.snapshot, new Map(Object.entries(row.largeValues)));
+async function readSnapshot(database: Database, row: InstanceRow): Promise<Snapshot> {
+  const snapshot = (await wholeInstance(database, row))?.snapshot;
+  if (snapshot === undefined) throw new Error(`instance ${row.id} was deleted while its scenario ran`);
   const parts = await listInstanceParts(database, row.id, 0, MAX_PARTS);
   return parts.length === 0 ? snapshot : { ...snapshot, parts: parts.map(({ data }) => decodePart(data)) };
 }

@@ -71,6 +71,7 @@ export interface InstanceOptions {
   readonly callable?: readonly ProcessDefinition[];
   readonly takenAliases?: ReadonlySet<string>;
   readonly channels?: ChannelDirectory;
+  readonly maxInstanceBytes?: number;
 }
 
 export class Instance {
@@ -195,7 +196,7 @@ export class Instance {
   }
 
   #turn(loads: Loads, stimulus: Stimulus): TurnResult {
-    const { callable = [], takenAliases, channels } = this.#options;
+    const { callable = [], takenAliases, channels, maxInstanceBytes } = this.#options;
     const { calls = directory({ [DEPLOYMENT_ID]: callable }) } = this.#options;
     // Another one once it has been migrated.
     const deploymentId = this.#snapshot?.deploymentId ?? DEPLOYMENT_ID;
@@ -208,6 +209,7 @@ export class Instance {
       calls,
       ...(takenAliases === undefined ? {} : { takenAliases }),
       ...(channels === undefined ? {} : { channels }),
+      ...(maxInstanceBytes === undefined ? {} : { maxInstanceBytes }),
     };
     return takeTurn(process, this.#stored, loads, stimulus, context, this.records);
   }

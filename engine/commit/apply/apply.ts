@@ -22,6 +22,7 @@ import type { LockedInstance } from '../../store/instances/instances.ts';
 import type { PartsRead } from '../../turns/instance-parts.ts';
 import { InstanceWork, type InstanceOrigin } from '../../turns/instance-work.ts';
 import type { AliasTarget, InstanceTarget, StartTarget } from '../../turns/turn.ts';
+import { BatchSize } from '../batch-size.ts';
 import type { BufferState } from '../read/buffer-state.ts';
 import { BufferedTurns, type BufferWrites } from './buffered-turns.ts';
 import { calledIn } from './call-targets.ts';
@@ -69,8 +70,9 @@ export interface Applied {
   readonly lacking: ReadonlySet<number>;
 }
 
+/** @throws BatchTooLarge */
 export function applyTurns(turns: readonly ReadyTurn[], state: LockedState): Applied {
-  const pass = new ApplyPass(state);
+  const pass = new ApplyPass(state, new BatchSize(turns.length));
   const answers = new Map<number, AppliedTurn>();
   const lacking = new Set<number>();
   for (const turn of turns) {
@@ -93,8 +95,10 @@ class ApplyPass implements TurnSteps {
   readonly #advance: WorkAdvance;
   readonly #keysTaken = new Map<string, string>();
   readonly #uniqueTaken = new Map<string, string>();
+  readonly #size: BatchSize;
 
-  constructor(state: LockedState) {
+  constructor(state: LockedState, size: BatchSize) {
+    this.#size = size;
     this.#state = state;
     this.records = new RecordView(state.records);
     this.#advance = new WorkAdvance(state, this.records, this.needs);
@@ -332,6 +336,7 @@ class ApplyPass implements TurnSteps {
         if (turn.buffer !== null && result.snapshot.aliases.length === 0) continue;
         this.#uniqueTaken.set(aliasText(this.#uniqueKey(work, effect)), work.origin.id);
       }
+      this.#size.addTurn(work.snapshot, result);
       if (!turn.settlesDelivery) work.withdrawAnswered(stimulus);
       work.apply(result.snapshot, result.effects, turn.cause, choice);
       if (stimulus.kind === 'cancel') work.cancel();

@@ -6,6 +6,7 @@
  *    to anybody, because the batch is applied again.
  */
 import { EngineError } from '../../../base/engine-error.ts';
+import { heapLimits } from '../../../base/heap-limits.ts';
 import type { CostLimits } from '../../../definitions/feel.ts';
 import { advance } from '../../core/advance.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
@@ -40,6 +41,7 @@ class TurnContext implements AdvanceContext {
   readonly instanceId: string;
   readonly deploymentId: string;
   readonly costLimits: CostLimits;
+  readonly maxInstanceBytes = heapLimits.instanceBytes;
   readonly channels: AdvanceContext['channels'];
   readonly calls: CallTargets;
   readonly records: RecordReader;

@@ -8,8 +8,12 @@
  * V3 The rows of an instance are those that its snapshot names, no more and no fewer.
  */
 import { createHash } from 'node:crypto';
+import { heapLimits } from '../../../base/heap-limits.ts';
+import { InvariantError } from '../../../base/invariant-error.ts';
+import { memorySize } from '../../../definitions/values/memory-size.ts';
 import { encodeValue } from '../../../definitions/values/value-codec.ts';
 import type { Value } from '../../../definitions/values/value.ts';
+import { instanceSize } from '../../core/data/instance-size.ts';
 import {
   decodeLargeValue,
   encodeSnapshot,
@@ -21,7 +25,14 @@ import {
 } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { readValues, type ValueKey, type ValueRow } from '../../store/instances/values.ts';
+import { readSnapshots } from '../../store/instances/instances.ts';
+import {
+  forEachValue,
+  READ_CHUNK_BYTES,
+  type ValueKey,
+  type ValueRow,
+} from '../../store/instances/values.ts';
+import type { BatchSize } from '../batch-size.ts';
 
 /** Characters of all texts together. A guess: the largest known instances of some tens of processes. */
 const MAX_REMEMBERED = 16 * 1024 * 1024;
@@ -29,12 +40,13 @@ const MAX_REMEMBERED = 16 * 1024 * 1024;
 interface Remembered {
   readonly value: Value;
   readonly length: number;
+  readonly bytes: number;
 }
 
 export interface StoredText {
   readonly id: string;
-  /** The instance row's text. */
-  readonly snapshot: string;
+  /** The instance row's text. Null: it is long, and not read yet. */
+  readonly snapshot: string | null;
 }
 
 export interface ReadSnapshot {
@@ -55,30 +67,47 @@ export class LargeValues {
   /** By id, the one used longest ago first. */
   readonly #remembered = new Map<string, Remembered>();
   #length = 0;
+  #bytes = 0;
 
-  /** The snapshots of locked instances by id. Reads the values that are not remembered. */
+  /** The snapshots of locked instances by id. Reads the values that are not remembered. @throws BatchTooLarge */
   async read(
     runner: StatementRunner,
     rows: readonly StoredText[],
+    size: BatchSize,
   ): Promise<ReadonlyMap<string, ReadSnapshot>> {
     const read = new Map<string, ReadSnapshot>();
     const stored: { instanceId: string; snapshot: StoredSnapshot; ids: ReadonlySet<string> }[] = [];
-    for (const { id, snapshot: text } of rows) {
-      const snapshot = parseSnapshot(text);
+    const take = (id: string, snapshot: StoredSnapshot): void => {
       const ids = valueIds(snapshot);
       if (ids.size === 0) read.set(id, { snapshot, valueIds: ids });
       else stored.push({ instanceId: id, snapshot, ids });
+    };
+    let long: string[] = [];
+    for (const { id, snapshot: text } of rows) {
+      if (text === null) long.push(id);
+      else take(id, parseSnapshot(text));
+    }
+    while (long.length > 0) {
+      const found = await readSnapshots(runner, long, READ_CHUNK_BYTES);
+      if (found.length === 0) throw new InvariantError('a locked instance is gone');
+      for (const { id, data } of found) {
+        const snapshot = parseSnapshot(data);
+        size.add(instanceSize(snapshot));
+        take(id, snapshot);
+      }
+      long = long.filter((id) => !found.some((row) => row.id === id));
     }
     if (stored.length === 0) return read;
     const values = new Map<string, Value>();
     const missing = stored.flatMap(({ instanceId, ids }) =>
       [...ids].filter((id) => !this.#find(id, values)).map((id) => ({ instanceId, id })),
     );
-    for (const { id, data } of missing.length === 0 ? [] : await readValues(runner, missing)) {
+    await forEachValue(runner, missing, ({ id, data }) => {
       const value = decodeLargeValue(data, id);
       values.set(id, value);
       this.#remember(id, value, data.length);
-    }
+      size.add(memorySize(value));
+    });
     const find = (id: string): Value => values.get(id) ?? decodeLargeValue(undefined, id);
     for (const { instanceId, snapshot, ids } of stored)
       read.set(instanceId, { snapshot: restoreValues(snapshot, find), valueIds: ids });
@@ -98,7 +127,7 @@ export class LargeValues {
       },
       keep: (value, valueText) => {
         const id = createHash('sha256').update(valueText).digest('base64url');
-        named.push({ id, value, text: valueText });
+        named.push({ id, value, text: known.has(id) ? null : valueText });
         this.#remember(id, value, valueText.length);
         return id;
       },
@@ -124,13 +153,16 @@ export class LargeValues {
 
   #remember(id: string, value: Value, length: number): void {
     if (typeof value === 'object' && value !== null) this.#ids.set(value, id);
-    if (length > MAX_REMEMBERED || this.#remembered.has(id)) return;
-    this.#remembered.set(id, { value, length });
+    const bytes = memorySize(value);
+    if (length > MAX_REMEMBERED || bytes > heapLimits.batchBytes || this.#remembered.has(id)) return;
+    this.#remembered.set(id, { value, length, bytes });
     this.#length += length;
-    for (const [oldest, { length: freed }] of this.#remembered) {
-      if (this.#length <= MAX_REMEMBERED) return;
+    this.#bytes += bytes;
+    for (const [oldest, freed] of this.#remembered) {
+      if (this.#length <= MAX_REMEMBERED && this.#bytes <= heapLimits.batchBytes) return;
       this.#remembered.delete(oldest);
-      this.#length -= freed;
+      this.#length -= freed.length;
+      this.#bytes -= freed.bytes;
     }
   }
 }

@@ -4,6 +4,7 @@
  */
 import type { CostLimits } from '../../../definitions/feel.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { memorySize } from '../../../definitions/values/memory-size.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
@@ -41,6 +42,7 @@ import { calledDeployments, calledIn, CallTargets } from '../apply/call-targets.
 import { aliasText, inboxText } from '../apply/key-texts.ts';
 import type { MissingRows } from '../apply/missing-rows.ts';
 import { TurnTime } from '../apply/turn-time.ts';
+import type { BatchSize } from '../batch-size.ts';
 import { BufferState, type BufferLimits } from './buffer-state.ts';
 import { lockLetters } from './dead-letter-settlements.ts';
 import type { LargeValues } from './large-values.ts';
@@ -189,6 +191,7 @@ export class BatchState implements LockedState {
   readonly migrationTargets = new Set<string>();
   readonly recordedKeys = new Map<string, string>();
   readonly models = new Map<string, PackageModel>();
+  readonly size: BatchSize;
   readonly calls: CallTargets;
   readonly costLimits: CostLimits;
   buffer: BufferState | null = null;
@@ -198,10 +201,11 @@ export class BatchState implements LockedState {
   readonly #largeValues: LargeValues;
   readonly #seenInstances = new Set<string>();
 
-  constructor(runner: StatementRunner, options: BatchStateOptions) {
+  constructor(runner: StatementRunner, options: BatchStateOptions, size: BatchSize) {
     const { loadModel, liveDeployments, largeValues, costLimits } = options;
     this.#runner = runner;
     this.#bufferLimits = options.bufferLimits;
+    this.size = size;
     this.#largeValues = largeValues;
     this.#loadModel = loadModel;
     this.costLimits = costLimits;
@@ -267,7 +271,7 @@ export class BatchState implements LockedState {
       this.#seenInstances.add(instance.id);
     }
     const deploymentIds = locked.map((instance) => instance.deploymentId);
-    for (const [id, read] of await this.#largeValues.read(this.#runner, locked)) {
+    for (const [id, read] of await this.#largeValues.read(this.#runner, locked, this.size)) {
       this.snapshots.set(id, read.snapshot);
       this.valueIds.set(id, read.valueIds);
       for (const called of calledIn(read.snapshot)) deploymentIds.push(called);
@@ -291,6 +295,7 @@ export class BatchState implements LockedState {
   async #readAllParts(instanceIds: Iterable<string>): Promise<boolean> {
     const ids = [...instanceIds].filter((id) => this.parts.get(id)?.areAll !== true);
     if (ids.length === 0) return false;
+    for (const id of ids) this.size.add(this.snapshots.get(id)?.partsBytes ?? 0);
     const rows = await readAllParts(this.#runner, ids);
     for (const id of ids) this.parts.set(id, { parts: new Map(), areAll: true });
     await this.#takeParts(rows);
@@ -312,8 +317,10 @@ export class BatchState implements LockedState {
   async #readRecords(requests: Iterable<RecordRequest>): Promise<boolean> {
     const wanted = [...requests];
     if (wanted.length === 0) return false;
-    for (const record of await readRecords(this.#runner, wanted))
+    for (const record of await readRecords(this.#runner, wanted)) {
+      this.size.add(memorySize(record));
       this.records.set(recordText(record), record);
+    }
     return true;
   }
 

@@ -21,6 +21,7 @@ export const MAX_SNAPSHOT_CHARACTERS = 8 * 1024 * 1024;
 export const PAUSE_MS = 1_000;
 
 export interface CachedInstance extends WrittenInstance {
+  readonly snapshot: string;
   /** The idempotency keys of the calls that it waits for. */
   readonly callKeys: readonly string[];
 }

@@ -71,6 +71,14 @@ export const coreCodes = {
     remedy:
       'The instance is kept at the element. Most likely a loop lets a variable grow without end: correct the model.',
   },
+  'SUTRA.CORE.INSTANCE_TOO_LARGE': {
+    httpStatus: 413,
+    retry: 'after-change',
+    meaning:
+      "The variables of an instance, or the records and signals of one turn, would take more than a sixth of the engine's heap.",
+    remedy:
+      'A refused request changed nothing. An instance that failed is kept: set variables that it no longer needs to null, or give the engine a larger heap (docs/limits.md), then retry it.',
+  },
   'SUTRA.CORE.CONDITION_NOT_BOOLEAN': {
     httpStatus: 422,
     retry: 'after-change',

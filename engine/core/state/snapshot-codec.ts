@@ -9,12 +9,16 @@
  *    `restoreValues` puts them back.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { memorySize } from '../../../definitions/values/memory-size.ts';
 import { parseWithValues, stringifyWithValues } from '../../../definitions/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { Part, Scope, Snapshot } from './snapshot.ts';
 
 /** Characters of its text from which a variable is large. A guess: some times what naming it costs. */
 export const LARGE_VALUE_LENGTH = 8_192;
+
+/** The `memorySize` from which variables are not written out together just to learn that they are large. */
+const SURELY_LARGE_BYTES = 64 * LARGE_VALUE_LENGTH;
 
 export const NO_VALUE_IDS: ReadonlySet<string> = new Set();
 
@@ -64,6 +68,7 @@ function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     scopes,
     tokens: snapshot.tokens,
     waits: snapshot.waits,
+    partsBytes: snapshot.partsBytes,
     compensations: snapshot.compensations,
     aliases: snapshot.aliases,
     replyTo: snapshot.replyTo,
@@ -82,7 +87,8 @@ function inOrder(scope: Scope): Scope {
 function withoutLarge(scope: Scope, keeper: ValueKeeper): StoredScope {
   const known = idsOf(scope.variables, (value) => keeper.idOf(value));
   const others = blank(scope.variables, known);
-  const isSmall = stringifyWithValues(others).length < LARGE_VALUE_LENGTH;
+  const isSmall =
+    memorySize(others) < SURELY_LARGE_BYTES && stringifyWithValues(others).length < LARGE_VALUE_LENGTH;
   const found = isSmall ? [] : idsOf(others, (value) => keptIfLarge(value, keeper));
   if (known.length + found.length === 0) return inOrder(scope);
   const ids = new Map([...known, ...found]);

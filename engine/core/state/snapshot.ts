@@ -30,6 +30,8 @@ export interface Snapshot {
   readonly waits: readonly Wait[];
   /** The loaded parts, in the order of their ids. Absent parts are those that the turn was not given. */
   readonly parts?: readonly Part[];
+  /** The size of the data in all parts, loaded or not (data/instance-size.ts). Absent: there are none. */
+  readonly partsBytes?: number;
   /** What has completed and can be compensated, in order of completion. */
   readonly compensations?: readonly CompensationRecord[];
   /** Aliases registered by this instance: they stay until it ends. */

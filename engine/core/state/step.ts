@@ -11,6 +11,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
+import { partsBytesAfter } from '../data/instance-size.ts';
 import { CompensationBook } from './compensation-book.ts';
 import type { AdvanceResult, Effect, HistoryEffect } from './effect.ts';
 import { ElementFailure } from './element-failure.ts';
@@ -81,6 +82,8 @@ export class Step {
   begunInstanceCount = 0;
   /** The due time of the timer that caused this step. The turn's own time may be slightly before it. */
   firedDueAtMs = 0;
+  /** Set when running the tokens is known to make the instance too large: they fail with this message instead. */
+  sizeError: string | null = null;
 
   readonly #before: Snapshot;
   #nextSequence: number;
@@ -424,6 +427,8 @@ export class Step {
       failure,
     };
     if (parts.length > 0) snapshot = { parts, ...snapshot };
+    const partsBytes = partsBytesAfter(this.#before, main.tokens, parts);
+    if (partsBytes !== null) snapshot = { partsBytes, ...snapshot };
     if (!this.compensations.isEmpty && this.endedAs === null)
       snapshot = { compensations: this.compensations.stored(), ...snapshot };
     return { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) };

@@ -7,15 +7,19 @@ export interface LockedInstance {
   readonly deploymentId: string;
   readonly tenant: string;
   readonly module: string;
-  readonly snapshot: string;
+  /** Null: it is long, and `readSnapshots` reads it. */
+  readonly snapshot: string | null;
   readonly turn: number;
 }
+
+/** A batch locks hundreds of instances at once, so their snapshots come along only while they are short. */
+const SHORT_SNAPSHOT = 'CASE WHEN octet_length(snapshot) <= 65536 THEN snapshot END AS snapshot';
 
 /** Uses `instance_pkey`. A row locked elsewhere is skipped: its turn comes again later. */
 export const LOCK_INSTANCES = {
   name: 'lock_instances',
   text: `
-SELECT id, deployment_id, tenant, module, snapshot, turn
+SELECT id, deployment_id, tenant, module, ${SHORT_SNAPSHOT}, turn
 FROM instance
 WHERE id = ANY($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
@@ -26,7 +30,7 @@ interface LockedColumns {
   readonly deployment_id: string;
   readonly tenant: string;
   readonly module: string;
-  readonly snapshot: string;
+  readonly snapshot: string | null;
   readonly turn: number;
 }
 
@@ -41,7 +45,7 @@ export async function lockInstances(
 export const LOCK_INSTANCES_OF_TASKS = {
   name: 'lock_instances_of_tasks',
   text: `
-SELECT id, deployment_id, tenant, module, snapshot, turn
+SELECT id, deployment_id, tenant, module, ${SHORT_SNAPSHOT}, turn
 FROM instance
 WHERE id = ANY(ARRAY(SELECT t.instance_id FROM external_task AS t WHERE t.id = ANY($1::uuid[])))
 FOR UPDATE SKIP LOCKED`,
@@ -63,6 +67,28 @@ function toLocked(rows: readonly LockedColumns[]): readonly LockedInstance[] {
     snapshot: row.snapshot,
     turn: row.turn,
   }));
+}
+
+/** Uses `instance_pkey`. */
+export const READ_SNAPSHOTS = {
+  name: 'read_snapshots',
+  text: `
+SELECT id, snapshot AS data
+FROM (
+  SELECT id, snapshot, sum(octet_length(snapshot)) OVER (ROWS UNBOUNDED PRECEDING) - octet_length(snapshot) AS bytes_before
+  FROM instance
+  WHERE id = ANY($1::uuid[])
+) AS i
+WHERE bytes_before < $2::integer`,
+};
+
+/** Reads snapshots until they have `maxBytes` together, and at least one. */
+export function readSnapshots(
+  runner: StatementRunner,
+  ids: readonly string[],
+  maxBytes: number,
+): Promise<readonly { readonly id: string; readonly data: string }[]> {
+  return runner.run(READ_SNAPSHOTS, [ids, maxBytes]);
 }
 
 /** Uses `instance_pkey`. Tells an instance that is locked elsewhere from one that does not exist. */

@@ -25,19 +25,43 @@ function keyColumns(keys: readonly ValueKey[]): [string[], string[]] {
 export const READ_VALUES = {
   name: 'read_values',
   text: `
-SELECT k.instance_id AS "instanceId", k.id, v.data
-FROM unnest($1::uuid[], $2::text[]) AS k (instance_id, id)
-CROSS JOIN LATERAL (
-  SELECT instance_value.data
-  FROM instance_value
-  WHERE instance_value.instance_id = k.instance_id AND instance_value.id = k.id
-  OFFSET 0
-) AS v`,
+SELECT instance_id AS "instanceId", id, data
+FROM (
+  SELECT k.instance_id, k.id, v.data,
+    sum(octet_length(v.data)) OVER (ROWS UNBOUNDED PRECEDING) - octet_length(v.data) AS bytes_before
+  FROM unnest($1::uuid[], $2::text[]) AS k (instance_id, id)
+  CROSS JOIN LATERAL (
+    SELECT instance_value.data
+    FROM instance_value
+    WHERE instance_value.instance_id = k.instance_id AND instance_value.id = k.id
+    OFFSET 0
+  ) AS v
+) AS found
+WHERE bytes_before < $3::integer`,
 };
 
-/** Those of the values that exist. */
+/** Bytes of text that one statement reads, plus one row. Texts and their values together would fill the heap. A guess. */
+export const READ_CHUNK_BYTES = 2 * 1024 * 1024;
+
+/** The first of the values that exist, up to `READ_CHUNK_BYTES`. */
 export function readValues(runner: StatementRunner, keys: readonly ValueKey[]): Promise<readonly ValueRow[]> {
-  return runner.run<ValueRow>(READ_VALUES, keyColumns(keys));
+  return runner.run<ValueRow>(READ_VALUES, [...keyColumns(keys), READ_CHUNK_BYTES]);
+}
+
+/** Reads the values that exist, a chunk at a time, so that each text can be dropped before the next are read. */
+export async function forEachValue(
+  runner: StatementRunner,
+  keys: readonly ValueKey[],
+  take: (row: ValueRow) => void,
+): Promise<void> {
+  for (let missing = keys; missing.length > 0;) {
+    const rows = await readValues(runner, missing);
+    if (rows.length === 0) return;
+    for (const row of rows) take(row);
+    // Equal ids are equal values, whichever instance holds them.
+    const read = new Set(rows.map(({ id }) => id));
+    missing = missing.filter(({ id }) => !read.has(id));
+  }
 }
 
 export const INSERT_VALUES = {

@@ -7,7 +7,7 @@
  */
 import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
-import type { InstanceRow, InstanceSummary } from './instances.ts';
+import { SELECT_INSTANCE_ROW, type InstanceRow, type InstanceSummary } from './instances.ts';
 import { runComposed } from './list.ts';
 
 /** The alias under which an instance has its business key. */
@@ -190,17 +190,10 @@ export async function businessKeysOf(
   return new Map(rows.map(({ instanceId, value }) => [instanceId, value]));
 }
 
-/** Uses the primary keys. One statement: a snapshot and its large values belong together. */
+/** Uses the primary keys. */
 export const READ_INSTANCES = {
   name: 'read_instances',
-  text: `
-SELECT id, deployment_id AS "deploymentId", tenant, module, process_id AS "processId", status, turn,
-  failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
-  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", snapshot,
-  (SELECT COALESCE(json_object_agg(v.id, v.data), '{}')
-   FROM instance_value AS v
-   WHERE v.instance_id = instance.id) AS "largeValues"
-FROM instance
+  text: `${SELECT_INSTANCE_ROW}
 WHERE id = ANY($1::uuid[])`,
 };
 

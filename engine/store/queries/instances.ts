@@ -38,8 +38,10 @@ export interface InstanceSummary {
 
 export interface InstanceRow extends InstanceSummary {
   readonly snapshot: string;
-  /** The texts of the large variables that it names, by id. */
-  readonly largeValues: Readonly<Record<string, string>>;
+  /** The texts of the large variables that it names, by id. Null: they are too long; `wholeInstance` reads them. */
+  readonly largeValues: Readonly<Record<string, string>> | null;
+  /** Of those texts together. */
+  readonly valueBytes: number;
 }
 
 const SUMMARY_COLUMNS = [
@@ -98,17 +100,27 @@ export function listInstances(
   return readPage<InstanceSummary>(database, { list: 'list_instances', builder, page }, (row) => [row.id]);
 }
 
-/** Uses the primary keys. One statement: a snapshot and its large values belong together. */
-export const READ_INSTANCE = {
-  name: 'read_instance',
-  text: `
+/** Selects an `InstanceRow`. A snapshot and its large values belong together, so they come in one statement if they fit. */
+export const SELECT_INSTANCE_ROW = `
 SELECT id, deployment_id AS "deploymentId", tenant, module, process_id AS "processId", status, turn,
   failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
-  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", snapshot,
-  (SELECT COALESCE(json_object_agg(v.id, v.data), '{}')
-   FROM instance_value AS v
-   WHERE v.instance_id = instance.id) AS "largeValues"
+  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", snapshot, large.bytes AS "valueBytes",
+  CASE WHEN large.bytes <= 262144 THEN (
+    SELECT COALESCE(json_object_agg(v.id, v.data), '{}')
+    FROM instance_value AS v
+    WHERE v.instance_id = instance.id
+  ) END AS "largeValues"
 FROM instance
+CROSS JOIN LATERAL (
+  SELECT COALESCE(sum(octet_length(v.data)), 0) AS bytes
+  FROM instance_value AS v
+  WHERE v.instance_id = instance.id
+) AS large`;
+
+/** Uses the primary keys. */
+export const READ_INSTANCE = {
+  name: 'read_instance',
+  text: `${SELECT_INSTANCE_ROW}
 WHERE id = $1::uuid`,
 };
 
@@ -215,15 +227,25 @@ export interface HistoryTurnRow {
   readonly entries: string;
 }
 
+/** A page ends with the turn that takes its entries to this size. */
+export const MAX_HISTORY_PAGE_BYTES = 8 * 1024 * 1024;
+
+const historyPage = (beyond: '<' | '>', order: 'ASC' | 'DESC'): string => `
+SELECT turn, at, entries
+FROM (
+  SELECT turn, at, entries, sum(octet_length(entries)) OVER (ORDER BY turn ${order}) - octet_length(entries) AS bytes_before
+  FROM history
+  WHERE instance_id = $1::uuid AND turn ${beyond} $2::integer
+  ORDER BY turn ${order}
+  LIMIT $3::integer
+) AS page
+WHERE bytes_before < ${MAX_HISTORY_PAGE_BYTES}
+ORDER BY turn ${order}`;
+
 /** Uses the primary key. */
 export const READ_HISTORY = {
   name: 'read_history',
-  text: `
-SELECT turn, at, entries
-FROM history
-WHERE instance_id = $1::uuid AND turn > $2::integer
-ORDER BY turn
-LIMIT $3::integer`,
+  text: historyPage('>', 'ASC'),
 };
 
 /** The turns after `afterTurn`, in order, at most `limit`. Also of an instance whose row has gone. */
@@ -239,12 +261,7 @@ export function readHistory(
 /** Uses the primary key. */
 export const READ_HISTORY_BACK = {
   name: 'read_history_back',
-  text: `
-SELECT turn, at, entries
-FROM history
-WHERE instance_id = $1::uuid AND turn < $2::integer
-ORDER BY turn DESC
-LIMIT $3::integer`,
+  text: historyPage('<', 'DESC'),
 };
 
 /** The turns before `beforeTurn`, the latest first, at most `limit`. */

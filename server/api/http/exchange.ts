@@ -9,10 +9,11 @@
  * E3 An answer's `undelivered` is called once if that answer was not handed over whole, else never.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { toPlainJson } from '../../../definitions/values/plain-json.ts';
+import { toPlainJsonContent } from '../../../definitions/values/plain-json.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { problemOf } from '../errors/problem.ts';
 import type { Answer, AnswerBody } from './answer.ts';
+import { admitBody, UNCOUNTED_BODY_BYTES } from './body-gate.ts';
 import type { Connection } from './connection.ts';
 import type { Protocol } from './protocol.ts';
 import { ClientGoneError, discardBody, readBody } from './read-body.ts';
@@ -38,7 +39,7 @@ function headersOf(own: Answer['headers'], contentType: string | null, length: s
 function contentOf(body: AnswerBody): string | Uint8Array {
   switch (body.kind) {
     case 'json':
-      return toPlainJson(body.value);
+      return toPlainJsonContent(body.value);
     case 'bytes':
       return body.bytes;
     case 'none':
@@ -80,6 +81,7 @@ export class Exchange {
   readonly #options: ExchangeOptions;
   #state: 'open' | 'answering' | 'finished' | 'gone' = 'open';
   #undelivered: Answer['undelivered'];
+  #releaseBody: (() => void) | null = null;
 
   constructor(
     request: IncomingMessage,
@@ -102,8 +104,16 @@ export class Exchange {
     return this.#connection.closed;
   }
 
-  readBody(maxBytes: number): Promise<Buffer> {
-    return readBody(this.request, this.response, maxBytes);
+  /** Resolves when the heap has room to decode the body. `releaseBody` gives the room back. */
+  async readBody(maxBytes: number): Promise<Buffer> {
+    const body = await readBody(this.request, this.response, maxBytes);
+    if (body.length > UNCOUNTED_BODY_BYTES) this.#releaseBody = await admitBody(body.length);
+    return body;
+  }
+
+  /** Called when the request's handler has ended. */
+  releaseBody(): void {
+    this.#releaseBody?.();
   }
 
   async answer(answer: Answer): Promise<void> {

@@ -37,13 +37,13 @@ export interface HttpTimeouts {
   readonly keepAliveMs: number;
 }
 
-const DEFAULT_TIMEOUTS: HttpTimeouts = { headersMs: 15_000, requestMs: 60_000, keepAliveMs: 75_000 };
+export const DEFAULT_TIMEOUTS: HttpTimeouts = { headersMs: 15_000, requestMs: 60_000, keepAliveMs: 75_000 };
 /** How often Node looks for requests past their time. */
 const TIMEOUT_CHECK_MS = 1_000;
 /** Looks for idle connections within `keepAliveMs`: one lives for up to a tenth longer. */
 const IDLE_CHECKS = 10;
 /** Requests of one socket that wait for their answers. A guess: real clients do not pipeline at all. */
-const MAX_PIPELINED = 64;
+export const MAX_PIPELINED = 64;
 /** Answered also while stopping: the orchestrator must see that the process lives. */
 const LIVE_PATH = '/sutra/health/live';
 

@@ -22,6 +22,9 @@ export class ClientGoneError extends Error {
 const DRAIN_LIMIT_BYTES = 64 * 1024 * 1024;
 const DRAIN_LIMIT_MS = 2_000;
 
+/** A body may come a byte at a time, and each chunk is an object in the heap. So many are joined into one. */
+const JOINED_CHUNKS = 1_024;
+
 function refusal(code: ServerCode, message: string, attributes: Record<string, unknown> = {}): EngineError {
   return new EngineError(code, message, { attributes });
 }
@@ -74,6 +77,7 @@ function isContinueExpected(request: IncomingMessage): boolean {
 function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
+    let joinedCount = 0;
     let size = 0;
     const settle = (finish: () => void): void => {
       request.off('data', onData).off('end', onEnd).off('close', onGone).off('error', onGone);
@@ -83,6 +87,8 @@ function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
       size += chunk.length;
       if (size <= maxBytes) {
         chunks.push(chunk);
+        if (chunks.length - joinedCount === JOINED_CHUNKS)
+          joinedCount = chunks.push(Buffer.concat(chunks.splice(joinedCount)));
         return;
       }
       request.pause();

@@ -27,6 +27,8 @@ export async function runRoute(
     await exchange.answer(await route.handle(call));
   } catch (error) {
     await exchange.fail(error);
+  } finally {
+    exchange.releaseBody();
   }
 }
 

@@ -3,6 +3,7 @@
  * Lengths count UTF-16 units, unlike zod's own, so the checks are ours and `meta` tells OpenAPI about them.
  */
 import { z } from 'zod';
+import { isBase64 } from '../../../base/base64.ts';
 import { lengthViolation, type Violation } from '../../../channels/pull/task-limits.ts';
 import type { Context } from '../../../definitions/values/value.ts';
 import { isJsonObject } from '../http/parse-request.ts';
@@ -80,10 +81,7 @@ export const variables = z
 /** Padded base64 of the standard alphabet; `Buffer.from` alone would skip anything else. */
 export const base64 = z
   .string()
-  .refine(
-    (value) => value.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(value),
-    'must be base64 in its standard, padded form',
-  )
+  .refine(isBase64, 'must be base64 in its standard, padded form')
   .meta({ contentEncoding: 'base64' });
 
 export const reason = orNull(text(500)).describe('Why, for the history.');

@@ -42,7 +42,7 @@ const statements: readonly (readonly [Statement, string, string, readonly string
   [READ_PARTS, `(${ids}, '{1,2}')`, 'instance_part_pkey', ['instance_id', 'part_id']],
   [UPDATE_PARTS, `(${ids}, '{1,2}', '{t,t}', '{a,b}')`, 'instance_part_pkey', ['instance_id', 'part_id']],
   [DELETE_PARTS, `(${ids}, '{1,2}')`, 'instance_part_pkey', ['instance_id', 'part_id']],
-  [READ_VALUES, `(${ids}, '{1,2}')`, 'instance_value_pkey', ['instance_id', 'id']],
+  [READ_VALUES, `(${ids}, '{1,2}', 1000)`, 'instance_value_pkey', ['instance_id', 'id']],
   [DELETE_VALUES, `(${ids}, '{1,2}')`, 'instance_value_pkey', ['instance_id', 'id']],
   [LOCK_TIMERS, `(${ids}, '{1,2}')`, 'timer_pkey', ['instance_id', 'wait_id']],
   [DELETE_TIMERS, `(${ids}, '{1,2}')`, 'timer_pkey', ['instance_id', 'wait_id']],

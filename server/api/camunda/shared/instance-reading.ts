@@ -1,13 +1,10 @@
 /** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
 import type { Context } from '../../../../definitions/values/value.ts';
-import { decodePart, decodeSnapshot } from '../../../../engine/core/state/snapshot-codec.ts';
+import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot, Token } from '../../../../engine/core/state/snapshot.ts';
 import { readInstances } from '../../../../engine/store/queries/compat-instances.ts';
-import {
-  listInstanceParts,
-  type InstanceRow,
-  type InstanceSummary,
-} from '../../../../engine/store/queries/instances.ts';
+import { listInstanceParts, type InstanceSummary } from '../../../../engine/store/queries/instances.ts';
+import { wholeInstance, type WholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
 import type { Services } from '../../services.ts';
 import { deploymentsIn, snapshotView, type ProcessOf } from '../../views/instance-view.ts';
@@ -54,24 +51,37 @@ type ReadingDeps = Pick<Services, 'database' | 'deployments'>;
 /** As many of an instance's open parts as operators are shown at once. */
 const MAX_PARTS_READ = 100;
 
-/** The instances of those ids that there are, in no order. */
+/** Bounds the text that one statement reads. */
+const INSTANCES_PER_READ = 25;
+
+/** The instances of those ids that there are, in no order. For many, use `instanceStates`. */
 export async function readInstanceStates(
   deps: ReadingDeps,
   instanceIds: readonly string[],
 ): Promise<readonly InstanceReading[]> {
-  if (instanceIds.length === 0) return [];
-  const rows = await readInstances(deps.database, instanceIds);
   const readings: InstanceReading[] = [];
-  // One after the other: only an instance with parts needs more statements.
-  for (const row of rows) readings.push(await readingOf(deps, row));
+  for await (const reading of instanceStates(deps, instanceIds)) readings.push(reading);
   return readings;
+}
+
+/** One instance at a time, so that the variables of a thousand are not in the heap together. */
+export async function* instanceStates(
+  deps: ReadingDeps,
+  instanceIds: readonly string[],
+): AsyncGenerator<InstanceReading> {
+  for (let at = 0; at < instanceIds.length; at += INSTANCES_PER_READ) {
+    for (const row of await readInstances(deps.database, instanceIds.slice(at, at + INSTANCES_PER_READ))) {
+      const found = await wholeInstance(deps.database, row);
+      if (found !== null) yield await readingOf(deps, found);
+    }
+  }
 }
 
 async function readingOf(
   deps: ReadingDeps,
-  { snapshot: text, largeValues, ...summary }: InstanceRow,
+  { summary, snapshot: main }: WholeInstance,
 ): Promise<InstanceReading> {
-  const snapshot = await withParts(deps, decodeSnapshot(text, new Map(Object.entries(largeValues))));
+  const snapshot = await withParts(deps, main);
   const { variables, hiddenVariables, scopes } = snapshotView(snapshot, await processesOf(deps, snapshot));
   const tokens = allTokens(snapshot);
   return {

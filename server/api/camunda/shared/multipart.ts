@@ -24,9 +24,9 @@ export interface FormPart {
 }
 
 /** More than a package may have files, and the fields of a deployment. */
-const MAX_PARTS = 2_000;
+export const MAX_PARTS = 2_000;
 /** Of one part, all together. A guess: a disposition with two long names needs less than one. */
-const MAX_HEADER_BYTES = 8_192;
+export const MAX_HEADER_BYTES = 8_192;
 const MAX_HEADERS = 16;
 
 /** RFC 2046 §5.1.1: these characters, at most 70, no space at the end. */

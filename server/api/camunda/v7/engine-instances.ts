@@ -17,7 +17,7 @@ import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import type { PathParams } from '../shared/camunda-route.ts';
-import { readInstanceStates, type InstanceReading } from '../shared/instance-reading.ts';
+import { instanceStates, readInstanceStates, type InstanceReading } from '../shared/instance-reading.ts';
 import { BUSINESS_KEY } from './business-key.ts';
 import { bodyFields, CamundaFields, notFound, queryFields } from './camunda-request.ts';
 import { definitionIdOf, parseDefinitionId } from './engine-ids.ts';
@@ -218,15 +218,11 @@ async function compared(
       `more than ${String(MAX_COMPARED)} process instances would have to be compared by their variables; narrow the query by a definition, a tenant or a business key`,
     );
   }
-  const readings = await readInstanceStates(
-    services,
-    candidates.map(({ id }) => id),
-  );
-  const fitting = new Set(
-    readings
-      .filter(({ variables }) => conditions.every((condition) => condition.holds(variables ?? {})))
-      .map(({ summary }) => summary.id),
-  );
+  const ids = candidates.map(({ id }) => id);
+  const fitting = new Set<string>();
+  for await (const { summary, variables } of instanceStates(services, ids)) {
+    if (conditions.every((condition) => condition.holds(variables ?? {}))) fitting.add(summary.id);
+  }
   return candidates.filter(({ id }) => fitting.has(id));
 }
 

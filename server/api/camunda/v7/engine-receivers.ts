@@ -9,7 +9,7 @@ import {
   listLiveInstances,
 } from '../../../../engine/store/queries/compat-instances.ts';
 import type { Services } from '../../services.ts';
-import { readInstanceStates, type InstanceReading } from '../shared/instance-reading.ts';
+import { instanceStates, type InstanceReading } from '../shared/instance-reading.ts';
 import { MAX_COMPARED, tooWide } from './engine-instances.ts';
 import { equalToAll } from './variable-conditions.ts';
 import { isNote } from './variables.ts';
@@ -89,9 +89,11 @@ export async function findWaits(
     waiting.map(({ row }) => row.id),
     { processInstanceId, businessKey, tenant },
   );
-  const readings = await readInstanceStates(services, ids);
   const moduleOf = new Map(waiting.map(({ row }) => [row.id, row.module]));
-  return readings.flatMap((reading) => waitsOf(reading, { channel, keys, moduleOf }));
+  const found: FoundWait[] = [];
+  for await (const reading of instanceStates(services, ids))
+    found.push(...waitsOf(reading, { channel, keys, moduleOf }));
+  return found;
 }
 
 /** Who may wait. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */

@@ -10,6 +10,7 @@
  * A Date is RFC 3339 text with milliseconds and the offset `-00:00`: of an instant without a place, as a date of Java is,
  * and different from what programs write of times (`Z`, `+00:00`). A String of that form has a note.
  */
+import { isBase64 } from '../../../../base/base64.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { parseExactJsonText } from '../../../../definitions/values/exact-json.ts';
 import { readNumberLiteral } from '../../../../definitions/values/number-literal.ts';
@@ -47,7 +48,6 @@ const WHOLE_NUMBERS = {
 const NO_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity'];
 const DATE_TEXT = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}-00:00$/;
 const CAMUNDA_DATE = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,3})?)(?:Z|([+-]\d\d):?(\d\d))$/;
-const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
 /** By the type in lower case: clients spell types in any case. */
 const readers: ReadonlyMap<string, { readonly type: string; readonly read: Reader }> = new Map(
@@ -245,7 +245,7 @@ function readFile(value: Value, at: string, info: Info): TypedValue {
 }
 
 function checkBase64(type: string, value: Value, at: string): void {
-  if (value !== null && (typeof value !== 'string' || !BASE64.test(value))) throw wrong(at, type, 'base64');
+  if (value !== null && (typeof value !== 'string' || !isBase64(value))) throw wrong(at, type, 'base64');
 }
 
 function readXml(value: Value, at: string, info: Info): TypedValue {

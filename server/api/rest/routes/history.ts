@@ -2,6 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import {
+  MAX_HISTORY_PAGE_BYTES,
   readHistory,
   readHistoryBack,
   readInstance,
@@ -88,7 +89,8 @@ async function readTurns(
   const found = isBack
     ? await readHistoryBack(database, id, from?.turn ?? AFTER_ALL_TURNS, limit + 1)
     : await readHistory(database, id, from?.turn ?? 0, limit + 1);
-  return { turns: found.slice(0, limit), hasMore: found.length > limit };
+  const bytes = found.reduce((sum, { entries }) => sum + Buffer.byteLength(entries), 0);
+  return { turns: found.slice(0, limit), hasMore: found.length > limit || bytes >= MAX_HISTORY_PAGE_BYTES };
 }
 
 export function instanceNotFound(instanceId: string): EngineError {

@@ -1,6 +1,6 @@
 /** Process instances: find them, look into one, see what happened to it, cancel it, complete its user tasks. */
 import { EngineError } from '../../../../base/engine-error.ts';
-import { decodePart, decodeSnapshot } from '../../../../engine/core/state/snapshot-codec.ts';
+import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import { MAX_PART_ID } from '../../../../engine/store/instances/parts.ts';
 import {
@@ -13,6 +13,7 @@ import {
   readInstanceDeliveries,
 } from '../../../../engine/store/queries/instances.ts';
 import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
+import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { CommandOutcome, Services } from '../../services.ts';
@@ -111,17 +112,17 @@ function detailRoute(deps: InstanceDeps): RestRoute {
     answers: { 200: jsonDoc('The instance.', 'InstanceDetail') },
     codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
     handle: async ({ params, query: { partsAfter } }) => {
-      const found = await readInstance(database, params.id);
-      if (found === null) throw instanceNotFound(params.id);
-      const { snapshot: encoded, largeValues, ...row } = found;
-      const [{ snapshot, parts }, aliases, openTasks, deliveries] = await Promise.all([
-        withParts(deps, decodeSnapshot(encoded, new Map(Object.entries(largeValues))), partsAfter),
-        readInstanceAliases(database, row.id),
-        readInstanceTasks(database, row.id),
-        readInstanceDeliveries(database, row.id),
+      const [row, aliases, openTasks, deliveries] = await Promise.all([
+        readInstance(database, params.id),
+        readInstanceAliases(database, params.id),
+        readInstanceTasks(database, params.id),
+        readInstanceDeliveries(database, params.id),
       ]);
+      const found = row === null ? null : await wholeInstance(database, row);
+      if (found === null) throw instanceNotFound(params.id);
+      const { snapshot, parts } = await withParts(deps, found.snapshot, partsAfter);
       return jsonAnswer(200, {
-        ...summaryView(row),
+        ...summaryView(found.summary),
         ...snapshotView(snapshot, await processesOf(deps, snapshot)),
         parts,
         aliases,

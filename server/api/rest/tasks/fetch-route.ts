@@ -11,7 +11,7 @@ import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { encodeFetchAnswer } from './task-json.ts';
 import { count, duration, name, taskBody, workerId } from './task-requests.ts';
 
-const MAX_CHANNELS = 100;
+export const MAX_CHANNELS = 100;
 
 type Entry =
   | string

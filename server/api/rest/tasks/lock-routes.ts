@@ -10,7 +10,7 @@ import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { duration, lockToken, taskBody, taskId, workerId } from './task-requests.ts';
 
 /** Of a progress note as JSON. It is for a person's eyes, and every list of tasks carries it. */
-const MAX_PROGRESS_BYTES = 4_096;
+export const MAX_PROGRESS_BYTES = 4_096;
 
 export const LOCK_CODES = [
   'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',

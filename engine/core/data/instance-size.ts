@@ -1,0 +1,56 @@
+/**
+ * The size of an instance's data: its variables in all scopes, the items and outputs of its loops, and the variables kept
+ * for compensation. Sizes are those of `memorySize`.
+ *
+ * A turn sees only some parts of an instance. So the snapshot keeps the size of all parts, and each turn adds its change.
+ */
+import { memorySize } from '../../../definitions/values/memory-size.ts';
+import type { Effect } from '../state/effect.ts';
+import type { Part, Snapshot, Token } from '../state/snapshot.ts';
+
+export function instanceSize(snapshot: Snapshot): number {
+  const { compensations, partsBytes = 0 } = snapshot;
+  return contentsSize(snapshot) + partsBytes + (compensations === undefined ? 0 : memorySize(compensations));
+}
+
+/** `partsBytes` after a turn that was given the parts of `before` and left `parts`. Null: there is none to keep. */
+export function partsBytesAfter(
+  before: Snapshot,
+  tokens: readonly Token[],
+  parts: readonly Part[],
+): number | null {
+  if (!tokens.some(isParted)) return null;
+  // Release 0.1.0 kept no size. The parts of a loop that it began stay uncounted.
+  if (before.partsBytes === undefined && before.tokens.some(isParted)) return null;
+  return (before.partsBytes ?? 0) - partsSize(before.parts ?? []) + partsSize(parts);
+}
+
+function isParted({ loop }: Token): boolean {
+  return loop?.isParted === true;
+}
+
+/** The size of the records and signals that the effects write. Sends are bounded by the turn's cost instead. */
+export function storedEffectsSize(effects: readonly Effect[]): number {
+  let size = 0;
+  for (const effect of effects) {
+    if (effect.kind === 'recordWritten') size += memorySize(effect.value);
+    else if (effect.kind === 'signalThrown') size += memorySize(effect.payload);
+  }
+  return size;
+}
+
+function partsSize(parts: readonly Part[]): number {
+  let size = 0;
+  for (const part of parts) size += contentsSize(part) + memorySize(part.output);
+  return size;
+}
+
+function contentsSize({ scopes, tokens }: Snapshot | Part): number {
+  let size = 0;
+  for (const { variables } of scopes) size += memorySize(variables);
+  for (const { loop, compensating } of tokens) {
+    if (loop !== undefined) size += memorySize(loop.items) + memorySize(loop.outputs);
+    if (compensating !== undefined) size += memorySize(compensating);
+  }
+  return size;
+}

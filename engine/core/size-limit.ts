@@ -1,0 +1,39 @@
+/**
+ * Keeps an instance's data under `maxInstanceBytes`, so that the instance can always be read again.
+ *
+ * Z1 A turn that would exceed the limit is refused if a caller brought the data and can be told.
+ * Z2 A worker's result, a timer or a signal must not be lost. It is taken, and the instance fails before any token runs.
+ * Z3 An instance that is over the limit already still runs in turns that add little, so that it can end or be repaired.
+ */
+import { storedEffectsSize, instanceSize } from './data/instance-size.ts';
+import type { AdvanceResult } from './state/effect.ts';
+import type { Snapshot } from './state/snapshot.ts';
+import type { Stimulus } from './state/stimulus.ts';
+
+/** What one turn may add under Z3. */
+export const GROWTH_OVER_LIMIT_BYTES = 65_536;
+
+/** Says why the turn's result is too large. Null: it is not. */
+export function sizeError(
+  before: Snapshot | null,
+  { snapshot, effects }: Extract<AdvanceResult, { kind: 'advanced' }>,
+  maxBytes: number,
+): string | null {
+  const written = storedEffectsSize(effects);
+  if (written > maxBytes) return exceeds("the turn's records and signals", written, maxBytes);
+  const size = instanceSize(snapshot);
+  if (size <= maxBytes) return null;
+  const sizeBefore = before === null ? 0 : instanceSize(before);
+  const isTolerated = sizeBefore > maxBytes && size <= sizeBefore + GROWTH_OVER_LIMIT_BYTES;
+  return isTolerated ? null : exceeds("the instance's variables", size, maxBytes);
+}
+
+function exceeds(what: string, size: number, maxBytes: number): string {
+  return `${what} would take ${size} bytes of memory; the limit is ${maxBytes}, a sixth of the engine's heap`;
+}
+
+/** Z2 */
+export function mustBeTaken(stimulus: Stimulus): boolean {
+  if (stimulus.kind === 'message') return stimulus.key !== null;
+  return ['timer', 'signal', 'callError', 'callFailed', 'cancel'].includes(stimulus.kind);
+}

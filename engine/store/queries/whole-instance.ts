@@ -1,0 +1,61 @@
+/** Reads an instance with all its variables, for display, without holding their texts and their values at once. */
+import { heapLimits } from '../../../base/heap-limits.ts';
+import { InvariantError } from '../../../base/invariant-error.ts';
+import { MemoryGate } from '../../../base/memory-gate.ts';
+import { decodeLargeValue, parseSnapshot, restoreValues, valueIds } from '../../core/state/snapshot-codec.ts';
+import type { Snapshot } from '../../core/state/snapshot.ts';
+import type { Database } from '../driver/database.ts';
+import { forEachValue } from '../instances/values.ts';
+import { readInstance, type InstanceRow, type InstanceSummary } from './instances.ts';
+
+export interface WholeInstance {
+  readonly summary: InstanceSummary;
+  /** Without its parts. */
+  readonly snapshot: Snapshot;
+}
+
+type Value = ReturnType<typeof decodeLargeValue>;
+
+/** One for the process, as the heap is. */
+const gate = new MemoryGate(heapLimits.requestBytes);
+
+/** Each try reads only the values that changed since the last one. */
+const MAX_TRIES = 20;
+
+/**
+ * Reads the values that did not come with the row. The caller should answer without another wait for the database: the
+ * next large instance is read from now on. Null: the instance was deleted meanwhile.
+ */
+export async function wholeInstance(database: Database, first: InstanceRow): Promise<WholeInstance | null> {
+  const leave = first.largeValues === null ? await gate.enter(first.valueBytes) : null;
+  try {
+    const values = new Map<string, Value>();
+    let row: InstanceRow | null = first;
+    for (let tries = 0; row !== null; tries += 1) {
+      if (tries === MAX_TRIES)
+        throw new InvariantError(`a large value of instance ${first.id} is not stored`);
+      const whole = await withValues(database, row, values);
+      if (whole !== null) return whole;
+      row = await readInstance(database, first.id);
+    }
+    return null;
+  } finally {
+    leave?.();
+  }
+}
+
+/** Null: a turn has replaced a value since the row was read. */
+async function withValues(
+  database: Database,
+  { snapshot: text, largeValues, valueBytes: _, ...summary }: InstanceRow,
+  values: Map<string, Value>,
+): Promise<WholeInstance | null> {
+  const stored = parseSnapshot(text);
+  const ids = valueIds(stored);
+  for (const id of values.keys()) if (!ids.has(id)) values.delete(id);
+  for (const [id, data] of Object.entries(largeValues ?? {})) values.set(id, decodeLargeValue(data, id));
+  const missing = [...ids].filter((id) => !values.has(id)).map((id) => ({ instanceId: summary.id, id }));
+  await forEachValue(database, missing, ({ id, data }) => values.set(id, decodeLargeValue(data, id)));
+  if (missing.some(({ id }) => !values.has(id))) return null;
+  return { summary, snapshot: restoreValues(stored, (id) => values.get(id) ?? null) };
+}

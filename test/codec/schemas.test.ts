@@ -1,0 +1,89 @@
+/** Schemas of every supported draft, and checks that a payload cannot make slow. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readSchemas } from '../../definitions/package/schemas.ts';
+import { PayloadValidator } from '../../engine/codec/validate.ts';
+
+const read = (schema) =>
+  readSchemas([
+    { folder: 's', name: 'default', file: { path: 'a.json', content: Buffer.from(JSON.stringify(schema)) } },
+  ]);
+
+/** The message of the refusal, or null. */
+function refusal(schema, payload): string | null {
+  const { schemas, findings } = read(schema);
+  assert.deepEqual(findings, []);
+  try {
+    const channel = { name: 'c', codec: null, schemaName: 's' };
+    new PayloadValidator().validate(
+      { schemas },
+      channel,
+      { payload, messageType: null },
+      JSON.stringify(payload).length,
+    );
+    return null;
+  } catch (error) {
+    assert.equal(error.code, 'SUTRA.INBOUND.VALIDATION_FAILED');
+    return error.message;
+  }
+}
+
+for (const address of [
+  'http://json-schema.org/draft-07/schema#',
+  'https://json-schema.org/draft-07/schema',
+  'http://json-schema.org/draft-06/schema#',
+  'https://json-schema.org/draft/2019-09/schema',
+]) {
+  test(`a schema of ${address} has its own meaning of items`, () => {
+    const schema = {
+      $schema: address,
+      definitions: { n: { type: 'number' } },
+      items: [{ $ref: '#/definitions/n' }],
+      additionalItems: false,
+    };
+    assert.equal(refusal(schema, [1]), null);
+    assert.match(refusal(schema, ['1']), /must be number/);
+    assert.match(refusal(schema, [1, 2]), /more than 1 items/);
+  });
+}
+
+test('draft-04 is refused with the drafts that are supported', () => {
+  const [finding] = read({ $schema: 'http://json-schema.org/draft-04/schema#' }).findings;
+  assert.match(
+    finding.message,
+    /names draft-04; the supported drafts are 2020-12, 2019-09, draft-07 and draft-06/,
+  );
+});
+
+test('uniqueItems takes 30,000 objects, and finds a duplicate whatever the order of its keys', () => {
+  const items = Array.from({ length: 30_000 }, (_, id) => ({ id, sku: 'a' }));
+  assert.equal(refusal({ uniqueItems: true }, items), null);
+  assert.match(
+    refusal({ uniqueItems: true }, [...items, { sku: 'a', id: 7 }]),
+    /items ## 7 and 30000 are identical/,
+  );
+});
+
+const nested = (depth: number) => (depth === 0 ? 'leaf' : [nested(depth - 1)]);
+const branch = { type: 'array', items: { $ref: '#' } };
+
+for (const [what, schema, payload] of [
+  ['a pattern that backtracks', { pattern: '^([a-z]+ ?)*$' }, `${'a'.repeat(60)}!`],
+  [
+    'a pattern over a key',
+    { patternProperties: { '^(a+)+$': {} }, additionalProperties: false },
+    { [`${'a'.repeat(60)}!`]: 1 },
+  ],
+  ['a quadratic pattern', { pattern: '\\d+x' }, '1'.repeat(300_000)],
+  ['a recursive oneOf', { oneOf: [branch, branch] }, nested(60)],
+]) {
+  test(`a check that would not end is refused: ${what}`, () => {
+    assert.match(refusal(schema, payload), /cannot be checked against schemas\/s within/);
+  });
+}
+
+test('such a pattern still accepts and refuses ordinary strings', () => {
+  const schema = { pattern: '^([a-z]+ ?)*$' };
+  assert.equal(refusal(schema, 'a few words '.repeat(1_000)), null);
+  assert.match(refusal(schema, '!'.repeat(100)), /must match pattern/);
+});

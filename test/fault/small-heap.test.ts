@@ -1,0 +1,144 @@
+/**
+ * An engine with a small heap, and the input that used to end it. The heap is 160 MB instead of the documented 512, with
+ * sizes to match, so that the tests are quick.
+ */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { anyDatabase } from '../support/database.ts';
+import { EngineProcess, freePort } from '../support/engine-process.ts';
+import { eventually } from '../support/eventually.ts';
+
+const MIB = 2 ** 20;
+const files = {
+  'package.yaml': "labels: { tenant: default, module: shop, version: '1' }",
+  'channels.yaml': `channels:
+  - { name: orders, transport: http, bind: 'POST /orders', ack-mode: on-persist }
+  - { name: work, transport: pull }
+  - { name: idle, transport: pull }`,
+  'flows/order.yaml': 'steps:\n  - start: orders\n    variable: order\n  - call: idle\n    input: { a: 1 }',
+  'flows/job.yaml': 'steps:\n  - call: work\n    input: { a: 1 }\n    output: result',
+};
+const list = (count: number, item: string) => `[${Array.from({ length: count }, () => item).join(',')}]`;
+
+for (const target of anyDatabase()) {
+  describe(`an engine with a small heap on ${target.name}`, () => {
+    let store, engine: EngineProcess;
+    let storedId = '';
+
+    const start = async (heapMb: number) => {
+      const env = { NODE_OPTIONS: `--max-old-space-size=${heapMb}`, SUTRA_COMPAT_CAMUNDA7: 'true' };
+      engine = new EngineProcess(await freePort(), { ...store.env, ...env });
+      await engine.start();
+    };
+    const call = async (path: string, body?: unknown, type = 'application/json') => {
+      const text = typeof body === 'string' ? body : JSON.stringify(body);
+      const init =
+        body === undefined ? {} : { method: 'POST', headers: { 'content-type': type }, body: text };
+      const response = await fetch(engine.url + path, init).catch(() => assert.fail(engine.errors));
+      return { status: response.status, json: response.status === 204 ? null : await response.json() };
+    };
+    const startJob = async (variables = {}) =>
+      (await call('/sutra/processes/job/start', { variables })).json.instanceId;
+    const fetchWork = async (maxTasks: number) => {
+      const request = { workerId: 'w', channels: ['work'], maxTasks, lockDuration: 'PT10M' };
+      return (await call('/sutra/external-tasks/fetch-and-lock', request)).json.tasks;
+    };
+    const complete = (task) =>
+      call(`/sutra/external-tasks/${task.id}/complete`, { workerId: 'w', result: 1 });
+    /** Each has another text: equal values are stored once. */
+    const write = (id: string, n: number, bytes: number) =>
+      call(`/sutra/instances/${id}/variables`, { variables: { [`v${n}`]: String(n).padEnd(bytes, 'x') } });
+
+    before(async () => {
+      store = await target.create();
+      await start(2_048);
+      await call('/admin/deployments', {
+        files: Object.entries(files).map(([path, text]) => ({ path, text })),
+      });
+      storedId = await startJob();
+      for (let n = 0; n < 7; n += 1) assert.equal((await write(storedId, n, 9 * MIB)).status, 200);
+      await engine.kill('SIGTERM');
+      await start(160);
+    });
+    after(async () => {
+      await engine.kill();
+      await store.drop();
+    });
+
+    it('shows and finishes an instance that was stored at twice its limit', async () => {
+      const { json } = await call(`/sutra/instances/${storedId}`);
+      assert.deepEqual(
+        Object.values(json.variables).map((text) => [text[0], text.length]),
+        '0123456'.split('').map((first) => [first, 9 * MIB]),
+      );
+      assert.equal((await complete((await fetchWork(1))[0])).status, 200);
+      assert.equal((await call('/sutra/instances?status=completed')).json.instances[0].id, storedId);
+    });
+
+    it('refuses JSON whose values would not fit', async () => {
+      for (const body of [list(1_700_000, '1e999'), list(3_400_000, '{}')]) {
+        const { status, json } = await call('/orders', body);
+        assert.deepEqual([status, json.code], [413, 'SUTRA.CODEC.TOO_MANY_VALUES']);
+      }
+      assert.equal(
+        (await call('/orders', '['.repeat(5e6) + ']'.repeat(5e6))).json.code,
+        'SUTRA.CODEC.TOO_DEEP',
+      );
+    });
+
+    it('takes a YAML body of 25,000 keys, and finds a duplicate among them', async () => {
+      const body = Array.from({ length: 25_000 }, (_, n) => `k${n}: 1\n`).join('');
+      assert.equal((await call('/orders', body, 'application/yaml')).status, 202);
+      assert.match((await call('/orders', `${body}k7: 2`, 'application/yaml')).json.detail, /occurs twice/);
+    });
+
+    it('takes 6 MB of base64 from a worker of either API', async () => {
+      const base64 = Buffer.alloc(4.5 * MIB, 7).toString('base64');
+      await Promise.all([startJob(), startJob()]);
+      const [one, other] = await fetchWork(2);
+      const variables = { label: { type: 'Bytes', value: base64 } };
+      assert.equal(
+        (await call(`/sutra/external-tasks/${one.id}/complete`, { workerId: 'w', resultBase64: base64 }))
+          .status,
+        200,
+      );
+      assert.equal(
+        (await call(`/engine-rest/external-task/${other.id}/complete`, { workerId: 'w', variables })).status,
+        204,
+      );
+    });
+
+    it('refuses the write that takes an instance over its limit', async () => {
+      const { instanceId } = (await call('/orders', {})).json;
+      const statuses = [];
+      for (let n = 0; n < 4; n += 1) statuses.push((await write(instanceId, n, 9 * MIB)).status);
+      assert.deepEqual(statuses, [200, 200, 200, 413]);
+    });
+
+    it('takes, shows and continues many large instances at once', async () => {
+      // 19 MB each in the heap.
+      const bodies = Array.from(
+        { length: 12 },
+        (_, n) => `{"variables":{"order":[${n},${list(300_000, '{}')}]}}`,
+      );
+      const ids = await Promise.all(
+        bodies.map((body) =>
+          eventually(
+            async () => (await call('/sutra/processes/job/start', body)).json.instanceId,
+            'a start',
+            120_000,
+          ),
+        ),
+      );
+      const shown = await Promise.all(
+        ids.map(async (id) => (await call(`/sutra/instances/${id}`)).json.variables.order[0]),
+      );
+      assert.deepEqual(shown, [...bodies.keys()]);
+      const answers = await Promise.all((await fetchWork(12)).map(complete));
+      assert.deepEqual(
+        answers.map(({ status }) => status),
+        bodies.map(() => 200),
+      );
+    });
+  });
+}
