@@ -6,6 +6,7 @@ import { quoteText } from '../base/quote-text.ts';
 import type { DmnModel } from '../definitions/dmn/model.ts';
 import { readDmn } from '../definitions/dmn/read-dmn.ts';
 import type { PackageFile } from '../definitions/model/package-model.ts';
+import { standardFileName } from '../definitions/package/standard-names.ts';
 import type { CliCode } from './codes.ts';
 
 /**
@@ -55,7 +56,12 @@ async function readNeighbours(path: string): Promise<readonly Neighbour[]> {
   const folder = dirname(path);
   const entries = await readdir(folder, { withFileTypes: true });
   const names = entries
-    .filter((entry) => entry.name.endsWith('.dmn') && entry.name !== basename(path) && !entry.isDirectory())
+    .filter(
+      (entry) =>
+        standardFileName(entry.name).endsWith('.dmn') &&
+        entry.name !== basename(path) &&
+        !entry.isDirectory(),
+    )
     .map(({ name }) => join(folder, name));
   const files = await Promise.all(names.sort().map(readModelFile));
   return files.flatMap((file) => {

@@ -11,6 +11,7 @@ import { EngineError, type Finding } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
 import { lintedFiles, lintFile } from '../definitions/lint/file.ts';
 import { lintPackage, type LintOptions } from '../definitions/lint/lint.ts';
+import { standardFileName } from '../definitions/package/standard-names.ts';
 import type { CliCode } from './codes.ts';
 import { readDecisionFiles, readInputFile } from './decision-files.ts';
 
@@ -60,7 +61,9 @@ function inFolder(folder: string): (finding: Finding) => Finding {
 
 /** @throws EngineError SUTRA.CLI.FILE_UNREADABLE, .FILE_KIND_UNKNOWN */
 async function lintOne(path: string): Promise<readonly Finding[]> {
-  const [file = { path, content: await readInputFile(path) }, ...beside] = path.endsWith('.dmn')
+  const [file = { path, content: await readInputFile(path) }, ...beside] = standardFileName(path).endsWith(
+    '.dmn',
+  )
     ? await readDecisionFiles(path)
     : [];
   const findings = lintFile(file, beside);

@@ -7,7 +7,7 @@ import { findingCodes } from '../definitions/lint/finding-codes.ts';
 import { formatFindings } from '../definitions/lint/format.ts';
 import type { PackageFile } from '../definitions/model/package-model.ts';
 import { folderNameOf, readPackageFolder } from '../definitions/package/folder.ts';
-import { compilePackage } from '../definitions/package/package.ts';
+import { compileSavedPackage } from '../definitions/package/standard-names.ts';
 import { scenarioCodes, type ScenarioCode } from '../definitions/scenarios/codes.ts';
 import { isScenarioFile, readScenarios } from '../definitions/scenarios/read-scenario.ts';
 import type { ScenarioResult } from '../server/simulator/run-scenarios.ts';
@@ -44,7 +44,7 @@ async function simulate(
   const files = await readPackageFolder(folder);
   const chosen = chooseScenarios(files, folder, scenarios);
   const folderName = folderNameOf(folder);
-  const { model, findings } = compilePackage(files, { folderName });
+  const { model, findings } = compileSavedPackage(files, { folderName });
   if (model === null) {
     report([], findings, options);
     return;

@@ -16,17 +16,18 @@ import { lintProcess } from '../lint-checks/index.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
 import { PACKAGE_FILE, readIdentity, SCENARIOS_FOLDER } from '../package/identity.ts';
 import { CHANNELS_FILE } from '../package/layout.ts';
+import { standardFileName } from '../package/standard-names.ts';
 import { sortFindings } from './lint.ts';
 
 /** @param beside files that the file needs to be read: decision models that it imports */
 type Lint = (file: PackageFile, beside: readonly PackageFile[]) => readonly Finding[];
 
 const kinds: readonly { readonly isOf: (path: string) => boolean; readonly lint: Lint }[] = [
-  { isOf: (path) => path.endsWith('.bpmn'), lint: lintModel },
-  { isOf: (path) => path.endsWith('.dmn'), lint: lintDecisions },
+  { isOf: (path) => nameOf(path).endsWith('.bpmn'), lint: lintModel },
+  { isOf: (path) => nameOf(path).endsWith('.dmn'), lint: lintDecisions },
   { isOf: (path) => nameOf(path) === CHANNELS_FILE, lint: lintChannels },
   { isOf: (path) => nameOf(path) === PACKAGE_FILE, lint: lintLabels },
-  { isOf: (path) => /\.ya?ml$/.test(path) && !isScenario(path), lint: lintFlow },
+  { isOf: (path) => /\.ya?ml$/i.test(path) && !isScenario(path), lint: lintFlow },
 ];
 
 export const lintedFiles = `.bpmn, .dmn, ${CHANNELS_FILE}, ${PACKAGE_FILE}, and flows in .yaml`;
@@ -43,7 +44,7 @@ function isScenario(path: string): boolean {
 }
 
 function nameOf(path: string): string {
-  return path.slice(path.lastIndexOf('/') + 1);
+  return standardFileName(path.slice(path.lastIndexOf('/') + 1));
 }
 
 /** Any decision may be in the package. */

@@ -3,7 +3,8 @@ import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { lintModel, type OperatorLimits } from '../lint-checks/index.ts';
 import type { PackageFile } from '../model/package-model.ts';
 import { folderNameOf, readPackageFolder } from '../package/folder.ts';
-import { compilePackage, type CompileOptions } from '../package/package.ts';
+import type { CompileOptions } from '../package/package.ts';
+import { compileSavedPackage } from '../package/standard-names.ts';
 import { readScenarios } from '../scenarios/read-scenario.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
@@ -27,7 +28,7 @@ export function lintFiles(
   { operator, ...options }: LintOptions & CompileOptions = {},
 ): readonly Finding[] {
   const ceilings = operator === undefined ? {} : { ceilings: operator };
-  const { model, findings } = compilePackage(files, { ...options, ...ceilings });
+  const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings });
   if (model === null) return sortFindings(findings);
   const ofModel = lintModel(model, { operator: operator ?? null });
   return sortFindings([...findings, ...ofModel, ...readScenarios(files, model).findings]);

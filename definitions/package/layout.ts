@@ -94,7 +94,7 @@ const folders: Readonly<Record<string, Reader>> = {
 };
 
 /** For people, not for the engine. */
-const READ_BY_PEOPLE = /^(?:README|LICEN[CS]E|CHANGELOG|NOTICE)(?:\.[A-Za-z]+)?$/;
+export const READ_BY_PEOPLE = /^(?:README|LICEN[CS]E|CHANGELOG|NOTICE)(?:\.[A-Za-z]+)?$/;
 
 export const packageFolderNames: readonly string[] = Object.keys(folders);
 

@@ -36,7 +36,7 @@ export interface ScenariosReading {
 }
 
 export function isScenarioFile({ path }: PackageFile): boolean {
-  return path.startsWith(`${SCENARIOS_FOLDER}/`) && /\.ya?ml$/.test(path);
+  return path.toLowerCase().startsWith(`${SCENARIOS_FOLDER}/`) && /\.ya?ml$/i.test(path);
 }
 
 /** Those of a package that compiles to `model`, by path. */

@@ -10,11 +10,13 @@ import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { compilePackage, type TaskCeilings } from '../../definitions/package/package.ts';
+import { compilePackage, packageIdOf, type TaskCeilings } from '../../definitions/package/package.ts';
+import { compileSavedPackage, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import {
   activateDeployment,
   drainDeployment,
   insertDeployment,
+  isDeploymentKnown,
   type Succession,
 } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
@@ -64,7 +66,8 @@ export class Deployer {
     folderName: string | null,
     succession: Succession | null = null,
   ): Promise<Deployed> {
-    const { model, findings } = compilePackage(files, {
+    const compile = (await this.#isStoredAsSaved(files, folderName)) ? compilePackage : compileSavedPackage;
+    const { model, findings } = compile(files, {
       ...(folderName === null ? {} : { folderName }),
       ceilings: this.#options.ceilings,
     });
@@ -91,6 +94,12 @@ export class Deployer {
       });
     }
     await this.#published();
+  }
+
+  /** Files that were once stored without being renamed stay that deployment (Y2). */
+  async #isStoredAsSaved(files: readonly PackageFile[], folderName: string | null): Promise<boolean> {
+    const id = withStandardPaths(files) === files ? null : packageIdOf(files, folderName ?? '');
+    return id !== null && (await isDeploymentKnown(this.#options.database, id));
   }
 
   async #published(): Promise<void> {
@@ -163,9 +172,12 @@ export class Deployer {
 function invalid(findings: readonly Finding[]): EngineError {
   const errors = findings.filter((finding) => finding.severity === 'error');
   const first = errors[0];
+  // A file that was not read is often the cause: a model in the wrong folder, a misspelt channels.yaml.
+  const unread = findings.filter(({ code }) => code === 'SUTRA.PACKAGE.FILE_UNUSED').slice(0, 5);
+  const hints = unread.map(({ message }) => ` ${message}`).join('');
   return new EngineError(
     'SUTRA.DEPLOYMENT.INVALID',
-    `The package has ${String(errors.length)} fault${errors.length === 1 ? '' : 's'}; the first: ${first?.message ?? 'unknown'}`,
+    `The package has ${String(errors.length)} fault${errors.length === 1 ? '' : 's'}; the first: ${first?.message ?? 'unknown'}${hints}`,
     { attributes: { findings: errors }, ...(first === undefined ? {} : { place: first.place }) },
   );
 }

@@ -1,5 +1,5 @@
 /**
- * A folder of packages, watched: each sub-folder is a package.
+ * A folder of packages, watched: each sub-folder is a package, unless the folder itself is one.
  *
  * F1 A package is deployed when this replica first sees it and its id is not known yet, and whenever it
  *    changes afterwards. A restart, or a file that is only touched, never turns an older version active again.
@@ -12,9 +12,11 @@
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { EngineError } from '../../base/engine-error.ts';
-import { readPackageFolder } from '../../definitions/package/folder.ts';
-import { packageLimits } from '../../definitions/package/layout.ts';
+import { folderNameOf, readPackageFolder } from '../../definitions/package/folder.ts';
+import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
+import { packageLimits, READ_BY_PEOPLE } from '../../definitions/package/layout.ts';
 import { packageIdOf } from '../../definitions/package/package.ts';
+import { standardFileName, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import type { Service } from '../ports/service.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { DeploymentCode } from './codes.ts';
@@ -48,6 +50,7 @@ export const MAX_TRIES = 5;
 export class FolderWatch implements Service {
   readonly #options: FolderWatchOptions;
   readonly #seen = new Map<string, SeenPackage>();
+  #ignoredFiles: ReadonlySet<string> = new Set();
   #timer: NodeJS.Timeout | null = null;
   #looking: Promise<void> | null = null;
   #isStopped = true;
@@ -88,7 +91,13 @@ export class FolderWatch implements Service {
   }
 
   async #look(isFirst: boolean): Promise<void> {
-    const names = await packageNames(this.#options.dir);
+    const { names, fileNames } = await listPackages(this.#options.dir);
+    for (const file of fileNames.filter((name) => !this.#ignoredFiles.has(name))) {
+      const message =
+        'Only folders are deployed from sutra.deployments.dir. Put the file into a package folder, or unpack it.';
+      this.#options.log.warn('deployments-file-ignored', { file, message });
+    }
+    this.#ignoredFiles = new Set(fileNames);
     const due: string[] = [];
     for (const name of names) {
       const signature = await folderSignature(join(this.#options.dir, name));
@@ -134,11 +143,20 @@ export class FolderWatch implements Service {
   }
 
   async #deploy(name: string, seen: SeenPackage): Promise<void> {
-    const { dir, isKnown, deployer } = this.#options;
+    const { dir, isKnown, deployer, log } = this.#options;
     const files = await readPackageFolder(join(dir, name));
-    const id = packageIdOf(files, name);
-    const isStored = id !== null && (id === seen.deploymentId || (seen.isFirstSight && (await isKnown(id))));
-    seen.deploymentId = isStored ? id : (await deployer.deploy(files, name)).deploymentId;
+    const folderName = folderNameOf(join(dir, name));
+    // It may be stored under the names as saved, or under the standard ones.
+    for (const named of new Set([withStandardPaths(files), files])) {
+      const id = packageIdOf(named, folderName);
+      if (id === null || (id !== seen.deploymentId && !(seen.isFirstSight && (await isKnown(id))))) continue;
+      seen.deploymentId = id;
+      return;
+    }
+    const { deploymentId, warnings } = await deployer.deploy(files, folderName);
+    seen.deploymentId = deploymentId;
+    if (warnings.length > 0)
+      log.warn('deployment-warnings', { package: name, deploymentId, findings: warnings });
   }
 }
 
@@ -147,13 +165,24 @@ function isFaultOfPackage(error: unknown): boolean {
   return error instanceof EngineError && !['EMFILE', 'ENFILE'].includes(reasonOf(error.cause));
 }
 
-/** Sub-folders, and links to folders: a mounted volume often consists of them. */
-async function packageNames(dir: string): Promise<string[]> {
+interface Listing {
+  /** Of the packages, relative to the watched folder: `.` is the folder itself. */
+  readonly names: readonly string[];
+  /** Files that belong to no package. */
+  readonly fileNames: readonly string[];
+}
+
+/** Links count as folders: a mounted volume often consists of them. */
+async function listPackages(dir: string): Promise<Listing> {
   try {
-    const entries = await readdir(dir, { withFileTypes: true });
-    return entries
-      .filter((entry) => (entry.isDirectory() || entry.isSymbolicLink()) && !entry.name.startsWith('.'))
-      .map((entry) => entry.name);
+    const names: string[] = [];
+    const fileNames: string[] = [];
+    for (const entry of await readdir(dir, { withFileTypes: true })) {
+      if (entry.name.startsWith('.')) continue;
+      if (entry.isDirectory() || entry.isSymbolicLink()) names.push(entry.name);
+      else if (!READ_BY_PEOPLE.test(entry.name)) fileNames.push(entry.name);
+    }
+    return (await isItselfPackage(dir, names)) ? { names: ['.'], fileNames: [] } : { names, fileNames };
   } catch (cause) {
     const code: DeploymentCode = 'SUTRA.DEPLOYMENT.DIR_UNREADABLE';
     throw new EngineError(
@@ -162,6 +191,17 @@ async function packageNames(dir: string): Promise<string[]> {
       { cause },
     );
   }
+}
+
+/** It has a folder of models, and none of its sub-folders has labels. */
+async function isItselfPackage(dir: string, folders: readonly string[]): Promise<boolean> {
+  if (!folders.some((name) => /^(?:bpmn|flows)$/i.test(name))) return false;
+  for (const name of folders) {
+    const inside = await readdir(join(dir, name)).catch(() => []);
+    const hasLabels = inside.some((file) => standardFileName(file) === PACKAGE_FILE);
+    if (hasLabels || identityOfFolderName(name) !== null) return false;
+  }
+  return true;
 }
 
 /**

@@ -14,7 +14,7 @@ import type { PackageFile, PackageModel } from '../../../../definitions/model/pa
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { identityOfFolderName } from '../../../../definitions/package/identity.ts';
 import { pathFault } from '../../../../definitions/package/layout.ts';
-import { compilePackage } from '../../../../definitions/package/package.ts';
+import { compileSavedPackage } from '../../../../definitions/package/standard-names.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 
 export interface UploadedFile {
@@ -89,10 +89,10 @@ export function packageOfFiles({ files, tenant, deploymentName }: PackageRequest
     throw uploadRefused(`the upload has no BPMN model (.bpmn or .bpmn20.xml) and no DMN model (.dmn).${why}`);
   }
   const version = versionOf(taken);
-  const probe = compilePackage(taken, { folderName: folderNameOf(tenant, 'probe', version) });
+  const probe = compileSavedPackage(taken, { folderName: folderNameOf(tenant, 'probe', version) });
   const module = moduleOf(probe.model, deploymentName);
   const folderName = folderNameOf(tenant, module, version);
-  const { model } = probe.model === null ? { model: null } : compilePackage(taken, { folderName });
+  const { model } = probe.model === null ? { model: null } : compileSavedPackage(taken, { folderName });
   return { files: taken, folderName, model, leftOut };
 }
 
