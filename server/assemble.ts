@@ -12,6 +12,7 @@ import type { Settings } from '../config/settings.ts';
 import type { DirectSinks } from '../engine/commit/write/outgoing.ts';
 import type { Written } from '../engine/commit/write/write.ts';
 import { bufferingOf } from '../engine/deployments/buffering.ts';
+import { CeilingCheck } from '../engine/deployments/ceiling-check.ts';
 import { Deployer } from '../engine/deployments/deployer.ts';
 import { FolderWatch } from '../engine/deployments/folder-watch.ts';
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
@@ -34,11 +35,8 @@ import { bindTransports } from './bind-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
 import { deadLetterCommands } from './dead-letter-commands.ts';
 import { deliveryCommands } from './delivery-commands.ts';
-import {
-  RegisteredWorker,
-  type RegisteredFunction,
-  type RegisteredWorkerOptions,
-} from './registered-worker.ts';
+import type { RegisteredFunction } from './registered-function.ts';
+import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
 import { startCommands } from './start-commands.ts';
 
 export interface EngineDeps {
@@ -173,10 +171,12 @@ function createRegistry(
   transports: () => readonly Transport[],
 ): DeploymentRegistry {
   const registeredNames = Object.keys(functions);
+  const ceilings = new CeilingCheck(database, settings, log);
   return new DeploymentRegistry({
     database,
     pollIntervalMs: settings.deployments.pollIntervalMs,
     log,
+    prepare: (deployments) => ceilings.check(deployments),
     changed: (deployments) => bindTransports(transports(), deployments, registeredNames),
   });
 }

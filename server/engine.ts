@@ -15,7 +15,7 @@ import { createLog } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { assemble, type Components } from './assemble.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
-import type { RegisteredFunction } from './registered-worker.ts';
+import type { RegisteredFunction } from './registered-function.ts';
 
 export interface EngineOptions {
   readonly settings: Settings;

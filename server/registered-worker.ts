@@ -21,19 +21,8 @@ import { codeRegistry } from './api/errors/code-registry.ts';
 import { jsonResult } from './api/json-result.ts';
 import { encodeTask } from './api/rest/tasks/task-json.ts';
 import { FUNCTION_FAILED, hasRetry } from './call-retry.ts';
+import type { RegisteredFunction, RegisteredTask } from './registered-function.ts';
 import { bpmnErrorOf, isBpmnError } from './thrown-bpmn-error.ts';
-
-export interface RegisteredTask {
-  readonly taskId: string;
-  readonly instanceId: string;
-  /** Stable over all attempts: pass it on to whatever must not happen twice. */
-  readonly idempotencyKey: string;
-  readonly attempts: number;
-  readonly headers: Readonly<Record<string, string>>;
-}
-
-/** Gets the call's parameters; what it returns is the answer, as JSON. May throw a `BpmnError`. */
-export type RegisteredFunction = (input: unknown, task: RegisteredTask) => unknown;
 
 export interface RegisteredWorkerOptions {
   readonly functions: Readonly<Record<string, RegisteredFunction>>;

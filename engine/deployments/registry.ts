@@ -29,6 +29,8 @@ export interface RegistryOptions {
   readonly database: Database;
   readonly pollIntervalMs: number;
   readonly log: Log;
+  /** Runs before a changed set is published. If it throws, the next poll tries again. */
+  readonly prepare?: (deployments: readonly LiveDeployment[]) => Promise<void>;
   readonly changed: (deployments: readonly LiveDeployment[]) => void;
   /**
    * How long a deployment drains at least. Longer than any replica's poll, which is assumed to be as this one's.
@@ -174,6 +176,7 @@ export class DeploymentRegistry implements Service {
     const live = await this.#bound.follow(loaded.sort(byPreference));
     // A caller is published together with the versions that it is bound to.
     if ((await this.#bound.keep()).hasRevived) return this.#syncOnce();
+    await this.#options.prepare?.(live);
     this.#signature = signature;
     this.#live = live;
     this.#table = buildRoutingTable(live);

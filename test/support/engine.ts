@@ -4,7 +4,7 @@ import { loadSettings } from '../../config/load.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
 import { startEngine, type RunningEngine } from '../../server/engine.ts';
-import type { RegisteredFunction } from '../../server/registered-worker.ts';
+import type { RegisteredFunction } from '../../server/registered-function.ts';
 import { eventually } from './eventually.ts';
 
 /** A locked task, as protocol §3 describes it. */

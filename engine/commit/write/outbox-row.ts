@@ -31,8 +31,8 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
     const encoded = encodeBody(send.contentType, send.body);
     const task = channel?.task ?? null;
     const policy = {
-      lockDurationMs: task?.lockDurationMs ?? null,
-      retryTimeoutMs: task?.retryTimeoutMs ?? null,
+      lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
+      retryTimeoutMs: atMost(task?.retryTimeoutMs, externalTask.maxRetryTimeoutMs),
     };
     return {
       id: newId(),
@@ -50,12 +50,17 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
       contentType: encoded.contentType,
       body: encoded.body,
       expectsAnswer: send.expectsAnswer,
-      retries: task?.retries ?? externalTask.retries,
+      retries: atMost(task?.retries, externalTask.maxRetries) ?? externalTask.retries,
       priority: send.priority,
       policy: send.terminalWait === null ? policy : { ...policy, ...terminalPolicyOf(send.terminalWait) },
       deadlineMs: send.deadlineMs,
     };
   };
+}
+
+/** A ceiling may have been lowered since the deployment. `engine/deployments/ceiling-check.ts` has logged that. */
+function atMost(value: number | null | undefined, ceiling: number): number | null {
+  return value === null || value === undefined ? null : Math.min(value, ceiling);
 }
 
 /** Tells the statements that make a task terminal which wait is to be fired then. */

@@ -1,0 +1,91 @@
+/**
+ * Applies this replica's ceilings to deployments that were checked against higher ones.
+ *
+ * A new deployment over a ceiling is refused. One that is stored cannot be, so the ceiling replaces the channel's value,
+ * and the log names each such channel. New tasks get the ceiling in `engine/commit/write/outbox-row.ts`.
+ */
+import { formatDuration } from '../../base/iso8601.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import { lowerPolicies } from '../store/tasks/lower-policies.ts';
+import type { Log } from '../telemetry/observe.ts';
+import type { LiveDeployment } from './routing.ts';
+
+type Ceilings = Pick<Settings, 'externalTask' | 'codec'>;
+
+interface Excess {
+  /** In `channels.yaml`. */
+  readonly key: string;
+  readonly value: string;
+  readonly setting: string;
+  readonly ceiling: string;
+}
+
+export class CeilingCheck {
+  readonly #database: StatementRunner;
+  readonly #settings: Ceilings;
+  readonly #log: Log;
+  #checkedIds: ReadonlySet<string> = new Set();
+
+  constructor(database: StatementRunner, settings: Ceilings, log: Log) {
+    this.#database = database;
+    this.#settings = settings;
+    this.#log = log;
+  }
+
+  /** Takes all live deployments, and checks those that were not live the last time. */
+  async check(live: readonly LiveDeployment[]): Promise<void> {
+    const withTasks = new Set<string>();
+    for (const { id: deploymentId, model } of live.filter(({ id }) => !this.#checkedIds.has(id))) {
+      for (const channel of model.channels.values()) {
+        for (const excess of excessesOf(channel, this.#settings)) {
+          const message = `${excess.key} of channel ${channel.name} is ${excess.value}, over ${excess.setting}; ${excess.ceiling} applies instead`;
+          this.#log.warn('channel-over-ceiling', {
+            deploymentId,
+            ...model.identity,
+            channel: channel.name,
+            ...excess,
+            message,
+          });
+          if (channel.task !== null) withTasks.add(deploymentId);
+        }
+      }
+    }
+    if (withTasks.size > 0) {
+      const taskCount = await lowerPolicies(this.#database, [...withTasks], this.#settings.externalTask);
+      if (taskCount > 0)
+        this.#log.warn('tasks-lowered-to-ceiling', { deploymentIds: [...withTasks], taskCount });
+    }
+    this.#checkedIds = new Set(live.map(({ id }) => id));
+  }
+}
+
+function excessesOf(
+  { task, payloadCapBytes }: ChannelDefinition,
+  { externalTask, codec }: Ceilings,
+): Excess[] {
+  const rows = [
+    [
+      'lock-duration',
+      task?.lockDurationMs,
+      'sutra.external-task.max-lock-duration',
+      externalTask.maxLockDurationMs,
+      formatDuration,
+    ],
+    [
+      'retry-timeout',
+      task?.retryTimeoutMs,
+      'sutra.external-task.max-retry-timeout',
+      externalTask.maxRetryTimeoutMs,
+      formatDuration,
+    ],
+    ['retries', task?.retries, 'sutra.external-task.max-retries', externalTask.maxRetries, String],
+    ['payload-cap-bytes', payloadCapBytes, 'sutra.codec.max-payload-bytes', codec.maxPayloadBytes, String],
+  ] as const;
+  return rows.flatMap(([key, value, setting, ceiling, print]) =>
+    typeof value === 'number' && value > ceiling
+      ? [{ key, value: print(value), setting, ceiling: print(ceiling) }]
+      : [],
+  );
+}
