@@ -46,7 +46,7 @@ import { underLock } from './under-lock.ts';
 
 /** Of a failure's message, which is cut there, and of a BPMN error's, which is process data and so refused. */
 export const MAX_MESSAGE_LENGTH = 4_000;
-const MAX_DETAILS_LENGTH = 100_000;
+export const MAX_DETAILS_LENGTH = 100_000;
 
 export interface LockProof {
   readonly taskId: string;

@@ -63,7 +63,7 @@ const codecs = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv'] as const satisfie
 const notBuiltInCodecs: readonly string[] = ['xml', 'csv'];
 const CODEC_URN = 'urn:sutra:codec:';
 
-const MAX_CHANNELS = 1_000;
+export const MAX_CHANNELS = 1_000;
 export const MAX_CHANNEL_NAME_LENGTH = 255;
 const MAX_INSTANCES = 1_000_000_000;
 const MAX_PAYLOAD_CAP_BYTES = 1_073_741_824;

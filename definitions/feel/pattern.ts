@@ -13,7 +13,7 @@ export interface Pattern {
 }
 
 /** Characters of a pattern. */
-const MAX_PATTERN_LENGTH = 2_000;
+export const MAX_PATTERN_LENGTH = 2_000;
 /** Compiling a pattern of that size takes some milliseconds. */
 const MAX_PATTERN_SIZE = 2_000;
 /** Of re2js. */

@@ -82,7 +82,7 @@ export interface OpenFetch extends WaitingFetch {
   readonly fail: (error: unknown) => void;
 }
 
-const DEFAULT_MAX_WAITING = 20_000;
+export const DEFAULT_MAX_WAITING = 20_000;
 
 /** Fetches in one claim: with more, one statement gets long and its answers wait for each other. */
 const MAX_BATCH = 250;

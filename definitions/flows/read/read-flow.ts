@@ -34,7 +34,7 @@ const yamlCodes: YamlCodes = {
 };
 
 /** A step in a case in a choice is four levels below the choice. What reads and checks flows recurses. */
-const MAX_DEPTH = 64;
+export const MAX_DEPTH = 64;
 
 export function readFlow(file: PackageFile): FlowReading {
   const yaml = new YamlFile(file, yamlCodes, { maxDepth: MAX_DEPTH });

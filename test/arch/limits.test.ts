@@ -1,0 +1,118 @@
+/** Holds the numbers of docs/limits.md against the code. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { maxHeaderSize } from 'node:http';
+import { test } from 'node:test';
+import { heapLimitsOf } from '../../base/heap-limits.ts';
+import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
+import { DEFAULT_MAX_WAITING } from '../../channels/pull/dispatch/dispatcher.ts';
+import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../channels/pull/task-service.ts';
+import { settingRows } from '../../config/schema.ts';
+import { MAX_SECRET_BYTES } from '../../config/secrets.ts';
+import * as configFile from '../../config/yaml-file.ts';
+import * as channels from '../../definitions/channels/read-channels.ts';
+import { MAX_EXPRESSIONS } from '../../definitions/dmn/read-context.ts';
+import * as feel from '../../definitions/feel/check-text.ts';
+import { MAX_PATTERN_LENGTH } from '../../definitions/feel/pattern.ts';
+import * as flow from '../../definitions/flows/read/read-flow.ts';
+import { packageLimits } from '../../definitions/package/layout.ts';
+import { defaultJsonLimits } from '../../definitions/values/exact-json.ts';
+import { MEMORY_SIZES } from '../../definitions/values/memory-size.ts';
+import { Decimal128 } from '../../definitions/values/number.ts';
+import { xmlBounds } from '../../definitions/xml/bounds.ts';
+import * as yamlFile from '../../definitions/yaml/reader.ts';
+import { SCHEMA_CHECK_MS } from '../../engine/codec/bounded-check.ts';
+import { maxKeyLength } from '../../engine/codec/dedup.ts';
+import * as yamlBody from '../../engine/codec/yaml-body.ts';
+import { MAX_ALIAS_LENGTH } from '../../engine/core/data/aliases.ts';
+import { MAX_VALUE_SIZE } from '../../engine/core/data/value-size.ts';
+import { STEP_LIMIT, WIDEST_STEP_LIMIT } from '../../engine/core/execute.ts';
+import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
+import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
+import { MAX_HISTORY_PAGE_BYTES } from '../../engine/store/queries/instances.ts';
+import * as multipart from '../../server/api/camunda/shared/multipart.ts';
+import { codeRegistry } from '../../server/api/errors/code-registry.ts';
+import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
+import * as fetchRoute from '../../server/api/rest/tasks/fetch-route.ts';
+import { MAX_PROGRESS_BYTES } from '../../server/api/rest/tasks/lock-routes.ts';
+
+const page = readFileSync(new URL('../../docs/limits.md', import.meta.url), 'utf8');
+
+/** V8 adds 48 MiB for young objects to `--max-old-space-size`. */
+const heap = heapLimitsOf((512 + 48) * 2 ** 20);
+const count = (...numbers: number[]) => numbers.map((number) => number.toLocaleString('en-US')).join(', ');
+const size = (bytes: number) =>
+  bytes < 2 ** 20 ? `${bytes / 1024} KiB` : `${Math.floor(bytes / 2 ** 20)} MiB`;
+
+/** By the beginning of the row. */
+const values: Record<string, string> = {
+  'Request line': size(maxHeaderSize),
+  'Time for the headers': `${DEFAULT_TIMEOUTS.headersMs / 1000} s, ${DEFAULT_TIMEOUTS.requestMs / 1000} s`,
+  'Idle connection': `${DEFAULT_TIMEOUTS.keepAliveMs / 1000} s`,
+  'Requests under way': count(MAX_PIPELINED),
+  'Bodies over 1 KiB': size(heap.requestBytes),
+  'Bodies that wait': size(heap.waitingBytes),
+  'Parts of a multipart': `${count(multipart.MAX_PARTS)}, ${size(multipart.MAX_HEADER_BYTES)}`,
+  'Text of a history page': size(MAX_HISTORY_PAGE_BYTES),
+  'Depth of JSON': count(defaultJsonLimits.maxDepth),
+  'Objects and lists in JSON': count(heap.jsonNodeCount),
+  'Significant digits': count(Decimal128.precision),
+  'Characters of a YAML body': count(yamlBody.MAX_CHARACTERS),
+  'Depth of a YAML body': count(yamlBody.MAX_DEPTH),
+  'Processor time to check': `${SCHEMA_CHECK_MS} ms`,
+  'Characters of a dedup key': count(maxKeyLength),
+  'Characters of an alias': count(MAX_ALIAS_LENGTH),
+  '[Variables of one instance]': size(heap.instanceBytes),
+  'Value of one expression': count(MAX_VALUE_SIZE),
+  'Flow nodes in one turn': count(STEP_LIMIT, WIDEST_STEP_LIMIT),
+  'Characters of a FEEL regular': count(MAX_PATTERN_LENGTH),
+  'Runs of a multi-instance': count(MAX_RUNS),
+  'Nested call': count(MAX_CALL_DEPTH),
+  'Channels in one fetch': count(fetchRoute.MAX_CHANNELS),
+  'Task bodies': size(MAX_BODY_BYTES),
+  'Fetches that wait': count(DEFAULT_MAX_WAITING),
+  "Characters of a failure's": count(MAX_MESSAGE_LENGTH, MAX_DETAILS_LENGTH),
+  'Progress note': size(MAX_PROGRESS_BYTES),
+  'Files, and their size': `${count(packageLimits.maxFiles)}, ${size(packageLimits.maxBytes)}`,
+  'Models and schemas': size(heap.packageBytes),
+  'Depth of folders': count(packageLimits.maxFolderDepth),
+  'Characters of a path': count(packageLimits.maxPathLength),
+  'Size of a YAML file': `${size(yamlFile.MAX_FILE_BYTES)}, ${count(yamlFile.LIMITS.maxDepth, flow.MAX_DEPTH)}`,
+  Channels: count(channels.MAX_CHANNELS),
+  'Size of an XML file': size(xmlBounds.maxBytes),
+  'Depth of XML': count(xmlBounds.maxDepth),
+  'XML elements': count(xmlBounds.maxElements, xmlBounds.maxAttributesPerElement),
+  'Characters of an XML name': count(xmlBounds.maxNameLength, xmlBounds.maxAttributeLength),
+  'Characters of an expression': count(feel.MAX_EXPRESSION_LENGTH, feel.MAX_TOKENS, feel.MAX_BRACKET_DEPTH),
+  'Expressions in a DMN': count(MAX_EXPRESSIONS),
+  'Size of the configuration': `${size(configFile.MAX_FILE_BYTES)}, ${size(MAX_SECRET_BYTES)}`,
+  Boolean: count(MEMORY_SIZES.scalar),
+  String: count(MEMORY_SIZES.string),
+  'Key of an object': count(MEMORY_SIZES.key),
+  'Object or list': count(MEMORY_SIZES.collection),
+  'Longer number': count(MEMORY_SIZES.decimal),
+};
+
+function valueInCode(limit: string): string | undefined {
+  const key = /\(`(sutra\.[\w.-]+)`/.exec(limit)?.[1];
+  if (key === undefined) return Object.entries(values).find(([start]) => limit.startsWith(start))?.[1];
+  const { kind, default: text } = settingRows[key];
+  return kind === 'duration' ? text : key.endsWith('-bytes') ? size(Number(text)) : count(Number(text));
+}
+
+test('every number in the tables of docs/limits.md is the one in the code', () => {
+  const rows = page
+    .split('\n')
+    .map((line) => line.split('|').map((cell) => cell.trim()))
+    .filter(([, , value]) => /^[\dP]/.test(value ?? ''));
+  for (const [, limit, value] of rows) assert.equal(value, valueInCode(limit), limit);
+  const missing = Object.keys(values).filter((start) => !rows.some(([, limit]) => limit.startsWith(start)));
+  assert.deepEqual(missing, []);
+});
+
+test('every code on the page exists, and has the status that the page gives it', () => {
+  for (const [, status, code] of page.matchAll(/(?:(\d{3}) )?`(SUTRA\.[\w.]+)`/g)) {
+    assert.ok(codeRegistry.has(code), code);
+    if (status !== undefined) assert.equal(codeRegistry.get(code).httpStatus, Number(status), code);
+  }
+});
