@@ -181,7 +181,7 @@ function cardinalityOf(context: DialectContext, { base }: ElementDraft): Written
   );
   if (element === undefined) return null;
   const written = trimmed(writtenText(context.document, element));
-  const feel = isJuel(written.text) ? tryJuel(written) : written;
+  const feel = isJuel(written.text) ? tryJuel(context, written) : written;
   return typeof feel === 'string' ? null : feel;
 }
 

@@ -120,7 +120,7 @@ function addFields(
     const name = ownAttribute(context, field, 'name');
     if (name === null) continue;
     const text = ownAttribute(context, field, 'stringValue') ?? ownAttribute(context, field, 'expression');
-    const code = isUnbound ? codeOf(text ?? innerText(context, field)) : null;
+    const code = isUnbound ? codeOf(context, text ?? innerText(context, field)) : null;
     if (code !== null) {
       const message = `the field ${shown(name.text)} of ${labelOf(draft.base)} is code of another engine (${code}) and does not go to the worker, which does what it did`;
       context.report.warningAt('SUTRA.DIALECT.TASK_UNBOUND', name.place(), message);
@@ -137,8 +137,8 @@ function innerText({ document }: DialectContext, field: XmlElement): Written {
 }
 
 /** Why a value is code: it has no translation. Null when it has one, or is a text. */
-function codeOf(value: Written): string | null {
-  const feel = isJuel(value.text) ? tryJuel(value) : value;
+function codeOf(context: DialectContext, value: Written): string | null {
+  const feel = isJuel(value.text) ? tryJuel(context, value) : value;
   return typeof feel === 'string' ? feel : null;
 }
 
@@ -247,7 +247,7 @@ function bindExpression(
   holder: XmlElement,
   expression: Written,
 ): boolean {
-  const feel = isJuel(expression.text) ? tryJuel(expression) : stringLiteral(expression);
+  const feel = isJuel(expression.text) ? tryJuel(context, expression) : stringLiteral(expression);
   if (typeof feel !== 'string') {
     makeScript(context, draft, feel, resultVariable(context, holder));
     return true;

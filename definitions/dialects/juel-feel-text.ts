@@ -21,6 +21,10 @@ export interface FeelPiece {
   readonly text: string;
   /** In the JUEL text. */
   readonly offset: number;
+  /** Stands for `text` in a translation without JUEL's conversions. Default: `text`. */
+  readonly unconverted?: string;
+  /** It converts a value whose type the JUEL text shows, which release 0.1.0 refused to translate. */
+  readonly convertsLiteral?: true;
 }
 
 export interface FeelText {
@@ -80,6 +84,25 @@ export function called(
 ): FeelText {
   const listed = args.flatMap((arg, index) => (index === 0 ? [arg] : [', ', arg]));
   return written(offset, [`${name}(`, ...listed, ')'], said);
+}
+
+/** A call of one of JUEL's conversions (feel/camunda/juel-conversions.ts). */
+export function converted(name: string, operand: FeelText, said: Said = {}): FeelText {
+  const { offset, pieces, level, isPlain } = operand;
+  const [open, close] = level === levels.primary ? ['', ''] : ['(', ')'];
+  return {
+    ...written(offset, [], { isPlain, ...said }),
+    pieces: [
+      { text: `${name}(`, unconverted: open, offset },
+      ...pieces,
+      { text: ')', unconverted: close, offset },
+    ],
+  };
+}
+
+/** Marks the text as one that converts a literal. */
+export function ofLiteral(text: FeelText): FeelText {
+  return { ...text, pieces: [...text.pieces, { text: '', offset: text.offset, convertsLiteral: true }] };
 }
 
 /**

@@ -9,7 +9,7 @@
 import { shown } from '../xml/shown.ts';
 import { JuelFault } from './juel-fault.ts';
 import { asValue, called, type FeelText, levels, withOperands, written } from './juel-feel-text.ts';
-import { emptiness, equal } from './juel-operators.ts';
+import { asCollection, emptiness, equal } from './juel-operators.ts';
 import { element, property, type Replacements, variable } from './juel-paths.ts';
 
 export interface JuelCall {
@@ -31,7 +31,7 @@ const boolean = { kind: 'boolean' } as const;
 /** By name and number of arguments. */
 const methods: Readonly<Record<string, Method | undefined>> = {
   'size/0': ({ base, offset }) =>
-    withOperands(offset, [base], ([of = base]) => {
+    withOperands(offset, [asCollection(base)], ([of = base]) => {
       const counted = ['if ', of, ' instance of context then get entries(', of, ') else ', of];
       return called(offset, 'count', [written(offset, counted)], number);
     }),
@@ -52,7 +52,12 @@ const methods: Readonly<Record<string, Method | undefined>> = {
   'endsWith/1': ({ base, offset }, [other]) => called(offset, 'ends with', [base, other], boolean),
   'contains/1': contains,
   'containsKey/1': ({ base, offset }, [key]) =>
-    called(offset, 'list contains', [written(offset, ['get entries(', base, ').key']), key], boolean),
+    called(
+      offset,
+      'list contains',
+      [written(offset, ['get entries(', asCollection(base), ').key']), key],
+      boolean,
+    ),
   'get/1': ({ base, offset, replacements }, [index]) => element(base, index, offset, replacements),
   'substring/1': (call, [begin]) => substring(call, begin, null),
   'substring/2': (call, [begin, end]) => substring(call, begin, end),
@@ -78,7 +83,7 @@ export function methodCall(call: JuelCall): FeelText {
 /** Of a text or of a list: which, is known at run time. */
 function contains({ base, offset }: JuelCall, [sought]: readonly [FeelText, FeelText]): FeelText {
   if (base.kind === 'string') return called(offset, 'contains', [base, sought], boolean);
-  return withOperands(offset, [base, asValue(sought)], ([of = base, part = sought]) => {
+  return withOperands(offset, [asCollection(base), asValue(sought)], ([of = base, part = sought]) => {
     const choice = ['if ', of, ' instance of string then ', called(offset, 'contains', [of, part])];
     const parts = [...choice, ' else ', called(offset, 'list contains', [of, part])];
     return written(offset, parts, { ...boolean, level: levels.conditional });

@@ -3,7 +3,7 @@
  *
  * P1 JUEL counts elements from 0, FEEL from 1.
  * P2 What stands in a filter's brackets sees the properties of the elements first. So only literals stand there.
- * P3 An index that is a text at run time is the name of a property, as in JUEL.
+ * P3 Whether a computed index is a position or a name depends on the data, as in JUEL.
  */
 import { shown } from '../xml/shown.ts';
 import { JuelFault } from './juel-fault.ts';
@@ -14,8 +14,8 @@ import {
   type FeelText,
   isFeelName,
   levels,
+  ofLiteral,
   quoted,
-  withOperands,
   written,
 } from './juel-feel-text.ts';
 
@@ -75,8 +75,7 @@ export function element(
   if (literal === null) return computedElement(base, index, offset);
   if (kind === 'string') {
     if (!/^\d+$/.test(literal)) return property(base, literal, index.offset, replacements);
-    const message = 'JUEL takes this text for a number where it finds a list; write an index without quotes';
-    throw new JuelFault('coercion', message, index.offset);
+    return ofLiteral(computedElement(base, index, offset));
   }
   if (!/^\d{1,9}$/.test(literal)) {
     const message = 'an index is a whole number from 0; write one';
@@ -91,21 +90,5 @@ function computedElement(base: FeelText, index: FeelText, offset: number): FeelT
     const message = 'JUEL counts elements from 0 and finds none below it; write a whole number from 0';
     throw new JuelFault('coercion', message, index.offset);
   }
-  if (index.kind === 'number') return elementAt(base, index, offset);
-  if (index.kind === 'string') return called(offset, 'get value', [base, index]);
-  return withOperands(offset, [base, index], ([list = base, key = index]) =>
-    written(
-      offset,
-      [
-        ...['if ', atLeast(levels.primary, key), ' instance of string then '],
-        ...[called(offset, 'get value', [list, key]), ' else ', elementAt(list, key, offset)],
-      ],
-      { level: levels.conditional },
-    ),
-  );
-}
-
-function elementAt(list: FeelText, index: FeelText, offset: number): FeelText {
-  const position = written(offset, [atLeast(levels.sum, index), ' + 1']);
-  return written(offset, [called(offset, 'sublist', [list, position, '1']), '[1]']);
+  return called(offset, 'juelElement', [base, index]);
 }

@@ -8,9 +8,10 @@
  *
  * Source: JSR 245, Expression Language 2.2, and JUEL 2.2 where that says nothing: methods, escapes, null properties.
  */
+import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import { compileExpression, FeelSyntaxError } from '../feel.ts';
 import { JuelFault, type JuelRefusalReason } from './juel-fault.ts';
-import { asValue, called, type FeelText, quoted, written } from './juel-feel-text.ts';
+import { asValue, called, type FeelPiece, type FeelText, quoted, written } from './juel-feel-text.ts';
 import { functionCall } from './juel-functions.ts';
 import { methodCall } from './juel-methods.ts';
 import { binaryOperators, conditional, unaryOperators } from './juel-operators.ts';
@@ -40,6 +41,8 @@ export interface JuelOptions {
    * `['execution.processBusinessKey', 'businessKey']`. Default: none; names stay as they are.
    */
   readonly replacements?: Replacements;
+  /** Default: the current one. */
+  readonly edition?: Edition;
 }
 
 /** A longer text is refused. */
@@ -50,9 +53,13 @@ const MAX_LENGTH = 10_000;
  * them to one that joins texts, and what has none of them to a literal text. White space around it all is left out, as those
  * engines do.
  */
-export function translateJuel(text: string, { replacements = new Map() }: JuelOptions = {}): JuelTranslation {
+export function translateJuel(
+  text: string,
+  { replacements = new Map(), edition = CURRENT_EDITION }: JuelOptions = {},
+): JuelTranslation {
   try {
-    return compiled(translation(text, replacements));
+    const { pieces } = translation(text, replacements);
+    return edition === 1 ? compiledAsStored(pieces) : compiled(pieces);
   } catch (error) {
     if (!(error instanceof JuelFault)) throw error;
     const { reason, message, offset } = error;
@@ -74,8 +81,29 @@ function translation(text: string, replacements: Replacements): FeelText {
     : joined(parts, start, translate);
 }
 
+/**
+ * A package of edition 1 must keep its model. An expression that had no translation may be a worker's task there, and
+ * one that only fits FEEL's limits without the conversions must still load.
+ */
+function compiledAsStored(pieces: readonly FeelPiece[]): JuelTranslation {
+  const literal = pieces.find(({ convertsLiteral }) => convertsLiteral);
+  if (literal !== undefined) {
+    throw new JuelFault(
+      'coercion',
+      'this literal has to be converted; write it in the type that is needed',
+      literal.offset,
+    );
+  }
+  try {
+    return compiled(pieces);
+  } catch (error) {
+    if (!(error instanceof JuelFault)) throw error;
+    return compiled(pieces.map(({ text, unconverted = text, offset }) => ({ text: unconverted, offset })));
+  }
+}
+
 /** @throws JuelFault when it does not compile: it is too long then, or too deep. */
-function compiled({ pieces }: FeelText): JuelTranslation {
+function compiled(pieces: readonly FeelPiece[]): JuelTranslation {
   const text = pieces.map((piece) => piece.text).join('');
   const offsets = pieces.flatMap(({ text: { length }, offset }) => new Array<number>(length).fill(offset));
   offsets.push(offsets.at(-1) ?? 0);

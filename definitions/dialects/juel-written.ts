@@ -22,9 +22,9 @@ const REPLACEMENTS: ReadonlyMap<string, string> = new Map([
 
 /** `${…}` as FEEL; null when it has no translation, which was reported. */
 export function feelOfJuel(context: DialectContext, juel: Written): Written | null {
-  const translation = tryJuel(juel);
+  const translation = tryJuel(context, juel);
   if (typeof translation !== 'string') return translation;
-  const refused = translateJuel(juel.text, { replacements: REPLACEMENTS });
+  const refused = translateJuel(juel.text, { replacements: REPLACEMENTS, edition: context.edition });
   const offset = refused.kind === 'refused' ? refused.offset : 0;
   const message = `${shown(juel.text.trim())} is not translated into FEEL: ${translation}`;
   context.report.at('SUTRA.DIALECT.EXPRESSION_REFUSED', juel.inside(offset), message);
@@ -32,8 +32,8 @@ export function feelOfJuel(context: DialectContext, juel: Written): Written | nu
 }
 
 /** As `feelOfJuel`; a text: why it has no translation. Nothing is reported. */
-export function tryJuel(juel: Written): Written | string {
-  const translation = translateJuel(juel.text, { replacements: REPLACEMENTS });
+export function tryJuel(context: DialectContext, juel: Written): Written | string {
+  const translation = translateJuel(juel.text, { replacements: REPLACEMENTS, edition: context.edition });
   return translation.kind === 'refused'
     ? translation.message
     : rewritten(juel, translation.text, translation.offsets);

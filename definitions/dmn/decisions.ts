@@ -14,6 +14,7 @@
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import { Meter, type TurnBudget } from '../feel/budget.ts';
+import { deserialised } from '../feel/camunda/object-values.ts';
 import type { FeelType } from '../feel/compile/conformance.ts';
 import type { FeelValue } from '../feel/runtime.ts';
 import type { PackageFile } from '../package-file.ts';
@@ -175,7 +176,7 @@ function evaluate(decide: Decide, lookup: InputLookup, turn: TurnBudget): Decisi
   const meter = new Meter(turn);
   const run = new DecisionRun(meter);
   try {
-    const value = decide(lookup, run);
+    const value = decide((name) => deserialised(lookup(name), run.meter), run);
     return { value, problems: run.problems.all };
   } finally {
     meter.end();

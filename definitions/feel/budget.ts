@@ -7,6 +7,7 @@
  * K2 Work is paid for before it is done, or as it goes on: what grows by itself ends while it is small.
  * K3 The ceilings are the operator's (`sutra.feel.…`), and the same for all that is evaluated in one turn.
  */
+import type { Value } from '../values/value.ts';
 import { FeelEvaluationError } from './errors.ts';
 
 /** What an operator allows. All are 1 or more. */
@@ -67,6 +68,7 @@ export class TurnBudget {
   readonly #time: number | { readonly nowMs: number };
   readonly seeds: SeedSource | null;
   #unitsLeft: number;
+  #objectContents: Map<object, Value> | null = null;
 
   /** @param time milliseconds since the epoch, or who has them: that one is asked only when an expression needs them */
   constructor(
@@ -87,6 +89,12 @@ export class TurnBudget {
 
   get unitsLeft(): number {
     return this.#unitsLeft;
+  }
+
+  /** The Camunda 7 objects that the turn has parsed and paid for (camunda/object-values.ts). */
+  get objectContents(): Map<object, Value> {
+    this.#objectContents ??= new Map();
+    return this.#objectContents;
   }
 
   /** Nothing more can be evaluated. */
@@ -123,6 +131,10 @@ export class Meter {
 
   get limits(): CostLimits {
     return this.#turn.limits;
+  }
+
+  get objectContents(): Map<object, Value> {
+    return this.#turn.objectContents;
   }
 
   /** @throws FeelEvaluationError outside of an instance, where nothing would keep the values apart */

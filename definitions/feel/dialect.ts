@@ -2,12 +2,19 @@
 import { builtins } from './builtins/index.ts';
 import { addedFunctions } from './camunda/added-functions.ts';
 import { changedFunctions } from './camunda/changed-functions.ts';
+import { lenientConversions, strictConversions } from './camunda/juel-conversions.ts';
 import { randomFunctions } from './camunda/random-functions.ts';
 import type { FeelFunction } from './runtime.ts';
 
 export type FeelDialect = 'standard' | 'camunda';
 
 export const builtinsOf: Readonly<Record<FeelDialect, ReadonlyMap<string, FeelFunction>>> = {
-  standard: builtins,
-  camunda: new Map([...builtins, ...changedFunctions, ...addedFunctions, ...randomFunctions]),
+  standard: new Map([...builtins, ...lenientConversions]),
+  camunda: new Map([
+    ...builtins,
+    ...changedFunctions,
+    ...addedFunctions,
+    ...randomFunctions,
+    ...strictConversions,
+  ]),
 };

@@ -1,6 +1,9 @@
 /** Names that stand for a value, and paths. */
+import { isCamundaObject } from '../../values/camunda-object.ts';
 import { Temporal } from '../../values/value.ts';
 import type { InputValue, NameReference, Path } from '../ast.ts';
+import { isStrict } from '../camunda/juel-conversions.ts';
+import { deserialised, unreadableObject } from '../camunda/object-values.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../runtime.ts';
 import { temporalProperty } from '../temporal/properties.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
@@ -26,7 +29,7 @@ export function compileName(node: NameReference, scope: Scope): Code {
 function orElse(read: Read, node: NameReference, otherwise: FeelValue | undefined): Code {
   return (frame) => {
     const value = read(frame);
-    if (value !== undefined) return value;
+    if (value !== undefined) return deserialised(value, frame.run.meter);
     return otherwise ?? warn(frame, node, 'NAME', `there is no variable '${node.name}'`);
   };
 }
@@ -50,10 +53,27 @@ export function compileInput(node: InputValue, scope: Scope): Code {
 export function compilePath(node: Path, scope: Scope): Code {
   const source = scope.compile(node.source);
   const { name } = node.property;
+  const failsOnObjects = isStrict(scope.program.builtins);
+  const stored = failsOnObjects ? null : storedField(node, scope);
   return (frame) => {
     const value = source(frame);
     const own = isPlainContext(value) ? propertyOf(value, name) : undefined;
-    return own === undefined ? propertyOfAny(value, node, frame) : own;
+    if (failsOnObjects && isCamundaObject(value)) throw unreadableObject();
+    if (own !== undefined) return deserialised(own, frame.run.meter);
+    return stored?.(frame) ?? propertyOfAny(value, node, frame);
+  };
+}
+
+/**
+ * Release 0.1.0 showed a Camunda 7 `Object` as it is stored, so its models may read `x.value` and `x.valueInfo`. They
+ * still can, unless the content has a property of that name.
+ */
+function storedField({ source, property: { name } }: Path, scope: Scope): Read | null {
+  if (source.kind !== 'name' || (name !== 'value' && name !== 'valueInfo')) return null;
+  const read = readerOf(scope.find(source.name));
+  return (frame) => {
+    const value = read(frame);
+    return isCamundaObject(value) ? value[name] : undefined;
   };
 }
 

@@ -1,6 +1,6 @@
 import type { ScriptTask } from '../../../definitions/model/model.ts';
 import { isContext } from '../../../definitions/values/value.ts';
-import { evaluate } from '../data/evaluate.ts';
+import { evaluateCopy, evaluateVariables } from '../data/copied-values.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
 import { sendReply } from '../semantics/send.ts';
 import type { Behaviour } from './behaviour.ts';
@@ -11,9 +11,12 @@ import type { Behaviour } from './behaviour.ts';
  */
 export const scriptTask: Behaviour<ScriptTask> = {
   enter(step, token, node) {
-    const result = evaluate(step, token, node.script);
-    if (node.outputVariable !== null) assign(token.scope, node.outputVariable, result);
-    else if (isContext(result)) assignAll(token.scope, result);
+    if (node.outputVariable !== null) {
+      assign(token.scope, node.outputVariable, evaluateCopy(step, token, node.script));
+      return 'done';
+    }
+    const result = evaluateVariables(step, token, node.script);
+    if (isContext(result)) assignAll(token.scope, result);
     return 'done';
   },
 

@@ -11,6 +11,7 @@ import { NeedsRecord } from '../state/incomplete.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { aliasText } from './aliases.ts';
+import { evaluateCopy } from './copied-values.ts';
 import { evaluate } from './evaluate.ts';
 import { assignPath, countCopy, define, definePath, forget } from './scope-variables.ts';
 import { equalValues } from './value-equality.ts';
@@ -73,7 +74,9 @@ function runMapping(
   write: (path: readonly string[], value: Value) => void,
 ): void {
   const value =
-    from.kind === 'expression' ? evaluate(step, token, from.expression) : readStore(step, token, from.store);
+    from.kind === 'expression'
+      ? evaluateCopy(step, token, from.expression)
+      : readStore(step, token, from.store);
   if (to.kind === 'variable') write(to.path, value);
   else writeStore(step, token, to.store, value);
 }

@@ -30,7 +30,7 @@ export function siteOf(scope: LiveScope, elementId: string): Site {
  * The value of a name at a token. While the token is at the node that a message came to, `header` and
  * `event` are that message's, and `payload` is its payload unless a variable has that name.
  */
-function resolve(site: Site, name: string): Value | undefined {
+export function resolve(site: Site, name: string): Value | undefined {
   const { message } = site;
   if (message !== null) {
     if (name === 'header') return message.headers;

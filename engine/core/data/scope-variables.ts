@@ -9,6 +9,7 @@
  * V3 A context that was handed out is never written to: the first write after that copies it.
  */
 import { isActivity } from '../../../definitions/model/model.ts';
+import { contentOf, isCamundaObject } from '../../../definitions/values/camunda-object.ts';
 import {
   isContext,
   mergeContext,
@@ -106,13 +107,14 @@ export function definePath(scope: LiveScope, path: readonly string[], value: Val
 
 function withProperty(
   scope: LiveScope,
-  base: Value,
+  stored: Value,
   path: readonly string[],
   depth: number,
   value: Value,
 ): Value {
   const key = path[depth];
   if (key === undefined) return value;
+  const base = isCamundaObject(stored) ? contentOf(stored) : stored;
   if (base !== null && !isContext(base)) {
     const whole = path.join('.');
     const part = path.slice(0, depth).join('.');

@@ -6,6 +6,7 @@
 import type { CallActivity, ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Context } from '../../../definitions/values/value.ts';
 import { bindingAt, whichIsMissing } from '../data/call-binding.ts';
+import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assign, assignAll, ownContext, visibleContext } from '../data/scope-variables.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -27,7 +28,7 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
     node.params === null
       ? visibleContext(token.scope)
       : Object.fromEntries(
-          node.params.map(({ name, expression }) => [name, evaluate(step, token, expression)]),
+          node.params.map(({ name, expression }) => [name, evaluateCopy(step, token, expression)]),
         );
   const declared = Object.fromEntries([...process.variables.keys()].map((name) => [name, null]));
   const graph = graphOf(process);
@@ -57,7 +58,7 @@ export function takeResults(step: Step, token: LiveToken, node: CallActivity): v
   } else {
     const values = node.results.map(({ variable, expression }) => {
       const value =
-        expression === null ? ownContext(called) : evaluate(step, siteOf(called, node.id), expression);
+        expression === null ? ownContext(called) : evaluateCopy(step, siteOf(called, node.id), expression);
       return { variable, value };
     });
     for (const { variable, value } of values) assign(token.scope, variable, value);

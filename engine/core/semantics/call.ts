@@ -8,7 +8,8 @@ import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { isContext, setProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
-import { evaluate, evaluateHeaders } from '../data/evaluate.ts';
+import { evaluateCopy } from '../data/copied-values.ts';
+import { evaluateHeaders } from '../data/evaluate.ts';
 import { assign, assignAll, visibleContext } from '../data/scope-variables.ts';
 import { taskPriority } from '../data/task-priority.ts';
 import type { SendEffect } from '../state/effect.ts';
@@ -108,7 +109,8 @@ function sendRequest(
 function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
   if (node.params.length === 0) return visibleContext(token.scope);
   const body = {};
-  for (const { name, expression } of node.params) setProperty(body, name, evaluate(step, token, expression));
+  for (const { name, expression } of node.params)
+    setProperty(body, name, evaluateCopy(step, token, expression));
   return body;
 }
 

@@ -13,6 +13,7 @@ import type { Activity, MultiInstanceLoop, StandardLoop } from '../../../definit
 import { numberLiteral } from '../../../definitions/values/number-literal.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
+import { copiedItems } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf } from '../data/evaluate.ts';
 import { assign, lookUp } from '../data/scope-variables.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -105,7 +106,7 @@ function itemsOf(
   if (!isList(value)) invalid(node, `its collection is a ${kindOf(value)}, not a list`);
   if (value.length > MAX_RUNS)
     invalid(node, `its collection has ${value.length} items, more than ${MAX_RUNS}`);
-  return value;
+  return copiedItems(step, token, collection, value);
 }
 
 function isList(value: Value): value is readonly Value[] {

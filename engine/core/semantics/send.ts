@@ -2,6 +2,7 @@
 import type { ReplyDefinition, SendDefinition } from '../../../definitions/model/model.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { auditSend } from '../data/audit.ts';
+import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { taskPriority } from '../data/task-priority.ts';
@@ -43,7 +44,7 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
   const channel = definition.channel ?? destinationOf(step, token, definition);
   const headers = evaluateHeaders(step, token, definition.headers);
   const body =
-    definition.body === null ? visibleContext(token.scope) : evaluate(step, token, definition.body);
+    definition.body === null ? visibleContext(token.scope) : evaluateVariables(step, token, definition.body);
   const { scope, elementId } = token;
   const priority = taskPriority(step, token, channelsAt(step, scope), { channel, body, headers });
   const effect: SendEffect = {
@@ -93,6 +94,6 @@ export function sendReply(step: Step, token: LiveToken, definition: ReplyDefinit
   if (definition === null) return;
   const { contentType, isContinued } = definition;
   const headers = evaluateHeaders(step, token, definition.headers);
-  const body = definition.body === null ? null : evaluate(step, token, definition.body);
+  const body = definition.body === null ? null : evaluateVariables(step, token, definition.body);
   step.effects.push({ kind: 'reply', elementId: token.elementId, contentType, headers, body, isContinued });
 }

@@ -1,6 +1,6 @@
 /** What throwing events do, in the three phases of their token. */
 import type { ThrowDefinition } from '../../../definitions/model/model.ts';
-import { evaluate } from '../data/evaluate.ts';
+import { evaluateVariables } from '../data/copied-values.ts';
 import { isGone, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { throwEscalation } from './bpmn-error.ts';
@@ -39,7 +39,12 @@ export function throwResults(step: Step, token: LiveToken, results: readonly Thr
     if (result.kind === 'message') {
       sendMessage(step, token, result.send);
     } else if (result.kind === 'signal') {
-      throwSignal(step, token, result.name, result.body === null ? null : evaluate(step, token, result.body));
+      throwSignal(
+        step,
+        token,
+        result.name,
+        result.body === null ? null : evaluateVariables(step, token, result.body),
+      );
     } else if (result.kind === 'escalation') {
       throwEscalation(step, token, result.escalationCode);
     }

@@ -135,7 +135,7 @@ describe('code of Camunda 7', () => {
       node('serviceTask', 'camunda:expression="${amount + 1}" camunda:resultVariable="next"'),
     );
     const task = nodeOf(vendorProcess(text), 'n', 'scriptTask');
-    assert.deepEqual([task.script.text, task.outputVariable], ['amount + 1', 'next']);
+    assert.deepEqual([task.script.text, task.outputVariable], ['juelNumber(amount) + 1', 'next']);
   });
 });
 
@@ -210,7 +210,7 @@ describe('a call of Camunda 7', () => {
       '<camunda:in source="a" target="b"/><camunda:in sourceExpression="${a + 1}" target="c"/>' +
       '<camunda:in businessKey="#{execution.processBusinessKey}"/><camunda:out source="d" target="e"/>';
     assert.deepEqual(callOf(mapped), [
-      ['a -> b', 'a + 1 -> c', 'businessKey -> businessKey'],
+      ['a -> b', 'juelNumber(a) + 1 -> c', 'businessKey -> businessKey'],
       ['d -> e'],
       noData,
       'latest',

@@ -89,9 +89,8 @@ function elementOf(base: Data, index: Data): Data {
     throw new Differs('a key that is no text');
   }
   if (!isList(base)) throw new Fails('no elements');
-  if (typeof index !== 'number') throw new Differs('an index that is converted');
-  if (index < 0 || !Number.isInteger(index)) throw new Differs('an index below 0, or between two');
-  return base[index] ?? null;
+  if (index === '') throw new Fails('no index');
+  return base[Math.trunc(numberOf(index))] ?? null;
 }
 
 function methodOf(base: Data, method: string, args: readonly Data[]): Data {
@@ -134,13 +133,14 @@ function isEqual(one: Data, other: Data): boolean {
 function truth(value: Data): boolean {
   if (value === null) return false;
   if (typeof value === 'boolean') return value;
-  if (typeof value === 'string') throw new Differs('a text that is converted');
+  if (typeof value === 'string') return value.toLowerCase() === 'true';
   throw new Fails('no truth value');
 }
 
 function numberOf(value: Data): number {
   if (typeof value === 'number') return value;
-  if (typeof value === 'string' || value === null) throw new Differs('what is converted to a number');
+  if (value === null || value === '') return 0;
+  if (typeof value === 'string' && /^-?\d+(?:\.\d+)?$/.test(value)) return Number(value);
   throw new Fails('no number');
 }
 
@@ -156,61 +156,26 @@ function binary({ operator, left, right }: Of<'binary'>, of: (node: JuelNode) =>
   if (operator === '||') return truth(of(left)) || truth(of(right));
   const [one, other] = [of(left), of(right)];
   if (operator === '==' || operator === '!=') {
-    const isSame = areEqual(one, other, [left, right]);
-    return operator === '==' ? isSame : differs(isSame, one, other);
+    return areEqual(one, other) === (operator === '==');
   }
   if (operator === '<' || operator === '<=' || operator === '>' || operator === '>=')
     return inOrder(operator, one, other);
   return calculated(operator, numberOf(one), numberOf(other));
 }
 
-/** What is unequal by its type is null to FEEL, and its opposite too. */
-function differs(isSame: boolean, one: Data, other: Data): boolean {
-  if (!isSame && one !== null && other !== null && isList(one) !== isList(other))
-    throw new Differs('two types');
-  return !isSame;
-}
-
-function areEqual(one: Data, other: Data, nodes: readonly JuelNode[]): boolean {
+function areEqual(one: Data, other: Data): boolean {
   if (one === null || other === null) return one === other;
-  if (typeof one === typeof other) {
-    if (isList(one) !== isList(other)) throw new Differs('two types');
-    return isEqual(one, other);
-  }
-  const values = [one, other];
-  const texts = values.filter((value) => typeof value === 'string');
-  const [text] = texts;
-  if (text === undefined) {
-    if (
-      values.some((value) => typeof value === 'object' && value !== null) &&
-      values.some((value) => typeof value === 'boolean')
-    )
-      throw new Fails('no truth value');
-    throw new Fails('nothing to compare');
-  }
-  const isLiteral = nodes.some((node) => node.kind === 'string' && node.value === text);
-  if (!isLiteral) throw new Differs('a text that is converted');
-  if (values.some((value) => typeof value === 'number')) return values.includes(spelledNumber(text));
-  if (values.includes(true) || values.includes(false)) {
-    if (text !== 'true' && text !== 'false') throw new Differs('a text that is no truth value');
-    return values.includes(text === 'true');
-  }
-  throw new Differs('a list and a text');
+  const types = [typeof one, typeof other];
+  if (types.includes('number')) return numberOf(one) === numberOf(other);
+  if (types.includes('boolean')) return truth(one) === truth(other);
+  return isEqual(one, other);
 }
 
-function spelledNumber(text: string): number {
-  if (!/^-?\d+(?:\.\d+)?$/.test(text)) throw new Fails('no number');
-  if (/^-?0\d/.test(text)) throw new Differs('a number with zeros before it');
-  return Number(text);
-}
-
-function inOrder(operator: '<' | '<=' | '>' | '>=', one: Data, other: Data): boolean {
-  if (one === null || other === null) {
-    if (one === other && operator.endsWith('=')) throw new Differs('null beside null');
-    return false;
-  }
-  if (typeof one !== typeof other) throw new Differs('what is converted');
-  if (typeof one === 'object' || typeof one === 'boolean') throw new Fails('no order');
+function inOrder(operator: '<' | '<=' | '>' | '>=', left: Data, right: Data): boolean {
+  if (left === null || right === null) return left === right && operator.endsWith('=');
+  if (typeof left === 'object' || typeof right === 'object') throw new Fails('no order');
+  const convert = typeof left === 'number' || typeof right === 'number' ? numberOf : String;
+  const [one, other] = [convert(left), convert(right)];
   return operator.startsWith('<')
     ? one < other || (operator === '<=' && one === other)
     : one > other || (operator === '>=' && one === other);

@@ -4,6 +4,7 @@
  * W1 What a client sets comes back with its type and its value, numbers with all their digits.
  * W2 The process sees the plainest form that there is: a Long is a number, a Json what it holds, a Date a text that FEEL's
  *    `date and time` reads. Only what has no such form is a context with a mark: Bytes, File, Object, Xml, foreign types.
+ *    Expressions see into an Object that is serialised as JSON (definitions/values/camunda-object.ts).
  * W3 The type is in the value where it can be (its natural type, or the mark). Else a note goes with it, `Long 5`, which
  *    holds as long as the value is that one: whoever sets another value sets its natural type.
  *
@@ -12,6 +13,7 @@
  */
 import { isBase64 } from '../../../../base/base64.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import { TYPE_TAG } from '../../../../definitions/values/camunda-object.ts';
 import { parseExactJsonText } from '../../../../definitions/values/exact-json.ts';
 import { readNumberLiteral } from '../../../../definitions/values/number-literal.ts';
 import { compare, isFeelNumber, type FeelNumber } from '../../../../definitions/values/number.ts';
@@ -19,9 +21,6 @@ import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { isContext, Temporal, type Context, type Value } from '../../../../definitions/values/value.ts';
 import { requestInvalid } from './camunda-request.ts';
 import { camundaDate } from './engine-ids.ts';
-
-/** The key of the mark in a context, and the end of the name of a note. */
-export const TYPE_TAG = '@camundaType';
 
 export interface CamundaVariable {
   readonly type: string;

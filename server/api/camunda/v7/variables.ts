@@ -7,9 +7,10 @@
  * V2 A transient variable is kept as any other: what is not to be stored is for the model to say.
  */
 import { quoteText } from '../../../../base/quote-text.ts';
+import { TYPE_TAG } from '../../../../definitions/values/camunda-object.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../../definitions/values/value.ts';
 import { requestInvalid } from './camunda-request.ts';
-import { markOf, readTyped, TYPE_TAG, writeTyped, type CamundaVariable } from './typed-values.ts';
+import { markOf, readTyped, writeTyped, type CamundaVariable } from './typed-values.ts';
 
 export type { CamundaVariable } from './typed-values.ts';
 

@@ -1,0 +1,160 @@
+/**
+ * JUEL's type conversions, as functions that translated JUEL calls (dialects/juel-operators.ts).
+ *
+ * Where JUEL has a result, they give it. Where JUEL throws, the strict functions fail the element. The lenient ones leave
+ * the value to FEEL's operators, because release 0.1.0 did so and its deployments must keep running.
+ *
+ * Source: Jakarta Expression Language 4.0, sections 1.7 to 1.10 and 1.23, as Camunda 7's JUEL implements them.
+ */
+import { classOf, isCamundaObject } from '../../values/camunda-object.ts';
+import { readNumberLiteral } from '../../values/number-literal.ts';
+import { isFeelNumber, type FeelNumber } from '../../values/number.ts';
+import { Temporal } from '../../values/value.ts';
+import { binary, ternary, unary, type Builtin } from '../builtins/define.ts';
+import { any, text, type Kind, type Parameter } from '../builtins/parameter.ts';
+import { equalValues } from '../equality.ts';
+import { FeelEvaluationError } from '../errors.ts';
+import { toText } from '../number-text.ts';
+import { compareValues } from '../order.ts';
+import { FeelFunction, type FeelValue, type Run } from '../runtime.ts';
+import { temporalUnits } from '../temporal-units.ts';
+import { dateTimeFrom } from '../temporal/functions.ts';
+import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
+import { unreadableObject } from './object-values.ts';
+
+const NUMBER = /^([+-]?)(\d*)(?:\.(\d*))?([eE][+-]?\d+)?$/;
+/** Java's numbers have far fewer characters. */
+const MAX_NUMBER_LENGTH = 400;
+
+/** Null and the empty string are 0. Undefined: JUEL cannot convert the value. */
+export function juelNumber(value: FeelValue): FeelNumber | undefined {
+  if (isFeelNumber(value)) return value;
+  if (value === null || value === '') return 0;
+  if (typeof value !== 'string' || value.length > MAX_NUMBER_LENGTH) return undefined;
+  const [, sign, whole = '', fraction = '', exponent = ''] = NUMBER.exec(value.trim()) ?? [];
+  if (whole === '' && fraction === '') return undefined;
+  const digits = `${whole.replace(/^0+/, '') || '0'}${fraction === '' ? '' : `.${fraction}`}`;
+  return readNumberLiteral(`${sign === '-' ? '-' : ''}${digits}${exponent}`) ?? undefined;
+}
+
+/** Every string but `true`, in any case, is false. Undefined: JUEL cannot convert the value. */
+function juelBoolean(value: FeelValue): boolean | undefined {
+  if (typeof value === 'string') return value.length === 4 && value.toLowerCase() === 'true';
+  if (value === null) return false;
+  return typeof value === 'boolean' ? value : undefined;
+}
+
+/** A Camunda `Date` is stored as a string, and `now()` is not. */
+function besideDate(value: FeelValue, other: FeelValue, run: Run): FeelValue {
+  if (typeof value !== 'string' || !(other instanceof Temporal) || other.kind !== 'date-time') return value;
+  run.meter.spend(temporalUnits(other));
+  run.meter.spendCharacters(value.length);
+  return dateTimeFrom(value) ?? value;
+}
+
+/** Undefined: JUEL cannot compare the values. */
+function areEqual(left: FeelValue, right: FeelValue, run: Run): boolean | undefined {
+  const isNumeric = isFeelNumber(left) || isFeelNumber(right);
+  const isLogical = typeof left === 'boolean' || typeof right === 'boolean';
+  const convert = isNumeric ? juelNumber : isLogical ? juelBoolean : null;
+  const one = convert === null ? besideDate(left, right, run) : convert(left);
+  const other = convert === null ? besideDate(right, left, run) : convert(right);
+  return one === undefined || other === undefined ? undefined : equalValues(one, other, run) === true;
+}
+
+/** Undefined: JUEL cannot order the values. */
+function orderOf(left: FeelValue, right: FeelValue, run: Run): number | undefined {
+  const isNumeric = isFeelNumber(left) || isFeelNumber(right);
+  const convert = (value: FeelValue, other: FeelValue): FeelValue | undefined => {
+    if (isNumeric) return juelNumber(value);
+    // As strings, false comes before true too.
+    return typeof value === 'boolean' ? String(value) : besideDate(value, other, run);
+  };
+  const [one, other] = [convert(left, right), convert(right, left)];
+  return one === undefined || other === undefined ? undefined : (compareValues(one, other, run) ?? undefined);
+}
+
+function compared(left: FeelValue, sign: string, right: FeelValue, run: Run): boolean | undefined {
+  if (left === null || right === null)
+    return sign === '!=' ? left !== right : left === right && sign.endsWith('=');
+  if (sign === '=' || sign === '!=') {
+    const isEqual = areEqual(left, right, run);
+    return isEqual === undefined ? undefined : isEqual === (sign === '=');
+  }
+  const order = orderOf(left, right, run);
+  if (order === undefined) return undefined;
+  return order === 0 ? sign.endsWith('=') : order < 0 === sign.startsWith('<');
+}
+
+/** `base[key]`. Undefined: JUEL throws. */
+function elementOf(base: FeelValue, key: FeelValue): FeelValue | undefined {
+  if (base === null || key === null) return null;
+  if (isList(base)) {
+    const index = key === '' ? undefined : juelNumber(key);
+    if (index === undefined) return undefined;
+    return typeof index === 'number' ? (base[Math.trunc(index)] ?? null) : null;
+  }
+  if (!isFeelContext(base) || isCamundaObject(base)) return undefined;
+  // JSON has turned the number keys of a Java map into strings.
+  const name = isFeelNumber(key) ? toText(key) : key;
+  return typeof name === 'string' ? (propertyOf(base, name) ?? null) : null;
+}
+
+/** Names the kind only, because values may be secret. */
+function kindOf(value: FeelValue): string {
+  if (isFeelNumber(value)) return 'a number';
+  if (typeof value !== 'object') return `a ${typeof value}`;
+  if (value instanceof Temporal) return `a ${value.kind}`;
+  return isList(value) ? 'a list' : 'a map';
+}
+
+/** To FEEL, a variable such as `count` that is not set is the built-in function of that name. */
+const data: Kind<FeelValue> = {
+  ...any,
+  read: (given) => (given instanceof FeelFunction ? null : any.read(given)),
+};
+
+function conversions(isStrict: boolean): readonly Builtin[] {
+  const failed = (lenient: FeelValue, operands: readonly FeelValue[], what: string): FeelValue => {
+    if (!isStrict) return lenient;
+    if (operands.some(isCamundaObject)) throw unreadableObject();
+    throw new FeelEvaluationError(`JUEL cannot ${what.replace('%', operands.map(kindOf).join(' with '))}`);
+  };
+  const value: Parameter<FeelValue> = ['value', data];
+  const other: Parameter<FeelValue> = ['other', data];
+  return [
+    unary('juelNumber', value, (given) => juelNumber(given) ?? failed(given, [given], 'read % as a number')),
+    unary(
+      'juelBoolean',
+      value,
+      (given) => juelBoolean(given) ?? failed(given, [given], 'read % as a boolean'),
+    ),
+    ternary(
+      'juelCompare',
+      value,
+      ['operator', text],
+      other,
+      (left, sign, right, run) =>
+        compared(left, sign, right, run) ??
+        failed(false, [left, right], 'compare %: they have no common type'),
+    ),
+    binary('juelElement', value, other, (base, key) => {
+      const element = elementOf(base, key);
+      return element === undefined ? failed(null, [base, key], 'index %') : element;
+    }),
+    // Only Java could tell the size of a collection that is not serialised as JSON.
+    unary('juelCollection', value, (given) =>
+      isCamundaObject(given) && /^(?:java\.util\.|\[)/.test(classOf(given))
+        ? failed(given, [given], '')
+        : given,
+    ),
+  ];
+}
+
+export const lenientConversions: ReadonlyMap<string, FeelFunction> = new Map(conversions(false));
+export const strictConversions: ReadonlyMap<string, FeelFunction> = new Map(conversions(true));
+
+/** Whether an expression with these functions fails where Camunda 7 would, instead of giving null. */
+export function isStrict(builtins: ReadonlyMap<string, FeelFunction>): boolean {
+  return builtins.get('juelNumber') === strictConversions.get('juelNumber');
+}

@@ -1,0 +1,61 @@
+/**
+ * Values of Camunda 7's type `Object`: a serialised Java object with the name of its class.
+ *
+ * A variable holds one as its client sent it, `{"@camundaType": "Object", value, valueInfo}`, so the class name goes
+ * wherever the value is copied. Expressions see the content if it is serialised as JSON (feel/camunda/object-values.ts).
+ */
+import { parseExactJsonText } from './exact-json.ts';
+import { toPlainJson } from './plain-json.ts';
+import { isContext, ownProperty, type Context, type Value } from './value.ts';
+
+/** The key that names the Camunda 7 type of a context. */
+export const TYPE_TAG = '@camundaType';
+
+const JSON_FORMAT = /^application\/json\s*(?:;|$)/i;
+
+export type CamundaObject = Context & { readonly [TYPE_TAG]: 'Object' };
+
+export function isCamundaObject(value: unknown): value is CamundaObject {
+  return typeof value === 'object' && value !== null && TYPE_TAG in value && value[TYPE_TAG] === 'Object';
+}
+
+/** The deserialised value. Undefined: it is not JSON, so only Java can read it. */
+export function contentOf(object: CamundaObject): Value | undefined {
+  const value = ownProperty(object, 'value') ?? null;
+  if (value === null) return null;
+  if (!JSON_FORMAT.test(infoOf(object, 'serializationDataFormat'))) return undefined;
+  if (typeof value !== 'string') return value;
+  const parsed = parseExactJsonText(value);
+  // The reader gives nothing but values.
+  return parsed.ok ? (parsed.value as Value) : undefined;
+}
+
+/** Such as `java.util.ArrayList<com.example.Parcel>`. Empty if the client gave none. */
+export function classOf(object: CamundaObject): string {
+  return infoOf(object, 'objectTypeName');
+}
+
+/**
+ * A list or map from inside an `Object`, as an `Object` of its own: a Java client would get a string for `Json`.
+ * @param className default: the class that Java reads untyped JSON into
+ */
+export function asObject(part: Value, className?: string): Value {
+  if (!Array.isArray(part) && !isContext(part)) return part;
+  const objectTypeName = className ?? (isContext(part) ? 'java.util.LinkedHashMap' : 'java.util.ArrayList');
+  const valueInfo = { objectTypeName, serializationDataFormat: 'application/json' };
+  return { [TYPE_TAG]: 'Object', value: toPlainJson(part), valueInfo };
+}
+
+/** The class of a list's elements, if the list's class names it. */
+export function elementClassOf(list: CamundaObject): string | undefined {
+  const name = classOf(list);
+  const [, generic, array] = /^(?:[^<]+<(.+)>|\[L(.+);)$/.exec(name) ?? [];
+  const element = generic ?? array;
+  return element === 'java.lang.Object' ? undefined : element;
+}
+
+function infoOf(object: CamundaObject, key: string): string {
+  const info = ownProperty(object, 'valueInfo');
+  const text = isContext(info) ? ownProperty(info, key) : null;
+  return typeof text === 'string' ? text : '';
+}

@@ -1,0 +1,84 @@
+/**
+ * Expressions whose result becomes a variable. Expressions see only the content of a Camunda 7 `Object`, so these
+ * functions give the result its Java class back.
+ */
+import type { CompiledExpression } from '../../../definitions/feel.ts';
+import type { Expression } from '../../../definitions/feel/ast.ts';
+import {
+  asObject,
+  elementClassOf,
+  isCamundaObject,
+  type CamundaObject,
+} from '../../../definitions/values/camunda-object.ts';
+import { isContext, ownProperty, type Value } from '../../../definitions/values/value.ts';
+import type { Step } from '../state/step.ts';
+import { evaluate, resolve, type Site } from './evaluate.ts';
+import { sizeOf } from './value-size.ts';
+
+/** A copy of an `Object` is that `Object`, and a list or map inside one is an `Object` too. @throws ElementFailure */
+export function evaluateCopy(step: Step, site: Site, expression: CompiledExpression): Value {
+  const source = sourceOf(site, expression.tree);
+  if (source?.isWhole === true) return source.object;
+  const value = evaluate(step, site, expression);
+  return source === null ? value : serialised(step, value);
+}
+
+/** For a payload whose entries become variables: an entry that copies an `Object` is that `Object`. */
+export function evaluateVariables(step: Step, site: Site, expression: CompiledExpression): Value {
+  const { tree } = expression;
+  const value = evaluate(step, site, expression);
+  if (tree.kind !== 'context' || !isContext(value)) return value;
+  let variables = value;
+  for (const [index, { key, value: entry }] of tree.entries.entries()) {
+    const source = sourceOf(site, entry);
+    // An earlier entry hides the variable of its name.
+    if (source?.isWhole !== true || tree.entries.slice(0, index).some((one) => one.key.name === source.name))
+      continue;
+    variables = { ...variables, [key.name]: source.object };
+  }
+  return variables;
+}
+
+/** The items that a loop takes from its collection, with the class that the collection names for them. */
+export function copiedItems(
+  step: Step,
+  site: Site,
+  collection: CompiledExpression,
+  items: readonly Value[],
+): readonly Value[] {
+  const source = sourceOf(site, collection.tree);
+  if (source === null) return items;
+  const className = source.isWhole ? elementClassOf(source.object) : undefined;
+  return items.map((item) => serialised(step, item, className));
+}
+
+function serialised(step: Step, value: Value, className?: string): Value {
+  step.budget.spend(sizeOf(value));
+  return asObject(value, className);
+}
+
+interface Source {
+  readonly object: CamundaObject;
+  /** The variable that the expression begins with. */
+  readonly name: string;
+  /** False: the expression picks a part of the object. */
+  readonly isWhole: boolean;
+}
+
+/** The `Object` that a name or a path leads to or through. Null: there is none. */
+function sourceOf(site: Site, tree: Expression): Source | null {
+  const steps: (string | null)[] = [];
+  let root = tree;
+  while (root.kind === 'path' || root.kind === 'filter') {
+    steps.push(root.kind === 'path' ? root.property.name : null);
+    root = root.source;
+  }
+  if (root.kind !== 'name') return null;
+  let value = resolve(site, root.name);
+  while (!isCamundaObject(value)) {
+    const property = steps.pop() ?? null;
+    if (property === null || !isContext(value)) return null;
+    value = ownProperty(value, property);
+  }
+  return { object: value, name: root.name, isWhole: steps.length === 0 };
+}
