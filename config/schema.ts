@@ -434,13 +434,6 @@ export const contradictions: readonly Contradiction[] = [
         : null,
   },
   {
-    keys: ['sutra.datasource.schema', 'sutra.datasource.url'],
-    fault: (values) =>
-      values['sutra.datasource.schema'] !== null && values['sutra.datasource.url'] === null
-        ? 'sutra.datasource.schema is set and sutra.datasource.url is not: the embedded database has one schema'
-        : null,
-  },
-  {
     keys: ['sutra.admin.open', 'sutra.http.host'],
     fault: (values) =>
       values['sutra.admin.open'] && !isLoopback(values['sutra.http.host'])

@@ -1,5 +1,7 @@
 /** Chooses the database: a PostgreSQL server when there is a URL for one, else the embedded one. */
+import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../telemetry/observe.ts';
+import type { StoreCode } from './driver/codes.ts';
 import type { Database } from './driver/database.ts';
 import { openPgDatabase } from './driver/pg-database.ts';
 import { openEmbeddedDatabase } from './embedded/database.ts';
@@ -25,5 +27,12 @@ export interface OpenDatabaseOptions {
 export function openDatabase(options: OpenDatabaseOptions): Promise<Database> {
   const { url, poolMax, schema = null, dataDir, log } = options;
   if (url !== null) return openPgDatabase({ url, poolMax, schema, log });
+  // Not a rule of the configuration: `sutra lint` reads the file without the environment, which usually has the URL.
+  if (schema !== null) {
+    const code: StoreCode = 'SUTRA.STORE.URL_INVALID';
+    return Promise.reject(
+      new EngineError(code, 'sutra.datasource.schema is set, but sutra.datasource.url is not'),
+    );
+  }
   return openEmbeddedDatabase({ directory: dataDir === IN_MEMORY ? null : dataDir, log });
 }

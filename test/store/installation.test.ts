@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { openPgDatabase } from '../../engine/store/driver/pg-database.ts';
 import { migrate, migrations, type MigrateOptions } from '../../engine/store/migrate.ts';
+import { openDatabase } from '../../engine/store/open-database.ts';
 import { postgresqlOnly, type TestDatabase } from '../support/database.ts';
 import { collectingLog } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
@@ -46,6 +47,15 @@ for (const target of postgresqlOnly()) {
       });
       await withEngine(url, runOrder, { SUTRA_DATASOURCE_SCHEMA: "Work flow's" });
       assert.deepEqual(await schemas(), ["Work flow's"]);
+    });
+
+    it('cannot be set without a URL, which would start an empty embedded database', async () => {
+      await assert.rejects(
+        openDatabase({ url: null, schema: 'wf', poolMax: 1, dataDir: 'memory:', log: collectingLog() }),
+        {
+          code: 'SUTRA.STORE.URL_INVALID',
+        },
+      );
     });
 
     it("is the first of the URL's search_path", async () => {

@@ -19,7 +19,7 @@ export const storeCodes = {
   'SUTRA.STORE.URL_INVALID': {
     httpStatus: 500,
     retry: 'never',
-    meaning: 'The datasource URL cannot be read.',
+    meaning: 'The datasource URL cannot be read, or is missing although a schema is set.',
     remedy: 'Set sutra.datasource.url to postgres://user:password@host:port/database.',
   },
   'SUTRA.STORE.DATABASE_UNSUITABLE': {

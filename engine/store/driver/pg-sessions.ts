@@ -167,11 +167,15 @@ export class PgSessions {
 
   /** An idle connection hears another's notification only if a server session stays attached to it. */
   async #hearsNotification(client: pg.Client): Promise<boolean> {
-    const channel = `"sutra_probe_${randomUUID()}"`;
+    const name = `sutra_probe_${randomUUID()}`;
+    const channel = pg.escapeIdentifier(name);
     const other = (await this.#connect('sutra')).client;
     let timer: NodeJS.Timeout | undefined;
     try {
-      const heard = new Promise<boolean>((resolve) => client.once('notification', () => resolve(true)));
+      const heard = new Promise<boolean>((resolve) => {
+        // A shared session may still listen on the channels of another client.
+        client.on('notification', (notification) => notification.channel === name && resolve(true));
+      });
       await client.query(`LISTEN ${channel}`);
       await other.query(`NOTIFY ${channel}`);
       const late = new Promise<boolean>((resolve) => (timer = setTimeout(resolve, NOTIFICATION_MS, false)));

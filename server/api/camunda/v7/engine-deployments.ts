@@ -1,5 +1,5 @@
-import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 /** `deployment`: uploads, and what is deployed. */
+import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { listNumberedDeployments } from '../../../../engine/store/queries/compat-deployments.ts';
 import {
   isDeploymentId,
