@@ -113,7 +113,7 @@ export function compilePackage(files: readonly PackageFile[], options: CompileOp
 }
 
 /** The id that a deployment of these files has, without compiling them. Null: the labels are wrong. */
-export function packageIdOf(files: readonly PackageFile[], folderName: string): string | null {
+export function packageIdOf(files: readonly PackageFile[], folderName?: string): string | null {
   const { identity } = readIdentity(files, folderName);
   return identity === null ? null : deploymentIdOf(withLabels(files, identity));
 }

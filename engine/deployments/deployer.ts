@@ -3,7 +3,7 @@
  *
  * Y1 A package with any fault deploys nothing.
  * Y2 The same bytes have the same id: deploying them again changes nothing but which deployment is
- *    active.
+ *    active. They keep the edition under which they were first stored.
  * Y3 At most one deployment of a (tenant, module) is active; the others drain.
  */
 import { EngineError, type Finding } from '../../base/engine-error.ts';
@@ -24,6 +24,7 @@ import type { Database } from '../store/driver/database.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { DeploymentRegistry } from './registry.ts';
 import { startTriggersOf } from './start-points.ts';
+import { editionOf } from './stored-edition.ts';
 
 /** Notified when the set of live deployments changed. */
 export const DEPLOYMENTS_CHANGED = 'sutra_deployments';
@@ -66,17 +67,19 @@ export class Deployer {
     folderName: string | null,
     succession: Succession | null = null,
   ): Promise<Deployed> {
+    const { database } = this.#options;
     const compile = (await this.#isStoredAsSaved(files, folderName)) ? compilePackage : compileSavedPackage;
+    const edition = await editionOf(database, packageIdOf(files, folderName ?? undefined));
     const { model, findings } = compile(files, {
+      edition,
       ...(folderName === null ? {} : { folderName }),
       ceilings: this.#options.ceilings,
     });
     if (model === null) throw invalid(findings);
     this.#checkParts(model);
     this.#checkBinds(model);
-    const { database } = this.#options;
     const triggersAt = startTriggersOf(model);
-    const stored = { ...model.identity, id: model.deploymentId, files: model.files };
+    const stored = { ...model.identity, id: model.deploymentId, files: model.files, edition };
     const isNew = await insertDeployment(database, stored, triggersAt, succession);
     if (!isNew) await activateDeployment(database, model.deploymentId, triggersAt, succession);
     this.#options.registry.keep(model);

@@ -24,6 +24,7 @@ import type { Database } from '../store/driver/database.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { BoundVersions } from './bound-versions.ts';
 import { buildRoutingTable, type ChannelRoute, type LiveDeployment, type RoutingTable } from './routing.ts';
+import { editionOf } from './stored-edition.ts';
 
 export interface RegistryOptions {
   readonly database: Database;
@@ -114,7 +115,8 @@ export class DeploymentRegistry implements Service {
     if (this.#broken.has(deploymentId)) return null;
     const files = await readDeploymentFiles(runner, deploymentId);
     if (files.length === 0) return null;
-    const { model, findings } = compilePackage(files, {});
+    const edition = await editionOf(runner, deploymentId);
+    const { model, findings } = compilePackage(files, { edition });
     if (model === null) {
       this.#broken.add(deploymentId);
       this.#options.log.error('deployment-unreadable', { deploymentId, findings: findings.slice(0, 5) });

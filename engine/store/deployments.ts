@@ -27,6 +27,8 @@ export interface NewDeployment {
   readonly module: string;
   readonly version: string;
   readonly files: readonly DeploymentFile[];
+  /** The edition of the rules by which the files were compiled. */
+  readonly edition: number;
 }
 
 export interface LiveDeploymentRow {
@@ -64,8 +66,8 @@ interface IdRow {
 export const INSERT_DEPLOYMENT: Statement = {
   name: 'insert_deployment',
   text: `
-INSERT INTO deployment (id, tenant, module, version, state, drained_at)
-VALUES ($1::text, $2::text, $3::text, $4::text, 'draining', now())
+INSERT INTO deployment (id, tenant, module, version, edition, state, drained_at)
+VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, 'draining', now())
 ON CONFLICT (id) DO NOTHING
 RETURNING id`,
 };
@@ -131,9 +133,9 @@ export function insertDeployment(
   triggersAt: StartTriggersAt = noTriggers,
   succession: Succession | null = null,
 ): Promise<boolean> {
-  const { id, tenant, module, version, files } = deployment;
+  const { id, tenant, module, version, edition, files } = deployment;
   return database.transaction(async (connection) => {
-    const inserted = await connection.run<IdRow>(INSERT_DEPLOYMENT, [id, tenant, module, version]);
+    const inserted = await connection.run<IdRow>(INSERT_DEPLOYMENT, [id, tenant, module, version, edition]);
     if (inserted.length === 0) return false;
     await connection.run(INSERT_DEPLOYMENT_FILES, [
       id,
@@ -262,6 +264,20 @@ WHERE id = $1::text`,
 export async function isDeploymentKnown(database: Database, id: string): Promise<boolean> {
   const found = await database.run<IdRow>(IS_DEPLOYMENT_KNOWN, [id]);
   return found.length === 1;
+}
+
+export const READ_DEPLOYMENT_EDITION: Statement = {
+  name: 'read_deployment_edition',
+  text: `
+SELECT edition
+FROM deployment
+WHERE id = $1::text`,
+};
+
+/** Null: there is no such deployment. */
+export async function readDeploymentEdition(runner: StatementRunner, id: string): Promise<number | null> {
+  const [row] = await runner.run<{ readonly edition: number }>(READ_DEPLOYMENT_EDITION, [id]);
+  return row?.edition ?? null;
 }
 
 /** Uses the primary key. */

@@ -49,7 +49,12 @@ for (const target of postgresqlOnly()) {
       const { model } = compilePackage(files.map(([path, text]) => ({ path, content: Buffer.from(text) })));
       assert.ok(model !== null);
       const database = await store.open({ poolMax: 1 });
-      await insertDeployment(database, { ...model.identity, id: model.deploymentId, files: model.files });
+      await insertDeployment(database, {
+        ...model.identity,
+        id: model.deploymentId,
+        files: model.files,
+        edition: 2,
+      });
       await database.close();
       await becomes(() => servedAs(second, 'polled'), model.deploymentId);
     });

@@ -45,7 +45,12 @@ for (const target of testDatabases()) {
       const files = Object.entries(orderPackage({ module, path: module, version }));
       const { model } = compilePackage(files.map(([path, text]) => ({ path, content: Buffer.from(text) })));
       assert.ok(model !== null);
-      await insertDeployment(database, { ...model.identity, id: model.deploymentId, files: model.files });
+      await insertDeployment(database, {
+        ...model.identity,
+        id: model.deploymentId,
+        files: model.files,
+        edition: 2,
+      });
       return model.deploymentId;
     };
 

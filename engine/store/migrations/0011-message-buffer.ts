@@ -10,11 +10,18 @@
  * committed yet).
  *
  * Locks: creates tables and a function only. An engine of schema 10 that is still running uses none of them.
+ *
+ * Also `deployment.edition`, the edition of the rules by which a deployment's files are compiled (definitions/edition.ts). Its
+ * default is 1, the edition of everything that the previous release has stored or stores during a rolling upgrade. Rejected:
+ * storing the compiled model, which would make its whole shape a stored format. Adding the column locks `deployment` for a
+ * moment and rewrites no row.
  */
 export const version = 11;
 export const name = '0011-message-buffer';
 
 export const sql = `
+ALTER TABLE deployment ADD COLUMN edition integer NOT NULL DEFAULT 1 CHECK (edition >= 1);
+
 CREATE TABLE buffered_message (
   id               uuid PRIMARY KEY,
   -- The order of arrival.

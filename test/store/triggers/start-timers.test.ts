@@ -47,7 +47,14 @@ for (const target of testDatabases()) {
     const deploy = (id: string, triggersAt: StartTriggersAt, module = 'shop'): Promise<boolean> =>
       insertDeployment(
         database,
-        { id, tenant: 'acme', module, version: '1', files: [{ path: 'p', content: Buffer.from(id) }] },
+        {
+          id,
+          tenant: 'acme',
+          module,
+          version: '1',
+          edition: 2,
+          files: [{ path: 'p', content: Buffer.from(id) }],
+        },
         triggersAt,
       );
 
