@@ -1,4 +1,12 @@
-/** Quotes a text for a message: control characters become visible, a long one is cut and marked. */
+const MAX_TEXT_LENGTH = 60;
+/** The longest name of a channel, variable or element. */
+const MAX_NAME_LENGTH = 255;
+
+/**
+ * Quotes a text for a message: control characters become visible, and a long text is cut and marked. A name, which has
+ * no white space, stays whole: its end may be what tells it from others, and the reader may have to type it.
+ */
 export function quoteText(text: string): string {
-  return JSON.stringify(text.length > 60 ? `${text.slice(0, 60)}…` : text);
+  const isWhole = text.length <= MAX_TEXT_LENGTH || (text.length <= MAX_NAME_LENGTH && !/\s/.test(text));
+  return JSON.stringify(isWhole ? text : `${text.slice(0, MAX_TEXT_LENGTH)}…`);
 }

@@ -21,6 +21,7 @@ import { Report } from './bpmn/report.ts';
 import { eventSubProcessesOf, scopeStartOf } from './bpmn/scope-start.ts';
 import { withSharedParts } from './bpmn/shared-parts.ts';
 import { versionTagOf } from './dialects/called-versions.ts';
+import { semanticsOf } from './bpmn/vendor-semantics.ts';
 import type { ChannelRequest } from './dialects/dialect-context.ts';
 import { feelDialectOf } from './dialects/feel-dialect.ts';
 import { timerDialectOf } from './dialects/made-for.ts';
@@ -157,6 +158,7 @@ function compileProcess(context: ReadContext, process: XmlElement): ProcessDefin
     eventSubProcessIds: Object.freeze(eventSubProcessesOf(graph, graph.children)),
     variables,
     ...(graph.isAudited ? { isAudited: true } : {}),
+    ...(semanticsOf(process, 'camunda8Variables') === null ? {} : { hasCamunda8Variables: true }),
   });
 }
 

@@ -66,10 +66,6 @@ function checkOutgoing(check: CheckContext, draft: NodeDraft): void {
     const message = `default of ${label(element)} names ${shown(attribute.value)}, which is no outgoing flow of it`;
     check.context.report.attributeError('SUTRA.BPMN.DEFAULT_FLOW_INVALID', element, attribute, message);
   }
-  if (defaultFlow !== undefined && defaultFlow.condition !== null) {
-    const message = `${label(defaultFlow.element)} is the default of ${label(element)} and has a condition; remove one`;
-    report(check, 'SUTRA.BPMN.DEFAULT_FLOW_CONDITION', defaultFlow.element, message);
-  }
   if (BRANCHING.has(kind) && flows.length > 1) {
     for (const flow of flows) {
       if (flow.condition === null && flow !== defaultFlow) {

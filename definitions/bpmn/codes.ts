@@ -267,10 +267,12 @@ export const bpmnCodes = {
     'Export the model again.',
   ),
   'SUTRA.BPMN.DEFAULT_FLOW_INVALID': row('default names no outgoing sequence flow of its element.', CORRECT),
-  'SUTRA.BPMN.DEFAULT_FLOW_CONDITION': row(
-    'A default flow has a condition, which would never be evaluated.',
-    'Take the condition or the default away.',
-  ),
+  'SUTRA.BPMN.DEFAULT_FLOW_CONDITION': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning: 'A default flow has a condition, which BPMN ignores (a warning).',
+    remedy: 'Remove the condition, or make another flow the default.',
+  },
   'SUTRA.BPMN.CONDITION_MISSING': row(
     'An exclusive, inclusive or complex gateway with several outgoing flows has one without a condition that is not its default.',
     'Add a condition or make the flow the default.',

@@ -2,7 +2,8 @@
 import type { XmlAttribute, XmlElement } from '../xml/document.ts';
 import type { Written } from '../xml/source-text.ts';
 import type { Origins } from '../xml/translated-document.ts';
-import { BPMN_NAMESPACE, Q_NAMESPACE } from './namespaces.ts';
+import { BPMN_NAMESPACE, Q_NAMESPACE, SEMANTICS_NAMESPACE } from './namespaces.ts';
+import type { VendorSemantics } from './vendor-semantics.ts';
 
 const NO_PREFIXES: ReadonlyMap<string, string> = new Map();
 
@@ -26,6 +27,15 @@ export class ElementMaker {
     children: readonly XmlElement[] = [],
   ): XmlElement {
     return this.#element(Q_NAMESPACE, `q:${localName}`, localName, at, attributes, children, '');
+  }
+
+  semantics<Name extends keyof VendorSemantics>(
+    name: Name,
+    at: Written,
+    attributes: Readonly<Partial<Record<VendorSemantics[Name], Written | null>>> | null = null,
+    children: readonly XmlElement[] = [],
+  ): XmlElement {
+    return this.#element(SEMANTICS_NAMESPACE, name, name, at, attributes ?? {}, children, '');
   }
 
   bpmn(
@@ -64,7 +74,7 @@ export class ElementMaker {
     name: string,
     localName: string,
     at: Written,
-    attributes: Readonly<Record<string, Written | null>>,
+    attributes: Readonly<Partial<Record<string, Written | null>>>,
     children: readonly XmlElement[],
     text: string,
   ): XmlElement {
@@ -73,7 +83,7 @@ export class ElementMaker {
       namespace,
       localName,
       attributes: Object.entries(attributes).flatMap(([attribute, value]) =>
-        value === null ? [] : [this.attribute(attribute, value)],
+        value === null || value === undefined ? [] : [this.attribute(attribute, value)],
       ),
       children,
       text,

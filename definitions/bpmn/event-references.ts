@@ -4,6 +4,7 @@ import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import type { GraphDraft } from './graph.ts';
 import { bpmnChildren, label, type ReadContext, resolveRoot, siteOf, withoutPrefix } from './read-context.ts';
+import { semanticsOf } from './vendor-semantics.ts';
 
 /** Engines that evaluate expressions here would throw something else than what is written. */
 const EXPRESSION = /^\s*=|[$#]\{/;
@@ -49,7 +50,7 @@ function checkLiteral(
   value: string,
 ): string | null {
   const attribute = findAttribute(definition, attributeName);
-  if (attribute === null || !EXPRESSION.test(value)) {
+  if (attribute === null || !EXPRESSION.test(value) || semanticsOf(definition, 'computedName') !== null) {
     return value;
   }
   const message = `${attributeName} leads to ${shown(value)}; no expression is evaluated there, write the name itself`;

@@ -9,7 +9,7 @@ import type {
   UserTask,
 } from '../model/model.ts';
 import type { XmlAttribute, XmlElement } from '../xml/document.ts';
-import { findAttribute } from '../xml/document.ts';
+import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { isFeelLanguage } from './expressions.ts';
 import type { NodeDraft } from './graph.ts';
@@ -32,6 +32,7 @@ import {
   requireSource,
 } from './read-q.ts';
 import { readRetry } from './read-retry.ts';
+import { readJob, semanticsOf } from './vendor-semantics.ts';
 
 /** Service tasks and business rule tasks: whatever works on them is reached in the same ways, but for decisions. */
 export function readServiceTask(
@@ -72,6 +73,7 @@ export function readServiceTask(
     retry: readRetry(context, element),
     throws: readThrows(context, element),
     reply: readReply(context, element),
+    ...readJob(context, element),
   };
   const kind = draft.kind === 'businessRuleTask' ? 'businessRuleTask' : 'serviceTask';
   return implementation === null ? null : { ...base, kind, implementation, ...task };
@@ -95,6 +97,9 @@ function readImplementation(
   hasMappings: boolean,
 ): Implementation | null {
   const { report } = context;
+  const jobType = semanticsOf(element, 'jobType');
+  const channel = jobType === null ? null : attributeOf(jobType, 'channel');
+  if (channel !== null) return { kind: 'channel', channel };
   const attribute = findAttribute(element, 'implementation');
   if (attribute === null || UNSPECIFIED.has(attribute.value)) {
     if (hasMappings) {

@@ -26,6 +26,7 @@ import {
 } from './read-context.ts';
 import { readAliases, readOutputVariable, rejectQ, requireSource } from './read-q.ts';
 import { readTimer } from './read-timer.ts';
+import { semanticExpression } from './vendor-semantics.ts';
 
 export interface Triggers {
   readonly triggers: readonly CatchDefinition[];
@@ -216,7 +217,11 @@ function readSignal(
 ): CatchDefinition | null {
   const name = signalNameOf(context, event.element, definition);
   const variable = readOutputVariable(definition) ?? event.variable;
-  return name === null ? null : { kind: 'signal', name, variable, place: placeOf(context, definition) };
+  const computedName = semanticExpression(context, definition, 'computedName');
+  const place = placeOf(context, definition);
+  return name === null
+    ? null
+    : { kind: 'signal', name, variable, place, ...(computedName === null ? {} : { computedName }) };
 }
 
 function readCondition(

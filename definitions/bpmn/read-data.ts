@@ -12,6 +12,7 @@ import { associationsOf, type Direction, readAssociation, variableNameOf } from 
 import { bpmnChildren, qChild, type ReadContext } from './read-context.ts';
 import { readVariables } from './read-q.ts';
 import { readStore } from './read-store.ts';
+import { semanticsOf } from './vendor-semantics.ts';
 
 const SCOPES: ReadonlySet<string> = new Set(['process', 'subProcess', 'transaction', 'adHocSubProcess']);
 
@@ -69,11 +70,11 @@ export function readScopeVariables(
 /** What an event that catches writes when it has occurred: of its associations those with assignments alone. */
 export function readEventOutputs(context: ReadContext, element: XmlElement): readonly DataMapping[] {
   const index = dataIndexOf(context);
-  return associationsOf(element, 'output')
-    .filter((association) => isEventOutput(element, association))
-    .flatMap((association) =>
-      readAssociation({ context, index, element, direction: 'output', locals: new Set() }, association),
-    );
+  const ofThrow = semanticsOf(element, 'throwOutputs')?.children;
+  const own = associationsOf(element, 'output').filter((association) => isEventOutput(element, association));
+  return (ofThrow ?? own).flatMap((association) =>
+    readAssociation({ context, index, element, direction: 'output', locals: new Set() }, association),
+  );
 }
 
 const CATCHES: ReadonlySet<string> = new Set(['startEvent', 'intermediateCatchEvent', 'boundaryEvent']);

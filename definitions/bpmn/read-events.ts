@@ -81,7 +81,9 @@ export function readIntermediateThrowEvent(
 ): IntermediateThrowEvent | null {
   const results = readResults(context, draft, graph);
   const reply = readReply(context, draft.element);
-  return results === null ? null : { ...base, kind: 'intermediateThrowEvent', results, reply };
+  return results === null
+    ? null
+    : { ...base, kind: 'intermediateThrowEvent', results, reply, ...outputsOf(context, draft) };
 }
 
 export function readEndEvent(
@@ -92,7 +94,14 @@ export function readEndEvent(
 ): EndEvent | null {
   const results = readResults(context, draft, graph);
   const reply = readReply(context, draft.element);
-  return results === null ? null : { ...base, kind: 'endEvent', results, reply };
+  return results === null
+    ? null
+    : { ...base, kind: 'endEvent', results, reply, ...outputsOf(context, draft) };
+}
+
+function outputsOf(context: ReadContext, { element }: NodeDraft): Pick<EndEvent, 'outputs'> {
+  const outputs = readEventOutputs(context, element);
+  return outputs.length === 0 ? {} : { outputs };
 }
 
 /** The triggers of an event that is nothing without one. */

@@ -24,6 +24,7 @@ import {
   qChild,
   type ReadContext,
 } from './read-context.ts';
+import { semanticsOf } from './vendor-semantics.ts';
 
 const LOOPS: ReadonlySet<string> = new Set([
   'standardLoopCharacteristics',
@@ -116,8 +117,19 @@ function readMultiInstance(of: LoopContext): MultiInstanceLoop | null {
     isSequential: booleanOf(context, loop, 'isSequential', false),
     cardinality: cardinality === null ? null : expressions.formal(cardinality),
     ...collection,
+    ...readLoopOutput(of),
     completionCondition: completion === null ? null : expressions.formal(completion),
     place: placeOf(context, loop),
+  };
+}
+
+function readLoopOutput({ context, loop }: LoopContext): Partial<MultiInstanceLoop> {
+  const output = semanticsOf(loop, 'loopOutput');
+  if (output === null) return {};
+  return {
+    outputElement: context.expressions.attribute(output, 'expression') ?? REPORTED,
+    outputCollection: attributeOf(output, 'collection'),
+    outputItemVariable: attributeOf(output, 'local'),
   };
 }
 

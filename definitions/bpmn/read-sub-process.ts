@@ -6,6 +6,7 @@ import type { ActivityBase } from './node-base.ts';
 import { booleanOf, choiceOf, label, onlyChild, type ReadContext } from './read-context.ts';
 import { readScopeVariables } from './read-data.ts';
 import { eventSubProcessesOf, launchableOf, scopeStartOf, startEventsOf } from './scope-start.ts';
+import { semanticExpression } from './vendor-semantics.ts';
 
 /** Null when a variant has a fault; what the graph shows is reported by its check. */
 export function readSubProcess(
@@ -63,11 +64,13 @@ function readVariant(
 function readAdHoc(context: ReadContext, draft: NodeDraft, graph: GraphDraft): AdHocVariant {
   const { element } = draft;
   const condition = onlyChild(context, element, 'completionCondition');
+  const activeElements = semanticExpression(context, element, 'activeElements');
   return {
     kind: 'adHoc',
     launchableIds: launchableOf(graph, draft.children),
     isSequential: choiceOf(context, element, 'ordering', ['Parallel', 'Sequential']) === 'Sequential',
     completionCondition: condition === null ? null : context.expressions.formal(condition),
     cancelsRemaining: booleanOf(context, element, 'cancelRemainingInstances', true),
+    ...(activeElements === null ? {} : { activeElements }),
   };
 }

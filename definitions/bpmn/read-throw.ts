@@ -6,6 +6,7 @@
 import type { CompiledExpression } from '../feel.ts';
 import { enclosingIdsOf, type NestedCompensation } from '../model/compensation.ts';
 import type { ThrowDefinition } from '../model/model.ts';
+import type { CodeOptions } from '../model/vendor-model.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
@@ -26,6 +27,7 @@ import {
   withoutPrefix,
 } from './read-context.ts';
 import { rejectQ, requireSend } from './read-q.ts';
+import { semanticExpression, semanticsOf } from './vendor-semantics.ts';
 
 /** Each of these ends the scope in its own way. */
 const ENDING = new Set(['error', 'cancel', 'terminate']);
@@ -124,14 +126,19 @@ function readResult(
       return readError(context, element, definition);
     case 'escalation': {
       const escalationCode = codeOf(context, definition, 'escalation');
-      return escalationCode === undefined ? null : { kind: 'escalation', escalationCode };
+      return escalationCode === undefined
+        ? null
+        : { kind: 'escalation', escalationCode, ...codeOptions(context, definition) };
     }
     case 'compensate':
       return readCompensation(context, draft, graph, definition);
     case 'cancel':
       return readCancel(context, draft, graph);
     case 'terminate':
-      return { kind: 'terminate' };
+      return {
+        kind: 'terminate',
+        ...(semanticsOf(definition, 'terminateAll') === null ? {} : { isAll: true }),
+      };
     default:
       return readLink(context, draft, graph, definition);
   }
@@ -151,7 +158,22 @@ function readSignal(
   const name = signalNameOf(context, event.element, definition);
   const isOwn = qChild(definition, 'signal') !== null;
   const body = isOwn ? bodyOf(context, definition) : event.body;
-  return name === null ? null : { kind: 'signal', name, body };
+  const computedName = semanticExpression(context, definition, 'computedName');
+  if (name === null) return null;
+  return {
+    kind: 'signal',
+    name,
+    body,
+    ...(computedName === null ? {} : { computedName }),
+    ...(semanticsOf(definition, 'signalInInstance') === null ? {} : { isInInstance: true }),
+    ...(semanticsOf(definition, 'signalWithAllVariables') === null ? {} : { hasAllVariables: true }),
+  };
+}
+
+function codeOptions(context: ReadContext, definition: XmlElement): CodeOptions {
+  const computedCode = semanticExpression(context, definition, 'computedName');
+  const message = semanticExpression(context, definition, 'errorMessage');
+  return { ...(computedCode === null ? {} : { computedCode }), ...(message === null ? {} : { message }) };
 }
 
 function bodyOf(context: ReadContext, holder: XmlElement): CompiledExpression | null {
@@ -165,7 +187,9 @@ function readError(context: ReadContext, event: XmlElement, definition: XmlEleme
     const message = `${label(event)} throws an error without a code; set errorRef to a bpmn:error with an errorCode`;
     context.report.error('SUTRA.BPMN.ERROR_CODE_MISSING', event, message);
   }
-  return errorCode === null || errorCode === undefined ? null : { kind: 'error', errorCode };
+  return errorCode === null || errorCode === undefined
+    ? null
+    : { kind: 'error', errorCode, ...codeOptions(context, definition) };
 }
 
 /**

@@ -16,6 +16,7 @@ import type { ChannelDefinition, PackageIdentity, PackageModel, TaskPolicy } fro
 import { PRIORITY_OF_HEADER } from '../model/task-priority.ts';
 import { resolveBind } from './bind.ts';
 import { http, local, pull, transportKindOf, type TransportKind } from './transports.ts';
+import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 
 /** Of tasks whose elements say it in a file of another engine; the others have none. */
 const priorityOfHeader: TaskPolicy = {
@@ -46,7 +47,10 @@ export function addImplicitChannels(
     findings.push({
       code: 'SUTRA.PACKAGE.CHANNEL_ADDED',
       severity: 'warning',
-      message: `The channel ${quoteText(name)} is not in channels.yaml and is added as ${what}.`,
+      message:
+        name === ANY_JOB_TYPE
+          ? `A job type is computed, so workers can fetch tasks of this package under any name; the channel "${name}" is added for them.`
+          : `The channel ${quoteText(name)} is not in channels.yaml and is added as ${what}.`,
       place: first.place,
     });
   }

@@ -1,24 +1,32 @@
 /** Camunda 7: data, calls and loops of activities. */
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { isVariableName } from '../bpmn/q-values.ts';
+import { bpmnChildren } from '../bpmn/read-context.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
-import { filled, joined, trimmed, type Written, writtenAttribute, writtenText } from '../xml/source-text.ts';
-import { camunda7Binding } from './called-versions.ts';
+import {
+  filled,
+  joined,
+  stringLiteral,
+  trimmed,
+  type Written,
+  writtenAttribute,
+  writtenText,
+} from '../xml/source-text.ts';
 import { feelOfHolder } from './camunda7-values.ts';
-import { type DialectContext, isCorrected, made, refuse } from './dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
-import { feelOfJuel, isJuel, tryJuel } from './juel-written.ts';
+import { feelOfJuel, feelOfValue, isJuel, tryJuel } from './juel-written.ts';
 import {
   addInputs,
   addOutputs,
-  becomeTask,
-  isCatch,
-  isNoneThrow,
-  unmapped,
+  isEvent,
+  mapEventData,
+  passInputs,
   type VariableMapping,
 } from './task-drafts.ts';
 import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from './vendor-settings.ts';
+import { camunda7Binding } from './called-versions.ts';
 
 /** `camunda:inputOutput` of an activity, and of an event that has become one. */
 export function mapInputOutput(context: DialectContext, draft: ElementDraft): void {
@@ -26,13 +34,7 @@ export function mapInputOutput(context: DialectContext, draft: ElementDraft): vo
   if (inputOutput === undefined) return;
   const inputs = parameters(context, inputOutput, 'inputParameter');
   const outputs = parameters(context, inputOutput, 'outputParameter');
-  if (isNoneThrow(draft)) {
-    becomeTask(draft, 'task');
-  } else if (/(?:Event|Gateway)$/.test(draft.localName)) {
-    if (isCatch(draft) && inputs.length === 0) addOutputs(context, draft, outputs);
-    else refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', made(context, inputOutput, ''), unmapped(draft));
-    return;
-  }
+  if (isEvent(draft) && mapEventData(context, draft, inputOutput, inputs, outputs)) return;
   addInputs(context, draft, inputs);
   addOutputs(context, draft, outputs);
 }
@@ -109,10 +111,18 @@ function mapDirection(
   direction: 'in' | 'out',
 ): 'all' | 'some' | 'none' {
   const elements = camundaElements(draft.base, direction);
-  const isAll = elements.some((element) => ownAttribute(context, element, 'variables')?.text === 'all');
+  const all = elements.filter((element) => ownAttribute(context, element, 'variables')?.text === 'all');
   const mappings = elements.flatMap((element) => callMapping(context, element) ?? []);
-  if (isAll) {
+  if (direction === 'out') keepLocalOutputs(context, draft, elements);
+  else mappings.push(...inheritedKey(context, draft));
+  const passesLocals =
+    direction === 'in' && all.length > 0 && all.every((element) => isLocal(context, element));
+  const locals = passesLocals ? localNames(context, draft, mappings) : [];
+  passInputs(context, draft, locals);
+  const inherits = direction === 'in' && isSet(context, draft, 'inheritVariables');
+  if ((all.length > 0 && !passesLocals) || inherits) {
     if (direction === 'in') addInputs(context, draft, mappings);
+    else if (draft.hasQ('local') && mappings.length > 0) refuseLocal(context, draft);
     else addOutputs(context, draft, mappings);
     return 'all';
   }
@@ -124,20 +134,85 @@ function mapDirection(
         : context.make.q('output', at, { variable: target, expression: source }),
     );
   }
-  return mappings.length === 0 ? 'none' : 'some';
+  return mappings.length + locals.length === 0 ? 'none' : 'some';
+}
+
+function isLocal(context: DialectContext, mapping: XmlElement): boolean {
+  const local = ownAttribute(context, mapping, 'local');
+  return local?.text === 'true' && isCorrected(context, local, 'local is not read');
+}
+
+/** The variables of the call activity itself, but for those that a mapping sets. */
+function localNames(
+  context: DialectContext,
+  { base }: ElementDraft,
+  mapped: readonly VariableMapping[],
+): readonly Written[] {
+  const inputs = camundaElements(base, 'inputOutput').flatMap((holder) =>
+    ownChildren(holder, 'inputParameter'),
+  );
+  const names = [
+    ...inputs.map((input) => ownAttribute(context, input, 'name')),
+    ...bpmnChildren(base, 'multiInstanceLoopCharacteristics').map((loop) =>
+      filled(camundaAttribute(context, loop, 'elementVariable')),
+    ),
+  ];
+  return names.flatMap((name) =>
+    name === null || mapped.some(({ target }) => target.text === name.text) ? [] : [name],
+  );
+}
+
+/** `camunda:out` with `local` sets variables of the call activity, which only its output parameters carry out. */
+function keepLocalOutputs(context: DialectContext, draft: ElementDraft, outs: readonly XmlElement[]): void {
+  const locals = outs.filter((element) => isLocal(context, element));
+  if (locals.length === 0) return;
+  if (locals.length < outs.length) refuseLocal(context, draft);
+  else draft.addExtension(context.make.q('local', made(context, draft.base, '')));
+}
+
+function refuseLocal(context: DialectContext, { base }: ElementDraft): void {
+  const message = `${labelOf(base)} mixes local with other out mappings, which is not executed; make all of them local and name each variable, or use only variables="all"`;
+  refuse(
+    context,
+    'SUTRA.DIALECT.EXTENSION_REFUSED',
+    made(context, camundaElements(base, 'out')[0] ?? base, ''),
+    message,
+  );
+}
+
+/** A flag of Activiti and Flowable on a call activity. */
+function isSet(context: DialectContext, { base }: ElementDraft, name: string): boolean {
+  const flag = camundaAttribute(context, base, name);
+  return flag?.text === 'true' && isCorrected(context, flag, `${name} is not read`);
+}
+
+function inheritedKey(context: DialectContext, draft: ElementDraft): readonly VariableMapping[] {
+  const target = made(context, draft.base, 'businessKey');
+  const key = filled(camundaAttribute(context, draft.base, 'businessKey'));
+  const own =
+    key !== null && isCorrected(context, key, 'businessKey is not read') ? feelOfValue(context, key) : null;
+  const source = own ?? (isSet(context, draft, 'inheritBusinessKey') ? target : null);
+  return source === null ? [] : [{ target, source, element: draft.base }];
 }
 
 /** `camunda:in`, `camunda:out` and what is like them; null when it was reported. */
 export function callMapping(context: DialectContext, element: XmlElement): VariableMapping | null {
   const key = ownAttribute(context, element, 'businessKey');
   if (key !== null) {
-    const source = isJuel(key.text) ? feelOfJuel(context, key) : null;
+    const isRead =
+      isJuel(key.text) || (key.text !== '' && isCorrected(context, key, 'this key is not passed on'));
+    const source = isRead ? feelOfValue(context, key) : null;
     return source === null ? null : { target: made(context, element, 'businessKey'), source, element };
   }
   const target = ownAttribute(context, element, 'target');
   const name = ownAttribute(context, element, 'source');
   const expression = ownAttribute(context, element, 'sourceExpression') ?? name;
   if (target === null || expression === null || expression.text.trim() === '') return null;
+  const isText =
+    expression !== name &&
+    !isJuel(expression.text) &&
+    isCorrected(context, expression, 'this text is taken for a variable');
+  if (isText) return { target, source: stringLiteral(expression), element };
   const source = isJuel(expression.text)
     ? feelOfJuel(context, expression)
     : variableOf(context, trimmed(expression));
@@ -172,6 +247,17 @@ export function mapLoop(context: DialectContext, draft: ElementDraft): void {
   draft.addExtension(
     context.make.q('loop', written, { collection: items ?? { ...written, text: 'null' }, item }),
   );
+}
+
+/** `elementIndexVariable` of Activiti and Flowable. Called for the activity around the loop. */
+export function addIndexVariable(context: DialectContext, draft: ElementDraft): void {
+  for (const element of bpmnChildren(draft.base, 'multiInstanceLoopCharacteristics')) {
+    const target = filled(camundaAttribute(context, element, 'elementIndexVariable'));
+    if (target === null || target.text === 'loopCounter') continue;
+    if (!isCorrected(context, target, 'this variable is not set')) continue;
+    const source = feelOfJuel(context, { ...target, text: '${loopCounter}' });
+    if (source !== null) addInputs(context, draft, [{ target, source, element }]);
+  }
 }
 
 /** FEEL; null for none, or for one without a translation, which was reported with the other expressions. */

@@ -1,5 +1,6 @@
+import { forkRows } from './forks-registry.ts';
 /** What Camunda 7 and its forks (Activiti, Flowable, Operaton) write. */
-import { type DialectRegistry, rows } from './registry.ts';
+import { type DialectRegistry, refusedUnless, rows } from './registry.ts';
 
 const CALLS = 'serviceTask sendTask businessRuleTask messageEventDefinition';
 const ACTIVITIES =
@@ -28,6 +29,14 @@ export const camunda7: DialectRegistry = {
     'http://www.camunda.com/fox',
   ],
   rows: [
+    ...forkRows,
+    ...refusedUnless(
+      [],
+      'conditionExpression condition',
+      'resource',
+      'scripts are not run: write the condition as an expression',
+    ),
+    ...rows('element', 'refused', 'startEvent endEvent', 'in out', 'map the variables on the call activity'),
     ...rows(
       'attribute',
       'mapped',
@@ -40,7 +49,7 @@ export const camunda7: DialectRegistry = {
       'mapped',
       CALLS,
       'topic',
-      'the pull channel; one that `channels.yaml` does not declare is added',
+      'the pull channel, or an expression that gives it; one that `channels.yaml` does not declare is added',
     ),
     ...rows(
       'attribute',
@@ -135,13 +144,6 @@ export const camunda7: DialectRegistry = {
     ),
     ...rows(
       'attribute',
-      'accepted',
-      'callActivity',
-      'inheritVariables inheritBusinessKey fallbackToDefaultTenant completeAsync',
-      'as the mappings say',
-    ),
-    ...rows(
-      'attribute',
       'mapped',
       'multiInstanceLoopCharacteristics',
       'collection elementVariable',
@@ -149,23 +151,16 @@ export const camunda7: DialectRegistry = {
     ),
     ...rows(
       'attribute',
-      'mapped',
-      'multiInstanceLoopCharacteristics',
-      'elementIndexVariable',
-      'the variable of the index is `loopCounter`, from 1',
-    ),
-    ...rows(
-      'attribute',
       'accepted',
       `${NODES} multiInstanceLoopCharacteristics timerEventDefinition signalEventDefinition`,
-      'async asyncBefore asyncAfter exclusive asyncLeave triggerable',
+      'async asyncBefore asyncAfter exclusive asyncLeave',
       DURABLE,
     ),
     ...rows(
       'attribute',
       'data',
       'userTask',
-      'assignee owner candidateUsers candidateGroups dueDate followUpDate priority category businessCalendarName skipExpression taskIdVariableName',
+      'assignee owner candidateUsers candidateGroups dueDate followUpDate priority category businessCalendarName',
       'who does the task, and when, is for whoever lists it',
     ),
     ...rows(
@@ -194,10 +189,10 @@ export const camunda7: DialectRegistry = {
     ...rows('attribute', 'accepted', 'process', 'isExecutable', "BPMN's own `isExecutable` decides"),
     ...rows(
       'attribute',
-      'accepted',
+      'mapped',
       'conditionalEventDefinition',
       'variableName variableEvents',
-      'a condition is looked at when any variable it names changes',
+      'accepted when the filter lets every change of the variables in the condition through; else refused',
     ),
     ...rows(
       'attribute',
@@ -208,10 +203,10 @@ export const camunda7: DialectRegistry = {
     ),
     ...rows(
       'attribute',
-      'accepted',
+      'mapped',
       'error',
       'errorMessage',
-      'the message of an error is that of its thrower',
+      'the message with which an end event throws the error',
     ),
     ...rows(
       'attribute',
@@ -220,7 +215,6 @@ export const camunda7: DialectRegistry = {
       'escalationCodeVariable',
       'the variable that takes the code',
     ),
-    ...rows('attribute', 'accepted', 'signal', 'scope', 'a signal reaches all instances of the tenant'),
     ...rows('attribute', 'accepted', 'definitions', 'diagramRelationId', 'of the modeler'),
     ...rows('attribute', 'data', '*', 'modelerTemplate modelerTemplateVersion', 'of the modeler'),
     ...rows(
@@ -233,9 +227,9 @@ export const camunda7: DialectRegistry = {
     ...rows(
       'element',
       'mapped',
-      EVENTS,
+      `${EVENTS} ${GATEWAYS}`,
       'inputOutput',
-      'on a none event, or one whose message is an external task: as on a task. On events that catch: outputs; else refused',
+      'on a none event, or one whose message is an external task: as on a task. On other events only outputs; else refused',
     ),
     ...rows('element', 'mapped', 'inputOutput', 'inputParameter', 'a data input: a variable of the activity'),
     ...rows('element', 'mapped', 'inputOutput', 'outputParameter', 'a data output association'),
@@ -255,20 +249,20 @@ export const camunda7: DialectRegistry = {
       'code',
       'inputParameter outputParameter list entry executionListener taskListener',
       'script',
-      'scripts are not run: write the value as an expression',
+      'FEEL and JUEL in a parameter are evaluated; other languages are not run',
     ),
     ...rows('attribute', 'code', 'script', 'scriptFormat resource', 'scripts are not run'),
     ...rows(
       'element',
       'mapped',
-      'callActivity startEvent',
+      'callActivity signalEventDefinition',
       'in',
-      '`q:param`, or a data input beside `variables="all"`',
+      'what the called process begins with; the payload of the signal',
     ),
     ...rows(
       'element',
       'mapped',
-      'callActivity endEvent',
+      'callActivity',
       'out',
       '`q:output`, or a data output beside `variables="all"`',
     ),
@@ -277,11 +271,11 @@ export const camunda7: DialectRegistry = {
       'mapped',
       'in out',
       'source sourceExpression target variables businessKey local',
-      'what goes in and out; without any, nothing does. `local` changes nothing: the call sees its own variables',
+      'what goes in and out; without any, nothing does. With `local`, the variables of the call activity itself',
     ),
-    ...rows('element', 'refused', NODES + ' process sequenceFlow', 'executionListener', LISTENER),
-    ...rows('element', 'refused', 'userTask', 'taskListener', LISTENER),
-    ...rows('element', 'refused', 'process', 'eventListener', LISTENER),
+    ...rows('element', 'listener', NODES + ' process sequenceFlow', 'executionListener', LISTENER),
+    ...rows('element', 'listener', 'userTask', 'taskListener', LISTENER),
+    ...rows('element', 'listener', 'process', 'eventListener', LISTENER),
     ...rows(
       'attribute',
       'refused',
@@ -291,7 +285,13 @@ export const camunda7: DialectRegistry = {
     ),
     ...rows('element', 'code', CALLS, 'connector', UNBOUND),
     ...rows('element', 'code', 'connector', 'connectorId', UNBOUND),
-    ...rows('element', 'mapped', 'connector', 'inputOutput', 'with its connector'),
+    ...rows(
+      'element',
+      'code',
+      'connector',
+      'inputOutput',
+      'part of the connector; a worker that replaces it does not get these',
+    ),
     ...rows(
       'element',
       'mapped',
@@ -312,9 +312,8 @@ export const camunda7: DialectRegistry = {
       'mapped',
       'serviceTask sendTask businessRuleTask',
       'errorEventDefinition',
-      '`q:throw`: an answer of the worker for which the task throws a BPMN error. What is said of failures is not asked',
+      '`q:throw`: an answer of the worker for which the task throws a BPMN error. It is not evaluated for failures (a warning)',
     ),
-    ...rows('element', 'refused', 'serviceTask', 'mapException', 'let the worker throw the BPMN error'),
     ...rows(
       'element',
       'mapped',
@@ -361,7 +360,7 @@ export const camunda7: DialectRegistry = {
       'attribute',
       'data',
       'formData formField formProperty constraint value',
-      'id label type name config defaultValue businessKey datePattern required readable writable variable expression default',
+      'id label type name config defaultValue businessKey datePattern required readable writable variable expression default value',
       FORM,
     ),
     ...rows(

@@ -1,6 +1,7 @@
 /** Camunda 7: what does the work of a task. */
 import { isEventDefinition } from '../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
+import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import {
@@ -15,7 +16,7 @@ import {
 import { camunda7Binding } from './called-versions.ts';
 import { callMapping } from './camunda7-activities.ts';
 import { feelOfHolder } from './camunda7-values.ts';
-import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
+import { type DialectContext, isCorrected, labelOf, made, refuse, warnOfDifference } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { feelOfJuel, feelOfValue, isJuel, tryJuel } from './juel-written.ts';
 import {
@@ -23,6 +24,7 @@ import {
   addOutputs,
   becomeTask,
   makeCall,
+  makeComputedCall,
   makeScript,
   silence,
   type VariableMapping,
@@ -66,8 +68,8 @@ function bindExternal(
   type: Written,
 ): boolean {
   const topic = camundaAttribute(context, holder, 'topic');
-  if (topic === null || isJuel(topic.text)) silence(context, draft);
   if (topic === null) {
+    silence(context, draft);
     refuse(
       context,
       'SUTRA.DIALECT.VALUE_INVALID',
@@ -76,13 +78,10 @@ function bindExternal(
     );
     return true;
   }
-  if (isJuel(topic.text)) {
-    const message = `the topic ${shown(topic.text)} of ${labelOf(draft.base)} must be known at deploy time; write the name of a channel`;
-    refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', topic, message);
-    return true;
-  }
-  makeCall(context, draft, trimmed(topic));
-  addTaskPriority(context, draft, holder, trimmed(topic));
+  const isComputed = isJuel(topic.text);
+  if (isComputed) makeComputedCall(context, draft, feelOfJuel(context, topic) ?? { ...topic, text: 'null' });
+  else makeCall(context, draft, trimmed(topic));
+  addTaskPriority(context, draft, holder, isComputed ? { ...topic, text: ANY_JOB_TYPE } : trimmed(topic));
   addFields(context, draft, holder, false);
   addThrows(context, draft, holder);
   addWorkerParameters(context, draft, holder);
@@ -152,6 +151,8 @@ function addThrows(context: DialectContext, draft: ElementDraft, holder: XmlElem
     const error = context.roots.get(reference.text);
     const code = (error === undefined ? null : attributeOf(error, 'errorCode')) ?? reference.text;
     if (when === null) continue;
+    const message = `this error of ${labelOf(draft.base)} is thrown only when the worker completes the task, and without its errorMessage; Camunda 7 also evaluates the expression when the worker reports a failure`;
+    warnOfDifference(context, condition, message);
     draft.addExtension(context.make.q('throw', condition, { code: { ...reference, text: code }, when }));
   }
 }

@@ -1,3 +1,4 @@
+import { isFeelLanguage } from '../bpmn/expressions.ts';
 /** Values of Camunda 7's mappings as FEEL: texts, expressions, lists and maps. */
 import type { XmlElement } from '../xml/document.ts';
 import { joined, stringLiteral, trimmed, type Written, writtenText } from '../xml/source-text.ts';
@@ -27,10 +28,22 @@ function feelOfElement(context: DialectContext, element: XmlElement): Written | 
     case 'expression':
       return feelOfText(context, element);
     default: {
+      const script = element.localName === 'script' ? feelOfScript(context, element) : undefined;
+      if (script !== undefined) return script;
       const message = `${labelOf(element)} is not run: write the value as an expression, \${…}`;
       return refuse(context, 'SUTRA.DIALECT.CODE_NOT_EXECUTED', made(context, element, ''), message);
     }
   }
+}
+
+/** A script in FEEL or JUEL. Undefined: it is in another language, or in a file of its own. */
+function feelOfScript(context: DialectContext, script: XmlElement): Written | null | undefined {
+  const format = ownAttribute(context, script, 'scriptFormat')?.text.trim() ?? '';
+  const text = trimmed(writtenText(context.document, script));
+  if (text.text === '') return undefined;
+  // The line break ends a comment on the last line.
+  if (isFeelLanguage(format)) return joined(text, [text, '\n']);
+  return format.toLowerCase() === 'juel' ? feelOfValue(context, text) : undefined;
 }
 
 function feelOfItems(

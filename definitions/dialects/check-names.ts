@@ -1,12 +1,14 @@
 /** Reports extensions of known vendors that have no meaning, or one that is refused. */
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import type { XmlAttribute, XmlElement } from '../xml/document.ts';
+import { writtenAttribute } from '../xml/source-text.ts';
 import { camunda7 } from './camunda7-registry.ts';
-import type { DialectContext } from './dialect-context.ts';
+import { type DialectContext, isCorrected, made } from './dialect-context.ts';
+import { jbpm } from './jbpm-registry.ts';
 import { type DialectRegistry, type ExtensionRow, findRow } from './registry.ts';
 import { zeebe } from './zeebe-registry.ts';
 
-export const dialectRegistries: readonly DialectRegistry[] = [zeebe, camunda7];
+export const dialectRegistries: readonly DialectRegistry[] = [zeebe, camunda7, jbpm];
 
 export function registryOf(namespace: string): DialectRegistry | null {
   return dialectRegistries.find(({ namespaces }) => namespaces.includes(namespace)) ?? null;
@@ -50,7 +52,7 @@ function checkAttribute(context: DialectContext, element: XmlElement, attribute:
       attribute,
       unread(context, registry, attribute.name, attribute.localName, element.localName, row, known),
     );
-  } else if (row.status === 'refused') {
+  } else if (row.status === 'refused' && isRefused(context, element, attribute, row)) {
     report.attributeError(
       'SUTRA.DIALECT.EXTENSION_REFUSED',
       element,
@@ -58,6 +60,21 @@ function checkAttribute(context: DialectContext, element: XmlElement, attribute:
       refused(attribute.name, row),
     );
   }
+}
+
+function isRefused(
+  context: DialectContext,
+  element: XmlElement,
+  attribute: XmlAttribute,
+  row: ExtensionRow,
+): boolean {
+  const value = attribute.value.trim();
+  if (value === '' || row.harmless?.includes(value) === true) return false;
+  return isCorrected(
+    context,
+    writtenAttribute(context.document, element, attribute),
+    `${attribute.name} is left out`,
+  );
 }
 
 function checkElement(context: DialectContext, element: XmlElement, owner: string): boolean {
@@ -72,21 +89,28 @@ function checkElement(context: DialectContext, element: XmlElement, owner: strin
       element,
       unread(context, registry, element.name, element.localName, owner, row, known),
     );
-  } else if (row.status === 'refused') {
+    return false;
+  }
+  const isIgnored = element.localName === 'executionListeners' && context.listeners === 'ignore';
+  if (row.status === 'refused' || row.status === 'listener' || isIgnored) {
     reportRefused(context, element, row);
     return false;
   }
-  // What stands in something that nobody reads is not read either.
-  return row !== null && row !== 'misplaced';
+  // These hold whole documents of their own, none of which is executed.
+  return registry !== jbpm && element.localName !== 'localization';
 }
 
-function reportRefused({ report, listeners }: DialectContext, element: XmlElement, row: ExtensionRow): void {
-  const isListener = /[Ll]istener/.test(element.localName);
+function reportRefused(context: DialectContext, element: XmlElement, row: ExtensionRow): void {
+  const { report, listeners } = context;
+  const isListener = row.status !== 'refused';
+  // Modelers leave the list behind when its last entry is deleted.
+  if (/(?:Listener|Resource)s$/.test(element.localName) && element.children.length === 0) return;
   if (isListener && listeners === 'ignore') {
     const message = `${element.name} is left out, as package.yaml says: what it does is not done`;
     report.warning('SUTRA.DIALECT.LISTENER_IGNORED', element, message);
     return;
   }
+  if (!isCorrected(context, made(context, element, ''), `${element.name} is left out`)) return;
   const remedy = isListener ? '; or say listeners: ignore in package.yaml' : '';
   const code = isListener ? 'SUTRA.DIALECT.CODE_NOT_EXECUTED' : 'SUTRA.DIALECT.EXTENSION_REFUSED';
   report.error(code, element, `${refused(element.name, row)}${remedy}`);
@@ -105,11 +129,11 @@ function unread(
   row: 'misplaced' | null,
   known: readonly ExtensionRow[],
 ): string {
-  if (row === 'misplaced')
-    return `${name} has no meaning on ${owner} in ${registry.name}, and nothing reads it`;
+  const risk = 'if the engine that the file was made for acts on it, the process runs differently here';
+  if (row === 'misplaced') return `${name} is not executed on ${owner}; ${risk}`;
   const hint = report.suggest(
     localName,
     known.map((one) => one.name),
   );
-  return `${registry.name} knows no ${name}, and nothing reads it${hint}`;
+  return `${name} is not a known extension of ${registry.name} and is not executed; ${risk}${hint}`;
 }

@@ -11,11 +11,11 @@ function warning(meaning: string, remedy: string): CodeRow {
 
 export const dialectCodes = {
   'SUTRA.DIALECT.NAME_UNKNOWN': warning(
-    'An extension has a name that its vendor does not know, so nothing reads it (a warning).',
-    'Correct the name, or take the extension out.',
+    "An extension in a vendor's namespace is unknown to Sutra and is not executed. If the vendor's engine acts on it, the process runs differently here (a warning).",
+    'Find out what it does there. Correct the name, or model its effect without it.',
   ),
   'SUTRA.DIALECT.NAME_MISPLACED': warning(
-    'An extension stands on an element for which its vendor does not know it, so nothing reads it (a warning).',
+    "An extension stands on an element where Sutra does not execute it. If the vendor's engine does, the process runs differently here (a warning).",
     'Move the extension, or take it out.',
   ),
   'SUTRA.DIALECT.EXTENSION_REFUSED': row(
@@ -41,6 +41,22 @@ export const dialectCodes = {
   'SUTRA.DIALECT.VERSION_NUMBER': warning(
     'A call is bound to a version number, which may mean another version here than in the other engine (a warning).',
     'Compare it with the number that the Camunda API lists, or bind the call by versionTag.',
+  ),
+  'SUTRA.DIALECT.BEHAVIOUR_DIFFERS': warning(
+    'An element runs here, but not exactly as in the engine that the file was made for (a warning).',
+    'Read the difference in the finding, and check that the process does not depend on it.',
+  ),
+  'SUTRA.DIALECT.DEFAULT_FLOW_ASSUMED': warning(
+    'An exclusive gateway of a Camunda 7 file has no default flow and one flow without a condition, which counts as the default (a warning).',
+    'Mark the flow as the default of the gateway.',
+  ),
+  'SUTRA.DIALECT.CONDITION_IGNORED': warning(
+    'A flow out of a parallel or event-based gateway has a condition, which is ignored as in Camunda (a warning).',
+    'Remove the condition, or use an exclusive or inclusive gateway.',
+  ),
+  'SUTRA.DIALECT.NOTHING_SENT': warning(
+    'A message event of a Camunda 7 file has neither a message nor an implementation. As there, it does nothing (a warning).',
+    'Give it an implementation, or make it a plain event.',
   ),
   'SUTRA.DIALECT.EARLIER_EDITION': warning(
     'An earlier release stored this package and read an extension wrongly. The deployment keeps that meaning, because its instances depend on it (a warning).',

@@ -44,7 +44,7 @@ export interface DialectContext {
   readonly channelRequests: ChannelRequest[];
   /** Whether the file was made for Camunda 7 or one of its forks: then it has their defaults. */
   readonly isCamunda7: boolean;
-  /** Whether it was made for Camunda 8. */
+  /** Whether it was made for Camunda 8, or uses its extensions. */
   readonly isCamunda8: boolean;
   /** Whether it was made for jBPM. */
   readonly isJbpm: boolean;
@@ -71,6 +71,10 @@ export function refuse({ report }: DialectContext, code: DialectCode, at: Writte
   return null;
 }
 
+export function warnOfDifference({ report }: DialectContext, at: Written, message: string): void {
+  report.warningAt('SUTRA.DIALECT.BEHAVIOUR_DIFFERS', at.place(), message);
+}
+
 /**
  * Whether a correction of edition 2 applies. A deployment of edition 1 keeps its meaning and gets a warning.
  * @param effect what edition 1 does, as a sentence without its full stop
@@ -88,7 +92,8 @@ export function requestChannel(
   name: Written,
   use: ChannelRequest['use'],
 ): Written | null {
-  const fault = channelNameFault(name.text);
+  // Job types and topics may have spaces between their words.
+  const fault = channelNameFault(use === 'work' ? name.text.replace(/(?<=\S) +(?=\S)/g, '-') : name.text);
   if (fault !== null) {
     return refuse(
       context,

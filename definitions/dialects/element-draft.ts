@@ -77,6 +77,10 @@ export class ElementDraft {
     this.#children = [...this.#children, ...elements];
   }
 
+  changeChildren(change: (child: XmlElement) => XmlElement): void {
+    this.#children = this.#children.map(change);
+  }
+
   dropChildren(isDropped: (child: XmlElement) => boolean): void {
     this.#children = this.#children.filter((child) => !isDropped(child));
   }

@@ -3,26 +3,40 @@
  *
  * M1 A file that speaks our vocabulary has our defaults, whatever modeler draws it.
  * M2 Without a namespace of Camunda 7 only what the file itself says of its engine counts, and none of Zeebe's is declared.
+ * M3 Camunda's Web Modeler declares Camunda 7's namespace in files of Camunda 8 too, so the platform decides first.
  */
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
+import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import type { TimerDialect } from '../model/timer-definition.ts';
-import type { XmlDocument, XmlElement } from '../xml/document.ts';
+import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { TranslatedDocument } from '../xml/translated-document.ts';
 import { camunda7 } from './camunda7-registry.ts';
 import { JBPM_NAMESPACE } from './jbpm-constants.ts';
 import { startsAsJuel } from './translate-expression.ts';
 import { zeebe } from './zeebe-registry.ts';
 
-/** What Camunda Modeler writes as the platform of a diagram; `Camunda Cloud` is that of Zeebe. */
-const PLATFORM = { namespace: 'http://camunda.org/schema/modeler/1.0', value: 'Camunda Platform' };
+/** Of the attribute in which Camunda Modeler names the platform: `Camunda Platform` is 7, `Camunda Cloud` is 8. */
+const MODELER = 'http://camunda.org/schema/modeler/1.0';
 
 /** Target namespaces that the modelers of the forks give to new files, as `http://www.flowable.org/processdef`. */
 const THEIR_TARGET = /^https?:\/\/(?:www\.)?(?:activiti|flowable|operaton)\.org\//;
 
-export function isMadeForCamunda7(root: XmlElement): boolean {
-  if (declares(root, [Q_NAMESPACE])) return false;
+/** What Camunda 7's own examples and modelers give. */
+const CAMUNDA_TARGET = /^https?:\/\/(?:www\.)?camunda\.(?:org|com)\/(?!schema\/zeebe)/;
+
+export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
+  if (declares(root, [Q_NAMESPACE]) || (edition > 1 && platformOf(root) === 'Camunda Cloud')) return false;
   if (declares(root, camunda7.namespaces)) return true;
-  return !declares(root, zeebe.namespaces) && (saysSo(root) || hasJuel(root));
+  const target = attributeOf(root, 'targetNamespace') ?? '';
+  const saysSo =
+    platformOf(root) === 'Camunda Platform' ||
+    THEIR_TARGET.test(target) ||
+    (edition > 1 && CAMUNDA_TARGET.test(target));
+  return !declares(root, zeebe.namespaces) && (saysSo || hasJuel(root));
+}
+
+export function isMadeForCamunda8(root: XmlElement): boolean {
+  return usesZeebe(root) || (platformOf(root) === 'Camunda Cloud' && !declares(root, [Q_NAMESPACE]));
 }
 
 /** A file that declares Zeebe's namespace, or that Camunda Modeler has marked as one for Camunda 8. */
@@ -43,22 +57,23 @@ export function isMadeForJbpm(root: XmlElement): boolean {
 /** Whose way of reading timers a file expects. Null: ours, or the file does not say. */
 export function timerDialectOf(document: XmlDocument): TimerDialect | null {
   const root = document instanceof TranslatedDocument ? document.writtenRoot : document.root;
-  const platform = root.attributes.find(
-    ({ namespace, localName }) => namespace === PLATFORM.namespace && localName === 'executionPlatform',
-  )?.value;
+  const platform = platformOf(root);
   if (declares(root, [Q_NAMESPACE])) return null;
   // A diagram that was converted from Camunda 7 keeps that namespace.
   if (platform === 'Camunda Cloud') return 'camunda8';
-  if (!isMadeForCamunda7(root)) return declares(root, zeebe.namespaces) ? 'camunda8' : null;
-  return platform === PLATFORM.value || !declares(root, zeebe.namespaces) ? 'camunda7' : null;
+  // Edition 1 has no timers that depend on the dialect.
+  if (!isMadeForCamunda7(root, CURRENT_EDITION)) return declares(root, zeebe.namespaces) ? 'camunda8' : null;
+  return platform === 'Camunda Platform' || !declares(root, zeebe.namespaces) ? 'camunda7' : null;
 }
 
-function saysSo({ attributes }: XmlElement): boolean {
-  return attributes.some(
-    ({ namespace, localName, value }) =>
-      (namespace === PLATFORM.namespace && localName === 'executionPlatform' && value === PLATFORM.value) ||
-      (namespace === '' && localName === 'targetNamespace' && THEIR_TARGET.test(value)),
-  );
+function platformOf({ attributes }: XmlElement): string | undefined {
+  return attributes.find(
+    ({ namespace, localName }) => namespace === MODELER && localName === 'executionPlatform',
+  )?.value;
+}
+
+function usesZeebe({ namespace, children }: XmlElement): boolean {
+  return zeebe.namespaces.includes(namespace) || children.some(usesZeebe);
 }
 
 /** Conditions in `${…}`: the language of theirs, and of those that read what their modelers write. */

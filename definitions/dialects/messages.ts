@@ -5,11 +5,13 @@
  * The message brings the key in a header, or else in its payload; the rest of its payload becomes variables.
  */
 import { attributeOf, type XmlElement } from '../xml/document.ts';
+import { shown } from '../xml/shown.ts';
 import { type Written, writtenAttribute } from '../xml/source-text.ts';
-import { type DialectContext, made, requestChannel } from './dialect-context.ts';
+import { type DialectContext, isCorrected, made, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
+import { isJuel } from './juel-written.ts';
 import { ownAttribute, zeebeElement } from './vendor-settings.ts';
-import { feelOfZeebe } from './zeebe-nodes.ts';
+import { constantText, feelOfZeebe, isZeebeExpression } from './zeebe-expressions.ts';
 
 /** The variable that holds the business key, and the alias by which an instance is found. */
 const BUSINESS_KEY = 'businessKey';
@@ -22,7 +24,19 @@ function channelOf(context: DialectContext, message: XmlElement): Written | null
   const id = attributeOf(message, 'id');
   if (attribute === undefined) return id === null ? null : made(context, message, id);
   const written = writtenAttribute(context.document, message, attribute);
-  return { ...written, text: attribute.value.trim().replace(/\s+/g, '-') };
+  return { ...written, text: constantName(context, written).trim().replace(/\s+/g, '-') };
+}
+
+/** Channels exist from the deployment on, so a name that depends on variables is refused. */
+function constantName(context: DialectContext, name: Written): string {
+  const isExpression = isZeebeExpression(name) || isJuel(name.text);
+  if (!isExpression || !isCorrected(context, name, 'this expression is taken for the name itself'))
+    return name.text;
+  const constant = isZeebeExpression(name) ? constantText(name) : null;
+  if (constant !== null) return constant.text;
+  const message = `the message name ${shown(name.text)} is an expression, which is not evaluated; use a fixed name, and tell instances apart by the correlation key`;
+  refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', name, message);
+  return name.text;
 }
 
 /** The message that a `messageRef` names. */

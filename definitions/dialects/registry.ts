@@ -1,15 +1,16 @@
 /**
  * What a vendor writes into BPMN files, as a table, and what becomes of it.
  *
- * R1 A name of a known vendor's namespace that is not in its table is reported: nothing reads it.
+ * R1 A name of a known vendor's namespace that is not in its table is reported: it may change what runs there.
  * R2 `docs/models.md` is this table.
  */
 
 /**
  * `mapped`: it means here what it means there. `data`: it is for people or tools and stays in the file. `accepted`: what
- * it asks for is so anyway, or cannot matter. `code`: of another engine; see `unbound-tasks`. `refused`: it would change what runs; the note says what to do instead.
+ * it asks for is so anyway, or cannot matter. `code`: of another engine; see `unbound-tasks`. `listener`: code that runs beside an element; see `listeners`.
+ * `refused`: it would change what runs; the note says what to do instead.
  */
-export type ExtensionStatus = 'mapped' | 'data' | 'accepted' | 'code' | 'refused';
+export type ExtensionStatus = 'mapped' | 'data' | 'accepted' | 'code' | 'listener' | 'refused';
 
 export interface ExtensionRow {
   readonly kind: 'attribute' | 'element';
@@ -19,6 +20,8 @@ export interface ExtensionRow {
   readonly status: ExtensionStatus;
   /** What it becomes, why it needs nothing, or what to do instead. */
   readonly note: string;
+  /** Of a refused attribute: the values that ask for nothing and are accepted. A blank one always is. */
+  readonly harmless?: readonly string[];
 }
 
 export interface DialectRegistry {
@@ -40,6 +43,16 @@ export function rows(
 ): readonly ExtensionRow[] {
   const owners = on === '*' ? null : on.split(' ');
   return names.split(' ').map((name) => ({ kind, name, on: owners, status, note }));
+}
+
+/** Attributes that are refused, except with one of the `harmless` values. */
+export function refusedUnless(
+  harmless: readonly string[],
+  on: string,
+  names: string,
+  note: string,
+): readonly ExtensionRow[] {
+  return rows('attribute', 'refused', on, names, note).map((row) => ({ harmless, ...row }));
 }
 
 /** The row of a name on an owner; `misplaced`: the name is known elsewhere. */

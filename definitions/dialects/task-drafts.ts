@@ -2,6 +2,7 @@
 import { isEventDefinition } from '../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { isVariableName } from '../bpmn/q-values.ts';
+import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { joined, type Written } from '../xml/source-text.ts';
@@ -14,7 +15,19 @@ const OTHER_ATTRIBUTES = ['messageRef', 'operationRef', 'scriptFormat', 'instant
 /** Makes the node a call of a channel on which workers take tasks. */
 export function makeCall(context: DialectContext, draft: ElementDraft, channel: Written): void {
   const requested = requestChannel(context, channel, 'work');
-  if (requested !== null) becomeCall(context, draft, requested);
+  if (requested === null) {
+    silence(context, draft);
+    return;
+  }
+  becomeCall(context, draft, requested);
+  // `implementation` cannot name a channel with spaces.
+  if (channel.text.includes(' ')) draft.addExtension(context.make.semantics('jobType', channel, { channel }));
+}
+
+/** Makes the node a call of the channel that the FEEL `expression` gives when the task begins. */
+export function makeComputedCall(context: DialectContext, draft: ElementDraft, expression: Written): void {
+  makeCall(context, draft, { ...expression, text: ANY_JOB_TYPE });
+  draft.addExtension(context.make.semantics('jobType', expression, { expression }));
 }
 
 /** As `makeCall`, for a channel that is known. */
@@ -95,21 +108,35 @@ export function addInputs(
   draft.addChildren(...associations);
 }
 
+/** Lets a called process begin with the variables that the activity's own inputs have set. */
+export function passInputs({ make }: DialectContext, draft: ElementDraft, targets: readonly Written[]): void {
+  const roots = new Map(targets.map((target) => [target.text.trim().split('.')[0] ?? '', target]));
+  for (const [text, target] of roots) {
+    const name = { ...target, text };
+    draft.addExtension(make.q('param', name, { name, expression: name }));
+  }
+}
+
 /** What goes out of the activity when it is done. */
 export function addOutputs(
   context: DialectContext,
   draft: ElementDraft,
   mappings: readonly VariableMapping[],
 ): void {
-  draft.addChildren(
-    ...mappings
-      .filter((mapping) => rootOf(context, mapping) !== null)
-      .map((mapping) =>
-        context.make.bpmn('dataOutputAssociation', made(context, mapping.element, ''), {}, [
-          assignment(context, mapping),
-        ]),
-      ),
-  );
+  draft.addChildren(...outputAssociations(context, mappings));
+}
+
+function outputAssociations(
+  context: DialectContext,
+  mappings: readonly VariableMapping[],
+): readonly XmlElement[] {
+  return mappings
+    .filter((mapping) => rootOf(context, mapping) !== null)
+    .map((mapping) =>
+      context.make.bpmn('dataOutputAssociation', made(context, mapping.element, ''), {}, [
+        assignment(context, mapping),
+      ]),
+    );
 }
 
 function assignment({ make }: DialectContext, { source, target }: VariableMapping): XmlElement {
@@ -148,17 +175,36 @@ function idPrefix({ id }: ElementDraft): string {
   return id === '' ? 'data' : id;
 }
 
-/** A throwing event without a definition does nothing but what its mappings say. */
-export function isNoneThrow(draft: ElementDraft): boolean {
+export function isEvent({ localName }: ElementDraft): boolean {
+  return /(?:Event|Gateway)$/.test(localName);
+}
+
+/**
+ * The mappings of an event or gateway: outputs of events are executed, anything else is refused.
+ * @returns false for a throwing event without a definition, which has become a task and takes its mappings as one
+ */
+export function mapEventData(
+  context: DialectContext,
+  draft: ElementDraft,
+  holder: XmlElement,
+  inputs: readonly VariableMapping[],
+  outputs: readonly VariableMapping[],
+): boolean {
+  const at = made(context, holder, '');
   const isThrow = draft.localName === 'intermediateThrowEvent' || draft.localName === 'endEvent';
-  return isThrow && !draft.children.some(({ localName }) => /EventDefinition(?:Ref)?$/i.test(localName));
-}
-
-export function isCatch({ localName }: ElementDraft): boolean {
-  return /^(?:start|intermediateCatch|boundary)Event$/.test(localName);
-}
-
-/** Says that the mappings of an event or gateway are not executed. */
-export function unmapped({ base }: ElementDraft): string {
-  return `${labelOf(base)} has mappings, which only activities and none events have here, and events that catch without inputs; move them to a task before or after it`;
+  if (isThrow && !draft.children.some(({ localName }) => /EventDefinition(?:Ref)?$/i.test(localName))) {
+    becomeTask(draft, 'task');
+    return false;
+  }
+  if (inputs.length > 0 || (outputs.length > 0 && draft.localName.endsWith('Gateway'))) {
+    const message = `${labelOf(draft.base)} has ${inputs.length > 0 ? 'input' : 'output'} mappings, which are not executed on such an element; move them to a task before or after it`;
+    refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', at, message);
+  } else if (isThrow && outputs.length > 0) {
+    draft.addExtension(
+      context.make.semantics('throwOutputs', at, null, outputAssociations(context, outputs)),
+    );
+  } else {
+    addOutputs(context, draft, outputs);
+  }
+  return true;
 }

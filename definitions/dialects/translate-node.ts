@@ -1,9 +1,10 @@
 /** One element of a process: what the vendors' settings on it become. */
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
-import type { XmlElement } from '../xml/document.ts';
+import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
-import { writtenAttribute } from '../xml/source-text.ts';
+import { filled, writtenAttribute } from '../xml/source-text.ts';
 import {
+  addIndexVariable,
   hasCallMapping,
   mapCall,
   mapCallBinding,
@@ -12,27 +13,36 @@ import {
   translateCalled,
 } from './camunda7-activities.ts';
 import { bindCamundaWork, bindScript, hasEventDefinition, isBound } from './camunda7-tasks.ts';
+import { mapDataObjects, setInitialValues } from './data-object-values.ts';
 import { type DialectContext, labelOf, made } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
+import { checkConditionFilter, mapSignal, mapTerminate, mapThrownCode } from './event-definitions.ts';
 import { readConstants } from './jbpm-constants.ts';
+import { bindWorkItem, checkFlowPriorities } from './jbpm-nodes.ts';
 import { messageOf, registerBusinessKey, sendOnChannel, waitOnChannel } from './messages.ts';
 import { declareError } from './root-references.ts';
 import { becomeTask } from './task-drafts.ts';
 import { bindUnbound } from './unbound-work.ts';
 import { camundaAttribute, zeebeElement } from './vendor-settings.ts';
-import {
-  addOutputElement,
-  bindZeebeWork,
-  mapIo,
-  mapZeebeCall,
-  mapZeebeLoop,
-  mapZeebeScript,
-} from './zeebe-nodes.ts';
+import { addFirstEditionOutput, mapAdHoc, mapIo, mapZeebeLoop, useCamunda8Variables } from './zeebe-data.ts';
+import { addListenerTasks } from './zeebe-listeners.ts';
+import { bindZeebeWork, mapZeebeCall, mapZeebeScript } from './zeebe-nodes.ts';
 
 /** `around`: the elements around it, from the outermost. */
 type Translator = (context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]) => void;
 
 const TRANSLATORS: Readonly<Record<string, Translator>> = {
+  process: (context, draft) => {
+    useCamunda8Variables(context, draft);
+    mapScope(context, draft);
+  },
+  subProcess: mapScope,
+  transaction: mapScope,
+  adHocSubProcess: (context, draft) => {
+    mapAdHoc(context, draft);
+    mapScope(context, draft);
+  },
+  task: bindWorkItem,
   serviceTask: bindTask,
   sendTask: bindTask,
   businessRuleTask: bindTask,
@@ -50,11 +60,16 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   intermediateThrowEvent: throwMessage,
   endEvent: throwMessage,
   messageEventDefinition: catchMessage,
-  errorEventDefinition: (context, draft) => {
+  signalEventDefinition: mapSignal,
+  terminateEventDefinition: mapTerminate,
+  conditionalEventDefinition: checkConditionFilter,
+  errorEventDefinition: (context, draft, around) => {
+    mapThrownCode(context, draft, around, 'error');
     declareError(context, draft);
     addCaught(context, draft, 'errorCodeVariable', 'errorMessageVariable');
   },
-  escalationEventDefinition: (context, draft) => {
+  escalationEventDefinition: (context, draft, around) => {
+    mapThrownCode(context, draft, around, 'escalation');
     addCaught(context, draft, 'escalationCodeVariable', '');
   },
   dataInputAssociation: readConstants,
@@ -71,9 +86,16 @@ export function translateNode(
 ): void {
   const translate = Object.hasOwn(TRANSLATORS, draft.localName) ? TRANSLATORS[draft.localName] : undefined;
   translate?.(context, draft, around);
+  addIndexVariable(context, draft);
   mapIo(context, draft);
   mapInputOutput(context, draft);
-  addOutputElement(context, draft);
+  addFirstEditionOutput(context, draft);
+}
+
+function mapScope(context: DialectContext, draft: ElementDraft): void {
+  mapDataObjects(context, draft);
+  checkFlowPriorities(context, draft);
+  addListenerTasks(context, draft);
 }
 
 /** A task that calls: by a vendor's setting, or by BPMN's own `implementation`, or by its message. */
@@ -119,7 +141,9 @@ function receive(context: DialectContext, draft: ElementDraft): void {
 
 /** A message start event has it beside its message. */
 function beginWithKey(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {
-  const isOfProcess = around.at(-1)?.localName === 'process';
+  const scope = around.at(-1);
+  const isOfProcess = scope?.localName === 'process';
+  if (isOfProcess) setInitialValues(context, draft, scope);
   const isNone = !hasEventDefinition(draft) && draft.bpmn('eventDefinitionRef').length === 0;
   if (context.isCamunda7 && isOfProcess && isNone) registerBusinessKey(context, draft);
 }
@@ -141,6 +165,11 @@ function throwMessage(context: DialectContext, draft: ElementDraft): void {
         ? 'the message that the file does not name'
         : `the message ${shown(reference)}, which the file does not have,`;
     bindUnbound(context, draft, { what, at, channel: null });
+  } else if (context.isCamunda7 && attributeOf(definition, 'messageRef') === null) {
+    // Without an implementation Camunda 7 passes through the event.
+    const text = `${labelOf(draft.base)} has neither a message nor an implementation, and sends nothing`;
+    context.report.warning('SUTRA.DIALECT.NOTHING_SENT', draft.base, text);
+    draft.dropChildren((child) => child === definition);
   }
 }
 
@@ -177,8 +206,8 @@ function catchMessage(context: DialectContext, draft: ElementDraft, around: read
 }
 
 function addCaught(context: DialectContext, draft: ElementDraft, code: string, message: string): void {
-  const codeVariable = camundaAttribute(context, draft.base, code);
-  const messageVariable = message === '' ? null : camundaAttribute(context, draft.base, message);
+  const codeVariable = filled(camundaAttribute(context, draft.base, code));
+  const messageVariable = message === '' ? null : filled(camundaAttribute(context, draft.base, message));
   if (codeVariable === null && messageVariable === null) return;
   draft.addExtension(
     context.make.q('caught', made(context, draft.base, labelOf(draft.base)), {

@@ -24,6 +24,7 @@ import {
 } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
 import { isMadeForCamunda7, isMadeForCamunda8, isMadeForJbpm } from './made-for.ts';
+import { withFlowRules } from './sequence-flows.ts';
 import { translateExpression } from './translate-expression.ts';
 import { translateNode } from './translate-node.ts';
 
@@ -59,7 +60,7 @@ export function translateDialects(
     addedRoots: [],
     addedErrors: new AddedErrors(base.root),
     channelRequests: [],
-    isCamunda7: isMadeForCamunda7(base.root),
+    isCamunda7: isMadeForCamunda7(base.root, edition),
     isCamunda8: isMadeForCamunda8(base.root),
     isJbpm: isMadeForJbpm(base.root),
     process: null,
@@ -74,6 +75,9 @@ export function translateDialects(
   return { document, findings: report.findings, channelRequests: context.channelRequests };
 }
 
+/** Event definitions beside the processes that vendors add to. */
+const ROOT_DEFINITIONS = /^(?:error|signal|terminate)EventDefinition$/;
+
 function rootsById(root: XmlElement): ReadonlyMap<string, XmlElement> {
   return new Map(
     root.children.flatMap((element) => {
@@ -87,7 +91,7 @@ function translateRoot(context: DialectContext, root: XmlElement): XmlElement {
   const children = root.children.map((child) => {
     if (child.namespace !== BPMN_NAMESPACE || isDocumentation(child)) return child;
     const isProcess = child.localName === 'process';
-    if (!isProcess && child.localName !== 'errorEventDefinition') return child;
+    if (!isProcess && !ROOT_DEFINITIONS.test(child.localName)) return child;
     context.process = isProcess ? child : null;
     context.processId = isProcess ? (attributeOf(child, 'id') ?? '') : '';
     return translated(context, child, [root]);
@@ -105,7 +109,7 @@ function translated(context: DialectContext, base: XmlElement, around: readonly 
   if (expression !== null) return expression;
   const draft = new ElementDraft(
     base,
-    base.children.map((child) => translated(context, child, [...around, base])),
+    withFlowRules(context, base).map((child) => translated(context, child, [...around, base])),
   );
   translateNode(context, draft, around);
   return draft.build(context.make, made(context, base, ''));

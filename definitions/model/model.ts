@@ -12,7 +12,9 @@ import type { Decision } from '../dmn/decisions.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationThrow } from './compensation.ts';
+import type { LoopDefinition } from './loop-definition.ts';
 import type { TimerDefinition } from './timer-definition.ts';
+import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
 
 export interface ProcessDefinition {
   readonly id: string;
@@ -35,6 +37,8 @@ export interface ProcessDefinition {
   readonly isAudited?: true;
   /** Names of the package's data that are never shown in a history (sensitive-names.ts). Absent: there are none. */
   readonly sensitiveNames?: ReadonlySet<string>;
+  /** Mappings and event payloads follow Camunda 8's rules (engine/core/data/camunda8-mappings.ts). */
+  readonly hasCamunda8Variables?: true;
 }
 
 /**
@@ -86,38 +90,7 @@ interface ActivityBase extends NodeBase {
   readonly data: ActivityData;
 }
 
-// --- loops -------------------------------------------------------------------------------------
-
-/** BPMN 2.0.2 §10.3.8, §13.3.6, §13.3.7. */
-export type LoopDefinition = StandardLoop | MultiInstanceLoop;
-
-export interface StandardLoop {
-  readonly kind: 'standard';
-  /** Asked before each run instead of after it. */
-  readonly isTestedBefore: boolean;
-  /** Null: always true. Sees `loopCounter`. */
-  readonly condition: CompiledExpression | null;
-  /** Most runs, at least 1, or null. Never null together with `condition`. */
-  readonly maximum: number | null;
-  readonly place: Place;
-}
-
-export interface MultiInstanceLoop {
-  readonly kind: 'multiInstance';
-  readonly isSequential: boolean;
-  /** Exactly one of `cardinality` and `collection` is set. */
-  readonly cardinality: CompiledExpression | null;
-  readonly collection: CompiledExpression | null;
-  /** The variable that holds the item, local to each instance. Null: none. */
-  readonly itemVariable: string | null;
-  /** The variable, local to each instance, whose value goes into the output collection. */
-  readonly outputItemVariable: string | null;
-  /** Where the list of output items is written when all is done: one element for each item, in item order. */
-  readonly outputCollection: string | null;
-  /** Asked after each instance that completes; true ends the rest. Sees the loop's counters. */
-  readonly completionCondition: CompiledExpression | null;
-  readonly place: Place;
-}
+export type { LoopDefinition, MultiInstanceLoop, StandardLoop } from './loop-definition.ts';
 
 // --- data --------------------------------------------------------------------------------------
 
@@ -238,12 +211,12 @@ export type CatchDefinition =
     }
   | { readonly kind: 'timer'; readonly timer: TimerDefinition }
   /** The payload goes to `variable`; null: a context becomes variables, another payload is dropped. */
-  | {
+  | (SignalOptions & {
       readonly kind: 'signal';
       readonly name: string;
       readonly variable: string | null;
       readonly place: Place;
-    }
+    })
   | { readonly kind: 'conditional'; readonly condition: CompiledExpression; readonly place: Place }
   /** Boundary events and event sub-processes. A null code catches every BPMN error. */
   | {
@@ -269,12 +242,17 @@ export type CatchDefinition =
 export type ThrowDefinition =
   | { readonly kind: 'message'; readonly send: SendDefinition }
   /** Null body: no payload. */
-  | { readonly kind: 'signal'; readonly name: string; readonly body: CompiledExpression | null }
-  | { readonly kind: 'error'; readonly errorCode: string }
-  | { readonly kind: 'escalation'; readonly escalationCode: string | null }
+  | (SignalThrowOptions & {
+      readonly kind: 'signal';
+      readonly name: string;
+      readonly body: CompiledExpression | null;
+    })
+  | (CodeOptions & { readonly kind: 'error'; readonly errorCode: string })
+  | (CodeOptions & { readonly kind: 'escalation'; readonly escalationCode: string | null })
   | CompensationThrow
   | { readonly kind: 'cancel' }
-  | { readonly kind: 'terminate' }
+  /** `isAll`: ends the whole instance, not only the scope of the event. */
+  | { readonly kind: 'terminate'; readonly isAll?: true }
   | { readonly kind: 'link'; readonly targetId: string };
 
 interface CatchEventBase extends NodeBase {
@@ -298,6 +276,7 @@ export interface EndEvent extends NodeBase {
   readonly kind: 'endEvent';
   /** In document order; empty: a none end event. */
   readonly results: readonly ThrowDefinition[];
+  readonly outputs?: readonly DataMapping[];
   readonly reply: ReplyDefinition | null;
 }
 
@@ -309,6 +288,7 @@ export interface IntermediateThrowEvent extends NodeBase {
   readonly kind: 'intermediateThrowEvent';
   /** In document order; empty: a none event. */
   readonly results: readonly ThrowDefinition[];
+  readonly outputs?: readonly DataMapping[];
   readonly reply: ReplyDefinition | null;
 }
 
@@ -360,6 +340,7 @@ export interface ServiceTask extends ActivityBase {
   readonly retry: RetryDefinition | null;
   /** Asked when the work is done, over the variables that it has given; the first that holds throws its error. */
   readonly throws: readonly ErrorCondition[];
+  readonly job?: JobDefinition;
   readonly reply: ReplyDefinition | null;
 }
 
@@ -429,6 +410,8 @@ export interface AdHocVariant {
   readonly completionCondition: CompiledExpression | null;
   /** When the condition holds, what still runs is ended too. */
   readonly cancelsRemaining: boolean;
+  /** Gives the ids that are launched at the beginning. Without a condition it then ends when they are done. */
+  readonly activeElements?: CompiledExpression;
 }
 
 /** BPMN 2.0.2 §10.3.6, §13.3.5: runs another process as a scope of this instance. */

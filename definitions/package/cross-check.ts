@@ -43,6 +43,7 @@ export function crossCheck(
   channels: Channels,
   processes: ReadonlyMap<string, ProcessDefinition>,
   schemas: PackageModel['schemas'],
+  maxRetries = Infinity,
 ): Finding[] {
   const findings: Finding[] = [];
   for (const process of processes.values()) {
@@ -51,6 +52,7 @@ export function crossCheck(
       if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask') {
         checkAnswer(node, channels, findings);
         checkRetry(node, process, channels, findings);
+        checkJob(node, channels, maxRetries, findings);
       }
       if (node.kind === 'callActivity') checkCall(node, processes, findings);
     }
@@ -136,6 +138,29 @@ function checkAnswer(node: ServiceTask, channels: Channels, findings: Finding[])
   if (channel?.direction !== 'outbound' || transportKindOf(channel)?.isRemote) return;
   const message = `No answer can come to this call: channel ${quoteText(channel.name)} is outbound, and there is no q:source for the answer`;
   report(findings, 'SUTRA.PACKAGE.CHANNEL_DIRECTION', message, node.place);
+}
+
+function checkJob(
+  { id, implementation, job, place }: ServiceTask,
+  channels: Channels,
+  maxRetries: number,
+  findings: Finding[],
+): void {
+  if (job === undefined || implementation.kind !== 'channel') return;
+  const channel = channels.get(implementation.channel);
+  const [header] = Object.keys(job.headers);
+  if (channel !== undefined && channel.transport !== 'pull' && (header !== undefined || job.type !== null)) {
+    const what =
+      header === undefined
+        ? 'a computed job type'
+        : `the header ${quoteText(header)}, which HTTP cannot carry`;
+    const message = `Task ${quoteText(id)} has ${what}, so channel ${quoteText(channel.name)} must be a pull channel`;
+    report(findings, 'SUTRA.DIALECT.VALUE_INVALID', message, place);
+  }
+  if (Number(job.retries?.text) > maxRetries) {
+    const message = `Task ${quoteText(id)} has ${job.retries?.text ?? ''} retries; sutra.external-task.max-retries is ${maxRetries}`;
+    report(findings, 'SUTRA.DIALECT.VALUE_INVALID', message, place);
+  }
 }
 
 interface MessageStart {

@@ -84,7 +84,10 @@ export function compilePackage(files: readonly PackageFile[], options: CompileOp
     labels.identity ?? unknownIdentity,
   );
   findings.push(...notes);
-  if (reading.isComplete) findings.push(...crossCheck(channels, processes, schemas.schemas).map(inFlowWords));
+  if (reading.isComplete) {
+    const crossed = crossCheck(channels, processes, schemas.schemas, options.ceilings?.maxRetries);
+    findings.push(...crossed.map(inFlowWords));
+  }
   findings.push(
     ...checkUses({
       channels,

@@ -216,7 +216,11 @@ function writesOfActivity({ data, loop }: Activity): readonly Write[] {
     outputItemVariable === null || outputCollection === null
       ? []
       : [write([outputItemVariable], [outputCollection])];
-  return [...mappings, ...item, ...output];
+  const computed =
+    loop.outputElement === undefined || outputCollection === null
+      ? []
+      : [write(mentionsOf(loop.outputElement), [outputCollection])];
+  return [...mappings, ...item, ...output, ...computed];
 }
 
 /** Of a path only its end: what is further out holds it under that name. */

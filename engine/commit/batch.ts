@@ -82,6 +82,8 @@ export interface BatchOptions {
   readonly maxDeadLetters: number;
   readonly bufferLimits: BufferLimits;
   readonly costLimits: CostLimits;
+  /** The ceiling for the retries that a model gives a task. */
+  readonly maxRetries: number;
   readonly graceMs: number;
   readonly committed: (written: Written, instances: readonly InstanceAfterTurn[]) => void;
   readonly meter: Meter;

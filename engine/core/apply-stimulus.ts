@@ -23,6 +23,7 @@ import type { LiveScope, LiveToken } from './state/live-state.ts';
 import type { CallAttempt, Snapshot, Wait } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { ProcessChoice, Stimulus } from './state/stimulus.ts';
+import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
 
 export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { readonly kind: Kind }>;
 
@@ -161,10 +162,12 @@ export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>):
   const isShown = message === null || auditText(step, token.scope, message, null) !== null;
   step.satisfyWait(wait);
   historyOfVariables(step, token.scope, node, variables);
-  assignAll(token.scope, variables);
+  const isForCatcher = hasCamunda8Variables(token.scope);
+  if (!isForCatcher) assignAll(token.scope, variables);
   attempt(step, token, () => {
     const uncaughtAs = 'SUTRA.BPMN_ERROR.UNCAUGHT';
-    throwBpmnError(step, token, { code, message, uncaughtAs, reported: isShown ? 'shown' : 'withheld' });
+    const error = { code, message, uncaughtAs, reported: isShown ? 'shown' : 'withheld' } as const;
+    throwBpmnError(step, token, error, isForCatcher ? variables : null);
   });
   return run(step);
 }

@@ -12,6 +12,7 @@ import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import type { Behaviour, Entered } from './behaviour/behaviour.ts';
 import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
+import { savePayload } from './data/camunda8-mappings.ts';
 import { giveOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
 import { keepActivity } from './semantics/compensation-records.ts';
@@ -168,6 +169,7 @@ function failToken(step: Step, token: LiveToken, code: CoreCode, message: string
   step.withdrawWaits(token);
   // An activity that could not begin begins anew.
   if (token.phase === 'entering') removeInside(step, token);
+  savePayload(token);
   token.state = 'failed';
   step.failures.push({
     code,

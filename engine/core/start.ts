@@ -10,6 +10,7 @@ import { isContext, mergeContext, setProperty, type Context } from '../../defini
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
 import { evaluateAliases, registerAliases } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
+import { holdPayload, keepsPayload } from './data/camunda8-mappings.ts';
 import { sourceOf } from './data/correlation.ts';
 import { armEventSubProcesses } from './semantics/event-waits.ts';
 import { takePayload } from './semantics/occurrences.ts';
@@ -69,9 +70,10 @@ function begin(
     const detail = { channel, messageType, ...messageFacts(step.root, node, message, trigger) };
     step.history('messageReceived', node.id, detail, auditMessage(step, step.root, node, message, trigger));
     token.message = message;
+    if (sourceOf(node, trigger)?.mergesPayload === true) holdPayload(token, message.payload);
   }
   const event = triggerOf(node, trigger);
-  if (event?.kind === 'signal') takePayload(step.root, event, stimulus.signal ?? null);
+  if (event?.kind === 'signal') takePayload(token, event, stimulus.signal ?? null);
   const { startKey } = stimulus;
   if (startKey !== undefined) {
     const definition = { name: startKey.name, isUnique: true, onConflict: 'reject' } as const;
@@ -155,7 +157,7 @@ function firstVariables(
   if (message === null) return variables;
   const source = node === null ? null : sourceOf(node, trigger);
   if (source?.mergesPayload === true && isContext(message.payload))
-    return mergeContext(variables, message.payload);
+    return keepsPayload(process, node) ? variables : mergeContext(variables, message.payload);
   setProperty(variables, source?.variable ?? 'payload', message.payload);
   return variables;
 }

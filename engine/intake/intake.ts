@@ -139,6 +139,7 @@ export class Intake
       maxDeadLetters: options.settings.deadLetter.maxCount,
       bufferLimits: options.settings.buffer,
       costLimits: options.settings.feel,
+      maxRetries: options.settings.externalTask.maxRetries,
       graceMs: options.settings.externalTask.defaultLockDurationMs,
       committed: (written: Written, instances: Parameters<InstanceWatch['committed']>[0]) => {
         this.#watch.committed(instances);

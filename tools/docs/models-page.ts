@@ -17,6 +17,7 @@ const STATUS_WORDS = {
   data: 'kept',
   accepted: 'accepted',
   code: 'code',
+  listener: 'listener',
   refused: 'refused',
 } as const satisfies Record<ExtensionStatus, string>;
 
@@ -25,16 +26,19 @@ export function modelsPage(): string {
     [
       '# Models of other engines',
       GENERATED,
-      `You can deploy files from the modelers of Camunda 8 (Zeebe), Camunda 7 and its forks unchanged. Sutra translates their
+      `You can deploy files from the modelers of Camunda 8 (Zeebe), Camunda 7, its forks and jBPM unchanged. Sutra translates their
 extensions into BPMN and its own \`q:\` vocabulary; findings still point at the line that the author wrote. An extension that
-cannot be translated is refused with a code ([errors.md](errors.md)), a place and a remedy. A name that the vendor does not
-define gives a warning. The tables below give each extension one of these statuses:
+cannot be translated is refused with a code ([errors.md](errors.md)), a place and a remedy. Where an element runs with a known
+difference, a warning says so. A name in a vendor's namespace that is not listed here is not executed, and gets a warning because
+the vendor's engine may act on it. Other namespaces are ignored. A package stored by an earlier release keeps the meaning that it
+had then ([packages.md](packages.md#versions)). The tables below give each extension one of these statuses:
 
 - **executed**: it has the same meaning as in the vendor's engine.
 - **kept**: it is meant for people and tools. It stays in the file, and the engine does not read it.
 - **accepted**: it has no effect, because Sutra already behaves that way or the setting does not apply.
 - **code**: it names code for another engine. It is refused, or becomes an external task if the package allows that.
-- **refused**: the package is not deployed.
+- **listener**: it is refused, or skipped if the package allows that.
+- **refused**: the package is not deployed. A blank value, or one that switches the feature off, is accepted.
 
 ${BEHAVIOUR}`,
       publicModelsSection(),
@@ -48,6 +52,11 @@ const BEHAVIOUR = `## Work
 A topic or job type becomes a pull channel of the same name, which workers use like any other
 ([external-tasks.md](external-tasks.md)). If \`channels.yaml\` does not declare the channel, Sutra adds it with the operator's
 defaults and warns with \`SUTRA.PACKAGE.CHANNEL_ADDED\`.
+
+A job type or topic may be an expression, which is evaluated when the task begins, after its input mappings. The package then
+gets the pull channel \`*\`, and workers fetch its tasks under whatever name the expression gives. Declare \`*\` in
+\`channels.yaml\` to give these tasks a policy. A job's \`retries\` come from \`task: retries\` of its channel, else from the
+model, else from the operator's default. More than \`sutra.external-task.max-retries\` is an error.
 
 Java classes, beans and scripts in other languages are not run. A task that needs one is refused, unless \`package.yaml\` says
 
@@ -63,6 +72,11 @@ Both settings default to \`refuse\`.
   named after the class or bean, else \`<process id>.<element id>\`. A warning names each channel. The task waits until a worker
   completes it. The fields of a class become task headers; a field that is itself code is left out, with a warning.
 - \`listeners: ignore\` skips listeners, with a warning for each. Their code does not run.
+
+An execution listener of Camunda 8 runs as a service task before or after its element, with the id \`<element>.before.1\` or
+\`<element>.after.1\`. Unlike there, the variables that it returns are not local to the element, and the element's boundary
+events do not interrupt it. It is refused on an element with input mappings or a loop, at the end of a process, and where no
+task can stand (before a join, for example).
 
 ## Messages
 
@@ -85,12 +99,26 @@ The properties of the message's payload become variables. A message finds its wa
 To start a process whose start event has no trigger, call \`POST /sutra/processes/<id>/start\` with variables and a business key.
 An instance of a Camunda 7 model that starts with a \`businessKey\` variable gets an alias of that name.
 
+A message name that is an expression is refused, unless it is a constant.
+
 A Camunda 7 receive task without a message waits until it is triggered. Complete it like a user task.
 
 ## Errors
 
 In a model of Camunda 7 or a fork, an \`errorRef\` that matches no \`bpmn:error\` is taken as the error code itself, both for
 throwing and for catching. References to messages and signals must match an element. Camunda 7 has the same rules.
+
+The code of a thrown error or escalation in Camunda 8, and the name of a signal in Camunda 7 and 8, may be an expression. It is
+evaluated when the event is reached. The signal of a process's start event needs a fixed name.
+
+## Gateways
+
+- The condition of a default flow is ignored, as BPMN says, with a warning. This holds for every file.
+- In a Camunda 7 file, the only flow without a condition out of an exclusive gateway that has no default flow is the default,
+  with a warning. Camunda 7 announces the same, but at run time it takes that flow without evaluating the flows that follow it
+  in the file. The warning says when that can matter.
+- In a Camunda 7 file, a flow without a condition out of an inclusive gateway is always taken.
+- In Camunda 7 and 8 files, conditions after a parallel or event-based gateway are ignored, with a warning.
 
 ## Expressions
 
@@ -100,13 +128,25 @@ operators, properties, indexes and some methods. An expression that calls a bean
 As in Camunda 7, \`language="http://www.w3.org/1999/XPath"\` is ignored.
 
 A file counts as a Camunda 7 model if it declares a namespace of Camunda 7 or a fork. A file that declares no Zeebe namespace
-also counts if its \`modeler:executionPlatform\` is \`Camunda Platform\`, if its target namespace is at activiti.org, flowable.org
-or operaton.org, or if it has conditions in \`\${…}\`. A file that declares \`urn:sutra:q:1.0\` never counts.
+also counts if its \`modeler:executionPlatform\` is \`Camunda Platform\`, if its target namespace is at camunda.org, activiti.org, flowable.org
+or operaton.org, or if it has conditions in \`\${…}\`. A file that declares \`urn:sutra:q:1.0\`, or whose platform is
+\`Camunda Cloud\`, never counts.
 
 ## Data
 
-Input mappings are variables of the activity; output mappings run when its work is done and write outside. With Zeebe's output
-mappings nothing else leaves the activity; without them, and in Camunda 7 always, every variable of the result does.
+Input mappings create local variables of the activity. Output mappings run when its work is done and write to the scope around
+it. In Camunda 7 every variable of the result leaves the activity as well.
+
+A file that uses Zeebe's extensions follows Camunda 8's rules:
+
+- With output mappings, only the mapped values leave a task or an event. The rest of a job's result, or of the payload of a
+  message, signal or error, is dropped. If a mapping of an event fails, the payload waits for the retry in a variable named
+  \`payload of <element> <token>\`.
+- Mappings run in order, and each sees the results of those before it. A mapping without a source gives null.
+- An input with the target \`address.zip\` creates a local \`address\` with only the mapped properties. An output with that
+  target keeps the other properties.
+- The variables of a BPMN error go to the event that catches it.
+- If a loop's \`outputElement\` is a variable or a property of one, that variable is local to each instance.
 
 In Camunda 7 a loop may have a cardinality beside a collection: the cardinality counts the instances, and each takes the item of
 its number. In a file of jBPM (\`http://www.jboss.org/drools\`) an input without a source is set to the text that is written,

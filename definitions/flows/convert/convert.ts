@@ -5,13 +5,14 @@
  * C2 Decisions are not in the file; that their names are right is a matter of the package.
  */
 import type { Finding } from '../../../base/engine-error.ts';
+import { SEMANTICS_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { readBpmnXml } from '../../bpmn/read-bpmn-xml.ts';
 import { compileDocument } from '../../compile-bpmn.ts';
 import { translateDialects, type TranslateOptions } from '../../dialects/translate.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
 import type { PackageFile } from '../../package-file.ts';
-import type { XmlElement } from '../../xml/document.ts';
+import type { XmlDocument, XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { buildDocument } from '../build/document.ts';
 import { compileFlowTree } from '../compile-flow.ts';
@@ -76,12 +77,39 @@ export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): 
   });
   const texts = flows.map((flow) => ({ flow, id: flow.id.text, text: writeYaml(flow) }));
   const faults = texts.flatMap(({ flow, text }) => faultsOf(flow, text));
-  const findings = [...compiled.findings, ...noted, ...needed, ...faults];
+  const findings = [
+    ...compiled.findings,
+    ...noted,
+    ...needed,
+    ...faults,
+    ...lostSemantics(document, document.root),
+  ];
   return { flows: hasError(findings) ? [] : texts.map(({ id, text }) => ({ id, text })), findings };
 }
 
 const NOTE: FlowCode = 'SUTRA.FLOWS.CONVERSION_NOTE';
 const NOT_CONVERTIBLE: FlowCode = 'SUTRA.FLOWS.NOT_CONVERTIBLE';
+
+/** A flow cannot say what only other engines' files can. The number of retries it leaves to the channel. */
+function lostSemantics(document: XmlDocument, element: XmlElement): readonly Finding[] {
+  if (element.namespace !== SEMANTICS_NAMESPACE) {
+    return element.children.flatMap((child) => lostSemantics(document, child));
+  }
+  const place = document.placeOf(element);
+  switch (element.localName) {
+    case 'camunda8Variables':
+      return [];
+    case 'jobRetries':
+    case 'errorMessage': {
+      const message = `the flow does not keep ${element.localName === 'jobRetries' ? 'these retries; set task: retries in channels.yaml' : 'this message'}`;
+      return [{ code: NOTE, severity: 'warning', message, place }];
+    }
+    default:
+      return [
+        { code: NOT_CONVERTIBLE, severity: 'error', message: 'a flow cannot express this extension', place },
+      ];
+  }
+}
 
 /** What a flow must not have although a process may, as an id that another step brings along. */
 function faultsOf(flow: Flow, text: string): readonly Finding[] {

@@ -21,9 +21,11 @@ type Found = Pick<LiveDeployment, 'id' | 'model'>;
 export class CallTargets implements CallDirectory {
   readonly #models: Map<string, PackageModel>;
   readonly #live: readonly LiveDeployment[];
+  readonly #maxRetries: number;
 
   /** `models` is the batch's own: what a call finds is added to it. */
-  constructor(models: Map<string, PackageModel>, live: readonly LiveDeployment[]) {
+  constructor(models: Map<string, PackageModel>, live: readonly LiveDeployment[], maxRetries: number) {
+    this.#maxRetries = maxRetries;
     this.#models = models;
     this.#live = live;
   }
@@ -80,6 +82,8 @@ export class CallTargets implements CallDirectory {
     return {
       has: (name) => isSendable(channels.get(name)),
       taskPriorityOf: (name) => channels.get(name)?.task?.priority ?? null,
+      acceptsJobs: (name) => acceptsJobs(channels.get(name)),
+      maxRetries: this.#maxRetries,
     };
   }
 }
@@ -114,4 +118,8 @@ export function mayCall(process: ProcessDefinition): boolean {
     callers.set(process, answer);
   }
   return answer;
+}
+
+function acceptsJobs(channel: ChannelDefinition | undefined): boolean {
+  return channel === undefined || (channel.transport === 'pull' && channel.direction === 'both');
 }

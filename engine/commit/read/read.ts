@@ -175,6 +175,7 @@ export interface BatchStateOptions {
   readonly largeValues: LargeValues;
   readonly costLimits: CostLimits;
   readonly bufferLimits: BufferLimits;
+  readonly maxRetries: number;
 }
 
 export class BatchState implements LockedState {
@@ -209,7 +210,7 @@ export class BatchState implements LockedState {
     this.#largeValues = largeValues;
     this.#loadModel = loadModel;
     this.costLimits = costLimits;
-    this.calls = new CallTargets(this.models, liveDeployments());
+    this.calls = new CallTargets(this.models, liveDeployments(), options.maxRetries);
   }
 
   /** Also learns the transaction's time. `taskIds`: those of which a result may be recorded. */

@@ -6,6 +6,7 @@ import { newId } from '../../../base/new-id.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { pull } from '../../../definitions/channels/transports.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
 import { encodeBody } from '../../codec/codec.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
@@ -20,7 +21,7 @@ export type OutboxRowOf = (
 
 export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): OutboxRowOf {
   return (origin, send, model) => {
-    const channel = model?.channels.get(send.channel);
+    const channel = model?.channels.get(send.channel) ?? model?.channels.get(ANY_JOB_TYPE);
     // `registered:` functions fetch tasks like any worker.
     const transport = send.registeredName === null ? channel?.transport : pull.name;
     if (model === undefined || transport === undefined) {
@@ -29,7 +30,7 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
       );
     }
     const encoded = encodeBody(send.contentType, send.body);
-    const task = channel?.task ?? null;
+    const task = send.registeredName === null ? (channel?.task ?? null) : null;
     const policy = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
       retryTimeoutMs: atMost(task?.retryTimeoutMs, externalTask.maxRetryTimeoutMs),
@@ -50,7 +51,7 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
       contentType: encoded.contentType,
       body: encoded.body,
       expectsAnswer: send.expectsAnswer,
-      retries: atMost(task?.retries, externalTask.maxRetries) ?? externalTask.retries,
+      retries: atMost(task?.retries, externalTask.maxRetries) ?? send.retries ?? externalTask.retries,
       priority: send.priority,
       policy: send.terminalWait === null ? policy : { ...policy, ...terminalPolicyOf(send.terminalWait) },
       deadlineMs: send.deadlineMs,

@@ -1,8 +1,9 @@
 import type { EndEvent } from '../../../definitions/model/model.ts';
+import { evaluate } from '../data/evaluate.ts';
 import { throwBpmnError } from '../semantics/bpmn-error.ts';
 import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
 import { sendReply } from '../semantics/send.ts';
-import { throwResults, undo } from '../semantics/throw-results.ts';
+import { computedCode, throwResults, undo } from '../semantics/throw-results.ts';
 import { endToken, terminateScope } from '../semantics/token-flow.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { isRun, type LiveToken } from '../state/live-state.ts';
@@ -21,7 +22,7 @@ export const endEvent: Behaviour<EndEvent> = {
   leave(step, token, node) {
     for (const result of node.results) {
       if (result.kind === 'terminate') {
-        terminateScope(step, token.scope);
+        terminateScope(step, result.isAll === true ? step.root : token.scope);
         return;
       }
       if (result.kind === 'cancel') {
@@ -29,10 +30,12 @@ export const endEvent: Behaviour<EndEvent> = {
         return;
       }
       if (result.kind === 'error') {
-        const message = `thrown by the end event ${node.id}`;
+        const said = result.message === undefined ? null : evaluate(step, token, result.message);
         throwBpmnError(step, token, {
-          code: result.errorCode,
-          message,
+          code: computedCode(step, token, result) ?? result.errorCode,
+          message: typeof said === 'string' ? said : `thrown by the end event ${node.id}`,
+          // An author's message may quote variables, which the history must not show.
+          ...(typeof said === 'string' ? { reported: 'withheld' } : {}),
           uncaughtAs: 'SUTRA.BPMN_ERROR.UNCAUGHT',
         });
         return;

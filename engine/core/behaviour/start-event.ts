@@ -1,4 +1,6 @@
 import type { StartEvent } from '../../../definitions/model/model.ts';
+import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
+import { takeInputs } from '../data/data-mappings.ts';
 import { armEventSubProcesses } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
@@ -7,10 +9,13 @@ import type { Behaviour } from './behaviour.ts';
  * sub-process wait from here on, so that a failure of theirs is one of this token. BPMN 2.0.2 §13.5.1, §13.5.4.
  */
 export const startEvent: Behaviour<StartEvent> = {
-  enter(step, { scope }, node) {
+  enter(step, token, node) {
+    const { scope } = token;
     const parent = scope.graph.process.nodes.get(node.parentId);
-    const begins = parent?.kind === 'subProcess' && parent.variant.kind === 'event';
-    if (begins) armEventSubProcesses(step, scope);
+    if (parent?.kind !== 'subProcess' || parent.variant.kind !== 'event') return 'done';
+    // An event sub-process has no frame: its inputs are variables of its own scope.
+    if (hasCamunda8Variables(scope)) takeInputs(step, token, parent);
+    armEventSubProcesses(step, scope);
     return 'done';
   },
 };

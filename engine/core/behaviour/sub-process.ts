@@ -1,4 +1,5 @@
 import type { SubProcess } from '../../../definitions/model/model.ts';
+import { activeElements } from '../semantics/ad-hoc.ts';
 import { armEventSubProcesses, waitForPerson } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
@@ -10,11 +11,12 @@ export const subProcess: Behaviour<SubProcess> = {
   enter(step, token, node) {
     // Nothing inside that could run.
     if (node.start.length === 0 && node.variant.kind !== 'adHoc') return 'done';
+    const start = node.variant.kind === 'adHoc' ? activeElements(step, token, node.variant) : node.start;
     const { declared } = token.scope.graph.scopeFacts(node.id);
     const scope = step.newScope(token, Object.fromEntries(declared.map((name) => [name, null])));
     if (node.variant.kind === 'adHoc') waitForPerson(step, token, 'ad-hoc');
     armEventSubProcesses(step, scope);
-    for (const id of node.start) step.newToken(scope, id, 'entering', null);
+    for (const id of start) step.newToken(scope, id, 'entering', null);
     return 'waits';
   },
 };

@@ -4,7 +4,12 @@
  * D1 Mappings run in document order; each sees what those before it wrote.
  * D2 A record of a data store is read and written inside the turn; what the step wrote is what it reads again.
  */
-import type { Activity, DataMapping, StoreReference } from '../../../definitions/model/model.ts';
+import type {
+  Activity,
+  DataMapping,
+  LoopDefinition,
+  StoreReference,
+} from '../../../definitions/model/model.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { NeedsRecord } from '../state/incomplete.ts';
@@ -12,6 +17,7 @@ import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { aliasText } from './aliases.ts';
 import { evaluateCopy } from './copied-values.ts';
+import { hasCamunda8Variables, mappedVariables, releasePayload } from './camunda8-mappings.ts';
 import { evaluate } from './evaluate.ts';
 import { assignPath, countCopy, define, definePath, forget } from './scope-variables.ts';
 import { equalValues } from './value-equality.ts';
@@ -24,10 +30,11 @@ import { equalValues } from './value-equality.ts';
 export function takeInputs(step: Step, token: LiveToken, { data, loop }: Activity): void {
   const { scope } = token;
   const { locals, inputs } = data;
-  // Begun anew after a failure, it reads what is outside again.
-  if (locals.length > 0) forget(scope, locals);
-  for (const mapping of inputs) {
-    runMapping(step, token, mapping, (path, value) => {
+  // Begun anew after a failure, it reads what is outside again. The variables of its loop have no other source.
+  if (locals.length > 0)
+    forget(scope, loop === null ? locals : locals.filter((name) => !isOfLoop(loop, name)));
+  if (inputs.length > 0) {
+    runMappings(step, token, inputs, 'input', (path, value) => {
       if (isOneOf(locals, path)) definePath(scope, path, value);
       else assignPath(scope, path, value);
     });
@@ -44,23 +51,42 @@ export function takeInputs(step: Step, token: LiveToken, { data, loop }: Activit
  */
 export function giveOutputs(step: Step, token: LiveToken, { data, loop }: Activity): void {
   const { scope } = token;
+  if (data.outputs.length === 0) return;
   const isOwn = data.locals.length > 0 || data.isClosed;
   const outer = isOwn && scope.parent !== null ? scope.parent : scope;
   const item = loop?.kind === 'multiInstance' ? loop.outputItemVariable : null;
-  for (const mapping of data.outputs) {
-    runMapping(step, token, mapping, (path, value) => {
-      assignPath(path[0] === item ? scope : outer, path, value);
-    });
-  }
+  // In Camunda 8 the outputs of a loop's instance stop at the variables of that instance.
+  const startsInside = loop !== null && hasCamunda8Variables(scope);
+  runMappings(step, token, data.outputs, 'output', (path, value) => {
+    const [name = ''] = path;
+    const staysInside = name === item || (startsInside && Object.hasOwn(scope.variables, name));
+    assignPath(staysInside ? scope : outer, path, value);
+  });
 }
 
 /** What an event that has occurred writes around it. @throws ElementFailure */
 export function setOutputs(step: Step, token: LiveToken, outputs: readonly DataMapping[]): void {
-  for (const mapping of outputs) {
-    runMapping(step, token, mapping, (path, value) => {
-      assignPath(token.scope, path, value);
-    });
-  }
+  if (outputs.length === 0) return;
+  runMappings(step, token, outputs, 'output', (path, value) => {
+    assignPath(token.scope, path, value);
+  });
+  releasePayload(token);
+}
+
+function isOfLoop(loop: LoopDefinition, name: string): boolean {
+  return name === 'loopCounter' || (loop.kind === 'multiInstance' && name === loop.itemVariable);
+}
+
+function runMappings(
+  step: Step,
+  token: LiveToken,
+  mappings: readonly DataMapping[],
+  direction: 'input' | 'output',
+  write: (path: readonly string[], value: Value) => void,
+): void {
+  const mapped = mappedVariables(step, token, mappings, direction);
+  if (mapped === null) for (const mapping of mappings) runMapping(step, token, mapping, write);
+  else for (const [name, value] of Object.entries(mapped)) write([name], value);
 }
 
 function isOneOf(names: readonly string[], [name]: readonly string[]): boolean {

@@ -1,3 +1,4 @@
+import { MAX_NAME_LENGTH } from '../../../definitions/bpmn/q-values.ts';
 /** Expressions of a model, evaluated at a token. */
 import { TurnBudgetError, type CompiledExpression, type VariableLookup } from '../../../definitions/feel.ts';
 import { toText } from '../../../definitions/feel/number-text.ts';
@@ -71,6 +72,23 @@ export function evaluateOver(step: Step, expression: CompiledExpression, find: V
   throw new ElementFailure(
     'SUTRA.CORE.VALUE_TOO_LARGE',
     `an expression gave a ${kindOf(value)} larger than ${MAX_VALUE_SIZE} (expression: ${shorten(expression.text)})`,
+  );
+}
+
+/**
+ * A name or code that an expression gives.
+ * @param what for the failure, as `signal name`
+ * @throws ElementFailure
+ */
+export function evaluateName(step: Step, site: Site, expression: CompiledExpression, what: string): string {
+  const value = evaluate(step, site, expression);
+  const isText = typeof value === 'string';
+  if (isText && value.trim() !== '' && value.length <= MAX_NAME_LENGTH && !CONTROL_CHARACTER.test(value)) {
+    return value;
+  }
+  throw new ElementFailure(
+    'SUTRA.CORE.COMPUTED_NAME_INVALID',
+    `the ${what} of ${site.elementId} must be a string of 1 to ${MAX_NAME_LENGTH} printable characters${isText ? '' : `, and is a ${kindOf(value)}`} (expression: ${shorten(expression.text)})`,
   );
 }
 

@@ -1,9 +1,11 @@
 /** Ad hoc sub-processes: what runs inside is launched from outside. BPMN 2.0.2 §10.3.5, §13.3.5. */
 import type { AdHocVariant } from '../../../definitions/model/model.ts';
-import { holds, siteOf } from '../data/evaluate.ts';
+import { evaluate, holds, siteOf } from '../data/evaluate.ts';
+import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { removeTokensOf } from './interrupt.ts';
+import { MAX_RUNS } from './loops.ts';
 import { endScope, isAdHoc } from './token-flow.ts';
 
 /** The variant of the ad hoc sub-process at which the token waits, and its inside; or null. */
@@ -14,6 +16,19 @@ export function adHocAt(
   const [scope] = token.childScopes ?? [];
   if (node.kind !== 'subProcess' || node.variant.kind !== 'adHoc') return null;
   return scope === undefined || !isAdHoc(scope) ? null : { variant: node.variant, scope };
+}
+
+/** The activities that are launched when the sub-process begins. @throws ElementFailure */
+export function activeElements(step: Step, token: LiveToken, variant: AdHocVariant): readonly string[] {
+  if (variant.activeElements === undefined) return [];
+  const ids = evaluate(step, token, variant.activeElements);
+  const isLaunchable = (id: unknown): id is string =>
+    typeof id === 'string' && variant.launchableIds.includes(id);
+  if (Array.isArray(ids) && ids.length <= MAX_RUNS && ids.every(isLaunchable)) return ids;
+  throw new ElementFailure(
+    'SUTRA.CORE.ACTIVITY_NOT_LAUNCHABLE',
+    `the active elements of ${token.elementId} must be a list of at most ${MAX_RUNS} of these ids: ${variant.launchableIds.join(', ')}`,
+  );
 }
 
 /**

@@ -1,6 +1,8 @@
+import type { Context } from '../../../definitions/values/value.ts';
 /** Throwing BPMN errors and escalations: to the nearest event that catches the code. */
 import { auditText } from '../data/audit.ts';
-import { assign } from '../data/scope-variables.ts';
+import { holdPayload } from '../data/camunda8-mappings.ts';
+import { assign, assignAll } from '../data/scope-variables.ts';
 import type { CoreCode } from '../state/codes.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
@@ -23,9 +25,15 @@ const MAX_HISTORY_CHARACTERS = 500;
 /**
  * Throws a BPMN error at the token: its own activity is asked first, then each enclosing one. The catcher
  * always interrupts. BPMN 2.0.2 §10.5.6, §13.5.3.
+ * @param payload variables that go to the catching event; to the thrower when there is none
  * @throws ElementFailure when nobody catches it
  */
-export function throwBpmnError(step: Step, thrower: LiveToken, error: BpmnError): void {
+export function throwBpmnError(
+  step: Step,
+  thrower: LiveToken,
+  error: BpmnError,
+  payload: Context | null = null,
+): void {
   const catcher = findCatcher(thrower, (trigger) =>
     trigger.kind === 'error' ? fit(trigger.errorCode, error.code) : null,
   );
@@ -33,10 +41,12 @@ export function throwBpmnError(step: Step, thrower: LiveToken, error: BpmnError)
   const reported = error.reported === undefined || said === null ? {} : { message: cut(said) };
   step.history('errorThrown', thrower.elementId, { code: error.code, ...reported });
   if (catcher === null) {
+    if (payload !== null) assignAll(thrower.scope, payload);
     const why = said === null ? '' : `: ${said}`;
     throw new ElementFailure(error.uncaughtAs, `nothing catches the BPMN error ${error.code}${why}`);
   }
   const caught = runCatcher(step, catcher);
+  if (payload !== null && !holdPayload(caught, payload)) assignAll(caught.scope, payload);
   if (catcher.trigger.kind !== 'error') return;
   const { codeVariable, messageVariable } = catcher.trigger;
   if (codeVariable !== null) assign(caught.scope, codeVariable, error.code);

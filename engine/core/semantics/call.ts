@@ -19,6 +19,7 @@ import type { Step } from '../state/step.ts';
 import { throwBpmnError } from './bpmn-error.ts';
 import { catchesExactly, failAttempt } from './call-attempts.ts';
 import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
+import { jobRetries, jobType } from '../data/job.ts';
 
 /** What a call throws whose task has turned terminal. */
 const TASK_TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
@@ -54,12 +55,10 @@ function sendRequest(
   step: Step,
   token: LiveToken,
   node: ServiceTask,
-  { channel, registeredName }: CallTarget,
+  target: CallTarget,
   next: CallAttempt | null,
 ): void {
-  const headers = evaluateHeaders(step, token, node.headers);
-  const body = requestBody(step, token, node);
-  const priority = taskPriority(step, token, channelsAt(step, token.scope), { channel, body, headers });
+  const { channel, headers, body, priority, retries } = requestOf(step, token, node, target);
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);
   const idempotencyKey = next?.key ?? newIdempotencyKey(step, token.scope, 'call');
@@ -98,11 +97,34 @@ function sendRequest(
     body,
     expectsAnswer: true,
     priority,
-    registeredName,
+    registeredName: target.registeredName,
     deadlineMs,
     terminalWait: terminalWaitOf(token, waitId),
   };
-  emitSend(step, effect, auditRequest(step, token.scope, node, body, node.params));
+  emitSend(
+    step,
+    retries === null ? effect : { retries, ...effect },
+    auditRequest(step, token.scope, node, body, node.params),
+  );
+}
+
+interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'priority'> {
+  readonly body: Context;
+  readonly retries: number | null;
+}
+
+/** @throws ElementFailure */
+function requestOf(step: Step, token: LiveToken, node: ServiceTask, target: CallTarget): Request {
+  const { job } = node;
+  const channels = channelsAt(step, token.scope);
+  const evaluated = evaluateHeaders(step, token, node.headers);
+  const headers = job === undefined ? evaluated : { ...evaluated, ...job.headers };
+  const body = requestBody(step, token, node);
+  // A computed type has the priority of the channel that stands for all of them.
+  const priority = taskPriority(step, token, channels, { channel: target.channel, body, headers });
+  const channel = job?.type ? jobType(step, token, channels, job.type) : target.channel;
+  const retries = job?.retries ? jobRetries(step, token, channels, job.retries) : null;
+  return { channel, headers, body, priority, retries };
 }
 
 /** The `q:param`s as one context, or all visible variables when there are none. */

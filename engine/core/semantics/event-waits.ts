@@ -10,7 +10,7 @@ import type {
 } from '../../../definitions/model/model.ts';
 import type { TimerTimes } from '../../../definitions/time/timer-times.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
-import { siteOf, type Site } from '../data/evaluate.ts';
+import { evaluateName, siteOf, type Site } from '../data/evaluate.ts';
 import { timerTimes } from '../data/timer-value.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Wait } from '../state/snapshot.ts';
@@ -82,7 +82,15 @@ export function waitForTrigger(
       step.addWait(holder, {
         kind: 'signal',
         ...newWait(step, holder, elementId, trigger),
-        name: event.name,
+        name:
+          event.computedName === undefined
+            ? event.name
+            : evaluateName(
+                step,
+                siteOf('tokens' in holder ? holder : holder.scope, elementId),
+                event.computedName,
+                'signal name',
+              ),
       });
       return;
     case 'conditional':

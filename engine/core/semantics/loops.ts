@@ -14,7 +14,7 @@ import { numberLiteral } from '../../../definitions/values/number-literal.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import { copiedItems } from '../data/copied-values.ts';
-import { evaluate, holds, kindOf } from '../data/evaluate.ts';
+import { evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assign, lookUp } from '../data/scope-variables.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
@@ -227,8 +227,7 @@ function endInstance(
   state: LiveLoop,
 ): void {
   const isOver = isCompleteWith(step, run, node, loop, state);
-  const output =
-    loop.outputItemVariable === null ? null : (lookUp(run.scope, loop.outputItemVariable) ?? null);
+  const output = outputOf(step, run, loop);
   const { index = 0, id } = run.scope;
   keepRun(step, run, owner);
   removeRun(step, run);
@@ -247,6 +246,16 @@ function endInstance(
   keepUnfinished(step, owner);
   removeInside(step, owner);
   step.complete(owner);
+}
+
+function outputOf(
+  step: Step,
+  run: LiveToken,
+  { outputElement, outputItemVariable }: MultiInstanceLoop,
+): Value {
+  // Variables named `event` or `header` must not be hidden by the message that answered the run.
+  if (outputElement !== undefined) return evaluate(step, siteOf(run.scope, run.elementId), outputElement);
+  return outputItemVariable === null ? null : (lookUp(run.scope, outputItemVariable) ?? null);
 }
 
 /** The part of a run that has ended stays only for its output. */

@@ -3,6 +3,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
 import { nextTimesOf } from '../../../definitions/time/timer-times.ts';
 import { isContext, type Value } from '../../../definitions/values/value.ts';
+import { holdPayload } from '../data/camunda8-mappings.ts';
 import { sourceOf } from '../data/correlation.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -38,7 +39,8 @@ export function messageOccurs(
   }
   const source = requireSource(node, wait);
   const token = occur(step, wait, holder, node);
-  takeMessage((token ?? holderScope(holder)).scope, source, message.payload);
+  const isHeld = token !== null && source.mergesPayload && holdPayload(token, message.payload);
+  if (!isHeld) takeMessage((token ?? holderScope(holder)).scope, source, message.payload);
   if (token !== null) token.message = message;
 }
 
@@ -61,17 +63,18 @@ export function signalOccurs(step: Step, wait: WaitOf<'signal'>, payload: Value)
   const node = nodeOf(holder, wait);
   const trigger = 'triggers' in node ? node.triggers[wait.trigger ?? 0] : undefined;
   const token = occur(step, wait, holder, node);
-  if (trigger?.kind === 'signal') takePayload((token ?? holderScope(holder)).scope, trigger, payload);
+  if (trigger?.kind === 'signal') takePayload(token ?? holderScope(holder), trigger, payload);
 }
 
 /** Without a variable to go to, a context becomes variables, and another payload is dropped. */
 export function takePayload(
-  scope: LiveScope,
+  taker: LiveToken | { readonly scope: LiveScope },
   { variable }: Extract<CatchDefinition, { kind: 'signal' }>,
   payload: Value,
 ): void {
-  if (variable !== null) assign(scope, variable, payload);
-  else if (isContext(payload)) assignAll(scope, payload);
+  if (variable !== null) assign(taker.scope, variable, payload);
+  else if ('elementId' in taker && holdPayload(taker, payload)) return;
+  else if (isContext(payload)) assignAll(taker.scope, payload);
 }
 
 export function conditionOccurs(step: Step, wait: WaitOf<'condition'>): void {

@@ -1,24 +1,63 @@
+import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 /** Signals: to everyone who waits for them, in this instance at once. BPMN 2.0.2 §10.5.5, signal. */
-import type { Value } from '../../../definitions/values/value.ts';
-import type { LiveToken } from '../state/live-state.ts';
+import { isContext, mergeContext, type Value } from '../../../definitions/values/value.ts';
+import { evaluateVariables } from '../data/copied-values.ts';
+import { evaluateName } from '../data/evaluate.ts';
+import { visibleContext } from '../data/scope-variables.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { signalOccurs } from './occurrences.ts';
 
 type SignalWait = Extract<Wait, { readonly kind: 'signal' }>;
+type SignalThrow = Extract<ThrowDefinition, { readonly kind: 'signal' }>;
 
-/** The instance's own waits have the signal at once; an effect tells everyone else. */
-export function throwSignal(step: Step, thrower: LiveToken, name: string, payload: Value): void {
+/**
+ * The instance's own waits have the signal at once; an effect tells everyone else.
+ * @throws ElementFailure
+ */
+export function throwSignal(step: Step, thrower: LiveToken, signal: SignalThrow): void {
   const { elementId } = thrower;
+  const { computedName } = signal;
+  const name =
+    computedName === undefined ? signal.name : evaluateName(step, thrower, computedName, 'signal name');
+  const payload = payloadOf(step, thrower, signal);
   step.history('signalThrown', elementId, { signal: name });
-  step.effects.push({ kind: 'signalThrown', name, payload, elementId });
-  receiveSignal(step, name, payload);
+  if (signal.isInInstance !== true) step.effects.push({ kind: 'signalThrown', name, payload, elementId });
+  receiveSignal(step, name, payload, signal.isInInstance === true ? processScopeOf(thrower.scope) : null);
 }
 
-/** @returns how many waits there were */
-export function receiveSignal(step: Step, name: string, payload: Value): number {
+function payloadOf(step: Step, thrower: LiveToken, { body, hasAllVariables }: SignalThrow): Value {
+  const payload = body === null ? null : evaluateVariables(step, thrower, body);
+  if (hasAllVariables !== true) return payload;
+  // The business key is a variable here. It must not replace that of the instances that catch the signal.
+  const all = Object.entries(visibleContext(thrower.scope)).filter(([name]) => name !== 'businessKey');
+  return mergeContext(Object.fromEntries(all), isContext(payload) ? payload : {});
+}
+
+/** The root scope, or that of the called process: an instance of its own in other engines. */
+function processScopeOf(from: LiveScope): LiveScope {
+  let scope = from;
+  while (scope.kind !== 'called' && scope.parent !== null) scope = scope.parent;
+  return scope;
+}
+
+/**
+ * @param only the process whose waits receive it; null: all
+ * @returns how many waits there were
+ */
+export function receiveSignal(
+  step: Step,
+  name: string,
+  payload: Value,
+  only: LiveScope | null = null,
+): number {
+  const isReached = (wait: Wait): boolean => {
+    const holder = step.holderOf(wait);
+    return only === null || processScopeOf('tokens' in holder ? holder : holder.scope) === only;
+  };
   const waits = [...step.waits.values()].filter(
-    (wait): wait is SignalWait => wait.kind === 'signal' && wait.name === name,
+    (wait): wait is SignalWait => wait.kind === 'signal' && wait.name === name && isReached(wait),
   );
   for (const wait of waits) {
     // What an earlier one interrupted waits no longer.

@@ -1,6 +1,7 @@
 /** What throwing events do, in the three phases of their token. */
 import type { ThrowDefinition } from '../../../definitions/model/model.ts';
-import { evaluateVariables } from '../data/copied-values.ts';
+import type { CodeOptions } from '../../../definitions/model/vendor-model.ts';
+import { evaluateName } from '../data/evaluate.ts';
 import { isGone, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { throwEscalation } from './bpmn-error.ts';
@@ -39,14 +40,14 @@ export function throwResults(step: Step, token: LiveToken, results: readonly Thr
     if (result.kind === 'message') {
       sendMessage(step, token, result.send);
     } else if (result.kind === 'signal') {
-      throwSignal(
-        step,
-        token,
-        result.name,
-        result.body === null ? null : evaluateVariables(step, token, result.body),
-      );
+      throwSignal(step, token, result);
     } else if (result.kind === 'escalation') {
-      throwEscalation(step, token, result.escalationCode);
+      throwEscalation(step, token, computedCode(step, token, result) ?? result.escalationCode);
     }
   }
+}
+
+/** Null: the code is a constant. @throws ElementFailure */
+export function computedCode(step: Step, token: LiveToken, options: CodeOptions): string | null {
+  return options.computedCode === undefined ? null : evaluateName(step, token, options.computedCode, 'code');
 }

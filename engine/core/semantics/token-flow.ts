@@ -33,9 +33,16 @@ export function takeFlows(step: Step, token: LiveToken, flows: readonly Sequence
 export function endToken(step: Step, token: LiveToken): void {
   const { scope } = token;
   step.removeToken(token);
-  if (isAdHoc(scope)) return;
+  if (isAdHoc(scope) && !endsWhenIdle(scope)) return;
   if (scope.tokens.size === 0) endScope(step, scope, 'completed');
   else if (scope.waits.length > 0 && hasOnlyEventSubProcesses(scope)) step.withdrawWaits(scope);
+}
+
+/** An ad hoc sub-process that launches its own activities and has no completion condition. */
+function endsWhenIdle({ graph, elementId }: LiveScope): boolean {
+  const node = graph.node(elementId);
+  if (node.kind !== 'subProcess' || node.variant.kind !== 'adHoc') return false;
+  return node.variant.activeElements !== undefined && node.variant.completionCondition === null;
 }
 
 function hasOnlyEventSubProcesses({ graph, tokens }: LiveScope): boolean {

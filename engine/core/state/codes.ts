@@ -48,6 +48,21 @@ export const coreCodes = {
     remedy:
       'The instance is kept at the element, and nothing was sent. Correct what the expression reads and retry it, or deploy a package in which it always gives a number.',
   },
+  'SUTRA.CORE.COMPUTED_NAME_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'An expression for a job type, a signal name, or an error or escalation code gave no usable name.',
+    remedy:
+      'The instance is kept at the element. Correct the variables that the expression reads and retry it.',
+  },
+  'SUTRA.CORE.JOB_RETRIES_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: "The retries of a task are not a whole number within the operator's ceiling.",
+    remedy:
+      'The instance is kept at the element, and nothing was sent. Correct the variables, or raise sutra.external-task.max-retries, and retry it.',
+  },
   'SUTRA.CORE.EXPRESSION_FAILED': {
     httpStatus: 422,
     retry: 'after-change',

@@ -59,6 +59,8 @@ export interface LiveToken {
   compensating: LiveCompensation | null;
   /** The message whose `header` and `event` the expressions of the token's present node may name. */
   message: InboundMessage | null;
+  /** The payload that only the output mappings of the token's event see (data/camunda8-mappings.ts). */
+  heldPayload: Context | null;
 }
 
 export interface Writes {
@@ -153,6 +155,7 @@ export function liveToken(
     loop: null,
     compensating: null,
     message: null,
+    heldPayload: null,
   };
 }
 

@@ -160,6 +160,10 @@ export interface ChannelDirectory {
   has(name: string): boolean;
   /** `task: priority` of the channel; null: it has none. Absent: no channel has. */
   taskPriorityOf?(name: string): CompiledExpression | null;
+  /** Whether a computed job type may be this name: a pull channel that takes answers, or none of the package. */
+  acceptsJobs?(name: string): boolean;
+  /** The operator's ceiling for the retries of a task. */
+  readonly maxRetries?: number;
 }
 
 export interface RecordReader {

@@ -92,11 +92,12 @@ export const graphRefusals: readonly RefusalRow[] = [
     codes: ['SUTRA.BPMN.DEFAULT_FLOW_INVALID'],
   },
   {
-    title: 'a condition on the default flow is refused',
+    title: 'a condition on the default flow is ignored, with a warning',
     text: processWith(
       `<exclusiveGateway id="n" default="g"/><task id="t"/>▮<sequenceFlow id="g" sourceRef="n" targetRef="t"><conditionExpression>a</conditionExpression></sequenceFlow>`,
     ),
     codes: ['SUTRA.BPMN.DEFAULT_FLOW_CONDITION'],
+    severity: 'warning',
   },
   ...['exclusiveGateway', 'inclusiveGateway', 'complexGateway'].map((gateway): RefusalRow => ({
     title: `a flow of a branching ${gateway} without a condition is refused`,

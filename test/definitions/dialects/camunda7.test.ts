@@ -69,8 +69,8 @@ describe('an external task of Camunda 7', () => {
     }
   });
 
-  test('needs a topic that is known', () => {
-    for (const attributes of ['camunda:type="external"', 'camunda:type="external" camunda:topic="${a}"']) {
+  test('needs a topic', () => {
+    for (const attributes of ['camunda:type="external"', 'camunda:type="external" camunda:topic=""']) {
       const { findings } = compileVendor(vendorFile(node('serviceTask', attributes)));
       assert.equal(findings[0]?.code, 'SUTRA.DIALECT.VALUE_INVALID', JSON.stringify(findings));
     }

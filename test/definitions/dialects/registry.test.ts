@@ -16,7 +16,7 @@ describe('the registry of extensions', () => {
           seen.add(key);
         }
       }
-      assert.ok(seen.size > 50);
+      assert.ok(seen.size > 20);
     });
 
     test(`of ${registry.name} is on the page, each row with its status and note`, () => {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { compileBpmn, type BpmnOptions, type BpmnResult } from '../../../definitions/compile-bpmn.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { Instance } from '../../core/instance.ts';
 import { fileOf } from '../bpmn/marked-file.ts';
 import { nodeOf } from '../bpmn/model-of.ts';
 import { testDecisions } from '../bpmn/test-decisions.ts';
@@ -64,4 +65,36 @@ export function assertCalls(text: string, channel: string): void {
   const [process] = processes;
   assert.ok(process !== undefined);
   assert.deepEqual(nodeOf(process, 'n', 'serviceTask').implementation, { kind: 'channel', channel });
+}
+
+/** An element with an id of its own. */
+export function element(kind: string, id: string, attributes = '', extensions = '', inside = ''): string {
+  return node(kind, attributes, extensions, inside).replace('id="n"', `id="${id}"`);
+}
+
+/** Sequence flows along the ids. */
+export function chain(...ids: readonly string[]): string {
+  const flows = ids.slice(1).map((id, index) => {
+    const source = ids[index] ?? '';
+    return `<bpmn:sequenceFlow id="${source}-${id}" sourceRef="${source}" targetRef="${id}"/>`;
+  });
+  return flows.join('');
+}
+
+/** An instance of the file's first process, not yet started, that can call the others. */
+export function instanceOf(text: string, options: BpmnOptions = {}): Instance {
+  const { processes, findings } = compileVendor(text, options);
+  const [process] = processes;
+  assert.ok(process !== undefined, JSON.stringify(findings, null, 1));
+  return new Instance(process, { callable: processes });
+}
+
+/** The file has one error, at the text `at`, and the message names `word`. */
+export function assertRefused(text: string, at: string, word: RegExp): void {
+  const errors = compileVendor(text).findings.filter(({ severity }) => severity === 'error');
+  assert.equal(errors.length, 1, JSON.stringify(errors, null, 1));
+  const [{ message, place } = { message: '', place: {} }] = errors;
+  assert.match(message, word);
+  const found = text.split('\n')[(place.line ?? 0) - 1]?.slice((place.column ?? 0) - 1);
+  assert.equal(found?.slice(0, at.length), at);
 }

@@ -169,7 +169,7 @@ describe("Zeebe's loop", () => {
       'serviceTask',
     );
     assert.ok(task.loop?.kind === 'multiInstance');
-    assert.deepEqual(mappingsOf(task).outputs, [`item.a + 1 -> ${task.loop.outputItemVariable ?? ''}`]);
+    assert.deepEqual([task.loop.outputElement?.text, task.loop.outputCollection], ['item.a + 1', 'sums']);
   });
 });
 
@@ -207,16 +207,16 @@ describe("Zeebe's message", () => {
 
 describe('what Zeebe has and we have not is refused', () => {
   const refused: readonly (readonly [what: string, file: string, code: string])[] = [
-    ['a type that is not known', zeebeFile(node('serviceTask', '', job('=type'))), 'VALUE_INVALID'],
+    ['a job without a type', zeebeFile(node('serviceTask', '', '<zeebe:taskDefinition/>')), 'VALUE_INVALID'],
     [
-      'an execution listener',
+      'an execution listener for a cancellation',
       zeebeFile(
         node(
           'serviceTask',
           '',
           job(
             'pay',
-            '<zeebe:executionListeners><zeebe:executionListener eventType="start" type="a"/></zeebe:executionListeners>',
+            '<zeebe:executionListeners><zeebe:executionListener eventType="cancel" type="a"/></zeebe:executionListeners>',
           ),
         ),
       ),

@@ -1,0 +1,151 @@
+/**
+ * Zeebe's execution listeners, as service tasks before and after their element.
+ *
+ * A listener is a job that blocks its element, and so is such a task. What differs is told in a warning; where the
+ * difference would change the data that the listener gets, or how often it runs, the listener is refused.
+ */
+import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
+import { bpmnChildren } from '../bpmn/read-context.ts';
+import { attributeOf, type XmlElement } from '../xml/document.ts';
+import { shown } from '../xml/shown.ts';
+import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
+import { ElementDraft } from './element-draft.ts';
+import { ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
+import { bindJob } from './zeebe-jobs.ts';
+import { FLOW_NODES } from '../bpmn/elements.ts';
+
+type Side = 'before' | 'after';
+
+/** Adds the tasks for the listeners of the scope's flow nodes, and for those of a process itself. */
+export function addListenerTasks(context: DialectContext, scope: ElementDraft): void {
+  if (!context.isCamunda8 || context.listeners === 'ignore') return;
+  const nodes = scope.children.filter(({ namespace }) => namespace === BPMN_NAMESPACE);
+  const ofProcess = scope.localName === 'process' ? listenersOf(scope.base) : [];
+  const atStart = ofProcess.filter((listener) => {
+    const isStart = eventTypeOf(context, listener) === 'start';
+    if (!isStart) refuseListener(context, scope.base, listener, 'a process has only start listeners here');
+    return isStart;
+  });
+  for (const node of nodes) {
+    const sides: Record<Side, XmlElement[]> = {
+      before: [],
+      after: node.localName === 'startEvent' ? [...atStart] : [],
+    };
+    for (const listener of listenersOf(node)) {
+      const side = sideOf(node, eventTypeOf(context, listener));
+      const obstacle = obstacleOf(scope, node, eventTypeOf(context, listener), side);
+      if (obstacle === null) sides[side].push(listener);
+      else refuseListener(context, node, listener, obstacle);
+    }
+    for (const side of ['before', 'after'] as const) {
+      if (sides[side].length > 0) insertTasks(context, scope, node, side, sides[side]);
+    }
+  }
+}
+
+function listenersOf(element: XmlElement): readonly XmlElement[] {
+  const listeners = zeebeElement(element, 'executionListeners');
+  return listeners === null ? [] : ownChildren(listeners, 'executionListener');
+}
+
+function eventTypeOf(context: DialectContext, listener: XmlElement): string {
+  return ownAttribute(context, listener, 'eventType')?.text ?? '';
+}
+
+/** No flow leaves an end event. */
+function sideOf(node: XmlElement, eventType: string): Side {
+  return eventType === 'end' && node.localName !== 'endEvent' ? 'after' : 'before';
+}
+
+/** Why no task can stand for the listener; null: one can. */
+function obstacleOf(scope: ElementDraft, node: XmlElement, eventType: string, side: Side): string | null {
+  const has = (localName: string): boolean => bpmnChildren(node, localName).length > 0;
+  const incoming = flowsAt(scope, node, 'targetRef');
+  const sourceIds = incoming.map((flow) => attributeOf(flow, 'sourceRef'));
+  const isJoin = /^(?:parallel|inclusive)Gateway$/.test(node.localName) && incoming.length > 1;
+  const followsEventGateway = scope
+    .bpmn('eventBasedGateway')
+    .some((gateway) => sourceIds.includes(attributeOf(gateway, 'id')));
+  const isOutsideFlow = ['triggeredByEvent', 'isForCompensation'].some(
+    (name) => attributeOf(node, name) === 'true',
+  );
+  if (!FLOW_NODES.includes(node.localName)) return 'only activities, events and gateways have listeners';
+  if (!['start', 'end', 'beforeAll'].includes(eventType)) return `its eventType is ${shown(eventType)}`;
+  if (eventType !== 'beforeAll' && has('multiInstanceLoopCharacteristics'))
+    return 'it runs for each instance of a loop';
+  if (eventType !== 'beforeAll' && has('dataInputAssociation'))
+    return "it reads the element's input mappings";
+  if (side === 'before' && (incoming.length === 0 || isJoin || followsEventGateway))
+    return 'no task can stand before the element';
+  const isDeadEnd =
+    node.localName.endsWith('Gateway') || has('compensateEventDefinition') || has('linkEventDefinition');
+  const throwsAtEnd =
+    node.localName === 'endEvent' &&
+    node.children.some(({ localName }) => localName.endsWith('EventDefinition'));
+  const cannotFollow = isDeadEnd || isOutsideFlow || throwsAtEnd || attributeOf(node, 'default') !== null;
+  return eventType === 'end' && cannotFollow ? 'no task can stand after the element' : null;
+}
+
+function refuseListener(
+  { report }: DialectContext,
+  node: XmlElement,
+  listener: XmlElement,
+  why: string,
+): void {
+  const message = `this ${listener.name} of ${labelOf(node)} is not executed: ${why}; make it a service task, or say listeners: ignore in package.yaml`;
+  report.error('SUTRA.DIALECT.CODE_NOT_EXECUTED', listener, message);
+}
+
+function flowsAt(
+  scope: ElementDraft,
+  node: XmlElement,
+  end: 'sourceRef' | 'targetRef',
+): readonly XmlElement[] {
+  return scope.bpmn('sequenceFlow').filter((flow) => attributeOf(flow, end) === attributeOf(node, 'id'));
+}
+
+function insertTasks(
+  context: DialectContext,
+  scope: ElementDraft,
+  node: XmlElement,
+  side: Side,
+  listeners: readonly XmlElement[],
+): void {
+  const { make } = context;
+  const nodeId = attributeOf(node, 'id') ?? '';
+  const tasks = listeners.map((listener, index) =>
+    taskOf(context, node, listener, `${nodeId}.${side}.${index + 1}`),
+  );
+  const taskIds = tasks.map((task) => attributeOf(task, 'id') ?? '');
+  const chain = side === 'before' ? [...taskIds, nodeId] : [nodeId, ...taskIds];
+  const text = (value: string): ReturnType<typeof made> => made(context, node, value);
+  const links = taskIds.map((id, index) =>
+    make.bpmn('sequenceFlow', text(''), {
+      id: text(`${id}.flow`),
+      sourceRef: text(chain[index] ?? ''),
+      targetRef: text(chain[index + 1] ?? ''),
+    }),
+  );
+  const [end, listing, outerId] =
+    side === 'before'
+      ? (['targetRef', 'incoming', chain[0]] as const)
+      : (['sourceRef', 'outgoing', chain.at(-1)] as const);
+  const moved = flowsAt(scope, node, end);
+  scope.changeChildren((child) => {
+    const draft = new ElementDraft(child, child.children);
+    if (moved.includes(child)) draft.set(make.attribute(end, text(outerId ?? '')));
+    else if (attributeOf(child, 'id') === nodeId)
+      draft.dropChildren(({ localName }) => localName === listing);
+    return draft.build(make, text(''));
+  });
+  scope.addChildren(...tasks, ...links);
+}
+
+function taskOf(context: DialectContext, node: XmlElement, listener: XmlElement, id: string): XmlElement {
+  const at = made(context, listener, id);
+  const task = new ElementDraft(context.make.bpmn('serviceTask', at, { id: at }), []);
+  bindJob(context, task, listener, node);
+  const message = `this listener of ${labelOf(node)} runs as the service task ${shown(id)}: its job has that element id, the variables that it returns are not local to the element, and the element's boundary events do not interrupt it`;
+  warnOfDifference(context, at, message);
+  return task.build(context.make, at);
+}

@@ -1,0 +1,38 @@
+/** Parts of the model that only files of other engines produce (bpmn/vendor-semantics.ts). */
+import type { CompiledExpression } from '../feel.ts';
+
+/**
+ * The pull channel of calls whose job type is computed. A package that has it accepts tasks under any name, and the
+ * `task:` policy of this channel applies to the names that have no channel of their own.
+ */
+export const ANY_JOB_TYPE = '*';
+
+/** What a task says about the job that it creates. */
+export interface JobDefinition {
+  /** Gives the channel when the task begins. Null: the channel is that of the implementation. */
+  readonly type: CompiledExpression | null;
+  /** Gives the number of attempts. Null: that of the channel, or the operator's default. */
+  readonly retries: CompiledExpression | null;
+  /** Headers that HTTP could not carry, such as values of several lines. Workers get them unchanged. */
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+/** Of a signal event. */
+export interface SignalOptions {
+  /** Gives the name when the event is reached; `name` is then the text that the author wrote. */
+  readonly computedName?: CompiledExpression;
+}
+
+export interface SignalThrowOptions extends SignalOptions {
+  /** Only the process that throws the signal receives it. */
+  readonly isInInstance?: true;
+  /** The payload has all visible variables but the business key, and those of `body` over them. */
+  readonly hasAllVariables?: true;
+}
+
+/** Of an event that throws an error or an escalation. */
+export interface CodeOptions {
+  /** Gives the code when the event is reached; the model's code is then the text that the author wrote. */
+  readonly computedCode?: CompiledExpression;
+  readonly message?: CompiledExpression;
+}

@@ -1,0 +1,104 @@
+/**
+ * Variable mappings and event payloads as Camunda 8 treats them.
+ *
+ * Z1 The mappings of one direction are evaluated in order, each seeing the results of those before it. Nothing is
+ *    written unless all succeed.
+ * Z2 An input with a nested target creates a variable with only the mapped properties. Later sources still see the other
+ *    properties of the variable that it hides.
+ * Z3 An output with a nested target keeps the other properties of the variable that the element sees.
+ * Z4 An event with output mappings keeps its payload to itself: only the mapped values leave it.
+ *
+ * Source: Camunda 8 manual, "Variables"; BpmnVariableMappingBehavior.
+ */
+import type { DataMapping, FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
+import {
+  isContext,
+  ownProperty,
+  setProperty,
+  type Context,
+  type Value,
+} from '../../../definitions/values/value.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
+import { evaluateOver, resolve } from './evaluate.ts';
+import { countCopy, define, forget, lookUp } from './scope-variables.ts';
+
+export function hasCamunda8Variables({ graph }: LiveScope): boolean {
+  return graph.process.hasCamunda8Variables === true;
+}
+
+/**
+ * The variables that the mappings produce. Null: these rules do not apply, because the process is not one of Camunda 8
+ * or a mapping uses a data store.
+ * @throws ElementFailure
+ */
+export function mappedVariables(
+  step: Step,
+  token: LiveToken,
+  mappings: readonly DataMapping[],
+  direction: 'input' | 'output',
+): Context | null {
+  const { scope } = token;
+  if (mappings.length === 0 || !hasCamunda8Variables(scope)) return null;
+  const results: Context = {};
+  const seen: Context = { ...heldPayload(token) };
+  const find = (name: string): Value | undefined => {
+    const own = ownProperty(seen, name);
+    if (own !== undefined) return own;
+    const variable = lookUp(scope, name);
+    return variable === undefined ? resolve(token, name) : variable;
+  };
+  for (const { from, to } of mappings) {
+    if (from.kind === 'store' || to.kind === 'store') return null;
+    const [name = '', ...path] = to.path;
+    const value = evaluateOver(step, from.expression, find);
+    const merged = withPath(scope, find(name), path, value);
+    setProperty(seen, name, merged);
+    const result = direction === 'output' ? merged : withPath(scope, ownProperty(results, name), path, value);
+    setProperty(results, name, result);
+  }
+  return results;
+}
+
+/** A value on the way that is not a context is replaced by one. */
+function withPath(scope: LiveScope, base: Value | undefined, path: readonly string[], value: Value): Value {
+  const [key, ...rest] = path;
+  if (key === undefined) return value;
+  const context = base !== undefined && isContext(base) ? base : {};
+  countCopy(scope, context);
+  return { ...context, [key]: withPath(scope, ownProperty(context, key), rest, value) };
+}
+
+/** Z4. */
+export function keepsPayload(process: ProcessDefinition, node: FlowNode | null): boolean {
+  return (
+    process.hasCamunda8Variables === true && node !== null && 'triggers' in node && node.outputs.length > 0
+  );
+}
+
+/** Gives the payload to the token's event instead of the variables, if that event keeps it. */
+export function holdPayload(token: LiveToken, payload: Value): boolean {
+  const { graph } = token.scope;
+  if (!isContext(payload) || !keepsPayload(graph.process, graph.node(token.elementId))) return false;
+  token.heldPayload = payload;
+  return true;
+}
+
+/** A snapshot has no place for a held payload, so a token that fails leaves it in a variable for the retry. */
+export function savePayload(token: LiveToken): void {
+  if (token.heldPayload !== null) define(token.scope, savedName(token), token.heldPayload);
+}
+
+export function releasePayload(token: LiveToken): void {
+  token.heldPayload = null;
+  if (Object.hasOwn(token.scope.variables, savedName(token))) forget(token.scope, [savedName(token)]);
+}
+
+function heldPayload(token: LiveToken): Context {
+  const payload = token.heldPayload ?? ownProperty(token.scope.variables, savedName(token)) ?? null;
+  return isContext(payload) ? payload : {};
+}
+
+function savedName({ elementId, id }: LiveToken): string {
+  return `payload of ${elementId} ${id}`;
+}

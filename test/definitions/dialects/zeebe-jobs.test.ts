@@ -1,0 +1,178 @@
+/** Jobs, listeners, ad hoc sub-processes and computed names in files of Camunda 8, run through the core. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import {
+  assertRefused,
+  chain,
+  compileVendor,
+  element,
+  instanceOf,
+  node,
+  vendorFile,
+  zeebeFile,
+} from './vendor-file.ts';
+
+const task = (attributes: string, more = ''): string =>
+  zeebeFile(node('serviceTask', '', `<zeebe:taskDefinition ${attributes}/>${more}`));
+
+describe('a job of Camunda 8', () => {
+  test('has the retries of the model', () => {
+    const retriesOf = (text: string) =>
+      instanceOf(task(`type="a" retries="${text}"`)).start({ variables: { n: 7 } }).sends[0]?.retries;
+    assert.deepEqual(['5', '=n + 1', '0', ''].map(retriesOf), [5, 8, 1, undefined]);
+    assertRefused(task('type="a" retries="many"'), 'retries=', /whole number/);
+    assert.equal(
+      instanceOf(task('type="a" retries="=n"')).start().failureCode,
+      'SUTRA.CORE.JOB_RETRIES_INVALID',
+    );
+  });
+
+  test('has its headers exactly as they are written', () => {
+    const written = { expression: '={\n// kept\n\ta: 1\n}', 'io.camunda:my key': 'x', Mode: 'a', mode: 'b' };
+    const headers = Object.entries(written).map(
+      ([key, value]) =>
+        `<zeebe:header key="${key}" value="${value.replace(/[\n\t]/g, (c) => `&#${c.charCodeAt(0)};`)}"/>`,
+    );
+    const instance = instanceOf(
+      task('type="a"', `<zeebe:taskHeaders>${headers.join('')}</zeebe:taskHeaders>`),
+    ).start();
+    assert.deepEqual(instance.sends[0]?.headers, written);
+  });
+
+  test('may have a type with spaces, or one that is computed from its inputs', () => {
+    assert.equal(instanceOf(task('type="send mail"')).start().sends[0]?.channel, 'send mail');
+    const inputs = '<zeebe:ioMapping><zeebe:input source="=country" target="c"/></zeebe:ioMapping>';
+    const file = task('type="=&quot;ship-&quot; + c"', inputs);
+    assert.equal(
+      instanceOf(file)
+        .start({ variables: { country: 'de' } })
+        .answer('n').sends[0]?.channel,
+      'ship-de',
+    );
+    assert.equal(instanceOf(file).start().failureCode, 'SUTRA.CORE.COMPUTED_NAME_INVALID');
+  });
+
+  test('cannot reach a function of the embedding program by its type', () => {
+    const instance = instanceOf(task('type="=t"')).start({ variables: { t: 'registered:pay' } });
+    assert.equal(instance.failureCode, 'SUTRA.CORE.COMPUTED_NAME_INVALID');
+  });
+});
+
+describe('execution listeners of Camunda 8', () => {
+  const listeners = (...types: readonly string[]): string =>
+    `<zeebe:executionListeners>${types.map((type) => `<zeebe:executionListener eventType="${type.replace(/\d/, '')}" type="${type}"/>`).join('')}</zeebe:executionListeners>`;
+
+  test('are jobs before and after their element, in order, each with a warning', () => {
+    const file = zeebeFile(
+      node(
+        'serviceTask',
+        '',
+        `<zeebe:taskDefinition type="work"/>${listeners('end1', 'start1', 'start2')}`,
+        '<bpmn:incoming>f</bpmn:incoming>',
+      ) +
+        element('endEvent', 'e', '', listeners('end2')) +
+        chain('n', 'e'),
+    ).replace(
+      '<bpmn:startEvent',
+      `<bpmn:extensionElements>${listeners('start0')}</bpmn:extensionElements><bpmn:startEvent`,
+    );
+    const instance = instanceOf(file).start();
+    while (instance.status === 'running') instance.answer(instance.sends.at(-1)?.elementId ?? '');
+    assert.deepEqual(
+      instance.sends.map(({ channel }) => channel),
+      ['start0', 'start1', 'start2', 'work', 'end1', 'end2'],
+    );
+    assert.deepEqual(
+      compileVendor(file).findings.map(({ code }) => code),
+      Array.from({ length: 5 }, () => 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS'),
+    );
+    assert.equal(instanceOf(file, { listeners: 'ignore' }).start().answer('n').status, 'completed');
+  });
+
+  test('are refused where a task could not see what they see', () => {
+    const inputs = '<zeebe:ioMapping><zeebe:input source="=1" target="a"/></zeebe:ioMapping>';
+    assertRefused(
+      zeebeFile(node('userTask', '', inputs + listeners('end'))),
+      '<zeebe:executionListener ',
+      /input mappings/,
+    );
+  });
+
+  test('ask for nothing when their list is empty', () => {
+    assert.deepEqual(
+      compileVendor(zeebeFile(node('userTask', '', '<zeebe:executionListeners/><zeebe:taskListeners/>')))
+        .findings,
+      [],
+    );
+  });
+});
+
+describe('an ad hoc sub-process of Camunda 8', () => {
+  const adHoc = (extension: string): string =>
+    zeebeFile(
+      node('adHocSubProcess', '', extension, ['a', 'b', 'c'].map((id) => element('userTask', id)).join('')),
+    );
+  const file = adHoc('<zeebe:adHoc activeElementsCollection="=wanted"/>');
+
+  test('launches its active elements and ends when they are done', () => {
+    const instance = instanceOf(file).start({ variables: { wanted: ['a', 'c'] } });
+    assert.equal(instance.complete('a').status, 'running');
+    assert.equal(instance.complete('c').status, 'completed');
+  });
+
+  test('fails for an id that it does not have', () => {
+    assert.equal(
+      instanceOf(file).start({ variables: { wanted: ['z'] } }).failureCode,
+      'SUTRA.CORE.ACTIVITY_NOT_LAUNCHABLE',
+    );
+  });
+
+  test('is refused when a worker is to drive it', () => {
+    assertRefused(
+      adHoc('<zeebe:taskDefinition type="agent"/>'),
+      '<zeebe:taskDefinition',
+      /activeElementsCollection/,
+    );
+  });
+});
+
+describe('a name that is an expression', () => {
+  const job = '<zeebe:properties/>';
+
+  test('of a signal is evaluated where it is thrown and where it is caught', () => {
+    const definition = '<bpmn:signalEventDefinition signalRef="g"/>';
+    const file = zeebeFile(
+      node('intermediateCatchEvent', '', job, definition) +
+        element('endEvent', 'e', '', '', definition) +
+        chain('n', 'e'),
+      '<bpmn:signal id="g" name="=&quot;done-&quot; + id"/>',
+    );
+    const instance = instanceOf(file)
+      .start({ variables: { id: 'a' } })
+      .signal('done-a', { id: 'b' });
+    assert.equal(instance.ofKind('signalThrown')[0]?.name, 'done-b');
+  });
+
+  test('of a thrown error is evaluated', () => {
+    const thrower = element('endEvent', 'e', '', job, '<bpmn:errorEventDefinition errorRef="any"/>');
+    const inside =
+      node('subProcess', '', '', thrower) +
+      element('boundaryEvent', 'b', 'attachedToRef="n"', '', '<bpmn:errorEventDefinition errorRef="late"/>');
+    const file = zeebeFile(
+      inside,
+      '<bpmn:error id="any" errorCode="=why"/><bpmn:error id="late" errorCode="LATE"/>',
+    );
+    assert.equal(instanceOf(file).start({ variables: { why: 'LATE' } }).status, 'completed');
+    assert.equal(
+      instanceOf(file).start({ variables: { why: 'OTHER' } }).failureCode,
+      'SUTRA.BPMN_ERROR.UNCAUGHT',
+    );
+  });
+
+  test('of a message is refused, unless it is a constant', () => {
+    const waiting = (name: string): string =>
+      vendorFile(node('receiveTask', 'messageRef="m"'), `<bpmn:message id="m" name="${name}"/>`);
+    assert.equal(compileVendor(waiting('=&quot;paid&quot;')).channelRequests[0]?.name, 'paid');
+    for (const name of ['=kind', 'paid-${kind}']) assertRefused(waiting(name), 'name=', /expression/);
+  });
+});
