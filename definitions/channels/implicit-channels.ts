@@ -14,9 +14,9 @@ import type { ChannelRequest } from '../dialects/dialect-context.ts';
 import { compileExpression } from '../feel.ts';
 import type { ChannelDefinition, PackageIdentity, PackageModel, TaskPolicy } from '../model/package-model.ts';
 import { PRIORITY_OF_HEADER } from '../model/task-priority.ts';
+import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 import { resolveBind } from './bind.ts';
 import { http, local, pull, transportKindOf, type TransportKind } from './transports.ts';
-import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 
 /** Of tasks whose elements say it in a file of another engine; the others have none. */
 const priorityOfHeader: TaskPolicy = {

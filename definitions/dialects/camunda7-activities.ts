@@ -13,6 +13,7 @@ import {
   writtenAttribute,
   writtenText,
 } from '../xml/source-text.ts';
+import { camunda7Binding } from './called-versions.ts';
 import { feelOfHolder } from './camunda7-values.ts';
 import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
@@ -26,7 +27,6 @@ import {
   type VariableMapping,
 } from './task-drafts.ts';
 import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from './vendor-settings.ts';
-import { camunda7Binding } from './called-versions.ts';
 
 /** `camunda:inputOutput` of an activity, and of an event that has become one. */
 export function mapInputOutput(context: DialectContext, draft: ElementDraft): void {

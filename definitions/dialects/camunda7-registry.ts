@@ -1,5 +1,5 @@
-import { forkRows } from './forks-registry.ts';
 /** What Camunda 7 and its forks (Activiti, Flowable, Operaton) write. */
+import { forkRows } from './forks-registry.ts';
 import { type DialectRegistry, refusedUnless, rows } from './registry.ts';
 
 const CALLS = 'serviceTask sendTask businessRuleTask messageEventDefinition';

@@ -16,7 +16,14 @@ import {
 import { camunda7Binding } from './called-versions.ts';
 import { callMapping } from './camunda7-activities.ts';
 import { feelOfHolder } from './camunda7-values.ts';
-import { type DialectContext, isCorrected, labelOf, made, refuse, warnOfDifference } from './dialect-context.ts';
+import {
+  type DialectContext,
+  isCorrected,
+  labelOf,
+  made,
+  refuse,
+  warnOfDifference,
+} from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { feelOfJuel, feelOfValue, isJuel, tryJuel } from './juel-written.ts';
 import {

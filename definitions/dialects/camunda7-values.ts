@@ -1,5 +1,5 @@
-import { isFeelLanguage } from '../bpmn/expressions.ts';
 /** Values of Camunda 7's mappings as FEEL: texts, expressions, lists and maps. */
+import { isFeelLanguage } from '../bpmn/expressions.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { joined, stringLiteral, trimmed, type Written, writtenText } from '../xml/source-text.ts';
 import { type DialectContext, labelOf, made, refuse } from './dialect-context.ts';

@@ -94,7 +94,8 @@ export function mapZeebeLoop(context: DialectContext, draft: ElementDraft): void
   // `q:loop` can collect a whole variable, but would hide `loopCounter` behind a null.
   const name = element === null ? '' : feelOfZeebe(element).text.trim();
   const isWhole = isVariableName(name) && !NO_LOCALS.includes(name);
-  const isComputed = output !== null && element !== null && !isWhole && isCorrected(context, element, OLD_RULES);
+  const isComputed =
+    output !== null && element !== null && !isWhole && isCorrected(context, element, OLD_RULES);
   if (isComputed) addLoopOutput(context, draft, output, feelOfZeebe(element), item);
   draft.addExtension(
     context.make.q('loop', at, {
@@ -122,8 +123,7 @@ function addLoopOutput(
   }
   const path = expression.text.split('.').map((segment) => segment.trim());
   const [root = ''] = path;
-  const isLocal =
-    path.every(isVariableName) && ![item?.text, ...NO_LOCALS].includes(root);
+  const isLocal = path.every(isVariableName) && ![item?.text, ...NO_LOCALS].includes(root);
   const local = isLocal ? { ...expression, text: root } : null;
   draft.addExtension(context.make.semantics('loopOutput', expression, { expression, collection, local }));
 }

@@ -1,3 +1,4 @@
+import { FLOW_NODES } from '../bpmn/elements.ts';
 /**
  * Zeebe's execution listeners, as service tasks before and after their element.
  *
@@ -12,7 +13,6 @@ import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-
 import { ElementDraft } from './element-draft.ts';
 import { ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
 import { bindJob } from './zeebe-jobs.ts';
-import { FLOW_NODES } from '../bpmn/elements.ts';
 
 type Side = 'before' | 'after';
 
@@ -69,7 +69,8 @@ function obstacleOf(scope: ElementDraft, node: XmlElement, eventType: string, si
   const isOutsideFlow = ['triggeredByEvent', 'isForCompensation'].some(
     (name) => attributeOf(node, name) === 'true',
   );
-  if (!FLOW_NODES.includes(node.localName)) return 'only activities, events and gateways have listeners';
+  if (!FLOW_NODES.some((kind) => kind === node.localName))
+    return 'only activities, events and gateways have listeners';
   if (!['start', 'end', 'beforeAll'].includes(eventType)) return `its eventType is ${shown(eventType)}`;
   if (eventType !== 'beforeAll' && has('multiInstanceLoopCharacteristics'))
     return 'it runs for each instance of a loop';

@@ -2,6 +2,7 @@
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { joined, trimmed, type Written } from '../xml/source-text.ts';
+import { zeebeBinding } from './called-versions.ts';
 import { type DialectContext, isCorrected, made } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { makeScript, passInputs } from './task-drafts.ts';
@@ -9,7 +10,6 @@ import { ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
 import { zeebeMappings } from './zeebe-data.ts';
 import { constantText, feelOfZeebe } from './zeebe-expressions.ts';
 import { bindJob } from './zeebe-jobs.ts';
-import { zeebeBinding } from './called-versions.ts';
 
 /** The job of a task, or of an event. True: it is bound now. */
 export function bindZeebeWork(context: DialectContext, draft: ElementDraft): boolean {

@@ -6,6 +6,7 @@ import type { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { PackageFile } from '../package-file.ts';
 import type { ProcessDefinition } from './model.ts';
+import { ANY_JOB_TYPE } from './vendor-model.ts';
 
 export type { PackageFile } from '../package-file.ts';
 
@@ -71,4 +72,9 @@ export interface PackageModel {
   /** JSON Schemas by folder name under `schemas/`, then by file name without ending. */
   readonly schemas: ReadonlyMap<string, ReadonlyMap<string, unknown>>;
   readonly files: readonly PackageFile[];
+}
+
+/** The channel whose settings apply to the tasks of that name, which may be a computed job type. */
+export function channelOfTask(model: PackageModel | undefined, name: string): ChannelDefinition | undefined {
+  return model?.channels.get(name) ?? model?.channels.get(ANY_JOB_TYPE);
 }

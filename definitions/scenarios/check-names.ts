@@ -5,6 +5,7 @@ import { quoteText } from '../../base/quote-text.ts';
 import { transportKindOf } from '../channels/transports.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageModel } from '../model/package-model.ts';
+import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 import type { ScenarioCode } from './codes.ts';
 import type { Answer, Expected, InstanceExpectations, Scenario, ScenarioStep } from './scenario.ts';
 
@@ -112,11 +113,13 @@ class Names {
   }
 
   sentOn(name: string, place: Place): void {
+    if (this.#model.channels.has(ANY_JOB_TYPE)) return;
     this.#known('channel', name, [...this.#model.channels.keys(), ...this.#registered], place);
   }
 
   /** Only what is pulled or dialled can be answered. */
   answered(name: string, place: Place): void {
+    if (this.#model.channels.has(ANY_JOB_TYPE) && !this.#model.channels.has(name)) return;
     const channels = [...this.#model.channels.values()].filter((channel) => {
       const kind = transportKindOf(channel);
       return kind?.hasWorkers || (kind?.isRemote && channel.direction !== 'inbound');

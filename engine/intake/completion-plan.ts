@@ -5,6 +5,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
+import { channelOfTask } from '../../definitions/model/package-model.ts';
 import { decodeVariables, type DecodedChannel } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { withKey } from '../codec/dedup.ts';
@@ -22,7 +23,11 @@ export function planCompletion(
 ): PlanCompletion {
   return (task, settlement, nowMs) => {
     const model = deployments.loadedModel(task.deploymentId);
-    const channel = model?.channels.get(task.channel) ?? registeredChannel(task.channel);
+    const channel =
+      model?.channels.get(task.channel) ??
+      registeredChannel(task.channel) ??
+      channelOfTask(model, task.channel) ??
+      null;
     if (model === undefined || channel === null) {
       throw new EngineError(
         'SUTRA.INBOUND.CHANNEL_UNKNOWN',

@@ -78,7 +78,10 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'channels/http': { ours: transport, packages: ['node:'] },
   'channels/local': { ours: transport, packages: ['node:'] },
-  'channels/pull': { ours: [...transport, 'engine/store'], packages: ['node:'] },
+  'channels/pull': {
+    ours: [...transport, 'engine/store', 'definitions/model/vendor-model.ts'],
+    packages: ['node:'],
+  },
   'server/api/errors': { ours: api, packages: ['node:'] },
   'server/api/http': { ours: api, packages: ['express', 'zod', 'node:'] },
   'server/api/views': { ours: [...api, 'server/api/http/media-type.ts'], packages: ['node:'] },

@@ -12,6 +12,8 @@ export function behaviourOf(process: ProcessDefinition): unknown {
 
 /** Not compared: where a node stands is in the order of the nodes. */
 const PLACING = [
+  // A flow leaves a job's retries to its channel, and the conversion says so.
+  'job',
   ...[
     'id',
     'name',

@@ -55,7 +55,7 @@ defaults and warns with \`SUTRA.PACKAGE.CHANNEL_ADDED\`.
 
 A job type or topic may be an expression, which is evaluated when the task begins, after its input mappings. The package then
 gets the pull channel \`*\`, and workers fetch its tasks under whatever name the expression gives. Declare \`*\` in
-\`channels.yaml\` to give these tasks a policy. A job's \`retries\` come from \`task: retries\` of its channel, else from the
+\`channels.yaml\` to give these tasks a policy; the list of topics does not count them. A job's \`retries\` come from \`task: retries\` of its channel, else from the
 model, else from the operator's default. More than \`sutra.external-task.max-retries\` is an error.
 
 Java classes, beans and scripts in other languages are not run. A task that needs one is refused, unless \`package.yaml\` says

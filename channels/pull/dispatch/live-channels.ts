@@ -1,4 +1,5 @@
-/** Which live deployments (active and draining) declare which channels: what a fetch may look at. */
+import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
+/** Which live deployments (active and draining) declare which channels: what a fetch may look at. One that computes job types counts for every name. */
 import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
 import type { LivePair } from '../../../engine/store/tasks/fetch.ts';
 
@@ -21,6 +22,10 @@ export class LiveChannels {
         gained.add(name);
       }
     }
+    const ofAnyName = next.get(ANY_JOB_TYPE);
+    if (ofAnyName !== undefined) {
+      for (const [name, ids] of next) next.set(name, [...new Set([...ids, ...ofAnyName])]);
+    }
     this.#deployments = next;
     return gained;
   }
@@ -30,7 +35,7 @@ export class LiveChannels {
   }
 
   deploymentsOf(channel: string): readonly string[] {
-    return this.#deployments.get(channel) ?? none;
+    return this.#deployments.get(channel) ?? this.#deployments.get(ANY_JOB_TYPE) ?? none;
   }
 
   pairsOf(channels: Iterable<string>): LivePair[] {

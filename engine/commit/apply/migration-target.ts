@@ -3,7 +3,7 @@
  * what is sent.
  */
 import { EngineError } from '../../../base/engine-error.ts';
-import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { channelOfTask, type PackageModel } from '../../../definitions/model/package-model.ts';
 import { MigrationReasons } from '../../core/migration/reasons.ts';
 import type { CoreCode } from '../../core/state/codes.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
@@ -64,7 +64,7 @@ export function refusedChannels(
     if (call === undefined) continue;
     const { elementId, tokenId, requestChannel } = call;
     const transportIn = ({ deploymentId }: Snapshot): string | undefined =>
-      models.get(deploymentId)?.channels.get(requestChannel)?.transport;
+      channelOfTask(models.get(deploymentId), requestChannel)?.transport;
     const [old, other] = [transportIn(before), transportIn(snapshot)];
     if (old === other) continue;
     const message = `the request of ${elementId} went out by ${old ?? 'no transport'}, and in the new model channel ${requestChannel} has ${other ?? 'none'}`;

@@ -5,8 +5,7 @@
 import { newId } from '../../../base/new-id.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { pull } from '../../../definitions/channels/transports.ts';
-import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
+import { channelOfTask, type PackageModel } from '../../../definitions/model/package-model.ts';
 import { encodeBody } from '../../codec/codec.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
@@ -21,7 +20,7 @@ export type OutboxRowOf = (
 
 export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): OutboxRowOf {
   return (origin, send, model) => {
-    const channel = model?.channels.get(send.channel) ?? model?.channels.get(ANY_JOB_TYPE);
+    const channel = send.registeredName === null ? channelOfTask(model, send.channel) : undefined;
     // `registered:` functions fetch tasks like any worker.
     const transport = send.registeredName === null ? channel?.transport : pull.name;
     if (model === undefined || transport === undefined) {
@@ -30,7 +29,7 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
       );
     }
     const encoded = encodeBody(send.contentType, send.body);
-    const task = send.registeredName === null ? (channel?.task ?? null) : null;
+    const task = channel?.task ?? null;
     const policy = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
       retryTimeoutMs: atMost(task?.retryTimeoutMs, externalTask.maxRetryTimeoutMs),

@@ -1,5 +1,5 @@
-import { MAX_NAME_LENGTH } from '../../../definitions/bpmn/q-values.ts';
 /** Expressions of a model, evaluated at a token. */
+import { MAX_NAME_LENGTH } from '../../../definitions/bpmn/q-values.ts';
 import { TurnBudgetError, type CompiledExpression, type VariableLookup } from '../../../definitions/feel.ts';
 import { toText } from '../../../definitions/feel/number-text.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';

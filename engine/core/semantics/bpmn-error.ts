@@ -1,5 +1,5 @@
-import type { Context } from '../../../definitions/values/value.ts';
 /** Throwing BPMN errors and escalations: to the nearest event that catches the code. */
+import type { Context } from '../../../definitions/values/value.ts';
 import { auditText } from '../data/audit.ts';
 import { holdPayload } from '../data/camunda8-mappings.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';

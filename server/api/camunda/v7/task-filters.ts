@@ -124,6 +124,7 @@ function targetsOf(node: FlowNode): readonly (string | null)[] {
   switch (node.kind) {
     case 'serviceTask':
     case 'businessRuleTask':
+      if (node.job?.type) return [null];
       return node.implementation.kind === 'channel' ? [node.implementation.channel] : [];
     case 'sendTask':
       return [targetOf(node.send)];
