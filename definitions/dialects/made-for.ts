@@ -35,18 +35,13 @@ export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
   return !declares(root, zeebe.namespaces) && (saysSo || hasJuel(root));
 }
 
+/** Modelers declare namespaces that a file does not use, so a declaration counts only where no other engine's stands beside it. */
 export function isMadeForCamunda8(root: XmlElement): boolean {
-  return usesZeebe(root) || (platformOf(root) === 'Camunda Cloud' && !declares(root, [Q_NAMESPACE]));
-}
-
-/** A file that declares Zeebe's namespace, or that Camunda Modeler has marked as one for Camunda 8. */
-export function isMadeForCamunda8(root: XmlElement): boolean {
+  if (usesZeebe(root)) return true;
+  if (declares(root, [Q_NAMESPACE])) return false;
   return (
-    declares(root, zeebe.namespaces) ||
-    root.attributes.some(
-      ({ namespace, localName, value }) =>
-        namespace === PLATFORM.namespace && localName === 'executionPlatform' && value === 'Camunda Cloud',
-    )
+    platformOf(root) === 'Camunda Cloud' ||
+    (declares(root, zeebe.namespaces) && !declares(root, camunda7.namespaces))
   );
 }
 

@@ -149,7 +149,11 @@ function checkJob(
   if (job === undefined || implementation.kind !== 'channel') return;
   const channel = channels.get(implementation.channel);
   const [header] = Object.keys(job.headers);
-  if (channel !== undefined && channel.transport !== 'pull' && (header !== undefined || job.type !== null)) {
+  if (
+    channel !== undefined &&
+    transportKindOf(channel)?.hasWorkers !== true &&
+    (header !== undefined || job.type !== null)
+  ) {
     const what =
       header === undefined
         ? 'a computed job type'

@@ -1,3 +1,4 @@
+import { transportKindOf } from '../../../definitions/channels/transports.ts';
 /**
  * The processes and decisions that calls reach, as the turns of one batch find them: by the models that the batch has
  * loaded, and by the deployments that were live as it began.
@@ -121,5 +122,7 @@ export function mayCall(process: ProcessDefinition): boolean {
 }
 
 function acceptsJobs(channel: ChannelDefinition | undefined): boolean {
-  return channel === undefined || (channel.transport === 'pull' && channel.direction === 'both');
+  return (
+    channel === undefined || (transportKindOf(channel)?.hasWorkers === true && channel.direction === 'both')
+  );
 }

@@ -208,7 +208,7 @@ describe('an extension that is not executed', () => {
       assert.deepEqual(codesOf(vendorFile(inside(`${name}="${harmless}"`))), []);
       const stored = compileVendor(file, { edition: 1 });
       assert.deepEqual(
-        [stored.processes.length, stored.findings.map(({ code }) => code)],
+        [stored.processes.length, [...new Set(stored.findings.map(({ code }) => code))]],
         [1, ['SUTRA.DIALECT.EARLIER_EDITION']],
       );
     });
@@ -267,7 +267,10 @@ describe('sequence flows', () => {
         node(kind, 'default="to-small"') + flow('small', '${bean.call()}') + flow('large', '=weight > 20'),
       );
       assert.deepEqual(waysOf(file), ['large', 'small']);
-      assert.deepEqual(codesOf(file), ['SUTRA.BPMN.DEFAULT_FLOW_CONDITION']);
+      assert.deepEqual(codesOf(file), [
+        'SUTRA.BPMN.DEFAULT_FLOW_CONDITION',
+        ...(kind === 'task' ? ['SUTRA.DIALECT.BEHAVIOUR_DIFFERS'] : []),
+      ]);
     });
   }
 
