@@ -56,7 +56,6 @@ export function timerDialectOf(document: XmlDocument): TimerDialect | null {
   if (declares(root, [Q_NAMESPACE])) return null;
   // A diagram that was converted from Camunda 7 keeps that namespace.
   if (platform === 'Camunda Cloud') return 'camunda8';
-  // Edition 1 has no timers that depend on the dialect.
   if (!isMadeForCamunda7(root, CURRENT_EDITION)) return declares(root, zeebe.namespaces) ? 'camunda8' : null;
   return platform === 'Camunda Platform' || !declares(root, zeebe.namespaces) ? 'camunda7' : null;
 }

@@ -28,7 +28,7 @@ for (const target of testDatabases()) {
     after(() => engine.stop());
 
     const start = async (id: string, variables = {}): Promise<string> =>
-      String((await engine.post(`/sutra/processes/${id}/start`, { variables })).body['instanceId']);
+      (await engine.post(`/sutra/processes/${id}/start`, { variables })).body.instanceId;
     const activate = async (type: string) => {
       const request = { type, timeout: 30_000, maxJobsToActivate: 1, requestTimeout: 20_000 };
       const [job] = (await clientFor(engine.url).activateJobs(request)).jobs;
