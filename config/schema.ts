@@ -169,8 +169,8 @@ export const settingRows = {
     minMs: 1,
     maxMs: TIMER_MAX_MS,
     meaning:
-      'How often the relay and the clock look for due rows by themselves. A backstop: they are woken at every ' +
-      'commit that has work for them.',
+      'How often the relay polls the outbox for due rows. This is a backstop: every commit that writes to the ' +
+      'outbox also wakes it.',
   },
   'sutra.outbox.retry.base-delay': {
     kind: 'duration',

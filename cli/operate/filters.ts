@@ -45,7 +45,10 @@ export const instanceFilters: readonly Filter[] = [
   ...whichFailed,
   ...whichInstances,
   {
-    option: new Option('--alias <name=value>', 'only with this alias').argParser(alias),
+    option: new Option(
+      '--alias <name=value>',
+      'only with this alias; an instance that has ended has none',
+    ).argParser(alias),
     query: (value) => {
       const [aliasName, aliasValue] = splitAlias(String(value));
       return { aliasName, aliasValue };

@@ -1,4 +1,4 @@
-/** The intake's interfaces for the relay and the scheduler. Each submits a turn whose commit also deletes or updates its row. */
+/** The intake's interfaces for the relay and the scheduler: turns whose commit also deletes or updates their row. */
 import type { Delivery } from '../ports/transport.ts';
 import type { BufferCheck } from '../store/buffer/checks.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';

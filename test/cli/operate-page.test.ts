@@ -5,7 +5,8 @@ import { describe, it } from 'node:test';
 import { operateCommands } from '../../cli/operate/commands.ts';
 
 const page = readFileSync(new URL('../../docs/cli.md', import.meta.url), 'utf8');
-const section = page.split(/^## /m).find((part) => part.startsWith('Commands for a running engine\n')) ?? '';
+const sectionOf = (title) => page.split(/^## /m).find((part) => part.startsWith(`${title}\n`)) ?? '';
+const section = sectionOf('Commands for a running engine');
 const commands = operateCommands();
 /** Explained in words, not in the table of filters. */
 const otherOptions: ReadonlySet<string> = new Set([
@@ -35,8 +36,9 @@ describe('docs/cli.md, for a running engine,', () => {
   });
 
   it('has the options that all have', () => {
-    for (const option of ['--url <url>', '--api-key-env <name>', '--json']) {
-      assert.ok(section.includes(`| \`${option}\``), option);
+    const rows = sectionOf('Connecting to an engine') + section;
+    for (const option of ['--url <url>', '--header <header>', '--api-key-env <name>', '--json']) {
+      assert.ok(rows.includes(`| \`${option}\``), option);
       for (const command of commands) {
         assert.ok(
           command.options.some(({ flags }) => flags === option),

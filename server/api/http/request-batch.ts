@@ -6,7 +6,8 @@
  * C1 Each request is started exactly once, in the order of arrival.
  * C2 Fewer than `MAX_BATCH_SIZE` requests wait, because under a flood an iteration does not end.
  * C3 Work that a batch defers to the next iteration runs after that iteration's batch. A batch of turns thus includes the
- *    requests that arrived while its first ones were read, and a fetch that arrived just after a message can be handed its task.
+ *    requests that arrived while its first ones were read, and a fetch that arrived just after a message can be
+ *    handed its task.
  */
 
 /** A guess: enough to share the cost, and about a millisecond of reading. */

@@ -1,4 +1,4 @@
-/** Camunda's exception names for errors of the routes other than external tasks. The default is `RestException`. */
+/** Maps our error codes to Camunda's exception names. The default is `RestException`. */
 import type { Problem } from '../../errors/problem.ts';
 
 /** The exception of Camunda by our code. */

@@ -1,4 +1,4 @@
-/** Routes that read and correct the records of data stores. All need the admin key, because a record may hold sensitive values. */
+/** Routes that read and correct data store records. They need the admin key: a record may hold sensitive values. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { encodeValue, parseWithValues } from '../../../../definitions/values/value-codec.ts';

@@ -40,7 +40,9 @@ const listParameters = {
   module: q.text('Only of this module.'),
   createdAfter: q.instant('Only created after this instant.'),
   createdBefore: q.instant('Only created before this instant.'),
-  aliasName: q.text('Only with an alias of this name; needs `aliasValue`.'),
+  aliasName: q.text(
+    'Only with an alias of this name; needs `aliasValue`. An instance that has ended has none.',
+  ),
   aliasValue: q.text('Only with this value of the alias; needs `aliasName`.'),
   failureCode: q.text('Only failed with this code.'),
   failureElement: q.text('Only failed at this element.'),
