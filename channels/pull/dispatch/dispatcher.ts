@@ -1,23 +1,23 @@
 /**
- * The task dispatcher: the waiting fetches of one replica, and the claims made for them.
+ * The task dispatcher holds the waiting fetches of one replica, and runs the claims for them.
  *
- * A new fetch polls at once, unless older fetches already wait idle on all its channels or these were just found empty
- * (`empty-channels.ts`). An idle fetch costs its memory and one timer. It is woken by a park here or on another replica,
- * by a lock or retry time coming due, by a released lock, by a new deployment, and by the tick of the wake timer.
+ * A new fetch polls at once, unless older fetches are already idle on all its channels or those channels were just found
+ * empty (`empty-channels.ts`). An idle fetch costs only memory and one timer. It is woken when a task is parked here or on
+ * another replica, a lock expires or is released, a retry is due, a deployment arrives, or the wake timer ticks.
  *
- * A task gets locked in three ways: by a claim, by a hand-off in the commit that parks it (`hand-off.ts`), and by its id
- * (`TaskService.lock`). A rule about who may have a task, or when, must guard all three.
+ * A task is locked in three ways: by a claim, by a hand-off in the commit that parks it (`hand-off.ts`), and by its id
+ * (`TaskService.lock`). Any rule about who may lock a task, or when, must cover all three.
  *
- * D1 First come, first served per channel: wakes take the oldest idle fetch, and a claim deals to the oldest first.
- * D2 A park of k tasks wakes at most k fetches here; other replicas are notified of the rest. A notification of several
+ * D1 Each channel is first come, first served: a wake-up takes the oldest idle fetch, and a claim serves the oldest first.
+ * D2 Parking k tasks wakes at most k fetches here, and other replicas are notified of the rest. A notification of several
  *    tasks wakes more (`withThoseBehind`).
- * D3 One claim is under way at a time; what comes due meanwhile is claimed together in the next.
- * D4 No wake is lost. It stands until a fetch is claimed for; a claim that left tasks behind wakes
- *    further fetches; a woken fetch that goes away before its claim hands its wakes back.
- * D5 Nothing is locked for a fetch that has gone. One that goes during its claim has its locks released.
- * D6 A fetch for which a turn is about to park a task (`hand-off.ts`) is `claiming` until that turn's commit has ended.
- * D7 Every fetch is answered: with tasks, with none when its time is up or the dispatcher stops, or with the
- *    claim's error. A failed claim fails its own fetches only.
+ * D3 Only one claim runs at a time. Fetches that become due meanwhile share the next one.
+ * D4 No wake-up is lost. It stays pending until a claim runs for a fetch. A claim that leaves tasks behind wakes more
+ *    fetches, and a woken fetch that ends before its claim returns its wake-ups.
+ * D5 Nothing is locked for a fetch that has ended. If a fetch ends during its claim, its locks are released.
+ * D6 A fetch that is about to get a hand-off (`hand-off.ts`) is `claiming` until that turn's commit has ended.
+ * D7 Every fetch is answered: with tasks, with none at its timeout or when the dispatcher stops, or with the claim's
+ *    error. A failed claim fails only its own fetches.
  */
 import { setImmediate } from 'node:timers';
 import { EngineError } from '../../../base/engine-error.ts';

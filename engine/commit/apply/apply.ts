@@ -1,12 +1,12 @@
 /**
- * Applies the turns of a batch to the instances that it holds locked. Pure: everything it needs was
- * read before, everything it decides is written after.
+ * Applies the turns of a batch to the instances that the batch has locked. It is pure: its input was read earlier, and its
+ * results are written later.
  *
- * A1 Turns of one instance are applied one after the other over the same snapshot, in queue order.
- * A2 A turn that is refused leaves its instances as the turn before left them.
- * A3 What turns out to be missing (an instance to lock, a unique value to look up, parts, records) is named in
- *    `needs`; the caller gets it and applies the whole batch again from the start.
- * A4 A dry turn sees what the turns before it left, and leaves nothing itself.
+ * A1 The turns of one instance are applied in queue order, each to the snapshot that the previous one left.
+ * A2 A refused turn leaves its instances as the previous turn left them.
+ * A3 Missing rows (an instance to lock, a unique value to look up, parts, records) are listed in `needs`. The caller
+ *    reads them and applies the whole batch again.
+ * A4 A dry run sees the results of earlier turns, and changes nothing itself.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';

@@ -1,9 +1,9 @@
 /**
- * Runs `advance` over an instance of a batch, with the parts and records that the turn needs.
+ * Runs `advance` on one instance of a batch, with the parts and records that the turn needs.
  *
- * D1 A turn begins with no more than the part that it concerns, and gets all of them when it asks.
- * D2 What it asks for and is not here goes into the needs of the batch; the answer is `busy` then, and never given
- *    to anybody, because the batch is applied again.
+ * D1 A turn starts with at most the part that it concerns, and gets all parts if it asks for them.
+ * D2 If it asks for a row that was not read, the row is added to the batch's needs and the answer is `busy`. No caller
+ *    sees that answer, because the batch is applied again.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';

@@ -1,11 +1,11 @@
 /**
- * The large variables of instances: kept in rows of their own, and remembered by this engine, so that a turn of
- * an instance that holds a long list neither reads nor writes it, unless the turn is about it.
+ * Large variable values, which are stored in their own rows and cached by this replica. A turn of an instance with a long
+ * list thus reads or writes the list only if it uses it.
  *
- * V1 An id is the hash of a text, so what is remembered is never wrong: other replicas, rolled back commits and
- *    repairs need no telling.
- * V2 Memory is bounded: the values that were used longest ago go first.
- * V3 The rows of an instance are those that its snapshot names, no more and no fewer.
+ * V1 An id is the hash of the value's text, so a cached value is never stale. Other replicas, rollbacks and repairs need
+ *    not invalidate the cache.
+ * V2 Memory is bounded: the least recently used values are evicted first.
+ * V3 An instance has exactly the rows that its snapshot refers to.
  */
 import { createHash } from 'node:crypto';
 import { heapLimits } from '../../../base/heap-limits.ts';

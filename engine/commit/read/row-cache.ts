@@ -1,12 +1,13 @@
 /**
- * What this replica has written and handed out a moment ago, so that a batch need not ask for it: the instances that wait
+ * Caches rows that this replica has just written and handed out, so that a batch need not read them: instances that wait
  * for a call, and the tasks of those calls.
  *
- * M1 It is a guess. Whoever uses it has the database confirm it first, in the same transaction (`turn-confirm.ts`). So
- *    other replicas, operators and lost commits need no telling.
- * M2 What a batch concerns is taken out, whether it is used or not: a batch beside it reads, and finds the rows locked.
- * M3 Memory is bounded; the oldest rows go first.
- * M4 A wrong guess costs a batch twice, and a line in the database's log. After one, none is made for `PAUSE_MS`.
+ * M1 The cache is optimistic. A batch that uses a row has the database confirm it first, in the same transaction
+ *    (`turn-confirm.ts`). Other replicas, operators and failed commits therefore need not invalidate the cache.
+ * M2 A batch removes the rows that it concerns, whether or not it uses them. A concurrent batch then reads them from the
+ *    database and finds them locked.
+ * M3 Memory is bounded: the oldest rows are evicted first.
+ * M4 A stale row makes the batch run twice and writes a line to the database's log. The cache is then unused for `PAUSE_MS`.
  */
 import type { HandedTask } from '../../ports/task-completion.ts';
 import type { KnownCall, WrittenInstance } from '../../store/instances/confirm.ts';

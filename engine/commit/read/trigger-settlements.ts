@@ -1,12 +1,12 @@
 /**
- * What a signal's delivery and a start timer's firing settle: their rows, locked before the turn is applied and
- * settled in its commit.
+ * The rows of signal deliveries and start timers. They are locked before the turn is applied, and deleted or updated in
+ * its commit.
  *
- * S1 A delivery goes with the turn that it became, and with a turn that was refused for good: the instance does
- *    not wait for the signal any more, or the start is not to be had. A failed instance holds it instead.
- * S2 A start timer that has fired, or whose start was refused for good, goes on to its next time.
- * S3 What may succeed later stays as it is.
- * S4 A start that was refused for good becomes a dead letter: nobody else would hear of it.
+ * S1 A delivery is deleted when its turn is applied or refused permanently: the instance no longer waits for the signal,
+ *    or the start is impossible. The delivery of a failed instance is held instead.
+ * S2 A start timer advances to its next due time when it fires, or when its start is refused permanently.
+ * S3 A row whose turn may succeed later is unchanged.
+ * S4 A start that is refused permanently becomes a dead letter, because there is no caller to tell.
  */
 import type { EngineError } from '../../../base/engine-error.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';

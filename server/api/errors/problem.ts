@@ -1,9 +1,9 @@
 /**
- * From an error to the one shape in which every route answers it: `application/problem+json`.
+ * Converts an error to the `application/problem+json` document that routes respond with.
  *
- * P1 A message, stack or cause of an error that is not an `EngineError` never leaves the process: the
- *    answer is `SUTRA.INTERNAL` with a random id, and the log has the rest under the same id.
- * P2 Every 429 and 503 carries `Retry-After`, every 401 `WWW-Authenticate`.
+ * P1 The message, stack and cause of an error other than an `EngineError` are never sent to the client. The response is
+ *    `SUTRA.INTERNAL` with a random id, and the log has the details under that id.
+ * P2 Every 429 and 503 has `Retry-After`, and every 401 has `WWW-Authenticate`.
  */
 import { randomUUID } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';

@@ -1,12 +1,12 @@
 /**
- * One request and its answer, for hot routes, channels and Express alike.
+ * One request and its response, for hot routes, channels and Express alike.
  *
  * States: open → answering → finished, or → gone when the socket closes first.
  *
- * E1 Exactly one answer is written, or none when the client is gone.
- * E2 `disconnected` aborts when the socket closes, also for a pipelined request whose answer waits behind another. It is
- *    the connection's: whoever listens to it stops doing so when it has answered.
- * E3 An answer's `undelivered` is called once if that answer was not handed over whole, else never.
+ * E1 Exactly one response is written, or none if the client has disconnected.
+ * E2 `disconnected` aborts when the socket closes, also for a pipelined request whose response waits behind another. It
+ *    belongs to the connection, so a listener must remove itself once it has responded.
+ * E3 A response's `undelivered` is called once if the response was not written in full, and otherwise never.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { toPlainJsonContent } from '../../../definitions/values/plain-json.ts';

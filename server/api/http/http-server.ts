@@ -1,10 +1,10 @@
 /**
- * The one HTTP server: sockets, timeouts and request metrics. It hands each request to the router.
+ * The HTTP server: sockets, timeouts and request metrics. It hands each request to the router.
  *
- * N1 Every request is answered with a documented body, or its socket is closed; none is left hanging.
- * N2 Slow senders are bounded in time, bodies in bytes, pipelined requests of one socket in number.
- * N3 After `stopAccepting` no work is taken; what is under way is answered, and its connection closed.
- * N4 A connection on which nothing is read or owed is closed, and not before `keepAliveMs`, as its answers say.
+ * N1 Every request gets a documented response, or its socket is closed. None is left hanging.
+ * N2 There are limits on a sender's time, a body's size, and the number of pipelined requests on one socket.
+ * N3 After `stopAccepting`, no new work is accepted. Requests in progress are answered, and their connections closed.
+ * N4 An idle connection is closed, but not before `keepAliveMs`, which its responses announce.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';

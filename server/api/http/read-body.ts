@@ -1,10 +1,10 @@
 /**
- * Reading a request's body within its bounds.
+ * Reads a request's body within its size limit.
  *
- * B1 At most `maxBytes` are ever held in memory; a body over the cap is refused as soon as that is known.
- * B2 Every answer leaves the connection usable or closed: what a client still sends is discarded up to a
- *    bound, and beyond it the connection is closed after the answer.
- * B3 A client that goes away rejects the read with `ClientGoneError`; nothing waits for it.
+ * B1 At most `maxBytes` are held in memory. A larger body is refused as soon as its size is known.
+ * B2 After a response, the connection is either usable or closed. The rest of an unread body is discarded up to a limit,
+ *    and beyond that the connection is closed after the response.
+ * B3 If the client disconnects, the read rejects with `ClientGoneError`. Nothing waits for that client.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { EngineError } from '../../../base/engine-error.ts';

@@ -1,4 +1,4 @@
-/** The one pipeline of every route of every API: authenticate, authorise, parse, handle, word the error. */
+/** The pipeline that every route of every API runs: authenticate, authorise, parse, handle, format the error. */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Authenticate, Caller } from './access.ts';
 import type { Exchange } from './exchange.ts';

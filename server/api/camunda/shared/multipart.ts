@@ -1,14 +1,14 @@
 /**
- * Reads a `multipart/form-data` body that is whole in memory. Source: RFC 7578, RFC 2046 §5.1.1.
+ * Parses a `multipart/form-data` body that is entirely in memory. Source: RFC 7578, RFC 2046 §5.1.1.
  *
- * M1 What is not exactly such a body is refused, with the byte at which it is not: nothing is guessed, passed over or
- *    repaired. Two readers of an accepted body agree about its parts.
- * M2 A line that begins with the delimiter is one, or the body is refused: no part holds what another reader could
- *    take for the end of it.
- * M3 Linear in the body; parts, and the headers of a part, are bounded.
+ * M1 A malformed body is refused, with the offset of the first bad byte. Nothing is guessed, skipped or repaired, so any
+ *    two parsers agree on the parts of an accepted body.
+ * M2 A line that starts with the delimiter must be a delimiter, or the body is refused. No part can thus contain a line
+ *    that another parser would take for its end.
+ * M3 Time is linear in the body. The number of parts and the headers of each part are limited.
  *
- * What clients send and RFC 7578 calls outdated is taken as it is meant: `\"` in names (beside raw UTF-8), `filename*`
- * when there is no `filename`, a `Content-Transfer-Encoding` that changes nothing.
+ * Some forms that RFC 7578 deprecates are accepted because clients send them: `\"` in names (as well as raw UTF-8),
+ * `filename*` when there is no `filename`, and a `Content-Transfer-Encoding` that changes nothing.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { toUtf8 } from '../../../../base/http/charset.ts';

@@ -1,11 +1,11 @@
 /**
- * The package that files of an upload are: other systems deploy files, here a deployment is a package with an identity.
+ * Builds a package from the files of an upload. Camunda deploys files, but our deployment is a package with an identity.
  *
- * U1 The identity follows from the upload alone. The version is the hash of the files, so the same files are the same
- *    package, whoever uploads them to whichever replica, and a changed file is another version of the same module.
- * U2 The module of one process is named for the process, whatever the deployment is called; of several, for the
- *    deployment, else for the first process in the order of ids. Without a process it is named for the first decision.
- * U3 What no package can use is left out and said so, or refused when leaving it out would change what is run.
+ * U1 The identity depends only on the upload. The version is the hash of the files, so the same files give the same
+ *    package for any client and replica, and a changed file gives another version of the same module.
+ * U2 With one process, the module is named after it, whatever the deployment's name. With several, it is named after the
+ *    deployment, or else the first process by id. With none, it is named after the first decision.
+ * U3 A file that no package can use is left out with a note, or refused if leaving it out would change what runs.
  */
 import { createHash } from 'node:crypto';
 import { EngineError } from '../../../../base/engine-error.ts';

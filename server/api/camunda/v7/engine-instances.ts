@@ -1,4 +1,4 @@
-/** `process-instance`: the live ones. One that has ended is not found, as there. */
+/** The `process-instance` routes. As in Camunda, they find only instances that have not ended. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';

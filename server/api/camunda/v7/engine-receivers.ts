@@ -1,4 +1,4 @@
-/** Who may take a message: the waits of live instances, and message start events. */
+/** Finds the possible receivers of a message: the waits of live instances, and message start events. */
 import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import type { Context } from '../../../../definitions/values/value.ts';

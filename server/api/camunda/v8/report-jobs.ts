@@ -1,11 +1,10 @@
 /**
- * What workers say of activated jobs: completed, failed, a BPMN error; and changes of jobs.
+ * Workers' reports on activated jobs (completion, failure, BPMN error), and job updates.
  *
- * P1 A report names no worker. With a `leaseToken` it is of the attempt that got it, and of no other. Without, it is
- *    taken as that of whoever holds the lock now: a worker whose lock ran out while another took the job over speaks
- *    for that other one then.
- * P2 Verdicts are those of our own API: a job that nobody holds takes no report.
- * P3 Repeating a completion after a lost answer answers as the first time, while its receipt is kept.
+ * P1 A report does not name its worker. With a `leaseToken` it applies only to the attempt that got that token. Without
+ *    one it applies to the current lock, so a worker whose lock expired can report for the worker that took over the job.
+ * P2 The outcomes are those of our own API: a job that is not locked accepts no report.
+ * P3 A repeated completion gets the same response as the first, as long as its receipt is kept.
  */
 import {
   checkField,

@@ -1,9 +1,9 @@
 /**
- * Strict reading of the JSON bodies of this API.
+ * Strict parsing of the JSON bodies of the Camunda 8 API.
  *
- * B1 As there, an unknown field is refused, and an optional field may be null, which is as if it were left out.
- * B2 A 64-bit number may come as a text of digits: that is how clients with their own checks on send it.
- * B3 Nothing is defaulted for being wrong; nothing is lowered to a bound.
+ * B1 As in Camunda, an unknown field is refused, and null in an optional field means that it is absent.
+ * B2 A 64-bit number may be a string of digits, which is how clients send it when their validation is on.
+ * B3 An invalid value is refused. It is never replaced by a default or lowered to a limit.
  */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';

@@ -1,4 +1,4 @@
-/** What happened to an instance, forwards or backwards, also when the instance itself has gone. */
+/** The route for an instance's history, in either order. It also works after the instance has been deleted. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import {

@@ -1,4 +1,4 @@
-/** What a worker does with a lock that it holds. Every heartbeat is one of these calls. */
+/** The routes for a lock that a worker holds: extend, unlock and progress. Every heartbeat is one of these calls. */
 import { z } from 'zod';
 import { invalidField } from '../../../../channels/pull/task-limits.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
