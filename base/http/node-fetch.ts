@@ -54,7 +54,7 @@ export function nodeFetch(readVariable: ReadVariable): typeof fetch {
   };
   return async (input, { method = 'GET', headers, body, signal } = {}) => {
     signal?.throwIfAborted();
-    const url = new URL(input as string | URL);
+    const url = new URL(input);
     if (url.username !== '' || url.password !== '') throw codedError('URL_HAS_CREDENTIALS');
     const all = {
       accept: '*/*',
@@ -110,12 +110,16 @@ function bodyOf(answer: IncomingMessage): ReadableStream<Uint8Array> {
   return new ReadableStream(
     {
       pull: async (controller) => {
-        const { value } = await (chunks ??= decoded()[Symbol.asyncIterator]()).next();
-        if (value === undefined) controller.close();
-        else controller.enqueue(value);
+        chunks ??= decoded()[Symbol.asyncIterator]();
+        const next = await chunks.next();
+        if (next.done === true) controller.close();
+        else controller.enqueue(next.value);
       },
-      // A body that has arrived whole is dropped without its connection.
-      cancel: () => void (answer.complete && chunks === null ? answer.resume() : answer.destroy()),
+      cancel: () => {
+        // A body that has arrived whole is dropped without its connection.
+        if (answer.complete && chunks === null) answer.resume();
+        else answer.destroy();
+      },
     },
     { highWaterMark: 0 },
   );

@@ -8,7 +8,7 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { isUuid } from '../../base/new-id.ts';
-import { EngineClient, Refusal } from '../client/engine-client.ts';
+import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { checkNamedKey, clientOf, withAdminOptions, type AdminOptions } from '../client/engine-options.ts';
 import { cliCodes, type CliCode } from '../codes.ts';
 import { formatJson } from '../decision-output.ts';

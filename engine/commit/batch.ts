@@ -18,7 +18,6 @@ import type { LiveDeployment } from '../deployments/routing.ts';
 import type { Parking } from '../ports/transport.ts';
 import { isRepeatable } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
-import { valueRefusal } from '../store/driver/refused-value.ts';
 import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
 import { isWriteConflict } from '../store/instances/writes.ts';
 import { graceRejectedTasks } from '../store/tasks/settle.ts';
@@ -207,11 +206,6 @@ async function failed(
     return answers;
   }
   if (isUnreachable) return turns.map(() => ({ kind: 'refused', error }));
-  // Only where a client waits for the answer: a timer or a delivery has nobody to correct it, and must be tried again.
-  const refusal = turns.every(({ settles }) => settles === null || settles.kind === 'task')
-    ? valueRefusal(error)
-    : null;
-  if (refusal !== null) return turns.map(() => ({ kind: 'refused', error: refusal }));
   options.log.error('turn-failed', {
     error: errorText(error),
     stack: error instanceof Error ? error.stack : undefined,

@@ -94,8 +94,7 @@ export const storeCodes = {
   'SUTRA.STORE.VALUE_REFUSED': {
     httpStatus: 422,
     retry: 'never',
-    meaning:
-      'PostgreSQL cannot hold or compare a value of the request, or one that the process made from it. Nothing was changed.',
+    meaning: 'PostgreSQL cannot hold or compare a value of the request. Nothing was changed.',
     remedy: 'Correct the kind of value that the detail names: a date, a long key, a NUL character.',
   },
   'SUTRA.STORE.DIRECTORY_UNUSABLE': {
