@@ -6,6 +6,7 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import type { Context } from '../../definitions/values/value.ts';
 import { auditMessage, auditText, auditVariables, messageFacts } from './data/audit.ts';
+import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
 import { findCall, findWait, isSpentKey, type MessageWait } from './data/correlation.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { attempt, runToQuiescence } from './execute.ts';
@@ -23,7 +24,6 @@ import type { LiveScope, LiveToken } from './state/live-state.ts';
 import type { CallAttempt, Snapshot, Wait } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { ProcessChoice, Stimulus } from './state/stimulus.ts';
-import { hasCamunda8Variables } from './data/camunda8-mappings.ts';
 
 export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { readonly kind: Kind }>;
 

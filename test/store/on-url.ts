@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { loadSettings } from '../../config/load.ts';
 import { startEngine } from '../../server/engine.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
+import { recordEvidence } from '../support/evidence.ts';
 import { simpleOrder } from '../support/packages.ts';
 
 export const ORDER = { city: 'Łódź', path: 'C:\\x00', amount: 5 };
@@ -19,6 +20,7 @@ export async function withEngine<Result>(
   });
   const log = collectingLog();
   const engine = new TestEngine(await startEngine({ settings, secrets, log }), log);
+  recordEvidence('postgresql');
   try {
     return await use(engine, log.lines);
   } finally {

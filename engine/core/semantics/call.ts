@@ -10,6 +10,7 @@ import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
+import { jobRetries, jobType } from '../data/job.ts';
 import { assign, assignAll, visibleContext } from '../data/scope-variables.ts';
 import { taskPriority } from '../data/task-priority.ts';
 import type { SendEffect } from '../state/effect.ts';
@@ -19,7 +20,6 @@ import type { Step } from '../state/step.ts';
 import { throwBpmnError } from './bpmn-error.ts';
 import { catchesExactly, failAttempt } from './call-attempts.ts';
 import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
-import { jobRetries, jobType } from '../data/job.ts';
 
 /** What a call throws whose task has turned terminal. */
 const TASK_TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
