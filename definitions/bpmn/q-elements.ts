@@ -203,7 +203,11 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     repeatableOn: 'all',
     attributes: { code: required('text'), when: required('expression') },
   },
-  compensate: { ...ROW, owners: ['compensateEventDefinition'], attributes: { inside: optional('text') } },
+  compensate: {
+    ...ROW,
+    owners: ['compensateEventDefinition'],
+    attributes: { inside: optional('text'), keep: optional('text') },
+  },
   timeout: { ...ROW, owners: CALLS, attributes: { duration: required('duration') } },
   variables: { ...ROW, owners: ['process'] },
   variable: {

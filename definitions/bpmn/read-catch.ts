@@ -11,6 +11,7 @@ import { shown } from '../xml/shown.ts';
 import { isExecutedEvent } from './elements.ts';
 import { codeOf, requireLinkName, signalNameOf } from './event-references.ts';
 import { ACTIVITY_KINDS, type GraphDraft, type NodeDraft } from './graph.ts';
+import { isVariableName } from './q-values.ts';
 import {
   booleanOf,
   eventDefinitionsOf,
@@ -250,7 +251,19 @@ function readCompensation(
   definition: XmlElement,
 ): CatchDefinition | null {
   booleanOf(context, definition, 'waitForCompletion', true);
-  rejectQ(context, definition, ['compensate'], 'its event catches');
+  const options = qChild(definition, 'compensate');
+  const keptNames = options === null ? undefined : attributeOf(options, 'keep')?.trim().split(/\s+/);
+  const isUsable =
+    draft.kind === 'boundaryEvent' &&
+    options?.attributes.length === 1 &&
+    keptNames?.every(isVariableName) === true;
+  if (!isUsable)
+    rejectQ(
+      context,
+      definition,
+      ['compensate'],
+      'only a boundary event may have it, with variable names in keep',
+    );
   const compensatedId =
     draft.kind === 'boundaryEvent'
       ? withoutPrefix(attributeOf(draft.element, 'attachedToRef') ?? '')
@@ -265,7 +278,7 @@ function readCompensation(
     return { kind: 'compensation', handlerId: null };
   }
   const handlerId = readHandler(context, draft, graph);
-  return handlerId === null ? null : { kind: 'compensation', handlerId };
+  return handlerId === null ? null : { kind: 'compensation', handlerId, ...(keptNames && { keptNames }) };
 }
 
 /** The activity that an association joins with a compensation boundary event. BPMN 2.0.2 §10.7. */

@@ -237,6 +237,8 @@ function readNesting(
 ): { readonly nested?: NestedCompensation } {
   const element = qChild(definition, 'compensate');
   if (element === null) return {};
+  if (attributeOf(element, 'keep') !== null)
+    rejectQ(context, definition, ['compensate'], 'keep belongs on the boundary event');
   const insideIds = attributeOf(element, 'inside')?.trim().split(/\s+/) ?? [];
   const scopeIds = enclosingIdsOf(graph, draft.id);
   for (const id of insideIds) {

@@ -8,7 +8,7 @@ function row(meaning: string, remedy: string): CodeRow {
 export const flowsCodes = {
   'SUTRA.FLOWS.YAML_INVALID': row(
     'A flow is not readable YAML, nests too deep, or uses anchors or aliases.',
-    'Correct the file at the named line and column. An expression with ": " or " #" in it stands in quotes or in a block.',
+    'Put quotes around an expression that contains ": " or " #", and around a cron expression that starts with "*" or "@".',
   ),
   'SUTRA.FLOWS.KEY_UNKNOWN': row(
     'A flow has a key that does not exist, or that means nothing where it stands.',

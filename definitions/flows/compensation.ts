@@ -1,12 +1,16 @@
 /** Which steps of a flow can be undone, and which of them each `compensate` step reaches. */
+import { isVariableName } from '../bpmn/q-values.ts';
+import type { Written } from '../xml/source-text.ts';
 import { partsOf } from './flow-parts.ts';
-import type { CompensateStep, Flow, Step, Steps } from './flow.ts';
+import type { CompensateStep, Flow, Step, Steps, Trigger } from './flow.ts';
 
 export interface FlowCompensation {
   /** From each id that a `compensate` step may name to the id of the BPMN activity that it means. */
   readonly activityIds: ReadonlyMap<string, string>;
   /** Each `compensate` step, with the ids of the `try` steps whose handlers it is in, innermost first. */
   readonly throws: ReadonlyMap<CompensateStep, readonly string[]>;
+  /** For each undoable step in a loop, the variables that hold its results: the next run overwrites them. */
+  readonly keptNames: ReadonlyMap<Step, readonly string[]>;
   /** Whether any of this is inside a block. If not, BPMN's own rules give the same result as those of flows. */
   readonly isNested: boolean;
 }
@@ -14,12 +18,25 @@ export interface FlowCompensation {
 export function compensationOf(flow: Flow): FlowCompensation {
   const activityIds = new Map<string, string>();
   const throws = new Map<CompensateStep, readonly string[]>();
+  const keptNames = new Map<Step, readonly string[]>();
+  const transient = new Set(
+    flow.variables.flatMap(({ name, isTransient }) => (isTransient ? [name.text] : [])),
+  );
   let isNested = false;
   const visit = (steps: Steps, tryIds: readonly string[], isInBlock: boolean): void => {
     for (const step of steps) {
       if (step.verb === 'compensate') throws.set(step, tryIds);
       if (step.verb === 'compensate' || hasOwnUndo(step)) isNested ||= isInBlock;
       if (isBlock(step) && canBeUndone(step)) activityIds.set(writtenId(step), step.id.text);
+      if (step.verb === 'for-each' || step.verb === 'repeat') {
+        for (const inner of allIn(step.steps)) {
+          if (inner.verb !== 'try' || inner.compensation === null) continue;
+          keptNames.set(
+            inner,
+            [...new Set(allIn(inner.steps).flatMap(resultsOf))].filter((name) => !transient.has(name)),
+          );
+        }
+      }
       for (const part of partsOf(step)) {
         if (!isBlock(step)) visit(part.steps, tryIds, isInBlock);
         else if (part.id !== null) visit(part.steps, [step.id.text, ...tryIds], isInBlock);
@@ -28,7 +45,30 @@ export function compensationOf(flow: Flow): FlowCompensation {
     }
   };
   visit(flow.steps, [], false);
-  return { activityIds, throws, isNested };
+  return { activityIds, throws, keptNames, isNested };
+}
+
+function allIn(steps: Steps): readonly Step[] {
+  return steps.flatMap((step) => [step, ...partsOf(step).flatMap((part) => allIn(part.steps))]);
+}
+
+/** The variables that take the step's answer or message. `set` has none: its undo may have to change a running total. */
+function resultsOf(step: Step): readonly string[] {
+  const names = (...each: readonly (Written | null | undefined)[]): string[] =>
+    each.flatMap((name) => name?.text ?? []);
+  const ofTrigger = (trigger: Trigger): string[] =>
+    names(
+      trigger.kind === 'message'
+        ? trigger.source.variable
+        : trigger.kind === 'signal'
+          ? trigger.variable
+          : null,
+    );
+  if (step.verb === 'call') return names(step.output, step.response?.variable);
+  if (step.verb === 'decide') return names(step.output);
+  if (step.verb === 'flow') return step.output.map(({ name }) => name.text).filter(isVariableName);
+  if (step.verb === 'wait-first') return step.alternatives.flatMap(({ trigger }) => ofTrigger(trigger));
+  return step.verb === 'wait' ? ofTrigger(step.trigger) : [];
 }
 
 /** Whether the step becomes a sub-process. */
@@ -49,11 +89,7 @@ function hasOwnUndo(step: Step): boolean {
 /** The handlers of a `try` are outside it, as boundary events are. */
 function canBeUndone(block: Step): boolean {
   if (hasOwnUndo(block)) return true;
-  return partsOf(block).some(({ id, steps }) => id === null && steps.some(containsUndo));
-}
-
-function containsUndo(step: Step): boolean {
-  return hasOwnUndo(step) || partsOf(step).some(({ steps }) => steps.some(containsUndo));
+  return partsOf(block).some(({ id, steps }) => id === null && allIn(steps).some(hasOwnUndo));
 }
 
 /** The id that the author knows the step by. */

@@ -1,4 +1,12 @@
-/** Compensation throw events in the model. BPMN 2.0.2 §10.7. */
+/** Compensation events in the model. BPMN 2.0.2 §10.7. */
+
+export interface CompensationCatch {
+  readonly kind: 'compensation';
+  /** The activity that undoes; null for the start event of an event sub-process. */
+  readonly handlerId: string | null;
+  /** `q:compensate keep`: variables that the handler sees as they were when the activity completed. */
+  readonly keptNames?: readonly string[];
+}
 
 export interface CompensationThrow {
   readonly kind: 'compensation';

@@ -11,8 +11,8 @@ import type { Place } from '../../base/engine-error.ts';
 import type { Decision } from '../dmn/decisions.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
-import type { CompensationThrow } from './compensation.ts';
 import type { LoopDefinition } from './loop-definition.ts';
+import type { CompensationCatch, CompensationThrow } from './compensation.ts';
 import type { TimerDefinition } from './timer-definition.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
 
@@ -232,7 +232,7 @@ export type CatchDefinition =
       readonly codeVariable: string | null;
     }
   /** On a boundary event `handlerId` is the associated activity; in an event sub-process it is null. */
-  | { readonly kind: 'compensation'; readonly handlerId: string | null }
+  | CompensationCatch
   /** Boundary events of transactions. */
   | { readonly kind: 'cancel' }
   /** Intermediate only: reached by the throwing link events of that name in the same scope. */

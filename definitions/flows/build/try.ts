@@ -56,9 +56,14 @@ function buildCompensation(site: Site, step: TryStep): void {
   const { make, ids } = site.context;
   const { place, steps } = step.compensation;
   const owner = { ...step, name: null, place };
+  const keep = made(place, site.context.compensation.keptNames.get(step)?.join(' '));
+  const extensions =
+    keep.text === ''
+      ? []
+      : [make.bpmn('extensionElements', keep, {}, [make.q('compensate', keep, { keep })])];
   const event = addedNode(site, owner, 'boundaryEvent', ['-compensation', 'the compensation event'], {
     attributes: { attachedToRef: made(place, step.id.text) },
-    children: [make.bpmn('compensateEventDefinition', made(place))],
+    children: [make.bpmn('compensateEventDefinition', made(place), {}, extensions)],
   });
   const undo = addedNode(site, owner, 'subProcess', ['-undo', 'the compensation'], {
     attributes: { isForCompensation: made(place, 'true') },

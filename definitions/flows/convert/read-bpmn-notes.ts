@@ -77,7 +77,7 @@ function noteCompensation(
     if (qChild(definition, 'compensate') !== null) continue;
     note(
       element,
-      `in the flow, ${label(element)} also undoes finished steps of sub-processes that were interrupted; in BPMN it does not`,
+      `in the flow, ${label(element)} also undoes finished steps of sub-processes that were interrupted, and undo steps in a loop see the results of their own run; in BPMN neither holds`,
     );
   }
 }

@@ -19,6 +19,7 @@ const writtenTimer: Kind<FlowTimer> = {
     const kind = timerKindOf(text.text);
     const time = parseTimerText(kind, text.text);
     if (typeof time !== 'string') return { kind: TIMER_KEYS[kind], value: text };
+    if (kind === 'cycle' && !text.text.startsWith('R')) return value.invalid(`${value.what}: ${time}`);
     return value.invalid(
       `${value.what} is ${shown(text.text)}: ${time}; write ${writtenTimer.what}, or FEEL as { after: =expression }, { at: … } or { every: … }`,
     );

@@ -9,7 +9,7 @@
  */
 import type { Activity } from '../../../definitions/model/model.ts';
 import { mergeContext } from '../../../definitions/values/value.ts';
-import { countCopy, ownContext } from '../data/scope-variables.ts';
+import { countCopy, lookUp, ownContext } from '../data/scope-variables.ts';
 import type { EventHandler } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
@@ -59,13 +59,24 @@ export function keepActivity(step: Step, token: LiveToken, node: Activity): void
     for (const record of inside) step.compensations.add(activated(record));
     return;
   }
-  const { id: scopeId } = token.scope;
-  step.compensations.add({
-    id: step.allocate(),
-    scopeId,
-    elementId: node.id,
-    handlerId: compensationHandlerId,
-  });
+  keepForHandler(step, token, compensationHandlerId);
+}
+
+/** Records that the token's activity is to be undone by its own handler. */
+export function keepForHandler(step: Step, { scope, elementId }: LiveToken, handlerId: string): void {
+  const record = { id: step.allocate(), scopeId: scope.id, elementId, handlerId };
+  const names = scope.graph
+    .facts(elementId)
+    .boundaries.flatMap(({ triggers }) =>
+      triggers.flatMap((trigger) => (trigger.kind === 'compensation' ? (trigger.keptNames ?? []) : [])),
+    );
+  if (names.length === 0) {
+    step.compensations.add(record);
+    return;
+  }
+  const variables = Object.fromEntries(names.map((name) => [name, lookUp(scope, name) ?? null]));
+  countCopy(scope, variables);
+  step.compensations.add({ variables, ...record });
 }
 
 /** A run has completed; it waits for the activity as a whole. To be called before its frame goes. */

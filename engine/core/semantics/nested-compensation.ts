@@ -15,7 +15,7 @@ import { countCopy, ownContext } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { activated, takeRecords } from './compensation-records.ts';
+import { activated, keepForHandler, takeRecords } from './compensation-records.ts';
 
 type Records = readonly CompensationRecord[];
 
@@ -114,7 +114,7 @@ function prepareInterruption(step: Step, token: LiveToken): void {
   if (handlerId !== null && hasDoneItsWork(token)) {
     // Its own handler takes the place of the handlers inside.
     takeFromToken(step, token, null);
-    step.compensations.add({ id: step.allocate(), scopeId: scope.id, elementId, handlerId });
+    keepForHandler(step, token, handlerId);
     return;
   }
   for (const child of token.childScopes ?? []) {

@@ -163,6 +163,21 @@ describe('compensate undoes', () => {
   }
 });
 
+test('each run of a loop is undone with the answer that it got', () => {
+  const charge = { call: 'charge', output: 'payment', compensate: [{ send: 'refund', body: '=payment' }] };
+  const source = flowOf([saga([overItems([charge]), fail])]);
+  const bpmn = file(flowToBpmn(source).text, 'saga.bpmn');
+  const again = file(bpmnToFlows(bpmn).flows[0].text);
+  for (const { processes } of [compileFlow(source), compileBpmn(bpmn), compileFlow(again)]) {
+    const instance = new Instance(processes[0]).start();
+    for (const payment of ['P1', 'P2', 'P3']) instance.answer('call-charge', payment);
+    assert.deepEqual(
+      instance.ofKind('send').map(({ body }) => body),
+      ['P3', 'P2', 'P1'],
+    );
+  }
+});
+
 /** Shapes of steps; `named` gives them ids. */
 type Shape = readonly [kind: string, first?: readonly Shape[], second?: readonly Shape[]];
 const { shapes } = fc.letrec<{ shapes: Shape[]; shape: Shape }>((tie) => ({
