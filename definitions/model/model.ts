@@ -11,8 +11,8 @@ import type { Place } from '../../base/engine-error.ts';
 import type { Decision } from '../dmn/decisions.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
-import type { LoopDefinition } from './loop-definition.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
+import type { LoopDefinition } from './loop-definition.ts';
 import type { TimerDefinition } from './timer-definition.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
 
