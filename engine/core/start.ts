@@ -12,7 +12,7 @@ import { evaluateAliases, registerAliases } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
 import { holdPayload, keepsPayload } from './data/camunda8-mappings.ts';
 import { sourceOf } from './data/correlation.ts';
-import { armEventSubProcesses } from './semantics/event-waits.ts';
+import { armNewScope } from './semantics/event-waits.ts';
 import { takePayload } from './semantics/occurrences.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
@@ -53,7 +53,7 @@ function begin(
 ): void {
   if (node === null) {
     if (process.start.length === 0) throw new InvariantError(`${process.id} does not begin by itself`);
-    armEventSubProcesses(step, step.root);
+    armNewScope(step, step.root, process.start);
     for (const id of process.start) {
       const token = step.newToken(step.root, id, 'entering', null);
       const start = process.nodes.get(id);
@@ -80,7 +80,7 @@ function begin(
     registerAliases(step, token.scope, node.id, [definition], [startKey]);
   }
   register(step, token, node, trigger);
-  armEventSubProcesses(step, step.root);
+  armNewScope(step, step.root, [node.id]);
 }
 
 /** The token that has what the instance was started by. */

@@ -15,7 +15,14 @@ export const startEvent: Behaviour<StartEvent> = {
     if (parent?.kind !== 'subProcess' || parent.variant.kind !== 'event') return 'done';
     // An event sub-process has no frame: its inputs are variables of its own scope.
     if (hasCamunda8Variables(scope)) takeInputs(step, token, parent);
-    armEventSubProcesses(step, scope);
+    else armEventSubProcesses(step, scope);
     return 'done';
+  },
+  // See `armNewScope`.
+  complete(step, { scope }) {
+    if (!hasCamunda8Variables(scope)) return;
+    // An attempt that failed may have opened some of the waits.
+    step.withdrawWaits(scope);
+    armEventSubProcesses(step, scope);
   },
 };

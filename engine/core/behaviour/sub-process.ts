@@ -1,6 +1,6 @@
 import type { SubProcess } from '../../../definitions/model/model.ts';
 import { activeElements } from '../semantics/ad-hoc.ts';
-import { armEventSubProcesses, waitForPerson } from '../semantics/event-waits.ts';
+import { armNewScope, waitForPerson } from '../semantics/event-waits.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**
@@ -15,7 +15,7 @@ export const subProcess: Behaviour<SubProcess> = {
     const { declared } = token.scope.graph.scopeFacts(node.id);
     const scope = step.newScope(token, Object.fromEntries(declared.map((name) => [name, null])));
     if (node.variant.kind === 'adHoc') waitForPerson(step, token, 'ad-hoc');
-    armEventSubProcesses(step, scope);
+    armNewScope(step, scope, start);
     for (const id of start) step.newToken(scope, id, 'entering', null);
     return 'waits';
   },

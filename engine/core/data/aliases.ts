@@ -52,12 +52,14 @@ export function keyText(value: Value): string | null {
 /**
  * Evaluates the aliases of a node at a token. One that yields null stands for the value that this
  * instance registered last under that name: a wait need not repeat how its key was worked out.
+ * @param isRequired null is a failure instead, as for a correlation key in Camunda 8
  * @throws ElementFailure for a value that cannot be a key
  */
 export function evaluateAliases(
   step: Step,
   site: Site,
   definitions: readonly AliasDefinition[],
+  isRequired = false,
 ): readonly AliasValue[] {
   const values: AliasValue[] = [];
   for (const { name, expression } of definitions) {
@@ -66,6 +68,12 @@ export function evaluateAliases(
       throw new ElementFailure(
         'SUTRA.CORE.ALIAS_VALUE_INVALID',
         `the value of the alias ${name} ${result.reason}`,
+      );
+    }
+    if (result.kind === 'none' && isRequired) {
+      throw new ElementFailure(
+        'SUTRA.CORE.ALIAS_VALUE_INVALID',
+        `the correlation key of the message ${name} is null`,
       );
     }
     const known = result.kind === 'text' ? { name, value: result.text } : registeredLast(step, name);

@@ -13,7 +13,7 @@ import { ElementFailure } from '../state/element-failure.ts';
 import { graphOf } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { armEventSubProcesses } from './event-waits.ts';
+import { armNewScope } from './event-waits.ts';
 
 /** Calls inside calls. A guess, far above a sensible model: what comes near it calls itself. */
 export const MAX_CALL_DEPTH = 50;
@@ -43,7 +43,7 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
   if (deploymentId !== step.context.deploymentId) {
     step.effects.push({ kind: 'deploymentCalled', deploymentId });
   }
-  armEventSubProcesses(step, scope);
+  armNewScope(step, scope, process.start);
   for (const id of process.start) step.newToken(scope, id, 'entering', null);
   return 'waits';
 }

@@ -10,6 +10,7 @@ import type {
 } from '../../../definitions/model/model.ts';
 import type { TimerTimes } from '../../../definitions/time/timer-times.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
+import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
 import { evaluateName, siteOf, type Site } from '../data/evaluate.ts';
 import { timerTimes } from '../data/timer-value.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -47,8 +48,11 @@ export function waitForMessage(
   definitions: readonly AliasDefinition[],
   trigger = 0,
 ): void {
-  const aliases = evaluateAliases(step, siteAt(holder, elementId), definitions);
-  registerAliases(step, 'tokens' in holder ? holder : holder.scope, elementId, definitions, aliases);
+  const scope = 'tokens' in holder ? holder : holder.scope;
+  // The alias that stands for a Zeebe subscription has the name of its channel.
+  const isKeyRequired = hasCamunda8Variables(scope) && definitions.some(({ name }) => name === channel);
+  const aliases = evaluateAliases(step, siteAt(holder, elementId), definitions, isKeyRequired);
+  registerAliases(step, scope, elementId, definitions, aliases);
   step.addWait(holder, { kind: 'message', ...newWait(step, holder, elementId, trigger), channel, aliases });
 }
 
@@ -142,6 +146,16 @@ export function armBoundaryEvents(step: Step, token: LiveToken): void {
 /** Arms the start events of the event sub-processes of a scope that begins. BPMN 2.0.2 §13.5.4. */
 export function armEventSubProcesses(step: Step, scope: LiveScope): void {
   for (const { start } of scopeFactsAt(scope).handlers) waitForEvent(step, scope, start);
+}
+
+/**
+ * As `armEventSubProcesses`, for a scope that begins at these nodes. In a Camunda 8 process a start event does it instead,
+ * once its output mappings have set the variables that correlation keys read. Source: Zeebe's StartEventProcessor.
+ */
+export function armNewScope(step: Step, scope: LiveScope, firstIds: readonly string[]): void {
+  const isLeftToStart =
+    hasCamunda8Variables(scope) && firstIds.some((id) => scope.graph.node(id).kind === 'startEvent');
+  if (!isLeftToStart) armEventSubProcesses(step, scope);
 }
 
 /** What the model says of the scope: of its process, or of its sub-process. */

@@ -112,7 +112,7 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      'The value of a q:alias is not a string, number or boolean of at most 512 well-formed characters.',
+      'The value of a q:alias is not a string, number or boolean of at most 512 well-formed characters, or the correlation key of a Camunda 8 message is null.',
     remedy:
       'A start was refused; a running instance is kept at the element. Let the expression yield one key.',
   },

@@ -31,7 +31,11 @@ const CALL = `<callActivity id="call"><extensionElements><zeebe:calledElement pr
 const ASIDE = `<boundaryEvent id="aside" attachedToRef="call" cancelActivity="false"><messageEventDefinition messageRef="m"/></boundaryEvent>
 ${job('parent-heard')}${flows('aside -> job')}`;
 
+const MAPPED_START = `<startEvent id="start"><extensionElements><zeebe:ioMapping><zeebe:output source="=order.id" target="ref"/></zeebe:ioMapping></extensionElements></startEvent>`;
+const HANDLER = `<subProcess id="handler" triggeredByEvent="true"><startEvent id="heard"><messageEventDefinition messageRef="m"/></startEvent></subProcess>`;
+
 const models = [
+  line('mapped', 'revoked', [MAPPED_START, job('mapped')], HANDLER),
   line('stock', 'cancelled', [BY_ID, catches('wait')]),
   line('billing', 'cancelled', [BY_ID, catches('wait')]),
   line('parent', 'cancelled', [BY_ID, CALL], ASIDE),
@@ -143,6 +147,27 @@ for (const target of testDatabases()) {
         [2, 1],
       );
       for (let count = 0; count < 4; count += 1) await finishJob('single');
+    });
+
+    it('fails a wait whose correlation key is null, and delivers the buffered message after the repair', async () => {
+      await publish('cancelled', 'm', 60_000, 5);
+      const { instanceId } = (await engine.post('/sutra/processes/stock/start', {})).body;
+      const { failure } = await engine.instance(instanceId);
+      assert.deepEqual([failure?.code, failure?.elementId], ['SUTRA.CORE.ALIAS_VALUE_INVALID', 'wait']);
+      await engine.post(`/sutra/instances/${instanceId}/variables`, { variables: { ref: 'm' } });
+      await engine.post(`/admin/instances/${instanceId}/retry`, {});
+      assert.equal(await receivedBy(instanceId), 5);
+    });
+
+    it("reads the key of an event sub-process after the start event's output mappings", async () => {
+      const start = async (order) =>
+        (await engine.post('/sutra/processes/mapped/start', { variables: { order } })).body.instanceId;
+      const [id, keyless] = [await start({ id: 'n' }), await start({})];
+      assert.equal((await engine.instance(keyless)).failure?.elementId, 'start');
+      await engine.post(`/sutra/instances/${keyless}/variables`, { variables: { order: { id: 'o' } } });
+      await engine.post(`/admin/instances/${keyless}/retry`, {});
+      for (const ref of ['n', 'o']) await publish('revoked', ref, 0);
+      assert.deepEqual([await statusOf(id), await statusOf(keyless)], ['completed', 'completed']);
     });
 
     it('starts an instance for every message when each ends at once', async () => {
