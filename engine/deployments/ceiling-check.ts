@@ -12,7 +12,7 @@ import { lowerPolicies } from '../store/tasks/lower-policies.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { LiveDeployment } from './routing.ts';
 
-type Ceilings = Pick<Settings, 'externalTask' | 'codec'>;
+type Ceilings = Pick<Settings, 'externalTask' | 'codec' | 'buffer'>;
 
 interface Excess {
   /** In `channels.yaml`. */
@@ -62,8 +62,8 @@ export class CeilingCheck {
 }
 
 function excessesOf(
-  { task, payloadCapBytes }: ChannelDefinition,
-  { externalTask, codec }: Ceilings,
+  { task, payloadCapBytes, bufferMs }: ChannelDefinition,
+  { externalTask, codec, buffer }: Ceilings,
 ): Excess[] {
   const rows = [
     [
@@ -82,6 +82,7 @@ function excessesOf(
     ],
     ['retries', task?.retries, 'sutra.external-task.max-retries', externalTask.maxRetries, String],
     ['payload-cap-bytes', payloadCapBytes, 'sutra.codec.max-payload-bytes', codec.maxPayloadBytes, String],
+    ['buffer', bufferMs, 'sutra.buffer.max-duration', buffer.maxDurationMs, formatDuration],
   ] as const;
   return rows.flatMap(([key, value, setting, ceiling, print]) =>
     typeof value === 'number' && value > ceiling

@@ -447,7 +447,8 @@ export class Intake
     const keyed = withKey(message, key, starts[0]?.source.dedupKey ?? route.channel.dedupKey);
     const { targets, isBroadcast } = planMessage(route, starts, keyed, budget, replyTo);
     const request = { shardKey: shardKeyOf(key, targets), dedup, settles: null, targets, isBroadcast };
-    const buffer = mayBuffer ? channelBufferPlan(route, delivery, keyed, budget) : null;
+    const { maxDurationMs } = this.#options.settings.buffer;
+    const buffer = mayBuffer ? channelBufferPlan(route, delivery, keyed, budget, maxDurationMs) : null;
     return {
       request: buffer === null ? request : { buffer, ...request },
       ackMode: starts[0]?.source.ack ?? route.channel.ackMode,

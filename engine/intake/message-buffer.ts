@@ -6,6 +6,8 @@
  * U3 A message that is refused permanently is given up at once, so that it does not block its queue.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { heapLimits } from '../../base/heap-limits.ts';
+import { MemoryGate } from '../../base/memory-gate.ts';
 import { isTooEarly } from '../commit/apply/buffered-turns.ts';
 import { writeLetters, type LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -43,12 +45,14 @@ const passingCodes: ReadonlySet<string> = new Set([
   'SUTRA.INBOUND.CHANNEL_UNKNOWN',
 ]);
 
-/** Rows that one sweep handles. Guesses; expired messages bring their bodies along. */
+/** Rows that one sweep handles. Guesses. */
 const EXPIRY_BATCH = 200;
 const RECHECK_BATCH = 200;
 
 export class MessageBuffer implements BufferPort {
   readonly #options: MessageBufferOptions;
+  /** Many checks are handled at once, and their bodies may not fit into the heap together. */
+  readonly #bodies = new MemoryGate(heapLimits.requestBytes);
   #waitingCount = 0;
 
   constructor(options: MessageBufferOptions) {
@@ -65,8 +69,9 @@ export class MessageBuffer implements BufferPort {
   async check(check: BufferCheck): Promise<SettledTurn> {
     const { database } = this.#options;
     let hasLeft = false;
-    for (const id of await readBufferHeads(database, check)) {
-      const outcome = await this.#deliver(id);
+    for (const { id, bodyBytes } of await readBufferHeads(database, check)) {
+      const leave = await this.#bodies.enter(bodyBytes);
+      const outcome = await this.#deliver(id).finally(leave);
       if (outcome === 'busy') return 'busy';
       hasLeft = outcome === 'left';
       if (hasLeft) break;
@@ -85,7 +90,9 @@ export class MessageBuffer implements BufferPort {
       log.warn('buffer.expired', { count: lost.length, channels });
     }
     const recheckCount = await recheckBufferedMessages(database, RECHECK_BATCH);
-    if (expired.length === EXPIRY_BATCH || recheckCount === RECHECK_BATCH) return 'more';
+    const isCutShort =
+      expired.length === EXPIRY_BATCH || expired.some(({ isDeadLettered }) => isDeadLettered);
+    if (isCutShort || recheckCount === RECHECK_BATCH) return 'more';
     const { waitingCount, isEmpty } = await countBufferedMessages(database);
     this.#waitingCount = waitingCount;
     return isEmpty ? 'empty' : 'done';

@@ -17,6 +17,7 @@ export function channelBufferPlan(
   { headers, contentType, body }: InboundDelivery,
   message: InboundMessage,
   budget: TurnBudget,
+  maxKeepMs: number,
 ): BufferPlan | null {
   const { tenant, module, channel } = route;
   if (channel.bufferMs === undefined || !route.hasMessageWaits) return null;
@@ -41,7 +42,8 @@ export function channelBufferPlan(
       // The sender on a local channel is an instance, and nobody else would hear of the loss.
       isDeadLettered: channel.keepsDeadLetters || transportKindOf(channel)?.isRemote === false,
     },
-    keepMs: channel.bufferMs,
+    // The operator may have lowered the ceiling since the deployment; `CeilingCheck` logs that.
+    keepMs: Math.min(channel.bufferMs, maxKeepMs),
     position: null,
     inboxKeys: null,
   };

@@ -74,11 +74,12 @@ export async function takeBufferChecks(
 export const READ_BUFFER_HEADS = {
   name: 'read_buffer_heads',
   text: `
-SELECT heads.id
+SELECT heads.id, heads.body_bytes AS "bodyBytes"
 FROM (
-  SELECT DISTINCT ON (m.queue_key, m.may_start, m.received_by) m.id, m.position
+  SELECT DISTINCT ON (m.queue_key, m.may_start, m.received_by) m.id, m.position, m.body_bytes
   FROM (
-    SELECT id, lookup_keys[1] AS queue_key, may_start, received_by, position, expires_at
+    SELECT id, lookup_keys[1] AS queue_key, may_start, received_by, position, expires_at,
+      octet_length(body) AS body_bytes
     FROM buffered_message
     WHERE lookup_keys @> ARRAY[$1::text]
     OFFSET 0
@@ -89,12 +90,17 @@ FROM (
 ORDER BY heads.position`,
 };
 
-/** The ids of the messages to try for a check, oldest first. */
-export async function readBufferHeads(
+export interface BufferHead {
+  readonly id: string;
+  readonly bodyBytes: number;
+}
+
+/** The messages to try for a check, oldest first. */
+export function readBufferHeads(
   runner: StatementRunner,
   { lookupKey, sinceMs }: BufferCheck,
-): Promise<readonly string[]> {
-  return (await runner.run<{ id: string }>(READ_BUFFER_HEADS, [lookupKey, sinceMs])).map(({ id }) => id);
+): Promise<readonly BufferHead[]> {
+  return runner.run<BufferHead>(READ_BUFFER_HEADS, [lookupKey, sinceMs]);
 }
 
 /** Uses `buffer_check_pkey`. A row that another replica has locked stays, and is handled once more. */
@@ -154,7 +160,7 @@ export async function recheckBufferedMessages(runner: StatementRunner, limit: nu
 
 /**
  * Uses `buffered_message_expiry` and `buffer_check_pkey`. A message stays while a check is open that was written before
- * it expired (C2). Only a dead letter needs the body.
+ * it expired (C2). Only a dead letter needs the body; it takes about 8 MiB of these, and the first whatever its size.
  */
 export const DELETE_EXPIRED_MESSAGES = {
   name: 'delete_expired_messages',
@@ -162,14 +168,21 @@ export const DELETE_EXPIRED_MESSAGES = {
 DELETE FROM buffered_message
 WHERE id = ANY(ARRAY(
   SELECT id
-  FROM buffered_message AS m
-  WHERE expires_at <= now()
-    AND NOT EXISTS (
-      SELECT FROM buffer_check AS c
-      WHERE c.id > 0 AND c.created_at < m.expires_at AND c.lookup_key = ANY(m.lookup_keys))
-  ORDER BY expires_at
-  LIMIT $1::integer
-  FOR UPDATE SKIP LOCKED))
+  FROM (
+    SELECT id, sum(bytes) OVER (ORDER BY id) - bytes AS bytes_before
+    FROM (
+      SELECT id, CASE WHEN is_dead_lettered THEN octet_length(body) ELSE 0 END AS bytes
+      FROM buffered_message AS m
+      WHERE expires_at <= now()
+        AND NOT EXISTS (
+          SELECT FROM buffer_check AS c
+          WHERE c.id > 0 AND c.created_at < m.expires_at AND c.lookup_key = ANY(m.lookup_keys))
+      ORDER BY expires_at
+      LIMIT $1::integer
+      FOR UPDATE SKIP LOCKED
+    ) AS expired
+  ) AS summed
+  WHERE bytes_before < 8 * 1024 * 1024))
 RETURNING ${MESSAGE_COLUMNS.replace(' body,', ` CASE WHEN is_dead_lettered THEN body ELSE '' END AS body,`)}`,
 };
 
