@@ -11,7 +11,7 @@
 import { Composer, isAlias, isMap, isScalar, LineCounter, Parser } from 'yaml';
 import type { CST, Document, ParsedNode, YAMLError } from 'yaml';
 import type { Finding, Place } from '../base/engine-error.ts';
-import { decodeFileText } from '../base/file-text.ts';
+import { decodeFileText, findYamlMishap } from '../base/file-text.ts';
 import { quoteText } from '../base/quote-text.ts';
 
 /** One value of the file. `text` is null where the key has nothing after its colon. */
@@ -87,6 +87,10 @@ class Reader implements FileReading {
     if (root !== null && this.faults.length === 0) {
       this.#readRoot(root);
     }
+    // With a no-break space after its colon, a key is valid YAML: it is read as the value of the key above it.
+    const isSuspect = this.faults.length > 0 || this.settings.some((each) => each.text?.includes(':\u00a0'));
+    const mishap = isSuspect ? findYamlMishap(text) : null;
+    if (mishap !== null) this.#fault(mishap.offset, mishap.message);
   }
 
   #readRoot(root: ParsedNode): void {

@@ -1,3 +1,5 @@
+import { CST, Composer, Lexer, LineCounter, Parser, isAlias, isMap, isNode, isScalar, visit } from 'yaml';
+import type { Document, ParsedNode, YAMLError, YAMLMap } from 'yaml';
 /**
  * YAML text to the library's document, with hostile input bounded before anything recurses.
  *
@@ -8,8 +10,7 @@
  *    a key like any other, which the typed reader then does not know.
  * Y3 One document a file; the library's warnings (unknown tags) count as faults.
  */
-import { CST, Composer, Lexer, LineCounter, Parser, isAlias, isMap, isNode, isScalar, visit } from 'yaml';
-import type { Document, ParsedNode, YAMLError, YAMLMap } from 'yaml';
+import { findYamlMishap } from '../../base/file-text.ts';
 
 export interface YamlFault {
   readonly kind: 'syntax' | 'too-deep' | 'alias';
@@ -72,6 +73,8 @@ export function composeYaml(text: string, limits: YamlLimits): YamlText {
   if (second !== undefined) {
     faults.push({ kind: 'syntax', message: 'it holds more than one document', offset: second.range[0] });
   }
+  const mishap = faults[0]?.kind === 'syntax' ? findYamlMishap(text) : null;
+  if (mishap !== null) faults.unshift({ kind: 'syntax', ...mishap });
   return { root: document?.contents ?? null, faults, lines };
 }
 

@@ -19,6 +19,7 @@ const yaml = 'sutra:\r\n  http.port: 9090\r\n  outbox.retry.jitter: False\r\n';
 
 for (const [what, files] of Object.entries({
   'sutra.yml': { 'sutra.yml': yaml },
+  'CR alone': { 'sutra.yaml': yaml.replaceAll('\n', '') },
   'Sutra.YAML': { 'Sutra.YAML': yaml },
   'UTF-8 with a byte order mark': { 'sutra.yaml': `\ufeff${yaml}` },
   'UTF-16': { 'sutra.yaml': Buffer.from(`\ufeff${yaml}`, 'utf16le') },
@@ -75,4 +76,12 @@ for (const service of ['SUTRA', 'SUTRA_DB', 'SUTRA_HTTP']) {
 
 test('SUTRA_PORT with a number is a misspelt setting', () => {
   assert.throws(() => load({}, { SUTRA_PORT: '9090' }), /"SUTRA_PORT" is not known; the nearest is/);
+});
+
+test('a no-break space and a code fence are named', () => {
+  assert.throws(
+    () => load({ 'sutra.yaml': 'sutra:\n  http:\n    port:\u00a09090\n' }),
+    /:3:1: a no-break space/,
+  );
+  assert.throws(() => load({ 'sutra.yaml': `\`\`\`yaml\n${yaml}\`\`\`\n` }), /Markdown code fence/);
 });

@@ -78,3 +78,11 @@ test('a package whose models would not fit into the heap is refused before it is
     ['SUTRA.PACKAGE.TOO_LARGE'],
   );
 });
+
+test('the first finding names a no-break space in pasted YAML', () => {
+  const pasted = 'channels:\n  - name: work\n    transport:\u00a0pull\n    broadcast: false\n';
+  const [{ message, place }] = compileSavedPackage(
+    filesOf({ ...standard, 'channels.yaml': pasted }),
+  ).findings;
+  assert.deepEqual([place.line, /no-break space/.test(message)], [3, true]);
+});
