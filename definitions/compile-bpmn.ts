@@ -22,6 +22,7 @@ import { eventSubProcessesOf, scopeStartOf } from './bpmn/scope-start.ts';
 import { withSharedParts } from './bpmn/shared-parts.ts';
 import { semanticsOf } from './bpmn/vendor-semantics.ts';
 import { versionTagOf } from './dialects/called-versions.ts';
+import { withCamunda7Facts } from './dialects/camunda7-facts.ts';
 import type { ChannelRequest } from './dialects/dialect-context.ts';
 import { feelDialectOf } from './dialects/feel-dialect.ts';
 import { timerDialectOf } from './dialects/made-for.ts';
@@ -61,9 +62,11 @@ export function compileBpmn(
   if (xml.document === null) {
     return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
-  const { document, channelRequests, findings } = translateDialects(xml.document, allowed);
+  const { document, channelRequests, findings, isCamunda7 } = translateDialects(xml.document, allowed);
   const dialect = allowed.edition === 1 ? 'standard' : feelDialectOf(xml.document.root);
-  return { ...compileDocument(document, findings, decisions, allowed.edition, dialect), channelRequests };
+  const result = compileDocument(document, findings, decisions, allowed.edition, dialect);
+  const processes = withCamunda7Facts(result.processes, xml.document.root, isCamunda7);
+  return { ...result, processes, channelRequests };
 }
 
 /** Compiles a document, whatever notation it was made from; `found` is what was found in the file so far. */

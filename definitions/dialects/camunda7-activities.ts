@@ -216,10 +216,14 @@ export function callMapping(context: DialectContext, element: XmlElement): Varia
   const source = isJuel(expression.text)
     ? feelOfJuel(context, expression)
     : variableOf(context, trimmed(expression));
-  return source === null ? null : { target, source, element };
+  if (source === null) return null;
+  // The engine keeps the counter from 1, also in a called process.
+  const isCounter = target.text === 'loopCounter' && element.localName === 'in';
+  return { target, source: isCounter ? joined(source, ['juelNumber(', source, ') + 1']) : source, element };
 }
 
 function variableOf(context: DialectContext, name: Written): Written | null {
+  if (name.text === 'loopCounter') return feelOfJuel(context, { ...name, text: '${loopCounter}' });
   if (isVariableName(name.text)) return name;
   const message = `${shown(name.text)} is no name of a variable: letters, digits and _`;
   return refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', name, message);

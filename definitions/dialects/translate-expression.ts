@@ -1,6 +1,6 @@
 /** Expressions of BPMN that are written in JUEL. */
 import type { XmlElement } from '../xml/document.ts';
-import { writtenText } from '../xml/source-text.ts';
+import { joined, writtenText } from '../xml/source-text.ts';
 import { type DialectContext, made } from './dialect-context.ts';
 import { feelOfJuel } from './juel-written.ts';
 
@@ -32,7 +32,11 @@ export function translateExpression(context: DialectContext, element: XmlElement
   // Timers are often text around an expression, as `R3/PT${hours}H`.
   const isComposedTime = element.localName.startsWith('time') && /^\s*[RP\d*][^"]*[$#]\{/.test(element.text);
   if (!EXPRESSIONS.has(element.localName) || !(isJuelExpression(element.text) || isComposedTime)) return null;
-  const feel = feelOfJuel(context, writtenText(context.document, element));
+  const translated = feelOfJuel(context, writtenText(context.document, element));
+  // Camunda 7 also takes a string of digits for a number of instances.
+  const isCount =
+    element.localName === 'loopCardinality' && translated !== null && !/^\d+$/.test(translated.text);
+  const feel = isCount ? joined(translated, ['number(string(', translated, '))']) : translated;
   // Reported: the reader need not say it again.
   return context.make.feel(element, feel ?? made(context, element, 'null'));
 }

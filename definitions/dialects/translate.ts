@@ -33,6 +33,7 @@ export interface Translation {
   readonly findings: readonly Finding[];
   /** Channels that the file uses without an author having declared them. */
   readonly channelRequests: readonly ChannelRequest[];
+  readonly isCamunda7: boolean;
 }
 
 /** What the author of a package allows. Default: nothing. */
@@ -67,12 +68,17 @@ export function translateDialects(
     processId: '',
   };
   if (base.root.namespace !== BPMN_NAMESPACE || base.root.localName !== 'definitions') {
-    return { document: base, findings: [], channelRequests: [] };
+    return { document: base, findings: [], channelRequests: [], isCamunda7: false };
   }
   checkNames(context, base.root, isDocumentation);
   const root = translateRoot(context, base.root);
   const document = root === base.root ? base : new TranslatedDocument(base, root, origins);
-  return { document, findings: report.findings, channelRequests: context.channelRequests };
+  return {
+    document,
+    findings: report.findings,
+    channelRequests: context.channelRequests,
+    isCamunda7: context.isCamunda7,
+  };
 }
 
 /** Event definitions beside the processes that vendors add to. */

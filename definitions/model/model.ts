@@ -21,6 +21,10 @@ export interface ProcessDefinition {
   readonly name: string | null;
   /** What calls can be bound to. Absent: the package's version stands for it. */
   readonly versionTag?: string;
+  /** Its file was made for Camunda 7 or one of its forks. */
+  readonly isCamunda7?: true;
+  /** `camunda:properties` by the id of their element. */
+  readonly extensionProperties?: ReadonlyMap<string, Readonly<Record<string, string | null>>>;
   readonly place: Place;
   /** All flow nodes of the process, those inside sub-processes included, by id. */
   readonly nodes: ReadonlyMap<string, FlowNode>;

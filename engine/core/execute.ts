@@ -12,6 +12,7 @@ import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import type { Behaviour, Entered } from './behaviour/behaviour.ts';
 import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
+import { dropLocals, restoreLocals, saveLocals } from './data/camunda7-variables.ts';
 import { savePayload } from './data/camunda8-mappings.ts';
 import { giveOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
@@ -139,9 +140,11 @@ function complete(step: Step, token: LiveToken, node: FlowNode, behaviour: Behav
     if ('outputs' in node) setOutputs(step, token, node.outputs);
     behaviour.complete?.(step, token, node);
   } else if (!hasFrames(node) || isRun(token)) {
+    restoreLocals(token);
     behaviour.collect?.(step, token, node);
     if (hasMovedOn(token)) return;
     giveOutputs(step, token, node);
+    dropLocals(token);
     behaviour.complete?.(step, token, node);
   }
   if (hasMovedOn(token)) return;
@@ -166,6 +169,7 @@ function recordHistory(step: Step, token: LiveToken, node: FlowNode, event: 'ent
 }
 
 function failToken(step: Step, token: LiveToken, code: CoreCode, message: string): void {
+  saveLocals(token);
   step.withdrawWaits(token);
   // An activity that could not begin begins anew.
   if (token.phase === 'entering') removeInside(step, token);

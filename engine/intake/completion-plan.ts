@@ -11,7 +11,9 @@ import { decodeMessage } from '../codec/decode.ts';
 import { withKey } from '../codec/dedup.ts';
 import type { PayloadValidator } from '../codec/validate.ts';
 import type { CompletionPlan, PlanCompletion } from '../commit/triage.ts';
+import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
+import type { TaskResult } from '../ports/task-completion.ts';
 import type { TaskForCompletion } from '../store/tasks/settle.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { CallBpmnError, InstanceTarget } from '../turns/turn.ts';
@@ -56,7 +58,8 @@ export function planCompletion(
     if (settlement.result !== null) validator.validate(model, channel, message, content.body.length);
     if (task.expectsAnswer) {
       const { channel: name, idempotencyKey: key } = task;
-      return toCall(task, { kind: 'message', channel: name, key, aliases: [], message });
+      const answer = withScopes(message, settlement.result);
+      return toCall(task, { kind: 'message', channel: name, key, aliases: [], message: answer });
     }
     const route = deployments.route(task.tenant, task.module, task.channel);
     const starts = route === undefined ? [] : startsOf(route, message);
@@ -73,6 +76,12 @@ export function planCompletion(
     );
     return { targets, isBroadcast, settlesOnly: false };
   };
+}
+
+function withScopes(message: InboundMessage, result: TaskResult | null): InboundMessage {
+  if (result?.scoped === undefined) return message;
+  const { variables, local } = result.scoped;
+  return { scoped: { variables: decodeVariables(variables), local: decodeVariables(local) }, ...message };
 }
 
 function callErrorOf(

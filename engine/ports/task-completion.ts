@@ -1,13 +1,20 @@
 /** The port through which the pull transport hands a worker's result to the intake. */
 import type { OutgoingRow } from './transport.ts';
 
+export interface TaskResult {
+  readonly contentType: string;
+  readonly body: Uint8Array;
+  /** Of a Camunda 7 worker that sent local variables: the two JSON objects that the body merges. */
+  readonly scoped?: { readonly variables: Uint8Array; readonly local: Uint8Array };
+}
+
 export interface TaskCompletion {
   readonly taskId: string;
   readonly workerId: string;
   readonly lockToken: string | null;
   readonly completionId: string | null;
   /** Null: the original request's body and content type are delivered again. */
-  readonly result: { readonly contentType: string; readonly body: Uint8Array } | null;
+  readonly result: TaskResult | null;
 }
 
 /** The work has ended in what the model calls an error: the call throws it. */

@@ -7,6 +7,7 @@
  */
 import type { EngineError } from '../../base/engine-error.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
+import type { TaskResult } from '../ports/task-completion.ts';
 import type { BufferedMessage } from '../store/buffer/messages.ts';
 import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
@@ -52,7 +53,7 @@ export interface TaskSettlement {
   readonly workerId: string;
   readonly lockToken: string | null;
   readonly completionId: string | null;
-  readonly result: { readonly contentType: string; readonly body: Uint8Array } | null;
+  readonly result: TaskResult | null;
   /** The work could not be done, and the call that waits for it is to make another attempt. */
   readonly failure?: CallFailure;
   /** The work has ended in a BPMN error, which the call that waits for it is to throw. */

@@ -123,8 +123,8 @@ evaluated when the event is reached. The signal of a process's start event needs
 ## Expressions
 
 Zeebe's expressions are already FEEL. Camunda 7's JUEL (\`\${…}\`, \`#{…}\`) is translated into FEEL where FEEL has an equivalent:
-operators, properties, indexes and some methods. An expression that calls a bean or a Java class is refused. \`nrOfInstances\`,
-\`nrOfActiveInstances\` and \`nrOfCompletedInstances\` are visible only in completion conditions. In JUEL, \`loopCounter\` counts from 0.
+operators, properties, indexes and some methods. An expression that calls a bean or a Java class is refused. JUEL's type
+conversions apply, and \`loopCounter\` counts from 0 ([camunda7.md](camunda7.md#expressions)).
 As in Camunda 7, \`language="http://www.w3.org/1999/XPath"\` is ignored.
 
 A file counts as a Camunda 7 model if it declares a namespace of Camunda 7 or a fork. A file that declares no Zeebe namespace
@@ -135,7 +135,7 @@ or operaton.org, or if it has conditions in \`\${…}\`. A file that declares \`
 ## Data
 
 Input mappings create local variables of the activity. Output mappings run when its work is done and write to the scope around
-it. In Camunda 7 every variable of the result leaves the activity as well.
+it. In Camunda 7 every variable of the result leaves the activity as well, except a worker's \`localVariables\`.
 
 A file that uses Zeebe's extensions follows Camunda 8's rules:
 

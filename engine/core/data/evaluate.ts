@@ -8,6 +8,7 @@ import { ownProperty, Temporal, type Context, type Value } from '../../../defini
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
+import { isCamunda7, isUsersCounter, loopCount } from './camunda7-variables.ts';
 import { lookUp } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
@@ -33,12 +34,25 @@ export function siteOf(scope: LiveScope, elementId: string): Site {
  */
 export function resolve(site: Site, name: string): Value | undefined {
   const { message } = site;
+  if (isCamunda7(site.scope)) {
+    const variable = camunda7Variable(site, name);
+    if (variable !== undefined) return variable;
+  }
   if (message !== null) {
     if (name === 'header') return message.headers;
     if (name === 'event') return message.event;
   }
   const value = lookUp(site.scope, name);
   return value === undefined && message !== null && name === 'payload' ? message.payload : value;
+}
+
+/** A model of Camunda 7 knows nothing of `header` and `event`, so its own variables come first. */
+function camunda7Variable({ scope, message }: Site, name: string): Value | undefined {
+  const local = message?.scoped === undefined ? undefined : ownProperty(message.scoped.local, name);
+  if (local !== undefined) return local;
+  const value = lookUp(scope, name);
+  if (name === 'loopCounter' && typeof value === 'number' && isUsersCounter(scope)) return value + 1;
+  return value === undefined ? loopCount(scope, name) : value;
 }
 
 /**

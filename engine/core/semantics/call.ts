@@ -8,6 +8,7 @@ import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { isContext, setProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
+import { isCamunda7, loopCounts } from '../data/camunda7-variables.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { jobRetries, jobType } from '../data/job.ts';
@@ -129,7 +130,10 @@ function requestOf(step: Step, token: LiveToken, node: ServiceTask, target: Call
 
 /** The `q:param`s as one context, or all visible variables when there are none. */
 function requestBody(step: Step, token: LiveToken, node: ServiceTask): Context {
-  if (node.params.length === 0) return visibleContext(token.scope);
+  if (node.params.length === 0) {
+    const counts = isCamunda7(token.scope) ? loopCounts(token.scope) : null;
+    return counts === null ? visibleContext(token.scope) : { ...visibleContext(token.scope), ...counts };
+  }
   const body = {};
   for (const { name, expression } of node.params)
     setProperty(body, name, evaluateCopy(step, token, expression));

@@ -17,6 +17,13 @@ export interface InboundMessage {
   readonly messageType: string | null;
   /** Under which it is recorded, for the history; null: under none. Absent: nobody has said. */
   readonly dedupKey?: DedupKey | null;
+  readonly scoped?: ScopedResult;
+}
+
+/** The two parts of a Camunda 7 worker's result. The payload has both, for processes that do not tell them apart. */
+export interface ScopedResult {
+  readonly variables: Context;
+  readonly local: Context;
 }
 
 export interface DedupKey {

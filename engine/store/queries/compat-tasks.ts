@@ -76,6 +76,8 @@ export interface CompatTask {
   readonly instanceId: string;
   readonly elementId: string;
   readonly retries: number;
+  /** A worker has reported a failure, or an operator has set the retries. */
+  readonly hasChosenRetries: boolean;
   readonly priority: number;
   readonly createdAt: Date;
   /** Of the last lock, also when that has expired; null: it was given back, or there was none. */
@@ -85,9 +87,12 @@ export interface CompatTask {
   readonly lastError: string | null;
 }
 
+const HAS_CHOSEN_RETRIES = `(last_error IS NOT NULL OR policy ->> 'hasChosenRetries' IS NOT NULL) AS "hasChosenRetries"`;
+
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, version, process_id AS "processId", channel,
   instance_id AS "instanceId", element_id AS "elementId", retries, priority, created_at AS "createdAt",
-  lock_owner AS "lockOwner", ${LOCK_EXPIRY} AS "lockExpiresAt", held AS "isHeld", last_error AS "lastError"`;
+  lock_owner AS "lockOwner", ${LOCK_EXPIRY} AS "lockExpiresAt", held AS "isHeld", last_error AS "lastError",
+  ${HAS_CHOSEN_RETRIES}`;
 
 /**
  * LIST_COMPAT_TASKS, at most `limit` after the first `offset`. Uses the primary key for ids and as the order,
@@ -160,17 +165,21 @@ function tasks({ knex }: Database, filter: CompatTaskFilter): Knex.QueryBuilder 
   return builder;
 }
 
-export interface TaskErrors {
+export interface TaskErrors extends Pick<CompatTask, 'hasChosenRetries'> {
   readonly lastError: string | null;
   readonly lastErrorDetails: string | null;
+  /** The task is in a process that its instance has called. */
+  readonly isCalled: boolean;
 }
 
-/** Uses the primary key. */
+/** Uses the primary keys. */
 export const READ_TASK_ERRORS: Statement = {
   name: 'read_task_errors',
   text: `
-SELECT id, last_error AS "lastError", last_error_details AS "lastErrorDetails"
-FROM external_task
+SELECT id, last_error AS "lastError", last_error_details AS "lastErrorDetails",
+  ${HAS_CHOSEN_RETRIES},
+  COALESCE((SELECT i.process_id FROM instance AS i WHERE i.id = t.instance_id) <> t.process_id, false) AS "isCalled"
+FROM external_task AS t
 WHERE id = ANY($1::uuid[])`,
 };
 

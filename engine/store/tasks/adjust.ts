@@ -4,6 +4,7 @@
  * J1 A budget of zero makes the task terminal, with its incident, in this statement; a greater one opens a terminal task
  *    again and closes its incident.
  * J2 A lock is extended only where there is one: asked for it, the statement changes nothing of a task without.
+ * J3 The policy records that someone chose the retries: until then Camunda 7 clients are told that there are none.
  */
 import type { Connection, Statement } from '../driver/database.ts';
 import type { TaskPlace } from './tasks.ts';
@@ -34,6 +35,7 @@ WITH was AS (
 adjusted AS (
   UPDATE external_task AS t
   SET retries = COALESCE($2::integer, t.retries),
+    policy = CASE WHEN $2::integer IS NULL THEN t.policy ELSE t.policy || '{"hasChosenRetries": true}' END,
     priority = COALESCE($3::integer, t.priority),
     state = CASE WHEN $2::integer IS NULL THEN t.state WHEN $2::integer = 0 THEN 'failed' ELSE 'open' END,
     failed_at = CASE

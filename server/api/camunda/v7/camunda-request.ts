@@ -3,12 +3,15 @@
  *
  * Q1 `null` is as good as absent: clients in Java and Python write what they do not say as `null`.
  * Q2 What is unknown is refused by its name: a filter that is passed over answers another question.
+ * Q3 A number or boolean is taken for its text, and digits in a string for a number, as Camunda's JSON reader does.
  */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { toUtf8 } from '../../../../base/http/charset.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
+import { numberLiteral } from '../../../../definitions/values/number-literal.ts';
+import { isFeelNumber } from '../../../../definitions/values/number.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { mendText } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
@@ -77,6 +80,11 @@ export function isStorable(text: string): boolean {
   return !text.includes('\u0000') && text.isWellFormed();
 }
 
+function scalarAsText(value: unknown): unknown {
+  if (isFeelNumber(value)) return numberLiteral(value);
+  return typeof value === 'boolean' ? String(value) : value;
+}
+
 /** A whole number of a query parameter. */
 export interface IntegerBounds {
   readonly min: number;
@@ -105,11 +113,17 @@ export class CamundaFields {
     return this.#fields.get(name) ?? null;
   }
 
+  /** Of any length and content. Null: absent. */
+  anyText(name: string): string | null {
+    const value = scalarAsText(this.raw(name));
+    if (value === null || typeof value === 'string') return value;
+    throw this.refuse(name, 'must be a string');
+  }
+
   /** Null: absent. Empty texts are refused: they are never what was meant. */
   text(name: string, maxLength = 4_000): string | null {
-    const value = this.raw(name);
+    const value = this.anyText(name);
     if (value === null) return null;
-    if (typeof value !== 'string') throw this.refuse(name, 'must be a string');
     if (value === '') throw this.refuse(name, 'is empty');
     if (value.length > maxLength) throw this.refuse(name, `has more than ${String(maxLength)} characters`);
     if (!isStorable(value)) throw this.refuse(name, UNSTORABLE);
@@ -120,18 +134,24 @@ export class CamundaFields {
   flag(name: string): boolean | null {
     const value = this.raw(name);
     if (value === null) return null;
-    if (value === true || value === 'true') return true;
-    if (value === false || value === 'false') return false;
+    if (value === true || value === 'true' || value === 1) return true;
+    if (value === false || value === 'false' || value === 0) return false;
     throw this.refuse(name, 'must be true or false');
   }
 
-  integer(name: string, { min, max }: IntegerBounds): number | null {
+  /** Null: absent. */
+  anyInteger(name: string): number | null {
     const value = this.raw(name);
     if (value === null) return null;
     const number = typeof value === 'string' && /^-?\d{1,15}$/.test(value) ? Number(value) : value;
     if (typeof number !== 'number' || !Number.isSafeInteger(number))
       throw this.refuse(name, 'must be a whole number');
-    if (number < min || number > max) {
+    return number;
+  }
+
+  integer(name: string, { min, max }: IntegerBounds): number | null {
+    const number = this.anyInteger(name);
+    if (number !== null && (number < min || number > max)) {
       throw this.refuse(name, `is ${String(number)}; from ${String(min)} to ${String(max)} is taken`);
     }
     return number;
@@ -141,8 +161,9 @@ export class CamundaFields {
   texts(name: string): readonly string[] | null {
     const value = this.raw(name);
     if (value === null) return null;
-    const list: unknown = typeof value === 'string' ? value.split(',') : value;
-    if (!Array.isArray(list) || !list.every((item): item is string => typeof item === 'string')) {
+    const given: unknown = typeof value === 'string' ? value.split(',') : value;
+    const list = Array.isArray(given) ? given.map(scalarAsText) : null;
+    if (list === null || !list.every((item): item is string => typeof item === 'string')) {
       throw this.refuse(name, 'must be a list of strings');
     }
     if (!list.every(isStorable)) throw this.refuse(name, UNSTORABLE);

@@ -28,6 +28,7 @@ import {
 } from './engine-queries.ts';
 import { instanceView } from './instance-view.ts';
 import { route } from './protocol.ts';
+import { isLike, MAX_PATTERN_CHARACTERS } from './variable-conditions.ts';
 import { readVariables, writeVariables } from './variables.ts';
 
 type Finder<Found> = (services: Services, params: PathParams) => Promise<Found>;
@@ -149,6 +150,7 @@ const FILTERS = [
     'version',
     'versionTag',
   ],
+  ...['keyLike', 'nameLike', 'versionTagLike', 'withoutVersionTag'],
   ...['latestVersion', 'active', 'suspended', ...TENANT_PARAMETERS],
 ];
 
@@ -161,7 +163,12 @@ async function matching(services: Services, fields: CamundaFields): Promise<read
   // Nothing is suspended here.
   if (fields.flag('suspended') === true) return [];
   const equal = (name: string, value: string): boolean => (fields.text(name) ?? value) === value;
+  const like = (name: string, value: string | null): boolean => {
+    const pattern = fields.text(name, MAX_PATTERN_CHARACTERS);
+    return pattern === null || (value !== null && isLike(value, pattern));
+  };
   return (await liveDefinitions(services)).filter((definition) => {
+    const { process, deployment } = definition;
     const { id, key, name, deploymentId, versionTag } = definitionView(definition);
     return (
       equal('processDefinitionId', id) &&
@@ -170,7 +177,11 @@ async function matching(services: Services, fields: CamundaFields): Promise<read
       (keys === null || keys.includes(key)) &&
       equal('name', String(name)) &&
       equal('deploymentId', String(deploymentId)) &&
-      equal('versionTag', String(versionTag)) &&
+      (equal('versionTag', String(versionTag)) || equal('versionTag', deployment.version)) &&
+      like('versionTagLike', String(versionTag)) &&
+      (fields.flag('withoutVersionTag') !== true || process.versionTag === undefined) &&
+      like('keyLike', key) &&
+      like('nameLike', process.name) &&
       (version === null || definition.versionNumber === version) &&
       (!isLatestOnly || definition.isLatest) &&
       (tenants === null || tenants.includes(definition.deployment.tenant))
@@ -184,6 +195,7 @@ async function list(services: Services, fields: CamundaFields): Promise<Answer> 
     key: ({ process }) => process.id,
     name: ({ process }) => process.name ?? '',
     version: ({ versionNumber }) => versionNumber,
+    versionTag: ({ process, deployment }) => process.versionTag ?? deployment.version,
     deploymentId: ({ deployment }) => deployment.id,
     deployTime: ({ deployment }) => deployment.deployedAt.getTime(),
     tenantId: ({ deployment }) => deployment.tenant,

@@ -17,6 +17,7 @@ import type { CamundaFields } from './camunda-request.ts';
 import { anyJson, bodyFields, isStorable, notFound, queryFields, requestInvalid } from './camunda-request.ts';
 import { requireLive } from './engine-instances.ts';
 import { route } from './protocol.ts';
+import { shiftLoopCounter } from './task-model.ts';
 import { fileOf, isNote, noteOf, readVariables, writeVariableOf, writeVariables } from './variables.ts';
 
 const REASON = 'set by a client of Camunda 7';
@@ -30,12 +31,15 @@ const PLACES = [
 export function variableRoutes(services: Services): readonly Route[] {
   const [read, grant] = ['read', 'instances:write'] as const;
   return PLACES.flatMap((path) => [
-    route('GET', path, { grant: read, query: queryFields(['deserializeValues']) }, ({ params }) =>
-      getAll(services, params),
+    route('GET', path, { grant: read, query: queryFields(['deserializeValues']) }, ({ params, query }) =>
+      getAll(services, params, query.flag('deserializeValues') === true),
     ),
     route('POST', path, { grant, body: bodyFields(MODIFY) }, (call) => modify(services, call)),
-    route('GET', `${path}/{name}`, { grant: read, query: queryFields(['deserializeValue']) }, ({ params }) =>
-      getOne(services, params),
+    route(
+      'GET',
+      `${path}/{name}`,
+      { grant: read, query: queryFields(['deserializeValue']) },
+      ({ params, query }) => getOne(services, params, query.flag('deserializeValue') === true),
     ),
     route('PUT', `${path}/{name}`, { grant, body: anyJson }, (call) => putOne(services, call)),
     route('DELETE', `${path}/{name}`, { grant }, ({ params }) => deleteOne(services, params)),
@@ -44,14 +48,14 @@ export function variableRoutes(services: Services): readonly Route[] {
   ]);
 }
 
-async function getAll(services: Services, { id = '' }: PathParams): Promise<Answer> {
+async function getAll(services: Services, { id = '' }: PathParams, deserialises: boolean): Promise<Answer> {
   const variables = ofProcess(await requireLive(services, id, 'Execution'));
-  return jsonAnswer(200, writeVariables(variables));
+  return jsonAnswer(200, writeVariables(variables, null, deserialises));
 }
 
-async function getOne(services: Services, params: PathParams): Promise<Answer> {
+async function getOne(services: Services, params: PathParams, deserialises: boolean): Promise<Answer> {
   const { name, variables } = await requireVariable(services, params);
-  return jsonAnswer(200, writeVariableOf(variables, name));
+  return jsonAnswer(200, writeVariableOf(variables, name, deserialises));
 }
 
 async function getData(services: Services, params: PathParams): Promise<Answer> {
@@ -168,7 +172,12 @@ async function requireVariable(
     ({ variables }) => variables !== null && Object.hasOwn(variables, name),
   );
   if (holder?.variables === undefined || holder.variables === null) throw variableNotFound(name);
-  return { name, variables: holder.variables };
+  const { deploymentId, processId } = reading.summary;
+  const process = (await services.deployments.model(deploymentId))?.processes.get(processId);
+  return {
+    name,
+    variables: process?.isCamunda7 === true ? shiftLoopCounter(holder.variables, -1) : holder.variables,
+  };
 }
 
 function variableNotFound(name: string): Error {

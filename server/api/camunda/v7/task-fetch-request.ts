@@ -15,6 +15,9 @@ export interface TopicRequest {
   readonly lockDurationMs: number;
   /** Null: all of them. */
   readonly variables: ReadonlySet<string> | null;
+  readonly wantsLocalVariables: boolean;
+  readonly wantsProperties: boolean;
+  readonly wantsDeserialised: boolean;
   /** Null: any task of the topic. */
   readonly filter: TopicFilter | null;
   /** What it was read from: for refusals that name its place. */
@@ -39,9 +42,8 @@ export const FETCH_FIELDS = [
   'topics',
 ] as const;
 
-/** Whatever is asked, the answer is the same: there are no local variables, extension properties or Java objects here. */
-const ANY_VALUE = ['localVariables', 'includeExtensionProperties', 'deserializeValues'] as const;
-const TOPIC_FIELDS = ['topicName', 'lockDuration', 'variables', ...ANY_VALUE, ...TOPIC_FILTERS] as const;
+const FLAGS = ['localVariables', 'includeExtensionProperties', 'deserializeValues'] as const;
+const TOPIC_FIELDS = ['topicName', 'lockDuration', 'variables', ...FLAGS, ...TOPIC_FILTERS] as const;
 
 /** @throws EngineError SUTRA.COMPAT.REQUEST_INVALID */
 export function readTopicFetch(fields: CamundaFields, limits: TaskLimits): TopicFetchRequest {
@@ -66,12 +68,14 @@ export function readTopicFetch(fields: CamundaFields, limits: TaskLimits): Topic
 
 function readTopic(topic: unknown, index: number, limits: TaskLimits): TopicRequest {
   const fields = new CamundaFields(topic, TOPIC_FIELDS, `topics[${String(index)}].`);
-  for (const name of ANY_VALUE) fields.flag(name);
   const variables = fields.texts('variables');
   return {
     topicName: requiredText(fields, 'topicName'),
     lockDurationMs: requiredInteger(fields, 'lockDuration', limits.lockDuration),
     variables: variables === null ? null : new Set(variables),
+    wantsLocalVariables: fields.flag('localVariables') === true,
+    wantsProperties: fields.flag('includeExtensionProperties') === true,
+    wantsDeserialised: fields.flag('deserializeValues') === true,
     filter: readTopicFilter(fields),
     fields,
   };

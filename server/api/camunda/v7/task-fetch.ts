@@ -9,7 +9,7 @@ import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.t
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../../../../definitions/values/value.ts';
 import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
-import { readTaskErrors, type TaskErrors } from '../../../../engine/store/queries/compat-tasks.ts';
+import { readTaskErrors } from '../../../../engine/store/queries/compat-tasks.ts';
 import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
@@ -19,6 +19,13 @@ import { requiredFields } from './camunda-request.ts';
 import { route } from './protocol.ts';
 import { FETCH_FIELDS, readTopicFetch, type TopicFetchRequest } from './task-fetch-request.ts';
 import { findBarren, isMatch } from './task-filters.ts';
+import {
+  hasLoopCounter,
+  localVariablesOf,
+  shiftLoopCounter,
+  taskModels,
+  type TaskModel,
+} from './task-model.ts';
 import { taskView } from './task-view.ts';
 import { writeVariables } from './variables.ts';
 
@@ -57,8 +64,12 @@ async function fetchAndLock(
   };
   const { tasks, release } = await services.tasks.fetch(demand, signal);
   try {
-    const matching = await unlockOthers(services, request, tasks);
-    return { undelivered: release, ...jsonAnswer(200, await lockedViews(services, request, matching)) };
+    const modelOf = await taskModels(services, tasks);
+    const matching = await unlockOthers(services, request, tasks, modelOf);
+    return {
+      undelivered: release,
+      ...jsonAnswer(200, await lockedViews(services, request, matching, modelOf)),
+    };
   } catch (error) {
     await release();
     throw error;
@@ -70,9 +81,12 @@ async function unlockOthers(
   services: Services,
   { workerId, topics }: TopicFetchRequest,
   tasks: readonly LockedTask[],
+  modelOf: (task: LockedTask) => TaskModel,
 ): Promise<readonly LockedTask[]> {
   const filters = new Map(topics.map(({ topicName, filter }) => [topicName, filter]));
-  const others = tasks.filter((task) => !isMatch(filters.get(task.channel) ?? null, task));
+  const others = tasks.filter(
+    (task) => !isMatch(filters.get(task.channel) ?? null, task, modelOf(task).process),
+  );
   if (others.length === 0) return tasks;
   await Promise.all(
     others.map(({ id, lockToken }) => services.tasks.unlock({ taskId: id, workerId, lockToken })),
@@ -81,27 +95,45 @@ async function unlockOthers(
 }
 
 async function lockedViews(
-  { database }: Services,
+  services: Services,
   { workerId, topics }: TopicFetchRequest,
   tasks: readonly LockedTask[],
+  modelOf: (task: LockedTask) => TaskModel,
 ): Promise<readonly unknown[]> {
   if (tasks.length === 0) return [];
-  const repeated = tasks.filter(({ generation }) => generation > 1).map(({ id }) => id);
-  const [keys, errors] = await Promise.all([
-    businessKeysOf(database, [...new Set(tasks.map(({ instanceId }) => instanceId))]),
-    repeated.length === 0
-      ? Promise.resolve(new Map<string, TaskErrors>())
-      : readTaskErrors(database, repeated),
+  const [keys, reports] = await Promise.all([
+    businessKeysOf(services.database, [...new Set(tasks.map(({ instanceId }) => instanceId))]),
+    readTaskErrors(
+      services.database,
+      tasks.map(({ id }) => id),
+    ),
   ]);
-  const wanted = new Map(topics.map(({ topicName, variables }) => [topicName, variables]));
+  const asked = new Map(topics.map((topic) => [topic.topicName, topic]));
   return tasks.map((task) => {
-    const { lastError = null, lastErrorDetails = null } = errors.get(task.id) ?? {};
-    const locked = { workerId, lockExpirationTime: task.lockExpiresAt, isHeld: false, lastError };
+    const {
+      lastError = null,
+      lastErrorDetails = null,
+      hasChosenRetries = false,
+      isCalled = false,
+    } = reports.get(task.id) ?? {};
+    const locked = {
+      workerId,
+      lockExpirationTime: task.lockExpiresAt,
+      isHeld: false,
+      lastError,
+      hasChosenRetries,
+    };
+    const [model, topic] = [modelOf(task), asked.get(task.channel)];
+    const sent = variablesOf(task);
+    const all = hasLoopCounter(model, task.elementId, isCalled) ? shiftLoopCounter(sent, -1) : sent;
+    const variables =
+      topic?.wantsLocalVariables === true ? localVariablesOf(model, task.elementId, all) : all;
+    const properties = topic?.wantsProperties === true ? model.process?.extensionProperties : undefined;
     return {
-      ...taskView({ ...task, ...locked, businessKey: keys.get(task.instanceId) ?? null }),
+      ...taskView({ ...task, ...locked, businessKey: keys.get(task.instanceId) ?? null }, model),
       errorDetails: lastErrorDetails,
-      variables: writeVariables(variablesOf(task), wanted.get(task.channel) ?? null),
-      extensionProperties: {},
+      variables: writeVariables(variables, topic?.variables, topic?.wantsDeserialised),
+      extensionProperties: properties?.get(task.elementId) ?? {},
     };
   });
 }

@@ -63,14 +63,19 @@ export function readTopicFilter(fields: CamundaFields): TopicFilter | null {
   return Object.values(filter).every((part) => part === null) ? null : filter;
 }
 
-export function isMatch(filter: TopicFilter | null, origin: TaskOrigin): boolean {
+/** A version tag matches that of the process, or the version label of its package. */
+export function isMatch(
+  filter: TopicFilter | null,
+  origin: TaskOrigin,
+  process: ProcessDefinition | undefined,
+): boolean {
   if (filter === null) return true;
   const { tenants, definitionIds, processIds, version } = filter;
   return (
     (tenants === null || tenants.includes(origin.tenant)) &&
     (definitionIds === null || definitionIds.includes(definitionIdOf(origin, origin))) &&
     (processIds === null || processIds.includes(origin.processId)) &&
-    (version === null || version === origin.version)
+    (version === null || version === process?.versionTag || version === origin.version)
   );
 }
 
@@ -92,13 +97,14 @@ export async function findBarren(
   for (const { topicName, fields, filter } of topics) {
     const origins = definitions
       .filter(({ process }) => canSendTo(process, topicName))
-      .map(({ process, deployment: { id, tenant, version } }): TaskOrigin => ({
+      .map(({ process, deployment: { id, tenant, version } }) => ({
+        process,
         tenant,
         version,
         deploymentId: id,
         processId: process.id,
       }));
-    const others = origins.filter((origin) => !isMatch(filter, origin));
+    const others = origins.filter((origin) => !isMatch(filter, origin, origin.process));
     if (others.length === origins.length) barren.add(topicName);
     else if (others[0] !== undefined) {
       const other = definitionIdOf(others[0], others[0]);

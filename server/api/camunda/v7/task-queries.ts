@@ -22,6 +22,7 @@ import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { NO_TENANT, parseDefinitionId } from './engine-ids.ts';
 import { MAX_RESULTS, PAGE_PARAMETERS, readPage } from './engine-queries.ts';
 import { route } from './protocol.ts';
+import { taskModels } from './task-model.ts';
 import { taskIdOf } from './task-request.ts';
 import { taskView } from './task-view.ts';
 import { readCamundaDate } from './typed-values.ts';
@@ -161,15 +162,21 @@ async function answerCount({ database }: Services, fields: CamundaFields): Promi
   return jsonAnswer(200, { count: filter === null ? 0 : await countCompatTasks(database, filter) });
 }
 
-async function views({ database }: Services, tasks: readonly CompatTask[]): Promise<readonly unknown[]> {
-  const keys = await businessKeysOf(database, [...new Set(tasks.map(({ instanceId }) => instanceId))]);
+async function views(services: Services, tasks: readonly CompatTask[]): Promise<readonly unknown[]> {
+  const modelOf = await taskModels(services, tasks);
+  const keys = await businessKeysOf(services.database, [
+    ...new Set(tasks.map(({ instanceId }) => instanceId)),
+  ]);
   return tasks.map((task) =>
-    taskView({
-      ...task,
-      workerId: task.lockOwner,
-      lockExpirationTime: task.lockExpiresAt,
-      businessKey: keys.get(task.instanceId) ?? null,
-    }),
+    taskView(
+      {
+        ...task,
+        workerId: task.lockOwner,
+        lockExpirationTime: task.lockExpiresAt,
+        businessKey: keys.get(task.instanceId) ?? null,
+      },
+      modelOf(task),
+    ),
   );
 }
 

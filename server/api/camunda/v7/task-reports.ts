@@ -8,9 +8,10 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import type { PullCode } from '../../../../channels/pull/codes.ts';
 import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import type { Failure, LockProof } from '../../../../channels/pull/task-service.ts';
-import { mergeContext } from '../../../../definitions/values/value.ts';
+import { mergeContext, type Context } from '../../../../definitions/values/value.ts';
 import type { TaskBpmnError, TaskCompletion } from '../../../../engine/ports/task-completion.ts';
 import { readTaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
+import { readTaskErrors } from '../../../../engine/store/queries/compat-tasks.ts';
 import { noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import { jsonResult } from '../../json-result.ts';
@@ -19,6 +20,7 @@ import type { CamundaCall } from '../shared/camunda-route.ts';
 import type { CamundaFields } from './camunda-request.ts';
 import { bodyFields, requiredFields } from './camunda-request.ts';
 import { route } from './protocol.ts';
+import { hasLoopCounter, shiftLoopCounter, taskModels } from './task-model.ts';
 import { readTask } from './task-queries.ts';
 import { optionalInteger, requiredInteger, requiredText, taskIdOf } from './task-request.ts';
 import { readVariables } from './variables.ts';
@@ -43,16 +45,16 @@ export function workerRoutes(services: Services): readonly Route[] {
     );
   };
   return [
-    report('complete', ['variables', 'localVariables'], (lock, body) =>
-      tasks.complete(completionOf(lock, body)),
+    report('complete', ['variables', 'localVariables'], async (lock, body) =>
+      tasks.complete(await completionOf(services, lock, body)),
     ),
     report(
       'failure',
       ['errorMessage', 'errorDetails', 'retries', 'retryTimeout', 'variables', 'localVariables'],
       (lock, body) => tasks.fail(failureOf(lock, body, tasks.limits)),
     ),
-    report('bpmnError', ['errorCode', 'errorMessage', 'variables'], (lock, body) =>
-      tasks.raiseError(bpmnErrorOf(lock, body)),
+    report('bpmnError', ['errorCode', 'errorMessage', 'variables'], async (lock, body) =>
+      tasks.raiseError(bpmnErrorOf(lock, body, await reported(services, lock, body, 'variables'))),
     ),
     report('lock', ['lockDuration'], ({ taskId, workerId }, body) =>
       tasks.lock(taskId, workerId, requiredInteger(body, 'lockDuration', tasks.limits.lockDuration)),
@@ -71,10 +73,35 @@ export function workerRoutes(services: Services): readonly Route[] {
 }
 
 /** The result is the variables and nothing else: an empty one is `{}`, not the request again. */
-function completionOf(lock: LockProof, fields: CamundaFields): TaskCompletion {
-  const variables = readVariables(fields.raw('variables'), 'variables');
-  const local = readVariables(fields.raw('localVariables'), 'localVariables');
-  return { completionId: null, result: jsonResult(mergeContext(variables, local)), ...lock };
+async function completionOf(
+  services: Services,
+  lock: LockProof,
+  fields: CamundaFields,
+): Promise<TaskCompletion> {
+  const variables = await reported(services, lock, fields, 'variables');
+  const local = await reported(services, lock, fields, 'localVariables');
+  const result = jsonResult(mergeContext(variables, local));
+  if (Object.keys(local).length === 0) return { completionId: null, result, ...lock };
+  const scoped = { variables: jsonResult(variables).body, local: jsonResult(local).body };
+  return { completionId: null, result: { scoped, ...result }, ...lock };
+}
+
+/** Some workers send back all that they got, `loopCounter` too. */
+async function reported(
+  services: Services,
+  { taskId }: LockProof,
+  fields: CamundaFields,
+  name: string,
+): Promise<Context> {
+  const variables = readVariables(fields.raw(name), name);
+  if (!Object.hasOwn(variables, 'loopCounter')) return variables;
+  const [task, reports] = await Promise.all([
+    readTask(services, taskId),
+    readTaskErrors(services.database, [taskId]),
+  ]);
+  const modelOf = await taskModels(services, [task]);
+  const isCalled = reports.get(taskId)?.isCalled === true;
+  return hasLoopCounter(modelOf(task), task.elementId, isCalled) ? shiftLoopCounter(variables, 1) : variables;
 }
 
 function failureOf(lock: LockProof, fields: CamundaFields, limits: TaskLimits): Failure {
@@ -86,20 +113,20 @@ function failureOf(lock: LockProof, fields: CamundaFields, limits: TaskLimits): 
     );
   }
   return {
-    message: anyText(fields, 'errorMessage') ?? '',
-    details: anyText(fields, 'errorDetails'),
+    message: fields.anyText('errorMessage') ?? '',
+    details: fields.anyText('errorDetails'),
     retries: optionalInteger(fields, 'retries', limits.retries) ?? 0,
     retryTimeoutMs: optionalInteger(fields, 'retryTimeout', limits.retryTimeout) ?? 0,
     ...lock,
   };
 }
 
-function bpmnErrorOf(lock: LockProof, fields: CamundaFields): TaskBpmnError {
+function bpmnErrorOf(lock: LockProof, fields: CamundaFields, variables: Context): TaskBpmnError {
   return {
     completionId: null,
     code: requiredText(fields, 'errorCode'),
-    message: anyText(fields, 'errorMessage') || null,
-    variables: jsonResult(readVariables(fields.raw('variables'), 'variables')).body,
+    message: fields.anyText('errorMessage') || null,
+    variables: jsonResult(variables).body,
     ...lock,
   };
 }
@@ -173,11 +200,4 @@ function taskIdsOf(fields: CamundaFields, maxCount: number): readonly string[] {
   if (ids.length === 0 || ids.length > maxCount)
     throw fields.refuse('externalTaskIds', `must be an array of 1 to ${maxCount} ids`);
   return ids.map((id) => taskIdOf({ id }));
-}
-
-/** Any string: the task service cuts what is too long or cannot be stored. */
-function anyText(fields: CamundaFields, name: string): string | null {
-  const value = fields.raw(name);
-  if (value === null || typeof value === 'string') return value;
-  throw fields.refuse(name, 'must be a string');
 }

@@ -28,12 +28,9 @@ export function requiredInteger(fields: CamundaFields, name: string, rule: Limit
   return number;
 }
 
-/** Of a body: a text is no number there. */
 export function optionalInteger(fields: CamundaFields, name: string, rule: Limit): number | null {
-  const value = fields.raw(name);
+  const value = fields.anyInteger(name);
   if (value === null) return null;
-  if (typeof value !== 'number' || !Number.isSafeInteger(value))
-    throw fields.refuse(name, 'must be a whole number');
   const { min, max, maxKey } = rule;
   if (value < min) throw fields.refuse(name, `is ${String(value)}; the least is ${String(min)}`);
   const why = maxKey === null ? '' : `, as ${maxKey} says`;

@@ -1,5 +1,6 @@
 /** An external task as clients of Camunda 7 read it. */
 import { camundaDate, definitionIdOf, tenantIdOf } from './engine-ids.ts';
+import type { TaskModel } from './task-model.ts';
 
 export interface CamundaTask {
   readonly id: string;
@@ -11,6 +12,7 @@ export interface CamundaTask {
   readonly instanceId: string;
   readonly elementId: string;
   readonly retries: number;
+  readonly hasChosenRetries: boolean;
   readonly priority: number;
   readonly createdAt: Date;
   /** Of its last lock, also when that has expired; null: it has none. */
@@ -22,7 +24,10 @@ export interface CamundaTask {
 }
 
 /** What fetched and listed tasks have in common. */
-export function taskView(task: CamundaTask): Readonly<Record<string, unknown>> {
+export function taskView(
+  task: CamundaTask,
+  { process, defaultRetries }: TaskModel,
+): Readonly<Record<string, unknown>> {
   return {
     id: task.id,
     topicName: task.channel,
@@ -35,10 +40,11 @@ export function taskView(task: CamundaTask): Readonly<Record<string, unknown>> {
     activityInstanceId: `${task.elementId}:${task.id}`,
     processDefinitionId: definitionIdOf(task, task),
     processDefinitionKey: task.processId,
-    processDefinitionVersionTag: task.version,
+    processDefinitionVersionTag: process?.versionTag ?? task.version,
     tenantId: tenantIdOf(task.tenant),
     businessKey: task.businessKey,
-    retries: task.retries,
+    // Workers know the first failure by null, and choose their own number then.
+    retries: task.hasChosenRetries || task.retries !== defaultRetries ? task.retries : null,
     priority: task.priority,
     suspended: task.isHeld,
     // A failure without a message has an empty one.

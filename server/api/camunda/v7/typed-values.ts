@@ -96,10 +96,19 @@ export function readTyped(type: string | null, value: Value, info: Info, at: str
 export function writeTyped(value: Value, note: Value | undefined): CamundaVariable {
   const mark = markOf(value);
   if (mark !== null) {
-    return { type: mark.type, value: mark.type === 'File' ? null : mark.value, valueInfo: mark.info };
+    const { type, value: held, info } = mark;
+    return type === 'File'
+      ? { type, value: null, valueInfo: fileInfo(info) }
+      : { type, value: held, valueInfo: info };
   }
   const type = notedType(value, note) ?? naturalType(value);
   return { type, value: valueFor(type, value), valueInfo: {} };
+}
+
+/** The Java client reads the media type as `mimeType`, and the JavaScript client as `mimetype`. */
+function fileInfo(info: Info): Info {
+  const mimeType = info['mimeType'] ?? info['mimetype'];
+  return mimeType === undefined ? info : { ...info, mimeType, mimetype: mimeType };
 }
 
 export interface Mark {
@@ -236,7 +245,7 @@ function readFile(value: Value, at: string, info: Info): TypedValue {
   if (typeof filename !== 'string' || filename === '') {
     throw requestInvalid(`${at}.valueInfo.filename`, 'is required for the type File');
   }
-  for (const key of ['mimetype', 'encoding']) {
+  for (const key of ['mimeType', 'mimetype', 'encoding']) {
     if (typeof (info[key] ?? '') !== 'string')
       throw requestInvalid(`${at}.valueInfo.${key}`, 'must be a string');
   }

@@ -27,7 +27,7 @@ const COMPARISONS: Readonly<Record<string, Comparison>> = {
 
 /** Enough for any query that a person writes; each is held against each instance that is read. */
 const MAX_CONDITIONS = 50;
-const MAX_PATTERN_CHARACTERS = 500;
+export const MAX_PATTERN_CHARACTERS = 500;
 
 /** None: the query has none. */
 export function readConditions(fields: CamundaFields, name: string): readonly VariableCondition[] {
@@ -126,7 +126,7 @@ function order(actual: Value, wanted: Value): -1 | 0 | 1 | null {
 }
 
 /** `%` stands for any text, `_` for one character. Linear in the text for each part between `%`: no pattern can hang it. */
-function isLike(text: string, pattern: string): boolean {
+export function isLike(text: string, pattern: string): boolean {
   const parts = pattern.split('%');
   const [head = '', ...rest] = parts;
   const tail = rest.pop();

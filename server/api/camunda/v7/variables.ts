@@ -7,7 +7,7 @@
  * V2 A transient variable is kept as any other: what is not to be stored is for the model to say.
  */
 import { quoteText } from '../../../../base/quote-text.ts';
-import { TYPE_TAG } from '../../../../definitions/values/camunda-object.ts';
+import { contentOf, isCamundaObject, TYPE_TAG } from '../../../../definitions/values/camunda-object.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../../definitions/values/value.ts';
 import { requestInvalid } from './camunda-request.ts';
 import { markOf, readTyped, writeTyped, type CamundaVariable } from './typed-values.ts';
@@ -37,22 +37,32 @@ export function readVariables(value: unknown, at: string): Context {
   return Object.fromEntries(entries);
 }
 
-/** All of them, or those that are named, in the order of the context. */
+/**
+ * All of them, or those that are named, in the order of the context.
+ * @param deserialises whether an `Object` has its content as its value, instead of a string of JSON
+ */
 export function writeVariables(
   variables: Context,
   names: ReadonlySet<string> | null = null,
+  deserialises = false,
 ): Readonly<Record<string, CamundaVariable>> {
   const written: [string, CamundaVariable][] = [];
   for (const [name, value] of Object.entries(variables)) {
     if (isNote(name) || (names !== null && !names.has(name))) continue;
-    written.push([name, writeTyped(value, ownProperty(variables, noteOf(name)))]);
+    const typed = writeTyped(value, ownProperty(variables, noteOf(name)));
+    const content = deserialises && isCamundaObject(value) ? contentOf(value) : undefined;
+    written.push([name, content === undefined ? typed : { ...typed, value: content }]);
   }
   return Object.fromEntries(written);
 }
 
 /** Null: there is no variable of that name. */
-export function writeVariableOf(variables: Context, name: string): CamundaVariable | null {
-  return writeVariables(variables, new Set([name]))[name] ?? null;
+export function writeVariableOf(
+  variables: Context,
+  name: string,
+  deserialises: boolean,
+): CamundaVariable | null {
+  return writeVariables(variables, new Set([name]), deserialises)[name] ?? null;
 }
 
 /** A value that nothing stands beside. */
@@ -79,7 +89,7 @@ export function fileOf(value: Value | undefined): FileContent | null {
   return {
     bytes: Buffer.from(typeof mark.value === 'string' ? mark.value : '', 'base64'),
     filename: textOf('filename'),
-    mimetype: textOf('mimetype'),
+    mimetype: textOf('mimeType') ?? textOf('mimetype'),
     encoding: textOf('encoding'),
   };
 }

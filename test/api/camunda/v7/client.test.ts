@@ -134,7 +134,7 @@ for (const target of testDatabases()) {
           processDefinitionVersionTag: definitionId.split(':')[1],
           tenantId: null,
           businessKey: 'order-1',
-          retries: 3,
+          retries: null,
           priority: 0,
           suspended: false,
           errorMessage: null,
@@ -200,7 +200,6 @@ for (const target of testDatabases()) {
           object: 'object',
           mine: 'mine',
         },
-        local: 'string',
       });
       const {
         at: gotAt,
@@ -227,7 +226,7 @@ for (const target of testDatabases()) {
           xml: '<a/>',
           bytes: 'AAEC',
         },
-        ...{ object: '[1]', mine: 'own', local: 'l' },
+        ...{ object: '[1]', mine: 'own' },
       });
       assert.deepEqual(got.all['mine']?.valueInfo, { a: 1 });
       assert.equal(got.all['object']?.valueInfo?.['objectTypeName'], 'java.util.ArrayList');

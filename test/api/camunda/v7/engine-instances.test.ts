@@ -92,7 +92,7 @@ for (const target of testDatabases()) {
         [{ variable: {} }, /"variable" is not supported/],
         [{ variables: { a: 1 } }, /variables\."a" must be a JSON object/],
         [{ variables: { a: { value: 'x', type: 'Integer' } } }, /whole number/],
-        [{ businessKey: 1 }, /businessKey must be a string/],
+        [{ businessKey: [1] }, /businessKey must be a string/],
         [{ businessKey: 'k'.repeat(256) }, /businessKey has more than 255 characters/],
         [{ businessKey: 'a\u0000' }, /cannot be taken as JSON/],
         [{ businessKey: 'a', variables: { businessKey: { value: 'b' } } }, /businessKey is a variable here/],
@@ -395,7 +395,11 @@ for (const target of testDatabases()) {
         );
       }
       const shown = await rest.get<Typed>(`process-instance/${id}/variables`);
-      assert.deepEqual(shown['file'], { type: 'File', value: null, valueInfo });
+      assert.deepEqual(shown['file'], {
+        type: 'File',
+        value: null,
+        valueInfo: { ...valueInfo, mimeType: 'application/pdf' },
+      });
       const refused = await rest.refused('GET', `process-instance/${id}/variables/missing/data`);
       assert.equal(refused.status, 404);
     });

@@ -120,7 +120,7 @@ describe('variables of Camunda 7', () => {
       'variables',
     );
     assert.deepEqual(writeVariables(kept), {
-      f: { type: 'File', value: null, valueInfo: file },
+      f: { type: 'File', value: null, valueInfo: { ...file, mimeType: 'text/plain' } },
       o: { type: 'Object', value: '[1]', valueInfo: object },
     });
     const content = fileOf(kept['f']);

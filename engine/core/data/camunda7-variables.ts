@@ -1,0 +1,71 @@
+/**
+ * Variables that only a process of Camunda 7 has: the local variables of a worker's result, and the counts of a loop.
+ *
+ * Local variables belong to the task. Its output mappings and error conditions see them, and then they are gone.
+ */
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { define, forget } from './scope-variables.ts';
+
+export function isCamunda7({ graph }: LiveScope): boolean {
+  return graph.process.isCamunda7 === true;
+}
+
+/** A snapshot has no place for local variables, so a task that fails leaves them in a variable for its retry. */
+export function saveLocals(token: LiveToken): void {
+  const local = token.message?.scoped?.local;
+  if (local !== undefined && isCamunda7(token.scope)) define(token.scope, savedName(token), local);
+}
+
+export function restoreLocals(token: LiveToken): void {
+  if (token.message !== null || !isCamunda7(token.scope)) return;
+  const local = ownProperty(token.scope.variables, savedName(token));
+  if (!isContext(local)) return;
+  forget(token.scope, [savedName(token)]);
+  token.message = {
+    payload: null,
+    headers: {},
+    event: {},
+    messageType: null,
+    scoped: { variables: {}, local },
+  };
+}
+
+/** The conditions of the task's outgoing flows do not see them. */
+export function dropLocals(token: LiveToken): void {
+  if (token.message?.scoped !== undefined && isCamunda7(token.scope)) token.message = null;
+}
+
+function savedName({ elementId, id }: LiveToken): string {
+  return `local variables of ${elementId} ${id}`;
+}
+
+/** The counts of the nearest multi-instance loop around the scope, by Camunda's names. Null: there is none. */
+export function loopCounts(from: LiveScope): Context | null {
+  for (let scope: LiveScope | null = from; scope !== null && scope.kind !== 'called'; scope = scope.parent) {
+    const loop = scope.kind === 'frame' ? (scope.owner?.loop ?? null) : null;
+    if (loop === null || loop.total === null) continue;
+    return {
+      nrOfInstances: loop.total,
+      nrOfActiveInstances: loop.active,
+      nrOfCompletedInstances: loop.completed,
+    };
+  }
+  return null;
+}
+
+/** Translated JUEL calls the counts by BPMN's names, such as `numberOfInstances`. */
+export function loopCount(scope: LiveScope, name: string): Value | undefined {
+  const counts = name.startsWith('numberOf') ? loopCounts(scope) : null;
+  return counts === null ? undefined : ownProperty(counts, name.replace('number', 'nr'));
+}
+
+/**
+ * Whether the `loopCounter` that the scope sees is an ordinary variable of the instance. Translated JUEL subtracts 1 from
+ * that name, which is only right for the counter of a loop.
+ */
+export function isUsersCounter(from: LiveScope): boolean {
+  let scope = from;
+  while (scope.parent !== null && !Object.hasOwn(scope.variables, 'loopCounter')) scope = scope.parent;
+  return scope.parent === null;
+}

@@ -1,0 +1,68 @@
+/** What the model of an external task tells a Camunda 7 client, beyond the task's row. */
+import { isActivity, type ProcessDefinition } from '../../../../definitions/model/model.ts';
+import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
+import type { Services } from '../../services.ts';
+import { noteOf } from './variables.ts';
+
+interface TaskPlace {
+  readonly deploymentId: string;
+  readonly processId: string;
+  readonly elementId: string;
+  readonly channel: string;
+}
+
+export interface TaskModel {
+  /** Undefined: this replica cannot read the deployment. */
+  readonly process: ProcessDefinition | undefined;
+  /** The retries that a task has when nobody has chosen any. Null: its channel declares some. */
+  readonly defaultRetries: number | null;
+}
+
+/** Reads the deployments of the tasks, each once. */
+export async function taskModels(
+  { deployments, settings }: Services,
+  tasks: readonly TaskPlace[],
+): Promise<(task: TaskPlace) => TaskModel> {
+  const models = new Map<string, PackageModel | null>();
+  for (const { deploymentId } of tasks) {
+    if (!models.has(deploymentId)) models.set(deploymentId, await deployments.model(deploymentId));
+  }
+  return ({ deploymentId, processId, channel }) => {
+    const model = models.get(deploymentId);
+    const declared = model?.channels.get(channel)?.task?.retries ?? null;
+    return {
+      process: model?.processes.get(processId),
+      defaultRetries: declared === null ? settings.externalTask.retries : null,
+    };
+  };
+}
+
+/** The variables that the task's input parameters set. A task of our own models has no others. */
+export function localVariablesOf({ process }: TaskModel, elementId: string, variables: Context): Context {
+  const node = process?.isCamunda7 === true ? process.nodes.get(elementId) : undefined;
+  if (node === undefined || !isActivity(node)) return variables;
+  const names = new Set(node.data.locals.flatMap((name) => [name, noteOf(name)]));
+  return Object.fromEntries(Object.entries(variables).filter(([name]) => names.has(name)));
+}
+
+/**
+ * Whether a `loopCounter` at the task is that of a loop in a Camunda 7 model, and not a variable of the user.
+ * @param isCalled the task is in a called process, whose caller may have passed the counter
+ */
+export function hasLoopCounter({ process }: TaskModel, elementId: string, isCalled: boolean): boolean {
+  if (process?.isCamunda7 !== true) return false;
+  for (let node = process.nodes.get(elementId); node !== undefined; node = process.nodes.get(node.parentId)) {
+    if (isActivity(node) && node.loop !== null) return true;
+  }
+  return isCalled;
+}
+
+/**
+ * Camunda 7 counts the runs of a loop from 0, and the engine from 1 as BPMN does.
+ * @param by -1 for variables that go to a client, 1 for those that come from one
+ */
+export function shiftLoopCounter(variables: Context, by: 1 | -1): Context {
+  const counter = ownProperty(variables, 'loopCounter');
+  return typeof counter === 'number' ? { ...variables, loopCounter: counter + by } : variables;
+}
