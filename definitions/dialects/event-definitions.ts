@@ -30,7 +30,7 @@ function addSignalPayload(context: DialectContext, draft: ElementDraft): void {
   const elements = camundaElements(draft.base, 'in');
   const at = made(context, elements[0] ?? draft.base, '');
   if (elements.length === 0 || !isCorrected(context, at, 'this signal has no payload')) return;
-  const entries = new Map<string, readonly (string | Written)[]>();
+  const entries = new Map<string, PayloadEntry>();
   for (const element of elements) {
     const key = ownAttribute(context, element, 'businessKey');
     const local = ownAttribute(context, element, 'local');
@@ -43,13 +43,37 @@ function addSignalPayload(context: DialectContext, draft: ElementDraft): void {
     } else {
       const { source, target } = callMapping(context, element) ?? {};
       if (source === undefined || target === undefined) continue;
-      entries.set(target.text, ['{value: ', source, ', key: ', stringLiteral(target), '}']);
+      entries.set(target.text, { source, target });
     }
   }
   if (entries.size === 0) return;
-  // In a context literal a source would see the targets before it.
-  const listed = [...entries.values()].flatMap((entry, index) => (index === 0 ? entry : [', ', ...entry]));
-  draft.addExtension(context.make.q('signal', at, { body: joined(at, ['context([', ...listed, '])']) }));
+  draft.addExtension(context.make.q('signal', at, { body: joined(at, payloadText([...entries.values()])) }));
+}
+
+interface PayloadEntry {
+  readonly source: Written;
+  readonly target: Written;
+}
+
+/** A context literal keeps the Java class of an `Object`, but cannot be used if a target would hide a later source. */
+function payloadText(entries: readonly PayloadEntry[]): readonly (string | Written)[] {
+  const targetWords = new Set<string>();
+  let isHidden = false;
+  for (const { source, target } of entries) {
+    isHidden ||= wordsOf(source).some((word) => targetWords.has(word));
+    for (const word of wordsOf(target)) targetWords.add(word);
+  }
+  const listed = entries.flatMap(({ source, target }, index) => [
+    index === 0 ? '' : ', ',
+    ...(isHidden
+      ? ['{value: ', source, ', key: ', stringLiteral(target), '}']
+      : [stringLiteral(target), ': ', source]),
+  ]);
+  return isHidden ? ['context([', ...listed, '])'] : ['{', ...listed, '}'];
+}
+
+function wordsOf({ text }: Written): readonly string[] {
+  return text.match(/[\p{L}\p{N}_]+/gu) ?? [];
 }
 
 /** The code and the message of an error or escalation that is thrown. */

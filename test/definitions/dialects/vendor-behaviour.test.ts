@@ -62,6 +62,17 @@ describe('a signal', () => {
     });
     assertRefused(throwing('<camunda:in businessKey="${a}"/>'), 'businessKey=', /camunda:in/);
   });
+
+  test('keeps the Java class of an Object in its payload', () => {
+    const order = {
+      '@camundaType': 'Object',
+      value: '{"id":1}',
+      valueInfo: { objectTypeName: 'shop.Order', serializationDataFormat: 'application/json' },
+    };
+    const mappings = '<camunda:in source="order" target="copy"/><camunda:in source="n" target="n"/>';
+    const instance = instanceOf(throwing(mappings)).start({ variables: { order, n: 1 } });
+    assert.deepEqual(instance.ofKind('signalThrown')[0]?.payload, { copy: order, n: 1 });
+  });
 });
 
 describe('a call activity', () => {
