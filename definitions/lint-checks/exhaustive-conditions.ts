@@ -7,11 +7,28 @@
  */
 import { childExpressions, type Comparison, type ComparisonOperator, type Expression } from '../feel/ast.ts';
 
-export function isExhaustive(conditions: readonly Expression[]): boolean {
+export function isExhaustive(translated: readonly Expression[]): boolean {
+  const conditions = translated.map(asWritten);
   if (conditions.some((condition) => isBoolean(condition, true))) return true;
   if (coversAllNumbers(conditions)) return true;
   const positive = new Set(conditions.map((condition) => textOf(condition)));
   return conditions.some((condition) => oppositesOf(condition).some((text) => positive.has(text)));
+}
+
+/** A condition without the type conversions that the translation of JUEL put into it. */
+function asWritten(expression: Expression): Expression {
+  if (expression.kind === 'conjunction' || expression.kind === 'disjunction')
+    return { ...expression, operands: expression.operands.map(asWritten) };
+  if (expression.kind === 'comparison')
+    return { ...expression, left: asWritten(expression.left), right: asWritten(expression.right) };
+  if (expression.kind !== 'invocation' || expression.callee.kind !== 'name') return expression;
+  const { callee, arguments: given, from, to } = expression;
+  const [left, sign, right] = given.kind === 'positional' ? given.values : [];
+  if (callee.name === 'juelBoolean' && left !== undefined) return asWritten(left);
+  if (callee.name !== 'juelCompare' || left === undefined || sign?.kind !== 'string' || right === undefined)
+    return expression;
+  const operator = Object.values(opposites).find((one) => one === sign.value);
+  return operator === undefined ? expression : { kind: 'comparison', operator, left, right, from, to };
 }
 
 function isBoolean(expression: Expression, value: boolean): boolean {
