@@ -18,6 +18,7 @@ const outcomes = (): TriggerOutcomes =>
   new TriggerOutcomes(
     { signals: new Set([triggerText(signal)]), startTimers: new Map([[triggerText(timer), row]]) },
     nowMs,
+    new Map(),
   );
 
 const rowsOf = ({ deliveredIds, heldIds, endedTimers, movedTimers }: TriggerOutcomes): SettledRows => ({
@@ -42,6 +43,7 @@ describe('what a trigger settles', () => {
     const ended = new TriggerOutcomes(
       { signals: new Set(), startTimers: new Map([[triggerText(timer), last]]) },
       nowMs,
+      new Map(),
     );
     ended.settle(timer);
     assert.deepEqual(rowsOf(ended), { ...nothing, endedTimers: [last] });

@@ -55,7 +55,12 @@ for (const target of anyDatabase()) {
     const { model } = compilePackage(
       Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) })),
     );
-    await insertDeployment(database, { ...model.identity, id: model.deploymentId, files: model.files });
+    await insertDeployment(database, {
+      ...model.identity,
+      id: model.deploymentId,
+      files: model.files,
+      edition: 1,
+    });
     const { engine } = await started(context, folderWith(files, 'shop'), database);
     assert.equal(await startStatus(engine, 'b'), 404);
     assert.equal(await engine.deploy(files), model.deploymentId);

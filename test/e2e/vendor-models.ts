@@ -141,8 +141,8 @@ export const camunda7Models: readonly VendorModel[] = [
       'rules/policy.dmn': decision(
         'tool-policy',
         ['nextAction'],
-        'policy',
-        '{verdict: if nextAction = "bribe" then "deny" else "allow"}',
+        'verdict',
+        'if nextAction = "bribe" then "deny" else "allow"',
       ),
     },
     start: { process: 'kyc-agent' },

@@ -81,8 +81,18 @@ function raw(url: string, path: string, isDue = (_answer: string) => true): Prom
   });
 }
 
-async function seen(proxy: FaultProxy, path = newPath(), look = /ACCEPTED/, isServed = true): Promise<Seen> {
-  const answer = await raw(proxy.url, path, (got) => look.test(got) && served.has(path) === isServed);
+async function seen(
+  proxy: FaultProxy,
+  path = newPath(),
+  look = /ACCEPTED/,
+  isServed = true,
+  isStruck = () => true,
+): Promise<Seen> {
+  const answer = await raw(
+    proxy.url,
+    path,
+    (got) => look.test(got) && served.has(path) === isServed && isStruck(),
+  );
   return { answer, isServed: served.has(path) };
 }
 
@@ -170,8 +180,14 @@ describe('the fault proxy', { concurrency: true }, () => {
       const [look, wanted] = looks[name];
       const proxy = await newProxy();
       proxy.strike(name, ['complete']);
-      for (const isServed of wanted) {
-        const struck = await seen(proxy, newPath(), look, isServed);
+      for (const [index, isServed] of wanted.entries()) {
+        const struck = await seen(
+          proxy,
+          newPath(),
+          look,
+          isServed,
+          () => proxy.struckCount('complete') > index,
+        );
         assert.match(struck.answer, look);
         assert.equal(struck.isServed, isServed);
       }

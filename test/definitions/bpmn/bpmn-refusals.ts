@@ -335,7 +335,7 @@ const timers: readonly RefusalRow[] = [
     text: timer('▮<timeDuration/>'),
     codes: ['SUTRA.BPMN.TIMER_INVALID'],
   },
-  ...['PT', 'P1M', '-PT5M', '5m', '30', 'R3/PT1S', 'P1DT', 'PT1.5H30M'].map((duration): RefusalRow => ({
+  ...['PT', 'P1.5M', '-PT5M', '5m', '30', 'R3/PT1S', 'P1DT', 'PT1.5H30M'].map((duration): RefusalRow => ({
     title: `the duration ${duration} is refused`,
     text: timer(`<timeDuration>\n    ▮${duration}\n</timeDuration>`),
     codes: ['SUTRA.BPMN.TIMER_INVALID'],
@@ -347,13 +347,22 @@ const timers: readonly RefusalRow[] = [
       codes: ['SUTRA.BPMN.TIMER_INVALID'],
     }),
   ),
-  ...['PT1S', 'R0/PT1S', 'R3/PT0S', 'R3/P1M', 'R3/2026-05-01T00:00:00Z/PT1S', '0 0/5 * * * ?', '5m'].map(
+  ...['PT1S', 'R0/PT1S', 'R3/PT0S', 'R3/P0M', 'R3/PT1S/2026-05-01T00:00:00Z', '0 0/5 25 * * ?', '5m'].map(
     (cycle): RefusalRow => ({
       title: `the cycle ${cycle} is refused`,
       text: timer(`<timeCycle> ▮${cycle} </timeCycle>`),
       codes: ['SUTRA.BPMN.TIMER_INVALID'],
     }),
   ),
+  {
+    title: 'a cron schedule without a zone in a Camunda file is read in UTC, with a warning',
+    text: timer('▮<timeCycle>0 0 2 * * ?</timeCycle>').replace(
+      /xmlns:q="[^"]*"/,
+      'xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"',
+    ),
+    codes: ['SUTRA.BPMN.TIMER_ZONE_ASSUMED'],
+    severity: 'warning',
+  },
   {
     title: 'a duration that is no FEEL is refused where the FEEL is wrong',
     text: timer('<timeDuration>=duration()▮) </timeDuration>'),

@@ -62,7 +62,7 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [IS_SIGNAL_DUE, '', ['signal_delivery_due']],
   [LOCK_START_TIMERS, `(${KEYS})`, ['start_timer_pkey']],
   [START_TIMERS_DUE, `(${KEYS})`, ['start_timer_pkey']],
-  [MOVE_START_TIMERS, `(${KEYS}, '{1,2}', '{1,2}')`, ['start_timer_pkey']],
+  [MOVE_START_TIMERS, `(${KEYS}, '{1,2}', '{1,2}', '{1,2}')`, ['start_timer_pkey']],
   [DELETE_START_TIMERS, `(${KEYS})`, ['start_timer_pkey']],
   [DUE_START_TIMERS, '(200)', ['start_timer_due', 'deployment_pkey']],
   [NEXT_START_TIMER_DUE, '', ['start_timer_due']],
