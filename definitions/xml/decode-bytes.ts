@@ -111,8 +111,9 @@ function decodeLatin1(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
 }
 
+/** With `replace`, a file of nothing but line ends takes three times the memory. */
 function normaliseLineEnds(text: string): string {
-  return text.includes('\r') ? text.replace(/\r\n?/g, '\n') : text;
+  return text.includes('\r') ? text.split(/\r\n?/).join('\n') : text;
 }
 
 function encodingInvalid(file: string, encoding: string, bytes: Uint8Array | null): DecodeResult {
