@@ -68,8 +68,10 @@ export class Deployer {
     succession: Succession | null = null,
   ): Promise<Deployed> {
     const { database } = this.#options;
-    const compile = (await this.#isStoredAsSaved(files, folderName)) ? compilePackage : compileSavedPackage;
-    const edition = await editionOf(database, packageIdOf(files, folderName ?? undefined));
+    const isStoredAsSaved = await this.#isStoredAsSaved(files, folderName);
+    const compile = isStoredAsSaved ? compilePackage : compileSavedPackage;
+    const named = isStoredAsSaved ? files : withStandardPaths(files);
+    const edition = await editionOf(database, packageIdOf(named, folderName ?? undefined));
     const { model, findings } = compile(files, {
       edition,
       ...(folderName === null ? {} : { folderName }),
