@@ -44,9 +44,25 @@ async function start(directory: string | null, snapshotFile: string | null): Pro
 
 /** The session outlives the driver's connection: leave no transaction, statement or setting of the last. */
 async function reset(database: PGlite, settings: string): Promise<void> {
-  if (database.isInTransaction()) await database.exec('ROLLBACK');
+  // Outside a transaction this is only a warning.
+  await database.exec('ROLLBACK');
   await database.exec('DISCARD ALL');
   await database.exec(settings);
+}
+
+/** Not `execProtocolRaw`: that one parses the answer too, and keeps every row of it until the thread's heap is full. */
+async function execute(database: PGlite, request: Uint8Array): Promise<Uint8Array<ArrayBuffer>> {
+  const chunks: Uint8Array[] = [];
+  // A chunk is a view of PostgreSQL's own buffer, which the next one overwrites.
+  await database.execProtocolRawStream(request, { onRawData: (chunk) => chunks.push(chunk.slice()) });
+  // Not from Node's pool of buffers: its memory is transferred to the other thread.
+  const answer = new Uint8Array(chunks.reduce((length, chunk) => length + chunk.length, 0));
+  let offset = 0;
+  for (const chunk of chunks) {
+    answer.set(chunk, offset);
+    offset += chunk.length;
+  }
+  return answer;
 }
 
 async function handle(database: PGlite, message: ToWorker): Promise<void> {
@@ -56,7 +72,7 @@ async function handle(database: PGlite, message: ToWorker): Promise<void> {
       say({ kind: 'connected' });
       return;
     case 'bytes': {
-      const bytes = new Uint8Array(await database.execProtocolRaw(message.bytes));
+      const bytes = await execute(database, message.bytes);
       say({ kind: 'bytes', bytes }, [bytes.buffer]);
       return;
     }
