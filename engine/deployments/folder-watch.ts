@@ -195,7 +195,7 @@ async function listPackages(dir: string): Promise<Listing> {
 
 /** It has a folder of models, and none of its sub-folders has labels. */
 async function isItselfPackage(dir: string, folders: readonly string[]): Promise<boolean> {
-  if (!folders.some((name) => /^(?:bpmn|flows)$/i.test(name))) return false;
+  if (!folders.some((name) => /^(?:bpmn|flows|rules)$/i.test(name))) return false;
   for (const name of folders) {
     const inside = await readdir(join(dir, name)).catch(() => []);
     const hasLabels = inside.some((file) => standardFileName(file) === PACKAGE_FILE);
