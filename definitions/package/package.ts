@@ -73,11 +73,8 @@ export function compilePackage(files: readonly PackageFile[], options: CompileOp
   const channelRequests: ChannelRequest[] = [];
   const modelExpressions: ModelExpression[] = [];
   const bpmn = { decisions, edition: options.edition ?? CURRENT_EDITION, ...labels.allowed };
-  const processes = compileModels(layout.models, bpmn, {
-    findings,
-    channelRequests,
-    expressions: modelExpressions,
-  });
+  const found = { findings, channelRequests, expressions: modelExpressions };
+  const processes = compileModels(layout.models, bpmn, found);
   const { channels, findings: notes } = addImplicitChannels(
     declared,
     channelRequests,
