@@ -20,7 +20,7 @@ import { readNode } from './bpmn/read-nodes.ts';
 import { Report } from './bpmn/report.ts';
 import { eventSubProcessesOf, scopeStartOf } from './bpmn/scope-start.ts';
 import { withSharedParts } from './bpmn/shared-parts.ts';
-import { semanticsOf } from './bpmn/vendor-semantics.ts';
+import { readRequiredVariables, semanticsOf } from './bpmn/vendor-semantics.ts';
 import { versionTagOf } from './dialects/called-versions.ts';
 import { withCamunda7Facts } from './dialects/camunda7-facts.ts';
 import type { ChannelRequest } from './dialects/dialect-context.ts';
@@ -162,6 +162,7 @@ function compileProcess(context: ReadContext, process: XmlElement): ProcessDefin
     variables,
     ...(graph.isAudited ? { isAudited: true } : {}),
     ...(semanticsOf(process, 'camunda8Variables') === null ? {} : { hasCamunda8Variables: true }),
+    ...(semanticsOf(process, 'strictConditions') === null ? {} : { hasStrictConditions: true }),
   });
 }
 
@@ -176,6 +177,7 @@ function readFlows(context: ReadContext, graph: GraphDraft): ReadonlyMap<string,
         sourceId,
         targetId,
         condition: condition === null ? null : context.expressions.formal(condition),
+        ...readRequiredVariables(element),
         place: placeOf(context, element),
       }),
     );

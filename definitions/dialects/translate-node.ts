@@ -14,13 +14,15 @@ import {
 } from './camunda7-activities.ts';
 import { bindCamundaWork, bindScript, hasEventDefinition, isBound } from './camunda7-tasks.ts';
 import { mapDataObjects, setInitialValues } from './data-object-values.ts';
-import { type DialectContext, labelOf, made } from './dialect-context.ts';
+import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { checkConditionFilter, mapSignal, mapTerminate, mapThrownCode } from './event-definitions.ts';
 import { readConstants } from './jbpm-constants.ts';
 import { bindWorkItem, checkFlowPriorities } from './jbpm-nodes.ts';
+import { warnOfKnownDifferences } from './known-differences.ts';
 import { messageOf, registerBusinessKey, sendOnChannel, waitOnChannel } from './messages.ts';
 import { declareError } from './root-references.ts';
+import { requireVariables, useStrictConditions } from './strict-conditions.ts';
 import { becomeTask } from './task-drafts.ts';
 import { bindUnbound } from './unbound-work.ts';
 import { camundaAttribute, zeebeElement } from './vendor-settings.ts';
@@ -34,6 +36,7 @@ type Translator = (context: DialectContext, draft: ElementDraft, around: readonl
 const TRANSLATORS: Readonly<Record<string, Translator>> = {
   process: (context, draft) => {
     useCamunda8Variables(context, draft);
+    useStrictConditions(context, draft);
     mapScope(context, draft);
   },
   subProcess: mapScope,
@@ -42,6 +45,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
     mapAdHoc(context, draft);
     mapScope(context, draft);
   },
+  sequenceFlow: requireVariables,
   task: bindWorkItem,
   serviceTask: bindTask,
   sendTask: bindTask,
@@ -90,6 +94,7 @@ export function translateNode(
   mapIo(context, draft);
   mapInputOutput(context, draft);
   addFirstEditionOutput(context, draft);
+  warnOfKnownDifferences(context, draft.base);
 }
 
 function mapScope(context: DialectContext, draft: ElementDraft): void {
@@ -157,6 +162,10 @@ function throwMessage(context: DialectContext, draft: ElementDraft): void {
   const message = messageOf(context, definition);
   if (message !== null) {
     sendOnChannel(context, draft, message);
+    if (context.isCamunda7 && context.edition > 1) {
+      const text = `${labelOf(draft.base)} has no implementation and sends its message on a channel; in Camunda 7 it does nothing`;
+      warnOfDifference(context, made(context, definition, ''), text);
+    }
   } else if (context.unboundTasks === 'external-task') {
     const at = made(context, definition, '');
     const reference = definition.attributes.find(({ localName }) => localName === 'messageRef')?.value;

@@ -43,6 +43,8 @@ export interface ProcessDefinition {
   readonly sensitiveNames?: ReadonlySet<string>;
   /** Mappings and event payloads follow Camunda 8's rules (engine/core/data/camunda8-mappings.ts). */
   readonly hasCamunda8Variables?: true;
+  /** The condition of a flow, or a completion condition, fails if it gives null. Absent: null counts as false. */
+  readonly hasStrictConditions?: true;
 }
 
 /**
@@ -60,6 +62,8 @@ export interface SequenceFlow {
   readonly sourceId: string;
   readonly targetId: string;
   readonly condition: CompiledExpression | null;
+  /** The condition fails if it reads one of these and there is no such variable. */
+  readonly requiredVariables?: readonly string[];
   readonly place: Place;
 }
 

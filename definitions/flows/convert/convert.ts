@@ -98,7 +98,13 @@ function lostSemantics(document: XmlDocument, element: XmlElement): readonly Fin
   const place = document.placeOf(element);
   switch (element.localName) {
     case 'camunda8Variables':
+    case 'requiredVariable':
       return [];
+    case 'strictConditions': {
+      const message =
+        'in the flow a condition that gives null is false; in this process it raises an incident';
+      return [{ code: NOTE, severity: 'warning', message, place }];
+    }
     case 'jobRetries':
     case 'errorMessage': {
       const message = `the flow does not keep ${element.localName === 'jobRetries' ? 'these retries; set task: retries in channels.yaml' : 'this message'}`;

@@ -108,7 +108,34 @@ export function evaluateName(step: Step, site: Site, expression: CompiledExpress
 
 /** A flow without a condition may always be taken. */
 export function flowHolds(step: Step, token: LiveToken, flow: SequenceFlow): boolean {
-  return flow.condition === null || holds(step, token, flow.condition, flow.id);
+  const { id, condition, requiredVariables } = flow;
+  if (condition === null) return true;
+  if (requiredVariables === undefined) return decides(step, token, condition, id);
+  const missing: string[] = [];
+  const value = evaluateOver(step, condition, (name) => {
+    const found = resolve(token, name);
+    if (found === undefined && requiredVariables.includes(name)) missing.push(name);
+    return found;
+  });
+  const [unknown] = missing;
+  if (unknown === undefined) return asBoolean(value, condition, id);
+  throw new ElementFailure(
+    'SUTRA.CORE.EXPRESSION_FAILED',
+    `the condition of ${id} reads the variable ${unknown}, which does not exist (expression: ${shorten(condition.text)})`,
+  );
+}
+
+/** As `holds`, for a condition that is asked once to choose a path. In a strict process, null fails. */
+export function decides(
+  step: Step,
+  site: Site,
+  condition: CompiledExpression,
+  ownerId: string,
+  names?: Context,
+): boolean {
+  return site.scope.graph.process.hasStrictConditions === true
+    ? asBoolean(evaluate(step, site, condition, names), condition, ownerId)
+    : holds(step, site, condition, ownerId, names);
 }
 
 /**
@@ -122,11 +149,14 @@ export function holds(
   ownerId: string,
   names?: Context,
 ): boolean {
-  const value = evaluate(step, site, condition, names);
-  if (value === null || typeof value === 'boolean') return value ?? false;
+  return asBoolean(evaluate(step, site, condition, names) ?? false, condition, ownerId);
+}
+
+function asBoolean(value: Value, condition: CompiledExpression, ownerId: string): boolean {
+  if (typeof value === 'boolean') return value;
   throw new ElementFailure(
     'SUTRA.CORE.CONDITION_NOT_BOOLEAN',
-    `the condition of ${ownerId} gave a ${kindOf(value)}, not true or false (expression: ${shorten(condition.text)})`,
+    `the condition of ${ownerId} gave ${value === null ? 'null' : `a ${kindOf(value)}`}, not true or false (expression: ${shorten(condition.text)})`,
   );
 }
 

@@ -1,6 +1,6 @@
 /** Ad hoc sub-processes: what runs inside is launched from outside. BPMN 2.0.2 §10.3.5, §13.3.5. */
 import type { AdHocVariant } from '../../../definitions/model/model.ts';
-import { evaluate, holds, siteOf } from '../data/evaluate.ts';
+import { decides, evaluate, siteOf } from '../data/evaluate.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -42,7 +42,7 @@ export function leavesAdHoc(step: Step, token: LiveToken): boolean {
   const around = scope.owner === null || !isAdHoc(scope) ? null : adHocAt(scope.owner);
   const condition = around?.variant.completionCondition ?? null;
   if (around === null || condition === null) return false;
-  if (!holds(step, siteOf(scope, scope.elementId), condition, scope.elementId)) return false;
+  if (!decides(step, siteOf(scope, scope.elementId), condition, scope.elementId)) return false;
   step.removeToken(token);
   if (around.variant.cancelsRemaining) removeTokensOf(step, scope);
   if (scope.tokens.size === 0) endScope(step, scope, 'completed');

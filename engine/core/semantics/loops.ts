@@ -14,7 +14,7 @@ import { numberLiteral } from '../../../definitions/values/number-literal.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import { copiedItems } from '../data/copied-values.ts';
-import { evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
+import { decides, evaluate, holds, kindOf, siteOf } from '../data/evaluate.ts';
 import { assign, lookUp } from '../data/scope-variables.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
@@ -283,7 +283,7 @@ function isCompleteWith(
     numberOfCompletedInstances: completed + 1,
     numberOfTerminatedInstances: 0,
   };
-  return holds(step, run, completionCondition, `the loop of ${node.id}`, counters);
+  return decides(step, run, completionCondition, `the loop of ${node.id}`, counters);
 }
 
 /** One value for each instance, in order; null for those that did not complete. */

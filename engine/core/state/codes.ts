@@ -97,7 +97,7 @@ export const coreCodes = {
   'SUTRA.CORE.CONDITION_NOT_BOOLEAN': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'The condition of a sequence flow gave something else than true, false or null.',
+    meaning: 'A condition gave neither true nor false. Null counts as false, except in Camunda files.',
     remedy:
       'The instance is kept at the element. Correct the variables and retry it, or deploy a corrected model.',
   },
