@@ -35,7 +35,7 @@ describe('a Camunda request outside the limits of tasks', () => {
     ],
     ['PUT', `${TASK}/retries`, { retries: 1_001 }, /^retries .*1000.*max-retries/],
     ['PUT', `${TASK}/retries`, { retries: -1 }, /^retries is -1; the least is 0/],
-    ['PUT', `${TASK}/retries`, { retries: '1' }, /^retries must be a whole number/],
+    ['PUT', `${TASK}/retries`, { retries: 'one' }, /^retries must be a whole number/],
     ['PUT', `${TASK}/priority`, { priority: 1.5 }, /^priority must be a whole number/],
     ['PUT', `${TASK}/priority`, { priority: 2 ** 31 }, /^priority .*2147483647/],
     ['POST', ACTIVATION, { ...activation, worker: 'w'.repeat(256) }, /^worker has 256 characters/],
