@@ -19,17 +19,7 @@ export function toSettings(values: SettingValues): Settings {
       dir: values['sutra.deployments.dir'],
       pollIntervalMs: values['sutra.deployments.poll-interval'],
     },
-    externalTask: {
-      defaultLockDurationMs: values['sutra.external-task.default-lock-duration'],
-      maxLockDurationMs: values['sutra.external-task.max-lock-duration'],
-      maxAsyncResponseTimeoutMs: values['sutra.external-task.max-async-response-timeout'],
-      maxTasks: values['sutra.external-task.max-tasks'],
-      retries: values['sutra.external-task.retries'],
-      maxRetries: values['sutra.external-task.max-retries'],
-      retryTimeoutMs: values['sutra.external-task.retry-timeout'],
-      maxRetryTimeoutMs: values['sutra.external-task.max-retry-timeout'],
-      maxAttempts: values['sutra.external-task.max-attempts'],
-    },
+    externalTask: taskSettings(values),
     outbox: {
       tickIntervalMs: values['sutra.outbox.tick-interval'],
       retry: {
@@ -62,6 +52,20 @@ export function toSettings(values: SettingValues): Settings {
     admin: { apiKey: values['sutra.admin.api-key'], isOpen: values['sutra.admin.open'] },
     compat: { camunda7: values['sutra.compat.camunda7'], camunda8: values['sutra.compat.camunda8'] },
   });
+}
+
+function taskSettings(values: SettingValues): Settings['externalTask'] {
+  return {
+    defaultLockDurationMs: values['sutra.external-task.default-lock-duration'],
+    maxLockDurationMs: values['sutra.external-task.max-lock-duration'],
+    maxAsyncResponseTimeoutMs: values['sutra.external-task.max-async-response-timeout'],
+    maxTasks: values['sutra.external-task.max-tasks'],
+    retries: values['sutra.external-task.retries'],
+    maxRetries: values['sutra.external-task.max-retries'],
+    retryTimeoutMs: values['sutra.external-task.retry-timeout'],
+    maxRetryTimeoutMs: values['sutra.external-task.max-retry-timeout'],
+    maxAttempts: values['sutra.external-task.max-attempts'],
+  };
 }
 
 function bufferCeilings(values: SettingValues): Settings['buffer'] {
