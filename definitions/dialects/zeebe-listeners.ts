@@ -2,8 +2,8 @@ import { FLOW_NODES } from '../bpmn/elements.ts';
 /**
  * Zeebe's execution listeners, as service tasks before and after their element.
  *
- * A listener is a job that blocks its element, and so is such a task. What differs is told in a warning; where the
- * difference would change the data that the listener gets, or how often it runs, the listener is refused.
+ * A listener is a job that blocks its element, and so is such a task. What differs is told in a warning; where no
+ * task can stand for the listener, it is refused.
  */
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { bpmnChildren } from '../bpmn/read-context.ts';
@@ -13,6 +13,7 @@ import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-
 import { ElementDraft } from './element-draft.ts';
 import { ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
 import { bindJob } from './zeebe-jobs.ts';
+import { enclose, needsOwnScope, scopeObstacleOf } from './zeebe-listener-scope.ts';
 
 type Side = 'before' | 'after';
 
@@ -27,20 +28,44 @@ export function addListenerTasks(context: DialectContext, scope: ElementDraft): 
     return isStart;
   });
   for (const node of nodes) {
-    const sides: Record<Side, XmlElement[]> = {
-      before: [],
-      after: node.localName === 'startEvent' ? [...atStart] : [],
-    };
-    for (const listener of listenersOf(node)) {
-      const side = sideOf(node, eventTypeOf(context, listener));
-      const obstacle = obstacleOf(scope, node, eventTypeOf(context, listener), side);
-      if (obstacle === null) sides[side].push(listener);
-      else refuseListener(context, node, listener, obstacle);
-    }
-    for (const side of ['before', 'after'] as const) {
-      if (sides[side].length > 0) insertTasks(context, scope, node, side, sides[side]);
-    }
+    addTasksOf(context, scope, node, node.localName === 'startEvent' ? atStart : []);
   }
+}
+
+/** @param ofProcess listeners that run after the node, before its own */
+function addTasksOf(
+  context: DialectContext,
+  scope: ElementDraft,
+  node: XmlElement,
+  ofProcess: readonly XmlElement[],
+): void {
+  const outer: Record<Side, XmlElement[]> = { before: [], after: [...ofProcess] };
+  const inner: Record<Side, XmlElement[]> = { before: [], after: [] };
+  for (const listener of listenersOf(node)) {
+    const eventType = eventTypeOf(context, listener);
+    const side = sideOf(node, eventType);
+    const isInner = eventType !== 'beforeAll' && needsOwnScope(node);
+    // The sub-process must stand where a task before the element could.
+    const obstacle = isInner
+      ? (obstacleOf(scope, node, eventType, 'before') ?? scopeObstacleOf(scope, node))
+      : obstacleOf(scope, node, eventType, side);
+    if (obstacle === null) (isInner ? inner : outer)[side].push(listener);
+    else refuseListener(context, node, listener, obstacle);
+  }
+  const insert = (into: ElementDraft, at: XmlElement, sides: typeof outer): void => {
+    for (const side of ['before', 'after'] as const) {
+      const tasks = sides[side].map((listener, index) => {
+        const id = `${attributeOf(at, 'id') ?? ''}.${side}.${index + 1}`;
+        return taskOf(context, node, listener, id, sides === inner);
+      });
+      if (tasks.length > 0) insertTasks(context, into, at, side, tasks);
+    }
+  };
+  const isEnclosed = inner.before.length + inner.after.length > 0;
+  const fill = (inside: ElementDraft): void => {
+    insert(inside, node, inner);
+  };
+  insert(scope, isEnclosed ? enclose(context, scope, node, fill) : node, outer);
 }
 
 function listenersOf(element: XmlElement): readonly XmlElement[] {
@@ -72,10 +97,6 @@ function obstacleOf(scope: ElementDraft, node: XmlElement, eventType: string, si
   if (!FLOW_NODES.some((kind) => kind === node.localName))
     return 'only activities, events and gateways have listeners';
   if (!['start', 'end', 'beforeAll'].includes(eventType)) return `its eventType is ${shown(eventType)}`;
-  if (eventType !== 'beforeAll' && has('multiInstanceLoopCharacteristics'))
-    return 'it runs for each instance of a loop';
-  if (eventType !== 'beforeAll' && has('dataInputAssociation'))
-    return "it reads the element's input mappings";
   if (side === 'before' && (incoming.length === 0 || isJoin || followsEventGateway))
     return 'no task can stand before the element';
   const isDeadEnd =
@@ -110,13 +131,10 @@ function insertTasks(
   scope: ElementDraft,
   node: XmlElement,
   side: Side,
-  listeners: readonly XmlElement[],
+  tasks: readonly XmlElement[],
 ): void {
   const { make } = context;
   const nodeId = attributeOf(node, 'id') ?? '';
-  const tasks = listeners.map((listener, index) =>
-    taskOf(context, node, listener, `${nodeId}.${side}.${index + 1}`),
-  );
   const taskIds = tasks.map((task) => attributeOf(task, 'id') ?? '');
   const chain = side === 'before' ? [...taskIds, nodeId] : [nodeId, ...taskIds];
   const text = (value: string): ReturnType<typeof made> => made(context, node, value);
@@ -142,11 +160,20 @@ function insertTasks(
   scope.addChildren(...tasks, ...links);
 }
 
-function taskOf(context: DialectContext, node: XmlElement, listener: XmlElement, id: string): XmlElement {
+function taskOf(
+  context: DialectContext,
+  node: XmlElement,
+  listener: XmlElement,
+  id: string,
+  isEnclosed: boolean,
+): XmlElement {
   const at = made(context, listener, id);
   const task = new ElementDraft(context.make.bpmn('serviceTask', at, { id: at }), []);
   bindJob(context, task, listener, node);
-  const message = `this listener of ${labelOf(node)} runs as the service task ${shown(id)}: its job has that element id, the variables that it returns are not local to the element, and the element's boundary events do not interrupt it`;
+  const more = isEnclosed
+    ? "it sees the element's inputs and mapped outputs but not its other local variables"
+    : "the element's boundary events do not interrupt it";
+  const message = `this listener of ${labelOf(node)} runs as the service task ${shown(id)}: its job has that element id, the variables that it returns are not local to the element, and ${more}`;
   warnOfDifference(context, at, message);
   return task.build(context.make, at);
 }
