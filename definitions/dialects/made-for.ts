@@ -4,6 +4,7 @@
  * M1 A file that speaks our vocabulary has our defaults, whatever modeler draws it.
  * M2 Without a namespace of Camunda 7 only what the file itself says of its engine counts, and none of Zeebe's is declared.
  * M3 Camunda's Web Modeler declares Camunda 7's namespace in files of Camunda 8 too, so the platform decides first.
+ * M4 A file that was converted to Camunda 8 may keep that namespace and name no platform. Its jobs show what it is.
  */
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
@@ -25,7 +26,7 @@ const THEIR_TARGET = /^https?:\/\/(?:www\.)?(?:activiti|flowable|operaton)\.org\
 const CAMUNDA_TARGET = /^https?:\/\/(?:www\.)?camunda\.(?:org|com)\/(?!schema\/zeebe)/;
 
 export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
-  if (declares(root, [Q_NAMESPACE]) || (edition > 1 && platformOf(root) === 'Camunda Cloud')) return false;
+  if (declares(root, [Q_NAMESPACE]) || (edition > 1 && isOnlyForCamunda8(root))) return false;
   if (declares(root, camunda7.namespaces)) return true;
   const target = attributeOf(root, 'targetNamespace') ?? '';
   const saysSo =
@@ -33,6 +34,18 @@ export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
     THEIR_TARGET.test(target) ||
     (edition > 1 && CAMUNDA_TARGET.test(target));
   return !declares(root, zeebe.namespaces) && (saysSo || hasJuel(root));
+}
+
+/** M3, M4. */
+function isOnlyForCamunda8(root: XmlElement): boolean {
+  const platform = platformOf(root);
+  return platform === undefined ? hasZeebeJob(root) && !hasJuel(root) : platform === 'Camunda Cloud';
+}
+
+function hasZeebeJob({ namespace, localName, children }: XmlElement): boolean {
+  return (
+    (localName === 'taskDefinition' && zeebe.namespaces.includes(namespace)) || children.some(hasZeebeJob)
+  );
 }
 
 /** Modelers declare namespaces that a file does not use, so a declaration counts only where no other engine's stands beside it. */

@@ -16,6 +16,16 @@ const task = (attributes: string, more = ''): string =>
   zeebeFile(node('serviceTask', '', `<zeebe:taskDefinition ${attributes}/>${more}`));
 
 describe('a job of Camunda 8', () => {
+  test('makes its file one of Camunda 8, whatever is left of Camunda 7', () => {
+    const loop = `<bpmn:multiInstanceLoopCharacteristics><bpmn:extensionElements>
+      <zeebe:loopCharacteristics inputCollection="=[7]"/></bpmn:extensionElements></bpmn:multiInstanceLoopCharacteristics>`;
+    const file = vendorFile(
+      node('serviceTask', 'camunda:class="a.B"', '<zeebe:taskDefinition type="a"/>', loop),
+    );
+    assert.deepEqual(instanceOf(file).start().sends[0]?.body, { loopCounter: 1 });
+    assert.equal(compileVendor(file, { edition: 1 }).processes[0]?.isCamunda7, true);
+  });
+
   test('has the retries of the model', () => {
     const retriesOf = (text: string) =>
       instanceOf(task(`type="a" retries="${text}"`)).start({ variables: { n: 7 } }).sends[0]?.retries;
@@ -89,12 +99,68 @@ describe('execution listeners of Camunda 8', () => {
     assert.equal(instanceOf(file, { listeners: 'ignore' }).start().answer('n').status, 'completed');
   });
 
-  test('are refused where a task could not see what they see', () => {
-    const inputs = '<zeebe:ioMapping><zeebe:input source="=1" target="a"/></zeebe:ioMapping>';
+  const work = `<zeebe:taskDefinition type="work"/>${listeners('start', 'end')}`;
+  const mappings = (output: string): string =>
+    `<zeebe:ioMapping><zeebe:input source="=item * 10" target="a"/><zeebe:output source="=a + b" target="${output}"/></zeebe:ioMapping>`;
+
+  test('see the input mappings of their element, which stay local', () => {
+    const instance = instanceOf(zeebeFile(node('serviceTask', '', work + mappings('sum'))));
+    instance
+      .start({ variables: { item: 1 } })
+      .answer('n.before.1')
+      .answer('n', { b: 2 })
+      .answer('n.after.1');
+    assert.deepEqual(
+      instance.sends.map(({ body }) => body),
+      [
+        { item: 1, a: 10 },
+        { item: 1, a: 10 },
+        { item: 1, a: 10, sum: 12 },
+      ],
+    );
+    assert.equal(instance.status, 'completed');
+    assert.deepEqual(instance.variables, { item: 1, sum: 12 });
+  });
+
+  test('run for each instance of a loop', () => {
+    const loop = `<bpmn:multiInstanceLoopCharacteristics isSequential="true"><bpmn:extensionElements>
+      <zeebe:loopCharacteristics inputCollection="=[1, 2]" inputElement="item" outputCollection="sums" outputElement="=sum"/>
+    </bpmn:extensionElements></bpmn:multiInstanceLoopCharacteristics>`;
+    const extensions = `<zeebe:taskDefinition type="work"/>${listeners('beforeAll', 'start', 'end')}${mappings('sum')}`;
+    const instance = instanceOf(zeebeFile(node('serviceTask', '', extensions, loop))).start();
+    while (instance.status === 'running') {
+      const id = instance.sends.at(-1)?.elementId ?? '';
+      instance.answer(id, id === 'n' ? { b: 2 } : {});
+    }
+    assert.deepEqual(
+      instance.sends.map(({ channel }) => channel),
+      ['beforeAll', 'start', 'work', 'end', 'start', 'work', 'end'],
+    );
+    assert.deepEqual(instance.variables, { sums: [12, 22] });
+  });
+
+  test('leave the flows and boundary events of an element with mappings as they are', () => {
+    const file = zeebeFile(
+      node('serviceTask', '', work + mappings('sum'), '<bpmn:outgoing>n-next</bpmn:outgoing>') +
+        element('boundaryEvent', 'b', 'attachedToRef="n"', '', '<bpmn:errorEventDefinition/>') +
+        element('userTask', 'next') +
+        element('userTask', 'repair') +
+        chain('n', 'next') +
+        chain('b', 'repair'),
+    );
+    const started = () =>
+      instanceOf(file)
+        .start({ variables: { item: 1 } })
+        .answer('n.before.1');
+    assert.equal(started().answer('n', { b: 2 }).answer('n.after.1').complete('next').status, 'completed');
+    assert.equal(started().fail('n', 'NO').complete('repair').status, 'completed');
+  });
+
+  test('are refused where an output would end in an input', () => {
     assertRefused(
-      zeebeFile(node('userTask', '', inputs + listeners('end'))),
+      zeebeFile(node('userTask', '', mappings('a') + listeners('end'))),
       '<zeebe:executionListener ',
-      /input mappings/,
+      /same variable/,
     );
   });
 
