@@ -75,8 +75,9 @@ Both settings default to \`refuse\`.
 
 An execution listener of Camunda 8 runs as a service task before or after its element, with the id \`<element>.before.1\` or
 \`<element>.after.1\`. Unlike there, the variables that it returns are not local to the element, and the element's boundary
-events do not interrupt it. It is refused on an element with input mappings or a loop, at the end of a process, and where no
-task can stand (before a join, for example).
+events do not interrupt it. An activity with input mappings or a loop runs with its listeners in a sub-process
+\`<element>.scope\`, so they see the inputs and run for each instance. A listener is refused at the end of a process, and where no
+task can stand for it ([camunda8.md](camunda8.md#differences-in-models) lists the cases).
 
 ## Messages
 
@@ -118,6 +119,8 @@ evaluated when the event is reached. The signal of a process's start event needs
   with a warning. Camunda 7 announces the same, but at run time it takes that flow without evaluating the flows that follow it
   in the file. The warning says when that can matter.
 - In a Camunda 7 file, a flow without a condition out of an inclusive gateway is always taken.
+- In Camunda 7 and 8 files, a flow's condition or a completion condition that gives null is an incident. So is a JUEL condition
+  of a flow that reads a variable that does not exist; \`execution.getVariable('name')\` gives null instead.
 - In Camunda 7 and 8 files, conditions after a parallel or event-based gateway are ignored, with a warning.
 
 ## Expressions
@@ -130,7 +133,7 @@ As in Camunda 7, \`language="http://www.w3.org/1999/XPath"\` is ignored.
 A file counts as a Camunda 7 model if it declares a namespace of Camunda 7 or a fork. A file that declares no Zeebe namespace
 also counts if its \`modeler:executionPlatform\` is \`Camunda Platform\`, if its target namespace is at camunda.org, activiti.org, flowable.org
 or operaton.org, or if it has conditions in \`\${…}\`. A file that declares \`urn:sutra:q:1.0\`, or whose platform is
-\`Camunda Cloud\`, never counts.
+\`Camunda Cloud\`, never counts. Nor does one that names no platform, has a \`zeebe:taskDefinition\` and has no conditions in \`\${…}\`.
 
 ## Data
 
