@@ -9,6 +9,11 @@ export const MEMORY_SIZES = { scalar: 8, string: 24, key: 32, collection: 64, de
 const measured = new WeakMap<object, number>();
 const REMEMBERED_FROM_BYTES = 8_192;
 
+/** The `memorySize` of a large value that was measured before, else 0. It walks nothing. */
+export function knownMemorySize(value: unknown): number {
+  return typeof value === 'object' && value !== null ? (measured.get(value) ?? 0) : 0;
+}
+
 /** Takes a value, or plain data whose leaves are values. A value that occurs twice counts twice, as it does in JSON. */
 export function memorySize(value: unknown): number {
   if (typeof value === 'string') return MEMORY_SIZES.string + value.length;

@@ -89,12 +89,13 @@ function needsTags(node: unknown, depth: number): boolean {
   return isNeeded;
 }
 
+/** Copies only what lies above a tag. */
 function tag(node: unknown): unknown {
   if (typeof node !== 'object' || node === null) return node;
   if (node instanceof Temporal) return { [TAG]: node.kind, text: node.text };
   if (node instanceof Decimal) return { [TAG]: NUMBER, text: numberLiteral(node) };
-  if (Array.isArray(node)) return node.map(tag);
-  const entries = Object.fromEntries(Object.entries(node).map(([key, item]) => [key, tag(item)]));
+  if (Array.isArray(node)) return changedList(node as readonly unknown[], 0, tag);
+  const entries = changedEntries(node as Entries, 0, tag);
   return Object.hasOwn(node, TAG) ? { [TAG]: WRAPPED_CONTEXT, entries } : entries;
 }
 

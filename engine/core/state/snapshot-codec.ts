@@ -9,7 +9,7 @@
  *    `restoreValues` puts them back.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { memorySize } from '../../../definitions/values/memory-size.ts';
+import { knownMemorySize, memorySize } from '../../../definitions/values/memory-size.ts';
 import { parseWithValues, stringifyWithValues } from '../../../definitions/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { Part, Scope, Snapshot } from './snapshot.ts';
@@ -45,7 +45,9 @@ export function encodeSnapshot(snapshot: Snapshot, keeper: ValueKeeper | null = 
   const { scopes } = snapshot;
   if (keeper === null) return textOf(snapshot, scopes.map(inOrder));
   const isLarge = (value: Value): boolean =>
-    typeof value === 'string' ? value.length >= LARGE_VALUE_LENGTH : keeper.idOf(value) !== null;
+    typeof value === 'string'
+      ? value.length >= LARGE_VALUE_LENGTH
+      : keeper.idOf(value) !== null || knownMemorySize(value) >= SURELY_LARGE_BYTES;
   if (!scopes.some(({ variables }) => Object.values(variables).some(isLarge))) {
     // Nearly all are smaller as a whole than one large value.
     const whole = textOf(snapshot, scopes.map(inOrder));
