@@ -9,13 +9,13 @@ import { getHeapStatistics } from 'node:v8';
 export interface HeapLimits {
   /** Objects and lists in one JSON text. A number that needs a decimal counts twice. */
   readonly jsonNodeCount: number;
-  /** The variables of one instance, as `memorySize` estimates them. */
+  /** The variables of one instance, as `memorySize` estimates them. Also the other instances and the records of one turn. */
   readonly instanceBytes: number;
   /** The values that one commit of several turns holds, and those that are cached between commits. Also estimated. */
   readonly batchBytes: number;
   /** The bodies of the requests that are being worked on, and the instances that are being shown, as text. */
   readonly requestBytes: number;
-  /** The request bodies that wait for their turn. */
+  /** The request bodies that are arriving, or wait for their turn. */
   readonly waitingBytes: number;
   /** The models and schemas of a new package, weighted by their format. */
   readonly packageBytes: number;

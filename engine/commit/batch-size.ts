@@ -1,4 +1,11 @@
-/** Bounds the memory of a batch: hundreds of turns of large instances do not fit into the heap together. */
+/**
+ * Bounds the memory of a batch: hundreds of turns of large instances do not fit into the heap together.
+ *
+ * Z1 A batch of several turns that grows too large is split.
+ * Z2 One turn cannot be split. Its first instance is not counted, so that an instance of any size can be repaired. If its
+ *    other instances and its records are too large, it is refused.
+ */
+import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { memorySize } from '../../definitions/values/memory-size.ts';
 import { instanceSize, storedEffectsSize } from '../core/data/instance-size.ts';
@@ -7,14 +14,28 @@ import type { Snapshot } from '../core/state/snapshot.ts';
 
 const SMALL_BYTES = 16_384;
 
-/** The batch is rolled back and runs again in two halves. */
+/** So much text fits into a batch whatever it holds: `{},` takes 21 times its length when it is decoded. */
+const UNMEASURED_BYTES = heapLimits.batchBytes / 21;
+
+/** The batch is rolled back. Several turns run again in two halves. */
 export class BatchTooLarge extends Error {
   override readonly name = 'BatchTooLarge';
 }
 
-/** Counts bytes as `memorySize` estimates them. A batch of one turn is bounded by the limit on an instance instead. */
+/** The answer to a turn that is too large alone. */
+export function turnTooLarge(): EngineError {
+  const limit = heapLimits.instanceBytes;
+  return new EngineError(
+    'SUTRA.INTAKE.TURN_TOO_LARGE',
+    `The instances and records of this turn would take more than ${limit} bytes of memory, a sixth of the engine's heap. Nothing was changed.`,
+    { attributes: { ceiling: 'heap', limit, retryable: false } },
+  );
+}
+
+/** Counts bytes as `memorySize` estimates them. */
 export class BatchSize {
   readonly #canSplit: boolean;
+  #firstInstanceId: string | null = null;
   #bytes = 0;
 
   constructor(turnCount: number) {
@@ -26,18 +47,31 @@ export class BatchSize {
     before: Snapshot | null,
     { snapshot, effects }: Extract<AdvanceResult, { kind: 'advanced' }>,
   ): void {
-    if (!this.#canSplit) return;
+    if (this.#isUncounted(snapshot.instanceId)) return;
     const size = instanceSize(snapshot);
     // A small instance is not measured a second time.
     const growth = before === null || size < SMALL_BYTES ? size : Math.max(0, size - instanceSize(before));
     let bytes = growth + storedEffectsSize(effects);
     for (const effect of effects) if (effect.kind === 'send') bytes += memorySize(effect.body);
-    this.add(bytes);
+    this.add(bytes, null);
   }
 
-  /** @throws BatchTooLarge */
-  add(bytes: number): void {
+  /** True: the text is counted by its length. False: there is too much text, and the caller must add what it decodes. */
+  takesUnmeasured(text: string): boolean {
+    if (this.#bytes + text.length > UNMEASURED_BYTES) return false;
+    this.#bytes += text.length;
+    return true;
+  }
+
+  /** @param instanceId whose data it is, if anyone's @throws BatchTooLarge */
+  add(bytes: number, instanceId: string | null): void {
+    if (instanceId !== null && this.#isUncounted(instanceId)) return;
     this.#bytes += bytes;
-    if (this.#canSplit && this.#bytes > heapLimits.batchBytes) throw new BatchTooLarge();
+    if (this.#bytes > (this.#canSplit ? heapLimits.batchBytes : heapLimits.instanceBytes))
+      throw new BatchTooLarge();
+  }
+
+  #isUncounted(instanceId: string): boolean {
+    return !this.#canSplit && instanceId === (this.#firstInstanceId ??= instanceId);
   }
 }

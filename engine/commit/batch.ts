@@ -25,7 +25,7 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 import { applyTurns, type Applied } from './apply/apply.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
-import { BatchSize, BatchTooLarge } from './batch-size.ts';
+import { BatchSize, BatchTooLarge, turnTooLarge } from './batch-size.ts';
 import type { BufferLimits } from './read/buffer-state.ts';
 import type { LargeValues } from './read/large-values.ts';
 import { knownOf, readSetOf, type Known } from './read/read-set.ts';
@@ -170,6 +170,7 @@ async function carryInHalves(
   turns: readonly TurnRequest[],
   options: BatchOptions,
 ): Promise<readonly TurnAnswer[]> {
+  if (turns.length === 1) return [{ kind: 'refused', error: turnTooLarge() }];
   const half = Math.ceil(turns.length / 2);
   const first = await runBatch(turns.slice(0, half), options);
   return [...first, ...(await runBatch(turns.slice(half), options))];
@@ -254,7 +255,8 @@ async function carry(
 ): Promise<Outcome> {
   const tasks = [...locked.tasks.values()];
   // A completion without a result brings the task's own body, which is decoded below.
-  for (const { body } of tasks) state.size.add(DECODED_BYTES_PER_BYTE * (body?.length ?? 0));
+  for (const { body, instanceId } of tasks)
+    state.size.add(DECODED_BYTES_PER_BYTE * (body?.length ?? 0), instanceId);
   await state.lock(tasks.map((task) => task.instanceId));
   await state.loadModels(tasks.map((task) => task.deploymentId));
   const sorting = new Triage(turns, locked, options.planCompletion);

@@ -110,6 +110,14 @@ export const intakeCodes = {
       'The instance, or a record that it needs of a data store, was locked by other work for too long; nothing was changed.',
     remedy: 'Send again. If it lasts, look for a long transaction on the instance table or on data_record.',
   },
+  'SUTRA.INTAKE.TURN_TOO_LARGE': {
+    httpStatus: 413,
+    retry: 'after-change',
+    meaning:
+      "The instances that one message reaches, or the records that one turn reads, would take more than a sixth of the engine's heap. Nothing was changed.",
+    remedy:
+      'Send a smaller message, reach fewer instances or records at once, or give the engine a larger heap (docs/limits.md).',
+  },
   'SUTRA.INTAKE.TURN_FAILED': {
     httpStatus: 500,
     retry: 'safe',

@@ -3,10 +3,13 @@
  * sizes to match, so that the tests are quick.
  */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { connect } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { anyDatabase } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
+import { flows, packageFiles, start as startOn } from '../support/packages.ts';
 
 const MIB = 2 ** 20;
 const files = {
@@ -18,6 +21,28 @@ const files = {
   'flows/order.yaml': 'steps:\n  - start: orders\n    variable: order\n  - call: idle\n    input: { a: 1 }',
   'flows/job.yaml': 'steps:\n  - call: work\n    input: { a: 1 }\n    output: result',
 };
+const group = '<q:alias name="group" expression="payload.group" multi="true"/>';
+const wideFiles = packageFiles({
+  channels: ['join', 'go', 'read']
+    .map((name) => `  - { name: ${name}, transport: http, bind: 'POST /${name}', ack-mode: on-persist }`)
+    .join('\n'),
+  definitions: '<dataStore id="ds" name="stock"/>',
+  processes: {
+    member: `${startOn('join', group)}
+      <receiveTask id="wait"><extensionElements><q:source channel="go" name="go"/>${group}</extensionElements></receiveTask>
+      <endEvent id="end"/>${flows('start -> wait', 'wait -> end')}`,
+    reader: `${startOn('read')}
+      <dataStoreReference id="r" name="r" dataStoreRef="ds"><extensionElements><q:store key="=string(payload.keys[loopCounter])"/></extensionElements></dataStoreReference>
+      <task id="t">
+        <ioSpecification><dataInput id="in" name="record"/><inputSet/><outputSet/></ioSpecification>
+        <dataInputAssociation><sourceRef>r</sourceRef><targetRef>in</targetRef></dataInputAssociation>
+        <multiInstanceLoopCharacteristics><loopCardinality>=count(payload.keys)</loopCardinality></multiInstanceLoopCharacteristics>
+      </task>
+      <endEvent id="end"/>${flows('start -> t', 't -> end')}`,
+  },
+});
+const TOO_LARGE = [413, 'SUTRA.INTAKE.TURN_TOO_LARGE'];
+const range = (count: number) => Array.from({ length: count }, (_, n) => n);
 const list = (count: number, item: string) => `[${Array.from({ length: count }, () => item).join(',')}]`;
 
 for (const target of anyDatabase()) {
@@ -30,10 +55,9 @@ for (const target of anyDatabase()) {
       engine = new EngineProcess(await freePort(), { ...store.env, ...env });
       await engine.start();
     };
-    const call = async (path: string, body?: unknown, type = 'application/json') => {
+    const call = async (path: string, body?: unknown, type = 'application/json', method = 'POST') => {
       const text = typeof body === 'string' ? body : JSON.stringify(body);
-      const init =
-        body === undefined ? {} : { method: 'POST', headers: { 'content-type': type }, body: text };
+      const init = body === undefined ? {} : { method, headers: { 'content-type': type }, body: text };
       const response = await fetch(engine.url + path, init).catch(() => assert.fail(engine.errors));
       return { status: response.status, json: response.status === 204 ? null : await response.json() };
     };
@@ -52,9 +76,11 @@ for (const target of anyDatabase()) {
     before(async () => {
       store = await target.create();
       await start(2_048);
-      await call('/admin/deployments', {
-        files: Object.entries(files).map(([path, text]) => ({ path, text })),
-      });
+      for (const each of [files, wideFiles]) {
+        await call('/admin/deployments', {
+          files: Object.entries(each).map(([path, text]) => ({ path, text })),
+        });
+      }
       storedId = await startJob();
       for (let n = 0; n < 7; n += 1) assert.equal((await write(storedId, n, 9 * MIB)).status, 200);
       await engine.kill('SIGTERM');
@@ -113,6 +139,75 @@ for (const target of anyDatabase()) {
       const statuses = [];
       for (let n = 0; n < 4; n += 1) statuses.push((await write(instanceId, n, 9 * MIB)).status);
       assert.deepEqual(statuses, [200, 200, 200, 413]);
+    });
+
+    it('splits a batch that reads many large records, and refuses one turn that reads too many', async () => {
+      // 13 MB each in the heap.
+      for (const n of range(14)) {
+        const body = `{"value":[${n},${list(200_000, '{}')}]}`;
+        const path = `/admin/data-stores/stock/records/${n}?tenant=test`;
+        assert.equal((await call(path, body, 'application/json', 'PUT')).status, 200);
+      }
+      const read = (n: number) =>
+        eventually(async () => (await call('/read', { keys: [n] })).json.instanceId, 'a start', 120_000);
+      for (const id of await Promise.all(range(14).map(read)))
+        assert.equal((await call(`/sutra/instances/${id}`)).json.status, 'completed');
+      const { status, json } = await call('/read', { keys: range(14) });
+      assert.deepEqual([status, json.code], TOO_LARGE);
+    });
+
+    it('refuses a message whose receivers do not fit together, and changes none of them', async () => {
+      const ids = [];
+      for (const n of range(6)) {
+        ids.push(
+          (await call('/join', `{"group":"large","a":[${n},${list(300_000, '{}')}]}`)).json.instanceId,
+        );
+      }
+      const { status, json } = await call('/go', { group: 'large' });
+      assert.deepEqual([status, json.code], TOO_LARGE);
+      const message = { messageName: 'go', all: true, resultEnabled: true };
+      const processVariables = { text: { value: 'x'.repeat(6 * MIB) } };
+      const shown = await call('/engine-rest/message', {
+        ...message,
+        processVariables,
+        variablesInResultEnabled: true,
+      });
+      assert.equal(shown.status, 400);
+      assert.match(shown.json.message, /without variablesInResultEnabled/);
+      assert.equal((await call('/engine-rest/message', message)).json.length, ids.length);
+    });
+
+    it('refuses a message that is too large for all its receivers to keep', async () => {
+      await Promise.all(range(50).map(() => call('/join', { group: 'many' })));
+      const { status, json } = await call('/go', { group: 'many', text: 'x'.repeat(4 * MIB) });
+      assert.deepEqual([status, json.code], TOO_LARGE);
+      assert.equal((await call('/go', { group: 'many' })).status, 202);
+    });
+
+    it('shows an instance whose snapshot is long', async () => {
+      const variables = Object.fromEntries(range(100).map((n) => [`v${n}`, 'x'.repeat(4_000)]));
+      const { instanceId } = (await call('/orders', {})).json;
+      await call(`/sutra/instances/${instanceId}/variables`, { variables });
+      assert.deepEqual((await call(`/sutra/instances/${instanceId}`)).json.variables, {
+        order: {},
+        ...variables,
+      });
+    });
+
+    it('refuses a body while unfinished ones fill the room, and takes it when they are gone', async () => {
+      const head = `POST /orders HTTP/1.1\r\nhost: a\r\ncontent-length: ${10 * MIB}\r\n\r\n`;
+      const part = Buffer.alloc(9 * MIB, ' ');
+      const sockets = range(20).map(() => connect(Number(new URL(engine.url).port), '127.0.0.1'));
+      for (const socket of sockets) {
+        socket.on('error', () => undefined).write(head);
+        socket.write(part);
+      }
+      const [answer] = await Promise.any(sockets.map((socket) => once(socket, 'data')));
+      assert.match(String(answer), /^HTTP\/1.1 429 .*SUTRA.INTAKE.CAPACITY/s);
+      assert.equal((await call('/orders', { text: 'x'.repeat(60_000) })).status, 202);
+      for (const socket of sockets) socket.destroy();
+      const large = { text: 'x'.repeat(9 * MIB) };
+      await eventually(async () => (await call('/orders', large)).json.instanceId, 'room for a body');
     });
 
     it('takes, shows and continues many large instances at once', async () => {

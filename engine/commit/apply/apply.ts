@@ -16,7 +16,7 @@ import type { AdvanceResult, AliasEffect } from '../../core/state/effect.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
 import type { AliasKey } from '../../store/instances/aliases.ts';
-import type { RecordState, RecordWrite } from '../../store/instances/data-records.ts';
+import type { RecordWrite } from '../../store/instances/data-records.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { LockedInstance } from '../../store/instances/instances.ts';
 import type { PartsRead } from '../../turns/instance-parts.ts';
@@ -36,7 +36,7 @@ import {
   type ReadyTurn,
   type TurnSteps,
 } from './ready-turn.ts';
-import { RecordView } from './record-view.ts';
+import { RecordView, type ReadRecord } from './record-view.ts';
 import { partOfStimulus } from './turn-parts.ts';
 import { WorkAdvance, type AdvanceState } from './work-advance.ts';
 
@@ -55,7 +55,7 @@ export interface LockedState extends AdvanceState {
   /** By `inboxText`: keys that were committed before. */
   readonly recordedKeys: ReadonlyMap<string, string>;
   /** By `recordText`: what was read of data stores. */
-  readonly records: ReadonlyMap<string, RecordState>;
+  readonly records: ReadonlyMap<string, ReadRecord>;
   /** Null: no turn of the batch concerns the message buffer. */
   readonly buffer: BufferState | null;
 }
@@ -252,6 +252,8 @@ class ApplyPass implements TurnSteps {
       if (conflict === null) {
         const obstacles = this.records.accept(work.origin.tenant, result.effects);
         if (obstacles.length > 0) return this.#advance.lack(obstacles);
+        // Not left to `commit`: a turn may make many attempts before it.
+        this.#size.addTurn(work.snapshot, result);
         return { kind: 'accepted', work, stimulus: target.stimulus, result, choice };
       }
       if (isRefusable(target.stimulus)) return this.#onConflict(target, conflict, turn);
@@ -336,7 +338,6 @@ class ApplyPass implements TurnSteps {
         if (turn.buffer !== null && result.snapshot.aliases.length === 0) continue;
         this.#uniqueTaken.set(aliasText(this.#uniqueKey(work, effect)), work.origin.id);
       }
-      this.#size.addTurn(work.snapshot, result);
       if (!turn.settlesDelivery) work.withdrawAnswered(stimulus);
       work.apply(result.snapshot, result.effects, turn.cause, choice);
       if (stimulus.kind === 'cancel') work.cancel();

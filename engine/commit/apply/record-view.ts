@@ -20,6 +20,15 @@ import {
 /** `here`: it can be had. `missing`: it must be read. `locked-elsewhere`: not before another commit is over. */
 export type Availability = 'here' | 'missing' | 'locked-elsewhere';
 
+/** A record as the batch has read it. */
+export interface ReadRecord {
+  readonly access: RecordState['access'];
+  /** Null: there is no such record, or `decoded` holds it. */
+  readonly value: string | null;
+  /** Kept, because a loop may read one record many times. */
+  decoded?: Value;
+}
+
 interface Write extends RecordName {
   readonly value: Value;
   readonly exists: boolean;
@@ -27,11 +36,11 @@ interface Write extends RecordName {
 
 export class RecordView {
   /** By `recordText`. */
-  readonly #read: ReadonlyMap<string, RecordState>;
+  readonly #read: ReadonlyMap<string, ReadRecord>;
   readonly #kept = new Map<string, Write>();
   readonly #pending = new Map<string, Write>();
 
-  constructor(read: ReadonlyMap<string, RecordState>) {
+  constructor(read: ReadonlyMap<string, ReadRecord>) {
     this.#read = read;
   }
 
@@ -43,8 +52,9 @@ export class RecordView {
         const text = recordText(request);
         const written = this.#written(text);
         if (written !== undefined) return written.value;
-        const stored = this.#read.get(text)?.value ?? null;
-        return stored === null ? null : (parseWithValues(stored) as Value);
+        const record = this.#read.get(text);
+        if (record === undefined || record.value === null) return record?.decoded ?? null;
+        return (record.decoded ??= parseWithValues(record.value) as Value);
       },
     };
   }
@@ -74,7 +84,7 @@ export class RecordView {
     for (const write of writes) {
       const text = recordText(write);
       const state = this.#read.get(text);
-      this.#pending.set(text, { ...write, exists: state !== undefined && state.value !== null });
+      this.#pending.set(text, { ...write, exists: (state?.value ?? state?.decoded) !== undefined });
     }
     return [];
   }

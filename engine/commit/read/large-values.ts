@@ -84,15 +84,20 @@ export class LargeValues {
     };
     let long: string[] = [];
     for (const { id, snapshot: text } of rows) {
-      if (text === null) long.push(id);
-      else take(id, parseSnapshot(text));
+      if (text === null) {
+        long.push(id);
+        continue;
+      }
+      const snapshot = parseSnapshot(text);
+      if (!size.takesUnmeasured(text)) size.add(text.length + instanceSize(snapshot), id);
+      take(id, snapshot);
     }
     while (long.length > 0) {
       const found = await readSnapshots(runner, long, READ_CHUNK_BYTES);
       if (found.length === 0) throw new InvariantError('a locked instance is gone');
       for (const { id, data } of found) {
         const snapshot = parseSnapshot(data);
-        size.add(instanceSize(snapshot));
+        size.add(instanceSize(snapshot), id);
         take(id, snapshot);
       }
       long = long.filter((id) => !found.some((row) => row.id === id));
@@ -102,11 +107,11 @@ export class LargeValues {
     const missing = stored.flatMap(({ instanceId, ids }) =>
       [...ids].filter((id) => !this.#find(id, values)).map((id) => ({ instanceId, id })),
     );
-    await forEachValue(runner, missing, ({ id, data }) => {
+    await forEachValue(runner, missing, ({ instanceId, id, data }) => {
       const value = decodeLargeValue(data, id);
       values.set(id, value);
       this.#remember(id, value, data.length);
-      size.add(memorySize(value));
+      size.add(memorySize(value), instanceId);
     });
     const find = (id: string): Value => values.get(id) ?? decodeLargeValue(undefined, id);
     for (const { instanceId, snapshot, ids } of stored)

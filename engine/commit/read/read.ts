@@ -5,18 +5,15 @@
 import type { CostLimits } from '../../../definitions/feel.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { memorySize } from '../../../definitions/values/memory-size.ts';
+import { parseWithValues } from '../../../definitions/values/value-codec.ts';
+import type { Value } from '../../../definitions/values/value.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { lockBufferedMessages } from '../../store/buffer/messages.ts';
 import { findInstancesByAlias, findUniqueConflicts, type AliasKey } from '../../store/instances/aliases.ts';
-import {
-  readRecords,
-  recordText,
-  type RecordRequest,
-  type RecordState,
-} from '../../store/instances/data-records.ts';
+import { readRecords, recordText, type RecordRequest } from '../../store/instances/data-records.ts';
 import { findInboxRows, type InboxKey } from '../../store/instances/inbox.ts';
 import {
   instancesExist,
@@ -41,12 +38,16 @@ import type { LockedState } from '../apply/apply.ts';
 import { calledDeployments, calledIn, CallTargets } from '../apply/call-targets.ts';
 import { aliasText, inboxText } from '../apply/key-texts.ts';
 import type { MissingRows } from '../apply/missing-rows.ts';
+import type { ReadRecord } from '../apply/record-view.ts';
 import { TurnTime } from '../apply/turn-time.ts';
 import type { BatchSize } from '../batch-size.ts';
 import { BufferState, type BufferLimits } from './buffer-state.ts';
 import { lockLetters } from './dead-letter-settlements.ts';
 import type { LargeValues } from './large-values.ts';
 import { lockTriggers, type LockedTriggers } from './trigger-settlements.ts';
+
+/** Bounds the snapshot text that one statement brings. Only messages that reach many instances need a second one. */
+const INSTANCES_PER_LOCK = 1_024;
 
 /** Over the batch's own connection: there may be no other one, and to wait for it would never end. */
 export type LoadModel = (deploymentId: string, runner: StatementRunner) => Promise<PackageModel | null>;
@@ -185,7 +186,7 @@ export class BatchState implements LockedState {
   /** By instance: the large values that its snapshot names. */
   readonly valueIds = new Map<string, ReadonlySet<string>>();
   readonly parts = new Map<string, PartsRead & { readonly parts: Map<number, StoredPart> }>();
-  readonly records = new Map<string, RecordState>();
+  readonly records = new Map<string, ReadRecord>();
   readonly lockedElsewhere = new Set<string>();
   readonly aliasHolders = new Map<string, string[]>();
   readonly uniqueHolders = new Map<string, string | null>();
@@ -251,7 +252,8 @@ export class BatchState implements LockedState {
       this.#seenInstances.add(id);
     }
     if (ids.length === 0) return false;
-    await this.takeInstances(await lockInstances(this.#runner, ids));
+    for (let at = 0; at < ids.length; at += INSTANCES_PER_LOCK)
+      await this.takeInstances(await lockInstances(this.#runner, ids.slice(at, at + INSTANCES_PER_LOCK)));
     const missing = ids.filter((id) => !this.instances.has(id));
     if (missing.length > 0) {
       for (const id of await instancesExist(this.#runner, missing)) this.lockedElsewhere.add(id);
@@ -289,24 +291,32 @@ export class BatchState implements LockedState {
       if (this.instances.has(instanceId))
         wanted.set(`${instanceId}/${String(partId)}`, { instanceId, partId });
     }
-    if (wanted.size === 0) return;
-    await this.#takeParts(await readParts(this.#runner, [...wanted.values()]));
+    for (let missing = [...wanted.values()]; missing.length > 0;) {
+      const rows = await readParts(this.#runner, missing);
+      await this.#takeParts(
+        rows.filter((row): row is PartRow => row.data !== null),
+        this.size,
+      );
+      missing = rows.filter(({ data }) => data === null);
+    }
   }
 
   async #readAllParts(instanceIds: Iterable<string>): Promise<boolean> {
     const ids = [...instanceIds].filter((id) => this.parts.get(id)?.areAll !== true);
     if (ids.length === 0) return false;
-    for (const id of ids) this.size.add(this.snapshots.get(id)?.partsBytes ?? 0);
+    for (const id of ids) this.size.add(this.snapshots.get(id)?.partsBytes ?? 0, id);
     const rows = await readAllParts(this.#runner, ids);
     for (const id of ids) this.parts.set(id, { parts: new Map(), areAll: true });
-    await this.#takeParts(rows);
+    await this.#takeParts(rows, null);
     return true;
   }
 
-  async #takeParts(rows: readonly PartRow[]): Promise<void> {
+  /** @param size null: they are counted already */
+  async #takeParts(rows: readonly PartRow[], size: BatchSize | null): Promise<void> {
     const called = new Set<string>();
     for (const { instanceId, partId, data } of rows) {
       const part = decodePart(data);
+      if (size?.takesUnmeasured(data) === false) size.add(data.length + memorySize(part), instanceId);
       for (const deploymentId of calledDeployments(part.scopes)) called.add(deploymentId);
       const known = this.parts.get(instanceId) ?? { parts: new Map<number, StoredPart>(), areAll: false };
       known.parts.set(partId, { text: data, part });
@@ -316,13 +326,23 @@ export class BatchState implements LockedState {
   }
 
   async #readRecords(requests: Iterable<RecordRequest>): Promise<boolean> {
-    const wanted = [...requests];
+    let wanted = [...requests];
     if (wanted.length === 0) return false;
-    for (const record of await readRecords(this.#runner, wanted)) {
-      this.size.add(memorySize(record));
-      this.records.set(recordText(record), record);
+    while (wanted.length > 0) {
+      const found = await readRecords(this.#runner, wanted);
+      for (const record of found) this.records.set(recordText(record), this.#counted(record));
+      if (found.length === wanted.length) break;
+      const read = new Set(found.map(recordText));
+      wanted = wanted.filter((request) => !read.has(recordText(request)));
     }
     return true;
+  }
+
+  #counted(record: ReadRecord): ReadRecord {
+    if (record.value === null || this.size.takesUnmeasured(record.value)) return record;
+    const decoded = parseWithValues(record.value) as Value;
+    this.size.add(memorySize(decoded), null);
+    return { access: record.access, value: null, decoded };
   }
 
   /** Gets what turned out to be missing; false when nothing was. */

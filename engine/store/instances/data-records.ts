@@ -10,6 +10,7 @@
  * What a record holds is text here: a value with its types, by `definitions/values/value-codec.ts`.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { firstChunkOf } from './values.ts';
 
 /** Names a record: of which store of which tenant. */
 export interface RecordName {
@@ -44,10 +45,11 @@ interface RecordColumns {
   readonly tenant: string;
   readonly store: string;
   readonly key: string;
-  readonly value: string;
+  /** Null: the rows before it were long. */
+  readonly value: string | null;
 }
 
-type Found = ReadonlyMap<string, string>;
+type Found = ReadonlyMap<string, RecordColumns['value']>;
 
 /** A record's name as one text. */
 export function recordText({ tenant, store, key }: RecordName): string {
@@ -62,7 +64,7 @@ function keyColumns(names: readonly RecordName[]): [string[], string[], string[]
 export const READ_RECORDS = {
   name: 'read_records',
   text: `
-SELECT k.tenant, k.store, k.key, r.value
+SELECT k.tenant, k.store, k.key, ${firstChunkOf('r.value')} AS value
 FROM unnest($1::text[], $2::text[], $3::text[]) AS k (tenant, store, key)
 CROSS JOIN LATERAL (
   SELECT data_record.value
@@ -76,7 +78,7 @@ CROSS JOIN LATERAL (
 export const LOCK_RECORDS = {
   name: 'lock_records',
   text: `
-SELECT k.tenant, k.store, k.key, r.value
+SELECT k.tenant, k.store, k.key, ${firstChunkOf('r.value')} AS value
 FROM unnest($1::text[], $2::text[], $3::text[]) AS k (tenant, store, key)
 CROSS JOIN LATERAL (
   SELECT data_record.value
@@ -86,7 +88,7 @@ CROSS JOIN LATERAL (
 ) AS r`,
 };
 
-/** The state of each record asked for, in their order. Names must differ. */
+/** The state of each record asked for, in their order, without those that must be asked for again. Names must differ. */
 export async function readRecords(
   runner: StatementRunner,
   requests: readonly RecordRequest[],
@@ -97,12 +99,14 @@ export async function readRecords(
     find(runner, LOCK_RECORDS, forUpdate),
     find(runner, READ_RECORDS, requests),
   ]);
-  return requests.map((request) => {
+  return requests.flatMap((request): RecordState | [] => {
     const { tenant, store, key, isForUpdate } = request;
     const text = recordText(request);
     const mine = isForUpdate ? locked.get(text) : undefined;
+    if (mine === null) return [];
     if (mine !== undefined) return { tenant, store, key, value: mine, access: 'locked' };
     const seen = read.get(text);
+    if (seen === null) return [];
     if (!isForUpdate) return { tenant, store, key, value: seen ?? null, access: 'read' };
     return seen === undefined
       ? { tenant, store, key, value: null, access: 'locked' }

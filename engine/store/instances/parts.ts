@@ -6,6 +6,7 @@
  * one reads all parts of an instance, which are many.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { firstChunkOf } from './values.ts';
 
 /** Names a part: of which instance, and its id there. */
 export interface PartKey {
@@ -48,7 +49,7 @@ function writeColumns(writes: readonly PartWrite[]): [string[], number[], boolea
 export const READ_PARTS = {
   name: 'read_parts',
   text: `
-SELECT k.instance_id, k.part_id, p.data
+SELECT k.instance_id AS "instanceId", k.part_id AS "partId", ${firstChunkOf('p.data')} AS data
 FROM unnest($1::uuid[], $2::integer[]) AS k (instance_id, part_id)
 CROSS JOIN LATERAL (
   SELECT instance_part.data
@@ -58,12 +59,12 @@ CROSS JOIN LATERAL (
 ) AS p`,
 };
 
-/** Those of the parts that exist. */
-export async function readParts(
+/** Those of the parts that exist. One without `data` must be asked for again. */
+export function readParts(
   runner: StatementRunner,
   keys: readonly PartKey[],
-): Promise<readonly PartRow[]> {
-  return toRows(await runner.run<PartColumns>(READ_PARTS, keyColumns(keys)));
+): Promise<readonly (PartKey & { readonly data: string | null })[]> {
+  return runner.run(READ_PARTS, keyColumns(keys));
 }
 
 /** Uses `instance_part_pkey`. */

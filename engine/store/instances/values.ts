@@ -43,6 +43,12 @@ WHERE bytes_before < $3::integer`,
 /** Bytes of text that one statement reads, plus one row. Texts and their values together would fill the heap. A guess. */
 export const READ_CHUNK_BYTES = 2 * 1024 * 1024;
 
+/** SQL for a text column that is null in the rows after the first `READ_CHUNK_BYTES`. The caller asks for those again. */
+export function firstChunkOf(column: string): string {
+  const before = `sum(octet_length(${column})) OVER (ROWS UNBOUNDED PRECEDING) - octet_length(${column})`;
+  return `CASE WHEN ${before} < ${READ_CHUNK_BYTES} THEN ${column} END`;
+}
+
 /** The first of the values that exist, up to `READ_CHUNK_BYTES`. */
 export function readValues(runner: StatementRunner, keys: readonly ValueKey[]): Promise<readonly ValueRow[]> {
   return runner.run<ValueRow>(READ_VALUES, [...keyColumns(keys), READ_CHUNK_BYTES]);

@@ -7,7 +7,7 @@
  */
 import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
-import { SELECT_INSTANCE_ROW, type InstanceRow, type InstanceSummary } from './instances.ts';
+import { selectInstanceRow, type InstanceRow, type InstanceSummary } from './instances.ts';
 import { runComposed } from './list.ts';
 
 /** The alias under which an instance has its business key. */
@@ -193,7 +193,7 @@ export async function businessKeysOf(
 /** Uses the primary keys. */
 export const READ_INSTANCES = {
   name: 'read_instances',
-  text: `${SELECT_INSTANCE_ROW}
+  text: `${selectInstanceRow()}
 WHERE id = ANY($1::uuid[])`,
 };
 

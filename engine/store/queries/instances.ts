@@ -37,11 +37,12 @@ export interface InstanceSummary {
 }
 
 export interface InstanceRow extends InstanceSummary {
-  readonly snapshot: string;
+  /** Null: it is long; `wholeInstance` reads it. */
+  readonly snapshot: string | null;
   /** The texts of the large variables that it names, by id. Null: they are too long; `wholeInstance` reads them. */
   readonly largeValues: Readonly<Record<string, string>> | null;
-  /** Of those texts together. */
-  readonly valueBytes: number;
+  /** Of the snapshot and those texts together. */
+  readonly textBytes: number;
 }
 
 const SUMMARY_COLUMNS = [
@@ -101,10 +102,13 @@ export function listInstances(
 }
 
 /** Selects an `InstanceRow`. A snapshot and its large values belong together, so they come in one statement if they fit. */
-export const SELECT_INSTANCE_ROW = `
+export const selectInstanceRow = (
+  snapshot = 'CASE WHEN octet_length(snapshot) <= 262144 THEN snapshot END',
+): string => `
 SELECT id, deployment_id AS "deploymentId", tenant, module, process_id AS "processId", status, turn,
   failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
-  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", snapshot, large.bytes AS "valueBytes",
+  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", ${snapshot} AS snapshot,
+  octet_length(snapshot) + large.bytes AS "textBytes",
   CASE WHEN large.bytes <= 262144 THEN (
     SELECT COALESCE(json_object_agg(v.id, v.data), '{}')
     FROM instance_value AS v
@@ -120,12 +124,25 @@ CROSS JOIN LATERAL (
 /** Uses the primary keys. */
 export const READ_INSTANCE = {
   name: 'read_instance',
-  text: `${SELECT_INSTANCE_ROW}
+  text: `${selectInstanceRow()}
 WHERE id = $1::uuid`,
 };
 
 export async function readInstance(database: Database, id: string): Promise<InstanceRow | null> {
   const [row] = await database.run<InstanceRow>(READ_INSTANCE, [id]);
+  return row ?? null;
+}
+
+/** Uses the primary keys. */
+export const READ_LONG_INSTANCE = {
+  name: 'read_long_instance',
+  text: `${selectInstanceRow('snapshot')}
+WHERE id = $1::uuid`,
+};
+
+/** As `readInstance`, with a snapshot of any length. */
+export async function readLongInstance(database: Database, id: string): Promise<InstanceRow | null> {
+  const [row] = await database.run<InstanceRow>(READ_LONG_INSTANCE, [id]);
   return row ?? null;
 }
 

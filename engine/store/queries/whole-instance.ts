@@ -6,7 +6,7 @@ import { decodeLargeValue, parseSnapshot, restoreValues, valueIds } from '../../
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Database } from '../driver/database.ts';
 import { forEachValue } from '../instances/values.ts';
-import { readInstance, type InstanceRow, type InstanceSummary } from './instances.ts';
+import { readLongInstance, type InstanceRow, type InstanceSummary } from './instances.ts';
 
 export interface WholeInstance {
   readonly summary: InstanceSummary;
@@ -27,7 +27,8 @@ const MAX_TRIES = 20;
  * next large instance is read from now on. Null: the instance was deleted meanwhile.
  */
 export async function wholeInstance(database: Database, first: InstanceRow): Promise<WholeInstance | null> {
-  const leave = first.largeValues === null ? await gate.enter(first.valueBytes) : null;
+  const leave =
+    first.snapshot === null || first.largeValues === null ? await gate.enter(first.textBytes) : null;
   try {
     const values = new Map<string, Value>();
     let row: InstanceRow | null = first;
@@ -36,7 +37,7 @@ export async function wholeInstance(database: Database, first: InstanceRow): Pro
         throw new InvariantError(`a large value of instance ${first.id} is not stored`);
       const whole = await withValues(database, row, values);
       if (whole !== null) return whole;
-      row = await readInstance(database, first.id);
+      row = await readLongInstance(database, first.id);
     }
     return null;
   } finally {
@@ -44,12 +45,13 @@ export async function wholeInstance(database: Database, first: InstanceRow): Pro
   }
 }
 
-/** Null: a turn has replaced a value since the row was read. */
+/** Null: the row came without its snapshot, or a turn has replaced a value since the row was read. */
 async function withValues(
   database: Database,
-  { snapshot: text, largeValues, valueBytes: _, ...summary }: InstanceRow,
+  { snapshot: text, largeValues, textBytes: _, ...summary }: InstanceRow,
   values: Map<string, Value>,
 ): Promise<WholeInstance | null> {
+  if (text === null) return null;
   const stored = parseSnapshot(text);
   const ids = valueIds(stored);
   for (const id of values.keys()) if (!ids.has(id)) values.delete(id);

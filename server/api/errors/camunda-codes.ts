@@ -67,7 +67,7 @@ export const compatCodes = {
     httpStatus: 400,
     retry: 'after-change',
     meaning:
-      'Finding the receivers of a message by variables alone would mean reading more instances than is allowed.',
+      'Finding the receivers of a message by variables alone would mean reading more instances than is allowed, or their variables are too large for one answer.',
     remedy:
       'Nothing was changed. Send the business key, which is indexed, or the id of the process instance.',
   },

@@ -1,4 +1,4 @@
-/** Bounds the request bodies that are decoded at one time. A body that waits is a buffer, outside the heap. */
+/** Bounds the request bodies that are received, and those that are decoded at one time. Until then a body is a buffer, outside the heap. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { MemoryGate } from '../../../base/memory-gate.ts';
@@ -9,10 +9,38 @@ export const UNCOUNTED_BODY_BYTES = 1_024;
 /** One for the process, as the heap is. */
 const gate = new MemoryGate(heapLimits.requestBytes);
 
+/** A body up to this size is always received, so that a few slow uploads cannot keep ordinary requests out. */
+const ALWAYS_RECEIVED_BYTES = 65_536;
+
+let arrivingBytes = 0;
+
+/** Counts a body while it arrives. Its announced length is not reserved, because to announce one costs a client nothing. */
+export class ArrivingBody {
+  #bytes = 0;
+
+  /** Null: there is room for the body to have grown to `bytes`. A body that is alone always has room. */
+  grow(bytes: number): EngineError | null {
+    if (bytes <= ALWAYS_RECEIVED_BYTES) return null;
+    arrivingBytes += bytes - this.#bytes;
+    this.#bytes = bytes;
+    const total = arrivingBytes + gate.waitingBytes;
+    return total > heapLimits.waitingBytes && total > bytes ? noRoom(total) : null;
+  }
+
+  end(): void {
+    arrivingBytes -= this.#bytes;
+    this.#bytes = 0;
+  }
+}
+
 /** Resolves with the function that gives the room back. @throws EngineError SUTRA.INTAKE.CAPACITY */
 export function admitBody(bytes: number): Promise<() => void> {
+  if (gate.waitingBytes < heapLimits.waitingBytes) return gate.enter(bytes);
+  throw noRoom(gate.waitingBytes);
+}
+
+function noRoom(bytes: number): EngineError {
   const limit = heapLimits.waitingBytes;
-  if (gate.waitingBytes < limit) return gate.enter(bytes);
-  const message = `${gate.waitingBytes} bytes of request bodies wait for memory; the limit is ${limit}.`;
-  throw new EngineError('SUTRA.INTAKE.CAPACITY', message, { attributes: { ceiling: 'heap', limit } });
+  const message = `${bytes} bytes of request bodies are arriving or wait for memory; the limit is ${limit}.`;
+  return new EngineError('SUTRA.INTAKE.CAPACITY', message, { attributes: { ceiling: 'heap', limit } });
 }

@@ -1,7 +1,8 @@
 /**
  * Reads a request's body within its size limit.
  *
- * B1 At most `maxBytes` are held in memory. A larger body is refused as soon as its size is known.
+ * B1 At most `maxBytes` are held in memory. A larger body is refused as soon as its size is known, and so is one for
+ *    which other bodies leave no room.
  * B2 After a response, the connection is either usable or closed. The rest of an unread body is discarded up to a limit,
  *    and beyond that the connection is closed after the response.
  * B3 If the client disconnects, the read rejects with `ClientGoneError`. Nothing waits for that client.
@@ -9,6 +10,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { ServerCode } from '../errors/codes.ts';
+import { ArrivingBody } from './body-gate.ts';
 
 /** The client closed the connection: there is nobody to answer. */
 export class ClientGoneError extends Error {
@@ -45,7 +47,7 @@ function tooLarge(maxBytes: number): EngineError {
   });
 }
 
-/** @throws EngineError SUTRA.HTTP.BODY_TOO_LARGE, SUTRA.HTTP.CONTENT_ENCODING_UNSUPPORTED; ClientGoneError. */
+/** @throws EngineError SUTRA.HTTP.BODY_TOO_LARGE, SUTRA.HTTP.CONTENT_ENCODING_UNSUPPORTED, SUTRA.INTAKE.CAPACITY; ClientGoneError. */
 export async function readBody(
   request: IncomingMessage,
   response: ServerResponse,
@@ -77,15 +79,18 @@ function isContinueExpected(request: IncomingMessage): boolean {
 function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
+    const arriving = new ArrivingBody();
     let joinedCount = 0;
     let size = 0;
     const settle = (finish: () => void): void => {
       request.off('data', onData).off('end', onEnd).off('close', onGone).off('error', onGone);
+      arriving.end();
       finish();
     };
     const onData = (chunk: Buffer): void => {
       size += chunk.length;
-      if (size <= maxBytes) {
+      const refused = size > maxBytes ? tooLarge(maxBytes) : arriving.grow(size);
+      if (refused === null) {
         chunks.push(chunk);
         if (chunks.length - joinedCount === JOINED_CHUNKS)
           joinedCount = chunks.push(Buffer.concat(chunks.splice(joinedCount)));
@@ -93,7 +98,7 @@ function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
       }
       request.pause();
       settle(() => {
-        reject(tooLarge(maxBytes));
+        reject(refused);
       });
     };
     const onEnd = (): void => {

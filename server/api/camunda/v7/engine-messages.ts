@@ -8,6 +8,7 @@
  * M3 The match is addressed by its id. If it has moved on since, the message is refused and goes nowhere else.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { heapLimits } from '../../../../base/heap-limits.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
@@ -24,7 +25,7 @@ import { businessKeyOf, withBusinessKey } from './business-key.ts';
 import type { CamundaFields } from './camunda-request.ts';
 import { bodyFields, requestInvalid } from './camunda-request.ts';
 import { NO_TENANT, tenantIdOf } from './engine-ids.ts';
-import { instanceViews } from './engine-instances.ts';
+import { instanceViews, tooWide } from './engine-instances.ts';
 import {
   findWaits,
   modelsOf,
@@ -67,7 +68,7 @@ async function correlate(
 ): Promise<Answer> {
   const wanted = readCorrelation(fields, idempotencyHeaderOf(headers));
   const isResultWanted = fields.flag('resultEnabled') === true;
-  const areVariablesWanted = fields.flag('variablesInResultEnabled') === true;
+  const { areVariablesWanted } = wanted;
   if (areVariablesWanted && !isResultWanted) {
     throw fields.refuse('variablesInResultEnabled', 'needs resultEnabled');
   }
@@ -101,6 +102,7 @@ function readCorrelation(fields: CamundaFields, idempotencyKey: string | null): 
     keys: readVariables(fields.raw('correlationKeys') ?? {}, 'correlationKeys'),
     variables: readVariables(fields.raw('processVariables') ?? {}, 'processVariables'),
     isForAll: fields.flag('all') === true,
+    areVariablesWanted: fields.flag('variablesInResultEnabled') === true,
     idempotencyKey,
   };
 }
@@ -111,6 +113,7 @@ async function deliverAll(services: Services, wanted: Correlation): Promise<read
   const starts =
     wanted.processInstanceId !== null ? [] : models.filter((live) => startsOn(live, wanted.channel));
   if (wanted.isForAll) {
+    if (wanted.areVariablesWanted) checkAnswerSize(waits, starts.length, wanted.variables);
     const results: Result[] = [];
     const deliveries = [
       ...waits.map((wait) => () => deliverToWait(services, wait, wanted)),
@@ -130,6 +133,19 @@ async function deliverAll(services: Services, wanted: Correlation): Promise<read
   } catch (error) {
     throw isNotThere(error) ? mismatch(wanted, 0, 'executions', error) : error;
   }
+}
+
+/** Before anything is delivered: the answer holds the variables of all receivers at once. */
+function checkAnswerSize(waits: readonly FoundWait[], startCount: number, variables: Context): void {
+  const count = waits.length + startCount;
+  const bytes = waits.reduce(
+    (sum, { shownBytes }) => sum + shownBytes,
+    count * toPlainJson(variables).length,
+  );
+  if (count <= 1 || bytes <= heapLimits.instanceBytes) return;
+  throw tooWide(
+    `the variables of the ${count} receivers would take ${bytes} bytes, and the limit is ${heapLimits.instanceBytes}; send the message without variablesInResultEnabled`,
+  );
 }
 
 async function deliverToWait(

@@ -1,6 +1,7 @@
 /** Finds the possible receivers of a message: the waits of live instances, and message start events. */
 import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
 import { listLiveDeployments, type LiveDeploymentRow } from '../../../../engine/store/deployments.ts';
 import {
@@ -24,6 +25,7 @@ export interface Correlation {
   readonly keys: Context;
   readonly variables: Context;
   readonly isForAll: boolean;
+  readonly areVariablesWanted: boolean;
   readonly idempotencyKey: string | null;
 }
 
@@ -37,6 +39,8 @@ export interface FoundWait {
   readonly tenant: string;
   /** Of the process that waits, which may be a called one. */
   readonly module: string;
+  /** The length of the instance's variables as JSON if the answer is to show them, else 0. */
+  readonly shownBytes: number;
 }
 
 /** The live deployments that have the message's channel. */
@@ -80,7 +84,7 @@ function waitsOn({ model }: LiveModel, channel: string): boolean {
 export async function findWaits(
   services: Services,
   models: readonly LiveModel[],
-  { channel, processInstanceId, businessKey, tenant, keys }: Correlation,
+  { channel, processInstanceId, businessKey, tenant, keys, isForAll, areVariablesWanted }: Correlation,
 ): Promise<readonly FoundWait[]> {
   const waiting = models.filter((live) => waitsOn(live, channel));
   if (waiting.length === 0 || (processInstanceId !== null && !isUuid(processInstanceId))) return [];
@@ -92,7 +96,7 @@ export async function findWaits(
   const moduleOf = new Map(waiting.map(({ row }) => [row.id, row.module]));
   const found: FoundWait[] = [];
   for await (const reading of instanceStates(services, ids))
-    found.push(...waitsOf(reading, { channel, keys, moduleOf }));
+    found.push(...waitsOf(reading, { channel, keys, moduleOf, isMeasured: isForAll && areVariablesWanted }));
   return found;
 }
 
@@ -133,6 +137,7 @@ interface WaitRequest {
   readonly keys: Context;
   /** By deployment. */
   readonly moduleOf: ReadonlyMap<string, string>;
+  readonly isMeasured: boolean;
 }
 
 /** Of an instance whose variables are equal. */
@@ -146,7 +151,8 @@ function waitsOf(
   return messageWaits.flatMap(({ channel, deploymentId }) => {
     const module = request.moduleOf.get(deploymentId);
     if (channel !== request.channel || module === undefined) return [];
-    return [{ instanceId: summary.id, tenant: summary.tenant, module }];
+    const shownBytes = request.isMeasured ? toPlainJson(variables ?? {}).length : 0;
+    return [{ instanceId: summary.id, tenant: summary.tenant, module, shownBytes }];
   });
 }
 
