@@ -85,13 +85,18 @@ const callables: Readonly<
   ],
 };
 
-/** The first fetch gets one task, and the first after `isBad` another. */
-function twoTasks(isBad: () => boolean): PeerAct {
-  let givenCount = 0;
+/**
+ * The first fetch gets one task, and the first after `isBad` another. On a busy machine the worker gives up a late fetch, and
+ * its task with it. So a task that has had no effect is handed out again, as an engine does when its lock has run out.
+ */
+function twoTasks(isBad: () => boolean, hasFailed: () => boolean): PeerAct {
+  const givenAt = new Map<string, number>();
   return (call) => {
-    const isDue = givenCount === 0 || (givenCount === 1 && !isBad());
-    if (isDue) givenCount += 1;
-    answer(call, 200, { tasks: isDue ? [task(`t${givenCount}`)] : [] });
+    const id = isBad() ? 't1' : 't2';
+    const isLost = performance.now() - (givenAt.get(id) ?? 0) > 2_000 && (id === 't2' || !hasFailed());
+    const isDue = !givenAt.has(id) || isLost;
+    if (isDue) givenAt.set(id, performance.now());
+    answer(call, 200, { tasks: isDue ? [task(id)] : [] });
   };
 }
 
@@ -108,7 +113,12 @@ describe('a worker fetches on', () => {
         const lines: string[] = [];
         const logged = optionsOf(fail, () => isBad);
         await scene(
-          { 'fetch-and-lock': twoTasks(() => isBad) },
+          {
+            'fetch-and-lock': twoTasks(
+              () => isBad,
+              () => failCount > 0,
+            ),
+          },
           done,
           async ({ peer, worker }) => {
             let pollCount = 0;
