@@ -23,10 +23,10 @@ import {
   READ_ONLY,
   STATEMENT_LOST,
 } from './connection-errors.ts';
-import { ConnectionPool, dispose, type PooledClient } from './connection-pool.ts';
 import type { Database, Statement, Transaction } from './database.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { Pipeline } from './pipeline.ts';
+import { dispose, type PooledClient } from './pooled-client.ts';
 
 /** PostgreSQL refuses payloads of 8,000 bytes and more. */
 const MAX_NOTIFY_BYTES = 7_900;
@@ -47,6 +47,12 @@ export type Listen = (
   onNotification: (payload: string) => void,
 ) => Promise<() => Promise<void>>;
 
+/** What we use of knex's client, which its typings leave open. */
+interface KnexClient {
+  acquireConnection(): Promise<PooledClient>;
+  releaseConnection(client: PooledClient): Promise<void>;
+}
+
 export interface KnexDatabaseParts {
   readonly kind: Database['kind'];
   readonly poolSize: number;
@@ -65,7 +71,7 @@ export class KnexDatabase implements Database {
   readonly knex: Knex;
   readonly listen: Listen;
   readonly #parts: KnexDatabaseParts;
-  readonly #pool: ConnectionPool;
+  readonly #pool: KnexClient;
   #statementCount = 0;
   #commitCount = 0;
   #waitingCount = 0;
@@ -79,7 +85,7 @@ export class KnexDatabase implements Database {
     this.knex = parts.knex;
     this.listen = parts.listen;
     this.#parts = parts;
-    this.#pool = new ConnectionPool(parts.knex);
+    this.#pool = parts.knex.client as KnexClient;
   }
 
   async run<Row>(statement: Statement, values: readonly unknown[], isRepeat = false): Promise<Row[]> {
@@ -102,7 +108,7 @@ export class KnexDatabase implements Database {
       this.#noteFailure(causeOf(error));
       if (isRepeat || !isRepeatable(error)) throw failureOf(statement, error);
     } finally {
-      this.#pool.release(client);
+      void this.#pool.releaseConnection(client);
     }
     return this.run(statement, values, true);
   }
@@ -115,7 +121,7 @@ export class KnexDatabase implements Database {
       this.#noteFailure(causeOf(error));
       throw error;
     } finally {
-      this.#pool.release(client);
+      void this.#pool.releaseConnection(client);
     }
   }
 
@@ -163,7 +169,7 @@ export class KnexDatabase implements Database {
   }
 
   close(): Promise<void> {
-    this.#closing ??= this.#pool.close().then(() => this.#parts.closeRest());
+    this.#closing ??= this.knex.destroy().then(() => this.#parts.closeRest());
     return this.#closing;
   }
 
@@ -174,7 +180,7 @@ export class KnexDatabase implements Database {
     }
     this.#waitingCount += 1;
     try {
-      const client = await this.#pool.acquire();
+      const client = await this.#pool.acquireConnection();
       this.#noteReachable(true, undefined);
       return client;
     } catch (error) {

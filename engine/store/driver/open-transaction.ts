@@ -7,9 +7,9 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import type { StoreCode } from './codes.ts';
 import { asStoreError, isConnectionLost, type UnavailableOutcome } from './connection-errors.ts';
-import type { PooledClient } from './connection-pool.ts';
 import type { Statement, Transaction } from './database.ts';
 import { Pipeline, type StatementAnswer } from './pipeline.ts';
+import type { PooledClient } from './pooled-client.ts';
 import { SET_SETTINGS } from './session-settings.ts';
 
 const BEGIN: Statement = { name: 'BEGIN', text: 'BEGIN ISOLATION LEVEL READ COMMITTED' };

@@ -10,10 +10,10 @@ import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
 import type { DatabaseHost } from '../../../base/database-url.ts';
 import { codeOf } from './connection-errors.ts';
-import { dispose, type PooledClient } from './connection-pool.ts';
 import { resultTypes } from './database-values.ts';
 import type { PgTarget, SessionAttributes } from './pg-target.ts';
 import { tlsAttempts } from './pg-tls.ts';
+import { dispose, type PooledClient } from './pooled-client.ts';
 
 const KEEP_ALIVE_MS = 10_000;
 

@@ -11,10 +11,10 @@ import pg from 'pg';
 import type { DatabaseHost } from '../../../base/database-url.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import { codeOf } from './connection-errors.ts';
-import type { PooledClient } from './connection-pool.ts';
 import { PgConnector, type Connected } from './pg-connector.ts';
 import { findInstallation, findSchema } from './pg-schema.ts';
 import type { PgTarget } from './pg-target.ts';
+import type { PooledClient } from './pooled-client.ts';
 import { plannerSettings, requiredSettings, SET_SETTINGS } from './session-settings.ts';
 
 export interface PgTimeouts {

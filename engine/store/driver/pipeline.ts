@@ -16,9 +16,9 @@
 import pg from 'pg';
 import { bindMessage } from './bind-message.ts';
 import { isConnectionLost, isStalePlan } from './connection-errors.ts';
-import type { PooledClient } from './connection-pool.ts';
 import { resultTypes } from './database-values.ts';
 import type { Statement } from './database.ts';
+import type { PooledClient } from './pooled-client.ts';
 
 export interface StatementAnswer<Row> {
   readonly rows: Row[];

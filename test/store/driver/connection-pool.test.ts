@@ -1,4 +1,4 @@
-/** The connection that is kept at hand is in nobody's way. With a pool of one, whoever it were kept from would wait in vain. */
+/** Our statements and knex's own queries share one pool, in the order of their asking. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Database } from '../../../engine/store/driver/database.ts';
@@ -16,12 +16,12 @@ for (const target of testDatabases()) {
 
     const byKnex = async (): Promise<unknown> => (await database.knex.raw<{ rows: unknown }>(ONE.text)).rows;
 
-    it('lends it to knex after a statement (C1)', async () => {
+    it('lends it to knex after a statement', async () => {
       await database.run(ONE, []);
       assert.deepEqual(await byKnex(), [{ one: 1 }]);
     });
 
-    it('lends it to those that wait before the one that had it and asks again (C1)', async () => {
+    it('lends it to those that wait before the one that had it and asks again', async () => {
       const served: string[] = [];
       const { waiting } = await database.transaction(async (transaction) => {
         const both = Promise.all([byKnex(), database.run(ONE, [])]).then(() => served.push('waited'));
