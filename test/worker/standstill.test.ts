@@ -87,16 +87,17 @@ const callables: Readonly<
 
 /**
  * The first fetch gets one task, and the first after `isBad` another. On a busy machine the worker gives up a late fetch, and
- * its task with it. So a task that has had no effect is handed out again, as an engine does when its lock has run out.
+ * its task with it. So a task that `isMissed` for two seconds is handed out again, as an engine does when a lock has run out.
  */
-function twoTasks(isBad: () => boolean, hasFailed: () => boolean): PeerAct {
-  const givenAt = new Map<string, number>();
+function twoTasks(isBad: () => boolean, isMissed = (_id: string) => false): PeerAct {
+  let givenCount = 0;
+  let givenAt = 0;
   return (call) => {
-    const id = isBad() ? 't1' : 't2';
-    const isLost = performance.now() - (givenAt.get(id) ?? 0) > 2_000 && (id === 't2' || !hasFailed());
-    const isDue = !givenAt.has(id) || isLost;
-    if (isDue) givenAt.set(id, performance.now());
-    answer(call, 200, { tasks: isDue ? [task(id)] : [] });
+    const isNext = givenCount === 0 || (givenCount === 1 && !isBad());
+    if (isNext) givenCount += 1;
+    const isDue = isNext || (performance.now() - givenAt > 2_000 && isMissed(`t${givenCount}`));
+    if (isDue) givenAt = performance.now();
+    answer(call, 200, { tasks: isDue ? [task(`t${givenCount}`)] : [] });
   };
 }
 
@@ -116,7 +117,7 @@ describe('a worker fetches on', () => {
           {
             'fetch-and-lock': twoTasks(
               () => isBad,
-              () => failCount > 0,
+              (id) => id === 't2' || failCount === 0,
             ),
           },
           done,
