@@ -1,8 +1,8 @@
-import { randomUUID } from 'node:crypto';
 /**
  * Wires the components of one engine together, and starts none of them: the only place, with `engine.ts`, that
  * names concrete components.
  */
+import { randomUUID } from 'node:crypto';
 import { nodeFetch } from '../base/http/node-fetch.ts';
 import { createHttpTransport, type HttpTransport } from '../channels/http/http-transport.ts';
 import { createLocalTransport } from '../channels/local/local-transport.ts';

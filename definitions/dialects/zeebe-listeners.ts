@@ -1,10 +1,10 @@
-import { FLOW_NODES } from '../bpmn/elements.ts';
 /**
  * Zeebe's execution listeners, as service tasks before and after their element.
  *
  * A listener is a job that blocks its element, and so is such a task. What differs is told in a warning; where no
  * task can stand for the listener, it is refused.
  */
+import { FLOW_NODES } from '../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { bpmnChildren } from '../bpmn/read-context.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';

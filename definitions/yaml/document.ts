@@ -1,5 +1,3 @@
-import { CST, Composer, Lexer, LineCounter, Parser, isAlias, isMap, isNode, isScalar, visit } from 'yaml';
-import type { Document, ParsedNode, YAMLError, YAMLMap } from 'yaml';
 /**
  * YAML text to the library's document, with hostile input bounded before anything recurses.
  *
@@ -10,6 +8,8 @@ import type { Document, ParsedNode, YAMLError, YAMLMap } from 'yaml';
  *    a key like any other, which the typed reader then does not know.
  * Y3 One document a file; the library's warnings (unknown tags) count as faults.
  */
+import { CST, Composer, Lexer, LineCounter, Parser, isAlias, isMap, isNode, isScalar, visit } from 'yaml';
+import type { Document, ParsedNode, YAMLError, YAMLMap } from 'yaml';
 import { findYamlMishap } from '../../base/file-text.ts';
 
 export interface YamlFault {

@@ -1,5 +1,3 @@
-import { EngineError } from '../../base/engine-error.ts';
-import { instantText } from '../../base/instant-text.ts';
 /**
  * The turns of a batch between their locks and their answers: does what a turn settles hold, what must
  * be applied, and what became of it.
@@ -8,6 +6,8 @@ import { instantText } from '../../base/instant-text.ts';
  * G2 A row is settled only for a turn that was applied, or whose message was recorded before; a refused
  *    completion leaves its task where it is.
  */
+import { EngineError } from '../../base/engine-error.ts';
+import { instantText } from '../../base/instant-text.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { InboxKey, InboxRow } from '../store/instances/inbox.ts';
 import type { Receipt, TaskForCompletion } from '../store/tasks/settle.ts';

@@ -1,11 +1,11 @@
-import assert from 'node:assert/strict';
-import { after, before, describe, it } from 'node:test';
-import type { Database, Statement } from '../../engine/store/driver/database.ts';
 /**
  * Plans that were made while the tables were empty are good when they are full. PostgreSQL keeps a plan until
  * the next ANALYZE, and to a planner that sees an empty table one way of reading it is as good as another:
  * the whole table, or the whole of an index that has nothing to do with the question.
  */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import type { Database, Statement } from '../../engine/store/driver/database.ts';
 import { SET_SETTINGS } from '../../engine/store/driver/session-settings.ts';
 import { LOCK_OUTBOX_ROWS } from '../../engine/store/outbox/outbox.ts';
 import { testDatabases } from '../support/database.ts';

@@ -1,5 +1,5 @@
-import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
 /** Which live deployments (active and draining) declare which channels: what a fetch may look at. One that computes job types counts for every name. */
+import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
 import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
 import type { LivePair } from '../../../engine/store/tasks/fetch.ts';
 

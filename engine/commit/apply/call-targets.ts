@@ -1,4 +1,3 @@
-import { transportKindOf } from '../../../definitions/channels/transports.ts';
 /**
  * The processes and decisions that calls reach, as the turns of one batch find them: by the models that the batch has
  * loaded, and by the deployments that were live as it began.
@@ -6,6 +5,7 @@ import { transportKindOf } from '../../../definitions/channels/transports.ts';
  * T1 A process that was found stays found for the rest of the batch, whatever is deployed meanwhile.
  * T2 Calls never leave their tenant.
  */
+import { transportKindOf } from '../../../definitions/channels/transports.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
