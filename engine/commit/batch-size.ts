@@ -11,6 +11,7 @@ import { memorySize } from '../../definitions/values/memory-size.ts';
 import { instanceSize, storedEffectsSize } from '../core/data/instance-size.ts';
 import type { AdvanceResult } from '../core/state/effect.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
+import { MAX_ALIAS_HOLDERS } from '../store/instances/aliases.ts';
 
 const SMALL_BYTES = 16_384;
 
@@ -29,6 +30,14 @@ export function turnTooLarge(): EngineError {
     'SUTRA.INTAKE.TURN_TOO_LARGE',
     `The instances and records of this turn would take more than ${limit} bytes of memory, a sixth of the engine's heap. Nothing was changed.`,
     { attributes: { ceiling: 'heap', limit, retryable: false } },
+  );
+}
+
+export function tooManyHolders(aliasName: string): EngineError {
+  return new EngineError(
+    'SUTRA.INTAKE.TURN_TOO_LARGE',
+    `More than ${MAX_ALIAS_HOLDERS} instances hold this value of the alias ${aliasName}, and one message cannot reach them all. Nothing was changed.`,
+    { attributes: { ceiling: 'alias-holders', limit: MAX_ALIAS_HOLDERS, retryable: false } },
   );
 }
 

@@ -29,6 +29,7 @@ import { MAX_VALUE_SIZE } from '../../engine/core/data/value-size.ts';
 import { STEP_LIMIT, WIDEST_STEP_LIMIT } from '../../engine/core/execute.ts';
 import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
 import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
+import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
 import { MAX_HISTORY_PAGE_BYTES } from '../../engine/store/queries/instances.ts';
 import * as multipart from '../../server/api/camunda/shared/multipart.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
@@ -64,6 +65,7 @@ const values: Record<string, string> = {
   'Characters of an alias': count(MAX_ALIAS_LENGTH),
   '[Variables of one instance]': size(heap.instanceBytes),
   '[Records and further instances of one turn]': size(heap.instanceBytes),
+  '[Instances that hold one value]': count(MAX_ALIAS_HOLDERS),
   'Variables in the answer': size(heap.instanceBytes),
   'Value of one expression': count(MAX_VALUE_SIZE),
   'Flow nodes in one turn': count(STEP_LIMIT, WIDEST_STEP_LIMIT),

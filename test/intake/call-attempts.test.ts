@@ -106,7 +106,7 @@ for (const target of testDatabases()) {
       assert.equal((await engine.complete(second, { done: true })).body.outcome, 'ACCEPTED');
       const ended = await engine.ended(instanceId);
       assert.deepEqual([ended.status, ended.variables['done']], ['completed', true]);
-      await engine.post(`/admin/instances/${echo.body.instanceId}/cancel`, { reason: 'test' });
+      await engine.post(`/sutra/instances/${echo.body.instanceId}/cancel`, { reason: 'test' });
     });
 
     it('the last attempt that is not done in time fails the instance, and nothing is left of any', async () => {
@@ -195,7 +195,7 @@ for (const target of testDatabases()) {
       const again = await engine.fetchTask('deadly-work', lost);
       assert.equal(again.attempts, 3);
       assert.equal((await engine.fetchTask('deadly-work')).attempts, 4, 'it begins to count anew');
-      await engine.post(`/admin/instances/${instanceId}/cancel`, { reason: 'test' });
+      await engine.post(`/sutra/instances/${instanceId}/cancel`, { reason: 'test' });
     });
 
     it('a task that is failed in between is not one that kills its workers', async () => {

@@ -92,6 +92,26 @@ for (const target of testDatabases()) {
       for (const id of ids) assert.equal((await engine.instance(id)).status, 'completed');
     });
 
+    it('reaches 2,000 instances of a multi alias, and none if there is one more', async () => {
+      const ids: string[] = [];
+      while (ids.length < 2_000)
+        ids.push(
+          ...(await Promise.all(Array.from({ length: 50 }, () => send('batch', { batchId: 'wide' })))),
+        );
+      const extra = await send('batch', { batchId: 'wide' });
+
+      const refused = await engine.post('/channels/paid', { batchId: 'wide' });
+      assert.equal(refused.status, 413);
+      assert.equal(refused.body.code, 'SUTRA.INTAKE.TURN_TOO_LARGE');
+      assert.equal((await engine.instance(ids[0])).status, 'running');
+
+      await engine.post(`/sutra/instances/${extra}/cancel`, { reason: 'test' });
+      await send('paid', { batchId: 'wide' });
+      assert.equal((await engine.instance(ids[0])).status, 'completed');
+      const nobodyLeft = await engine.post('/channels/paid', { batchId: 'wide' });
+      assert.equal(nobodyLeft.body.code, 'SUTRA.INBOUND.NOT_CORRELATED');
+    });
+
     it('refuses a start whose unique value is taken, and frees the value when its holder ends', async () => {
       const holder = await send('unique', { ticket: 't-1' });
       const refused = await engine.post('/channels/unique', { ticket: 't-1' });

@@ -15,14 +15,14 @@ import { deadJoins } from '../../core/semantics/dead-joins.ts';
 import type { AdvanceResult, AliasEffect } from '../../core/state/effect.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
-import type { AliasKey } from '../../store/instances/aliases.ts';
+import { MAX_ALIAS_HOLDERS, type AliasKey } from '../../store/instances/aliases.ts';
 import type { RecordWrite } from '../../store/instances/data-records.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { LockedInstance } from '../../store/instances/instances.ts';
 import type { PartsRead } from '../../turns/instance-parts.ts';
 import { InstanceWork, type InstanceOrigin } from '../../turns/instance-work.ts';
 import type { AliasTarget, InstanceTarget, StartTarget } from '../../turns/turn.ts';
-import { BatchSize } from '../batch-size.ts';
+import { BatchSize, tooManyHolders } from '../batch-size.ts';
 import type { BufferState } from '../read/buffer-state.ts';
 import { BufferedTurns, type BufferWrites } from './buffered-turns.ts';
 import { calledIn } from './call-targets.ts';
@@ -197,9 +197,12 @@ class ApplyPass implements TurnSteps {
   #toAlias(target: AliasTarget, turn: ReadyTurn): AppliedTurn {
     const ids = new Map<string, boolean>();
     for (const key of target.keys) {
-      for (const id of this.holdersOf(key)) {
-        ids.set(id, (ids.get(id) ?? true) && target.multiNames.has(key.name));
-      }
+      const holders = this.holdersOf(key);
+      const isMultiAlias = target.multiNames.has(key.name);
+      // The list is cut, and the message must reach all of them or none.
+      if (isMultiAlias && holders.length > MAX_ALIAS_HOLDERS)
+        return { kind: 'refused', error: tooManyHolders(key.name) };
+      for (const id of holders) ids.set(id, (ids.get(id) ?? true) && isMultiAlias);
     }
     const accepted: AcceptedAttempt[] = [];
     let isMulti = true;

@@ -12,10 +12,12 @@ export interface AliasRow extends AliasKey {
   readonly instanceId: string;
 }
 
+/** A turn locks every instance that holds its value, so their number is bounded. */
+export const MAX_ALIAS_HOLDERS = 2_000;
+
 /**
- * Uses `alias_pkey`; an order inside the lateral part would offer all of `alias_instance` as well. At most 1,001
- * instances a value: one more than a message may ever reach, so that the caller can tell "too many" without
- * reading them all.
+ * Uses `alias_pkey`; an order inside the lateral part would offer all of `alias_instance` as well. It reads one
+ * instance more than the limit, so that the caller can tell "too many" without reading them all.
  */
 export const FIND_INSTANCES_BY_ALIAS = {
   name: 'find_instances_by_alias',
@@ -27,7 +29,7 @@ CROSS JOIN LATERAL (
   FROM alias
   WHERE alias.tenant = k.tenant AND alias.module = k.module
     AND alias.name = k.name AND alias.value = k.value
-  LIMIT 1001
+  LIMIT ${MAX_ALIAS_HOLDERS + 1}
 ) AS a
 ORDER BY a.instance_id`,
 };
