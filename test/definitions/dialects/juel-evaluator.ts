@@ -89,7 +89,8 @@ function elementOf(base: Data, index: Data): Data {
     throw new Differs('a key that is no text');
   }
   if (!isList(base)) throw new Fails('no elements');
-  if (index === '') throw new Fails('no index');
+  // JUEL parses a text index as an integer; only a number is truncated.
+  if (typeof index === 'string' && !/^[+-]?\d+$/.test(index)) throw new Fails('no index');
   return base[Math.trunc(numberOf(index))] ?? null;
 }
 

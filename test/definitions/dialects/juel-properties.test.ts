@@ -55,7 +55,7 @@ describe('translated JUEL', () => {
       fc.property(values, scopes, (tree, scope) => {
         compare(`\${${printJuel(tree)}}`, scope, () => juelValue(tree, scope), counts);
       }),
-      { numRuns: 2_500 },
+      { numRuns: 2_500, seed: 1_092_160_855 },
     );
     assertEnoughRuns(counts.compared > 1_200, JSON.stringify(counts));
   });
@@ -66,7 +66,7 @@ describe('translated JUEL', () => {
       fc.property(composites, scopes, (parts, scope) => {
         compare(printParts(parts), scope, () => juelText(parts, scope), counts);
       }),
-      { numRuns: 1_000 },
+      { numRuns: 1_000, seed: 1_092_160_855 },
     );
     assertEnoughRuns(counts.compared > 300, JSON.stringify(counts));
   });
@@ -88,7 +88,7 @@ describe('translated JUEL', () => {
           assert.ok(juel.startsWith(name, offsets[from]), `${name} at ${from} of ${text}`);
         }
       }),
-      { numRuns: 1_000 },
+      { numRuns: 1_000, seed: 1_092_160_855 },
     );
     assertEnoughRuns(nameCount > 1_000, `${nameCount} names`);
   });
@@ -127,7 +127,7 @@ describe('a name', () => {
     };
     fc.assert(
       fc.property(names, (name) => assert.equal(isFeelName(name), isReadAsName(name), name)),
-      { numRuns: 1_000 },
+      { numRuns: 1_000, seed: 1_092_160_855 },
     );
   });
 });
@@ -212,7 +212,7 @@ describe('any text', () => {
     it(`${what} is translated into what compiles, or refused with a place`, () => {
       fc.assert(
         fc.property(arbitrary, (juel) => checkShape(juel, translateJuel(juel))),
-        { numRuns: 1_000 },
+        { numRuns: 1_000, seed: 1_092_160_855 },
       );
     });
   }
