@@ -2,7 +2,7 @@
 import { parseDatabaseUrl } from '../base/database-url.ts';
 import { formatDuration, parseDuration } from '../base/iso8601.ts';
 import { quoteText } from '../base/quote-text.ts';
-import type { SettingRow } from './schema.ts';
+import type { SettingRow } from './rows/row.ts';
 import { LINE_END } from './secrets.ts';
 
 /** `shown` is the canonical text, with any password hidden. */

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { settingRows, type SettingRow } from '../../../config/schema.ts';
+import type { SettingRow } from '../../../config/rows/row.ts';
+import { settingRows } from '../../../config/schema.ts';
 import { Meter, TurnBudget, defaultCostLimits } from '../../../definitions/feel/budget.ts';
 import { builtins, refusedBuiltins } from '../../../definitions/feel/builtins/index.ts';
 import { namedTypes } from '../../../definitions/feel/compile/conformance.ts';

@@ -1,0 +1,86 @@
+/** Rules over two settings. A start with values that contradict each other is refused. */
+import { formatDuration } from '../base/iso8601.ts';
+import type { SettingKey, SettingValues } from './schema.ts';
+
+/** A rule over two keys. `fault` says what is wrong with the values, or null when they agree. */
+export interface Contradiction {
+  readonly keys: readonly [SettingKey, SettingKey];
+  readonly fault: (values: SettingValues) => string | null;
+}
+
+export const contradictions: readonly Contradiction[] = [
+  atMost(
+    'sutra.external-task.default-lock-duration',
+    'sutra.external-task.max-lock-duration',
+    formatDuration,
+    'a worker that names no lock duration would always be refused',
+  ),
+  atMost(
+    'sutra.external-task.retries',
+    'sutra.external-task.max-retries',
+    String,
+    'every parked task would start over the ceiling',
+  ),
+  atMost(
+    'sutra.external-task.retry-timeout',
+    'sutra.external-task.max-retry-timeout',
+    formatDuration,
+    'a worker that names no retry timeout would always be refused',
+  ),
+  atMost(
+    'sutra.outbox.retry.base-delay',
+    'sutra.outbox.retry.max-delay',
+    formatDuration,
+    'the first wait would already be over the longest one',
+  ),
+  atMost(
+    'sutra.feel.max-cost',
+    'sutra.feel.max-turn-cost',
+    String,
+    'an expression could never use what it may cost',
+  ),
+  {
+    keys: ['sutra.instance.retention', 'sutra.history.retention'],
+    fault: ({ 'sutra.instance.retention': instance, 'sutra.history.retention': history }) =>
+      history !== null && history < instance
+        ? `sutra.history.retention ${formatDuration(history)} is less than sutra.instance.retention ` +
+          `${formatDuration(instance)}: an instance would be shown without what happened to it`
+        : null,
+  },
+  {
+    keys: ['sutra.admin.open', 'sutra.http.host'],
+    fault: (values) =>
+      values['sutra.admin.open'] && !isLoopback(values['sutra.http.host'])
+        ? `sutra.admin.open is true on the host ${values['sutra.http.host']}, which other machines can reach: ` +
+          'set sutra.admin.api-key instead, or listen on 127.0.0.1'
+        : null,
+  },
+  {
+    keys: ['sutra.admin.open', 'sutra.admin.api-key'],
+    fault: (values) =>
+      values['sutra.admin.open'] && values['sutra.admin.api-key'] !== null
+        ? 'sutra.admin.open is true and sutra.admin.api-key is set: the key would protect nothing; remove one of them'
+        : null,
+  },
+];
+
+type NumberKey = { [Key in SettingKey]: SettingValues[Key] extends number ? Key : never }[SettingKey];
+
+function atMost(
+  low: NumberKey,
+  high: NumberKey,
+  print: (value: number) => string,
+  reason: string,
+): Contradiction {
+  return {
+    keys: [low, high],
+    fault: (values) =>
+      values[low] > values[high]
+        ? `${low} ${print(values[low])} exceeds ${high} ${print(values[high])}: ${reason}`
+        : null,
+  };
+}
+
+function isLoopback(host: string): boolean {
+  return host.toLowerCase() === 'localhost' || host === '::1' || /^127(?:\.\d{1,3}){3}$/.test(host);
+}

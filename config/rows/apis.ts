@@ -1,0 +1,27 @@
+/** Which APIs are served. */
+import { type SettingRows } from './row.ts';
+
+export const apiRows = {
+  'sutra.admin.api-key': {
+    kind: 'secret-reference',
+    default: null,
+    meaning:
+      'Where the key of the admin routes is: `env:NAME` (an environment variable) or `secret:NAME` (the file ' +
+      '/run/secrets/NAME). Unset: admin routes answer 503 unless `sutra.admin.open` is true.',
+  },
+  'sutra.admin.open': {
+    kind: 'boolean',
+    default: 'false',
+    meaning: 'Admin routes need no key. Only on a loopback host, for development.',
+  },
+  'sutra.compat.camunda7': {
+    kind: 'boolean',
+    default: 'false',
+    meaning: 'Serve what clients of Camunda 7 call, under `/engine-rest`.',
+  },
+  'sutra.compat.camunda8': {
+    kind: 'boolean',
+    default: 'false',
+    meaning: 'Serve what clients of the Camunda 8 REST API call, under `/v2`.',
+  },
+} as const satisfies SettingRows;

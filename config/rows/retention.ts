@@ -1,0 +1,82 @@
+/** How long, and how much, the database keeps. */
+import { SPAN_MAX_MS, TIMER_MAX_MS, type SettingRows } from './row.ts';
+
+export const retentionRows = {
+  'sutra.inbox.retention': {
+    kind: 'duration',
+    default: 'P7D',
+    minMs: 1,
+    maxMs: SPAN_MAX_MS,
+    meaning:
+      'How long a dedup key, its outcome and a completion receipt are kept. A repeat after that runs again.',
+  },
+  'sutra.instance.retention': {
+    kind: 'duration',
+    default: 'P7D',
+    minMs: 0,
+    maxMs: SPAN_MAX_MS,
+    meaning: 'How long a finished instance is kept. PT0S deletes it at completion.',
+  },
+  'sutra.instance.retention-sweep-interval': {
+    kind: 'duration',
+    default: 'PT1H',
+    minMs: 1,
+    maxMs: TIMER_MAX_MS,
+    meaning: 'How often what is past its retention is deleted.',
+  },
+  'sutra.history.retention': {
+    kind: 'duration',
+    default: null,
+    minMs: 0,
+    maxMs: SPAN_MAX_MS,
+    meaning:
+      'How long the history of a finished instance is kept, also after the instance itself has gone. Unset: as long ' +
+      'as the instance.',
+  },
+  'sutra.history.max-payload-bytes': {
+    kind: 'integer',
+    default: '16384',
+    min: 0,
+    max: 1_048_576,
+    meaning:
+      'The largest payload that `q:audit` writes into the history, in bytes of its JSON. Of a larger one only the ' +
+      'size is written.',
+  },
+  'sutra.dead-letter.max-count': {
+    kind: 'integer',
+    default: '10000',
+    min: 0,
+    max: 1_000_000,
+    meaning:
+      'The most dead letters that are kept. Over it nothing more is kept; the log and `sutra_dead_letters_dropped_total` say so.',
+  },
+  'sutra.dead-letter.retention': {
+    kind: 'duration',
+    default: 'P30D',
+    minMs: 1,
+    maxMs: SPAN_MAX_MS,
+    meaning: 'How long a dead letter is kept after it was refused the last time.',
+  },
+  'sutra.buffer.max-duration': {
+    kind: 'duration',
+    default: 'P30D',
+    minMs: 1,
+    maxMs: SPAN_MAX_MS,
+    meaning: 'The longest `buffer` of a channel, and the longest time to live of a Camunda 8 message.',
+  },
+  'sutra.buffer.max-count': {
+    kind: 'integer',
+    default: '100000',
+    min: 0,
+    max: 10_000_000,
+    meaning: 'The most messages that wait in the buffer for an instance. A further one is refused with 429.',
+  },
+  'sutra.buffer.max-per-key': {
+    kind: 'integer',
+    default: '1000',
+    min: 1,
+    max: 100_000,
+    meaning:
+      'The most waiting messages with the same channel, type and keys. A further one is refused with 429.',
+  },
+} as const satisfies SettingRows;

@@ -1,0 +1,29 @@
+/** The shape of a setting's row, and the bounds that several rows share. */
+interface RowBase {
+  /** As one would write it. Null: unset unless configured. */
+  readonly default: string | null;
+  /** One sentence for the reference page. */
+  readonly meaning: string;
+}
+
+export type SettingRow =
+  | (RowBase & { readonly kind: 'integer'; readonly min: number; readonly max: number })
+  | (RowBase & { readonly kind: 'duration'; readonly minMs: number; readonly maxMs: number })
+  | (RowBase & { readonly kind: 'boolean' })
+  | (RowBase & { readonly kind: 'host' })
+  /** Relative paths start at the working directory. */
+  | (RowBase & { readonly kind: 'path' })
+  | (RowBase & { readonly kind: 'database-url' })
+  | (RowBase & { readonly kind: 'schema-name' })
+  /** `env:NAME` or `secret:NAME`, never the secret itself. */
+  | (RowBase & { readonly kind: 'secret-reference' });
+
+export const DAY_MS = 86_400_000;
+
+/** The runtime's timers hold 2^31-1 ms (24.8 days); a longer one would fire at once. */
+export const TIMER_MAX_MS = 24 * DAY_MS;
+
+/** A century: far beyond any use, and the database's clock can add and subtract it. */
+export const SPAN_MAX_MS = 36_500 * DAY_MS;
+
+export type SettingRows = Readonly<Record<string, SettingRow>>;

@@ -1,0 +1,66 @@
+/** Where the engine listens, and where its database and packages are. */
+import { TIMER_MAX_MS, type SettingRows } from './row.ts';
+
+export const serverRows = {
+  'sutra.http.port': {
+    kind: 'integer',
+    default: '8080',
+    min: 0,
+    max: 65_535,
+    meaning: 'The port of the HTTP server. 0 takes any free port.',
+  },
+  'sutra.http.host': {
+    kind: 'host',
+    default: '127.0.0.1',
+    meaning:
+      'The address to listen on. The default is reached from this machine only; 0.0.0.0 is every address.',
+  },
+  'sutra.http.max-hold': {
+    kind: 'duration',
+    default: 'PT30S',
+    minMs: 0,
+    maxMs: TIMER_MAX_MS,
+    meaning:
+      'The longest time an on-complete request is held for the reply of its instance; then it is answered 202 ' +
+      'with the address of the status.',
+  },
+  'sutra.datasource.url': {
+    kind: 'database-url',
+    default: null,
+    meaning:
+      'The PostgreSQL database, as postgres://user:password@host:5432/name. Unset: an embedded database in ' +
+      '`sutra.data-dir`.',
+  },
+  'sutra.datasource.schema': {
+    kind: 'schema-name',
+    default: null,
+    meaning:
+      "The PostgreSQL schema of the engine's tables; it is created if it is missing. Unset: the first schema of " +
+      '`search_path` in the URL, else `public`.',
+  },
+  'sutra.datasource.pool-max': {
+    kind: 'integer',
+    default: '10',
+    min: 1,
+    max: 200,
+    meaning: 'The most connections that this replica opens to PostgreSQL. The embedded database has one.',
+  },
+  'sutra.data-dir': {
+    kind: 'path',
+    default: '.sutra/data',
+    meaning:
+      'The folder of the embedded database. `memory:` keeps it in memory: everything is lost when the process ends.',
+  },
+  'sutra.deployments.dir': {
+    kind: 'path',
+    default: null,
+    meaning: 'A folder of packages that is watched: what appears in it is deployed.',
+  },
+  'sutra.deployments.poll-interval': {
+    kind: 'duration',
+    default: 'PT2S',
+    minMs: 1,
+    maxMs: TIMER_MAX_MS,
+    meaning: 'How often the watched folder is read.',
+  },
+} as const satisfies SettingRows;

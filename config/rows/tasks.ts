@@ -1,0 +1,71 @@
+/** Defaults and ceilings of external tasks. */
+import { SPAN_MAX_MS, TIMER_MAX_MS, type SettingRows } from './row.ts';
+
+export const taskRows = {
+  'sutra.external-task.default-lock-duration': {
+    kind: 'duration',
+    default: 'PT30S',
+    minMs: 1,
+    maxMs: SPAN_MAX_MS,
+    meaning:
+      'How long a task is locked when the worker names no duration, and the grace after a refused completion.',
+  },
+  'sutra.external-task.max-lock-duration': {
+    kind: 'duration',
+    default: 'PT1H',
+    minMs: 1,
+    maxMs: SPAN_MAX_MS,
+    meaning: 'The longest lock that a worker may ask for. A worker that dies costs at most this time.',
+  },
+  'sutra.external-task.max-async-response-timeout': {
+    kind: 'duration',
+    default: 'PT30S',
+    minMs: 1,
+    maxMs: TIMER_MAX_MS,
+    meaning: 'The longest wait for work that a worker may ask for, and the wait when it names none.',
+  },
+  'sutra.external-task.max-tasks': {
+    kind: 'integer',
+    default: '100',
+    min: 1,
+    max: 1_000,
+    meaning: 'The most tasks that one fetch may ask for, and the number when it names none.',
+  },
+  'sutra.external-task.retries': {
+    kind: 'integer',
+    default: '3',
+    min: 1,
+    max: 1_000_000,
+    meaning: 'The failure budget of a freshly parked task: so many failures make it terminal.',
+  },
+  'sutra.external-task.max-retries': {
+    kind: 'integer',
+    default: '1000',
+    min: 1,
+    max: 1_000_000,
+    meaning: 'The largest failure budget that a worker, an operator or a channel may set.',
+  },
+  'sutra.external-task.retry-timeout': {
+    kind: 'duration',
+    default: 'PT10S',
+    minMs: 0,
+    maxMs: SPAN_MAX_MS,
+    meaning: 'How long a failed task waits until it can be fetched again, when the worker names no time.',
+  },
+  'sutra.external-task.max-retry-timeout': {
+    kind: 'duration',
+    default: 'P1D',
+    minMs: 0,
+    maxMs: SPAN_MAX_MS,
+    meaning: 'The longest wait after a failure that a worker may ask for.',
+  },
+  'sutra.external-task.max-attempts': {
+    kind: 'integer',
+    default: null,
+    min: 1,
+    max: 1_000_000,
+    meaning:
+      'A task whose lock has run out so often in a row without an outcome turns terminal instead of being handed out ' +
+      'once more: it seems to kill its workers. Unset: never.',
+  },
+} as const satisfies SettingRows;
