@@ -5,10 +5,13 @@
 import { resolve } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
+import fc from 'fast-check';
 import { hasFewerRuns } from './enough-runs.ts';
 import { FILE_MARK } from './line-reporter.ts';
 import { moduleOf } from './program.ts';
 
+// The same inputs on every run, so that a failure is caused by a change and not by chance.
+fc.configureGlobal({ seed: Number(process.env['SUTRA_TEST_SEED'] ?? 1) });
 if (hasFewerRuns) await import('./fewer-property-runs.ts');
 
 let allLoaded = (): void => {};
