@@ -1,6 +1,7 @@
 /** Rules that hold for every row of every API, so that a new route cannot be left out. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { needsAdminKey } from '../../server/api/http/grants.ts';
 import { routeTable } from '../../server/api/route-table.ts';
 import { startTestServer, testDeps, testSettings, type TestServer } from '../server/fixture.ts';
 
@@ -25,13 +26,15 @@ describe('the route table', () => {
     ]);
   });
 
-  it('asks for the admin grant below /admin and for deployments', () => {
-    const others = routes.filter(({ grant, path }) => (grant === 'admin') !== path.startsWith('/admin/'));
+  it('asks for the admin key below /admin and for deployments', () => {
+    const others = routes.filter(({ grant, path }) => needsAdminKey(grant) !== path.startsWith('/admin/'));
     assert.deepEqual(others.map(nameOf), ['POST /engine-rest/deployment/create', 'POST /v2/deployments']);
   });
 
   it('lets a caller who may only read change nothing', () => {
-    const posted = routes.filter(({ grant, method }) => grant === 'read' && method !== 'GET').map(nameOf);
+    const posted = routes
+      .filter(({ grant, method }) => grant.endsWith('read') && method !== 'GET')
+      .map(nameOf);
     // Camunda 7 takes the filter of a query as a body too.
     assert.deepEqual(
       posted,
@@ -72,10 +75,10 @@ describe('a request', () => {
     return [answer.status, labels.at(-1), answer.headers.get('allow')];
   }
 
-  it('reaches every row, and is refused without the key exactly where the grant is admin', async () => {
+  it('reaches every row, and is refused without the key exactly where the grant needs it', async () => {
     for (const route of routes) {
       const [status, label] = await send(route.method, route.path.replaceAll(/\{\w+\}/g, 'x'));
-      assert.deepEqual([label, status === 401], [route.path, route.grant === 'admin'], nameOf(route));
+      assert.deepEqual([label, status === 401], [route.path, needsAdminKey(route.grant)], nameOf(route));
     }
   });
 

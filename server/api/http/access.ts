@@ -1,5 +1,5 @@
 /**
- * Authentication and authorisation. Every caller has every grant except `admin`, which needs the admin key.
+ * Authentication and authorisation. Every caller has every grant except those that need the admin key.
  *
  * A1 Without a configured key, admin routes answer 503, unless the operator opened them on loopback.
  * A2 Open admin routes accept only requests from this machine that use a loopback name and do not come from a page of
@@ -10,12 +10,16 @@ import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Settings } from '../../../config/settings.ts';
-
-export type Grant = 'public' | 'read' | 'tasks:work' | 'messages:send' | 'instances:write' | 'admin';
+import type { Scope } from '../../../engine/ports/scope.ts';
+import { needsAdminKey, type Grant } from './grants.ts';
 
 export interface Caller {
-  /** @throws EngineError SUTRA.ADMIN.* unless the caller has the grant */
+  /** Null: authentication is off. */
+  readonly principal: { readonly id: string; readonly name: string } | null;
+  /** @throws EngineError with status 401 or 403, unless the caller has the grant somewhere */
   authorize(grant: Grant): void;
+  /** Where the caller has the grant. Call `authorize` first for a grant that is not the route's own. */
+  scope(grant: Grant): Scope;
 }
 
 export type Authenticate = (request: IncomingMessage) => Caller;
@@ -26,9 +30,11 @@ const LOOPBACK_NAME = /^(?:localhost|127\.\d+\.\d+\.\d+|\[::1\])(?::\d+)?$/i;
 export function authenticator(settings: Settings['admin']): Authenticate {
   const checkAdmin = adminCheck(settings);
   return (request) => ({
+    principal: null,
     authorize: (grant) => {
-      if (grant === 'admin') checkAdmin(request);
+      if (needsAdminKey(grant)) checkAdmin(request);
     },
+    scope: () => null,
   });
 }
 

@@ -1,9 +1,11 @@
 /** A route is one row of data. The router, the access check, request parsing and OpenAPI all read the same row. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ZodType } from 'zod';
-import type { Caller, Grant } from './access.ts';
+import type { Scope } from '../../../engine/ports/scope.ts';
+import type { Caller } from './access.ts';
 import type { Answer } from './answer.ts';
 import type { Exchange } from './exchange.ts';
+import type { Grant } from './grants.ts';
 import type { Protocol } from './protocol.ts';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -12,6 +14,8 @@ export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
 export interface Call<Params = unknown, Query = unknown, Body = unknown> {
   /** For a check that depends on data; the route's own grant is checked already. */
   readonly caller: Caller;
+  /** Where the caller has the route's grant. The handler treats anything outside it as not found. */
+  readonly scope: Scope;
   readonly params: Params;
   readonly query: Query;
   readonly body: Body;

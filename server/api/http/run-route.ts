@@ -1,5 +1,6 @@
 /** The pipeline that every route of every API runs: authenticate, authorise, parse, handle, format the error. */
 import { EngineError } from '../../../base/engine-error.ts';
+import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Authenticate, Caller } from './access.ts';
 import type { Exchange } from './exchange.ts';
 import { parseWith, type FieldError } from './parse-request.ts';
@@ -19,8 +20,9 @@ export async function runRoute(
 ): Promise<void> {
   exchange.route = route.path;
   try {
-    const call = new ExchangeCall(exchange, authenticate(exchange.request));
-    call.caller.authorize(route.grant);
+    const caller = authenticate(exchange.request);
+    caller.authorize(route.grant);
+    const call = new ExchangeCall(exchange, caller, caller.scope(route.grant));
     if (route.query !== null) call.query = parseQuery(route.query, exchange.query);
     call.params = route.params.parse(params);
     if (route.body !== null) call.body = route.body.parse(await route.body.read(exchange, maxPayloadBytes));
@@ -65,14 +67,16 @@ function queryInvalid({ field, reason }: FieldError): EngineError {
 
 class ExchangeCall implements Call {
   readonly caller: Caller;
+  readonly scope: Scope;
   params: unknown;
   query: unknown;
   body: unknown;
   readonly #exchange: Exchange;
 
-  constructor(exchange: Exchange, caller: Caller) {
+  constructor(exchange: Exchange, caller: Caller, scope: Scope) {
     this.#exchange = exchange;
     this.caller = caller;
+    this.scope = scope;
   }
 
   get headers(): Call['headers'] {

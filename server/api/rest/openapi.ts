@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { codeRegistry } from '../errors/code-registry.ts';
 import { PROBLEM_CONTENT_TYPE } from '../errors/problem.ts';
+import { needsAdminKey } from '../http/grants.ts';
 import type { RestBody, RestRoute } from './rest-route.ts';
 import { answerSchemas } from './schemas/operator.ts';
 import { schemaRef, type Schema } from './schemas/parts.ts';
@@ -43,7 +44,7 @@ const ADMIN_CODES = [
 export function codesOf(route: RestRoute): readonly string[] {
   const codes = [
     ...(route.codes ?? []),
-    ...(route.grant === 'admin' ? ADMIN_CODES : []),
+    ...(needsAdminKey(route.grant) ? ADMIN_CODES : []),
     ...(route.body === null ? [] : BODY_CODES),
     ...(route.body?.isRequired === true ? ['SUTRA.HTTP.BODY_REQUIRED'] : []),
     ...COMMON_CODES,
@@ -85,7 +86,7 @@ function operation(route: RestRoute): Schema {
     parameters: [...parameters(route.params, 'path'), ...parameters(route.query, 'query')],
     ...(route.body === null ? {} : { requestBody: requestBody(route.body) }),
     responses: { ...successes(route), ...failures(codesOf(route)) },
-    security: route.grant === 'admin' ? [{ adminBearer: [] }, { adminKey: [] }] : [],
+    security: needsAdminKey(route.grant) ? [{ adminBearer: [] }, { adminKey: [] }] : [],
   };
 }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { codeRegistry } from '../../../server/api/errors/code-registry.ts';
+import { needsAdminKey } from '../../../server/api/http/grants.ts';
 import { isReservedPath } from '../../../server/api/http/router.ts';
 import { codesOf, openApiDocument } from '../../../server/api/rest/openapi.ts';
 import { restRoutes, routeTable } from '../../../server/api/route-table.ts';
@@ -68,6 +69,6 @@ describe('the OpenAPI document', () => {
   });
 
   it('asks for the admin key on admin routes alone', () => {
-    for (const route of routes) assert.equal(route.grant === 'admin', route.path.startsWith('/admin/'));
+    for (const route of routes) assert.equal(needsAdminKey(route.grant), route.path.startsWith('/admin/'));
   });
 });

@@ -49,7 +49,7 @@ const PATHS: Readonly<Record<string, Finders>> = {
 };
 
 export function definitionRoutes(services: Services): readonly Route[] {
-  const grant = 'read';
+  const grant = 'deployments:read';
   const found = Object.entries(PATHS).flatMap(([path, finders]) => [
     route('GET', path, { grant }, async ({ params }) =>
       jsonAnswer(200, definitionView(await finders.show(services, params))),

@@ -41,10 +41,12 @@ type Field = (typeof FIELDS)[number];
 const MAX_FIELD_CHARACTERS = 255;
 
 export function deploymentRoutes(services: Services): readonly Route[] {
-  const grant = 'read';
+  const grant = 'deployments:read';
   const listQuery = queryFields([...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]);
   return [
-    route('POST', 'deployment/create', { grant: 'admin', body: formParts }, (call) => create(services, call)),
+    route('POST', 'deployment/create', { grant: 'deploy', body: formParts }, (call) =>
+      create(services, call),
+    ),
     route('GET', 'deployment', { grant, query: listQuery }, ({ query }) => list(services, query)),
     route('GET', 'deployment/count', { grant, query: queryFields(FILTERS) }, async ({ query }) =>
       jsonAnswer(200, { count: (await matching(services, query)).length }),

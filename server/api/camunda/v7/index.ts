@@ -18,7 +18,7 @@ const CAMUNDA_VERSION = '7.22.0';
 
 export function camunda7Routes(services: Services): readonly Route[] {
   const constant = (path: string, value: unknown): Route =>
-    route('GET', path, { grant: 'read', query: queryFields([]) }, () =>
+    route('GET', path, { grant: 'authenticated', query: queryFields([]) }, () =>
       Promise.resolve(jsonAnswer(200, value)),
     );
   return [

@@ -163,7 +163,7 @@ export function operatorRoutes({ tasks, database }: Services): readonly Route[] 
     const retries = requiredInteger(body, 'retries', tasks.limits.retries);
     for (const id of ids) {
       // Reopening a terminal task needs the admin key in our own API too.
-      if ((await readTaskHolder(database, id)).isTerminal) caller.authorize('admin');
+      if ((await readTaskHolder(database, id)).isTerminal) caller.authorize('operate');
       await tasks.adjust(id, { retries, priority: null, lockDurationMs: null });
     }
     return noContent;

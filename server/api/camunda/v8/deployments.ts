@@ -19,7 +19,7 @@ import { invalidRequest } from './request-body.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
 
 export function deploymentsRoute(services: Services, definitions: Definitions): Route {
-  return route('POST', 'deployments', { grant: 'admin', body: formParts }, ({ body }) =>
+  return route('POST', 'deployments', { grant: 'deploy', body: formParts }, ({ body }) =>
     deploy(services, definitions, readUpload(body)),
   );
 }

@@ -113,7 +113,7 @@ const updateJob: Report = async (services, { params, body, caller }) => {
     throw body.refusal('leaseToken', 'is taken with a timeout alone: retries and priority are the job’s');
   }
   // Reopening a terminal task needs the admin key in our own API too. If it turns terminal just now, the change came first.
-  if (retries !== null && (await readTaskHolder(database, id)).isTerminal) caller.authorize('admin');
+  if (retries !== null && (await readTaskHolder(database, id)).isTerminal) caller.authorize('operate');
   if (retries !== null) checkField('retries', countViolation(retries, tasks.limits.retries));
   if (priority !== null) checkField('priority', countViolation(priority, tasks.limits.priority));
   if (timeoutMs !== null) checkField('timeout', durationViolation(timeoutMs, tasks.limits.lockDuration));

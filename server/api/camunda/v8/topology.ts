@@ -22,6 +22,6 @@ const BODY = {
   lastCompletedChangeId: '0',
 } as const;
 
-export const topologyRoute = route('GET', 'topology', { grant: 'read' }, () =>
+export const topologyRoute = route('GET', 'topology', { grant: 'authenticated' }, () =>
   Promise.resolve(jsonAnswer(200, BODY)),
 );

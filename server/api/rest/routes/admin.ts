@@ -1,4 +1,4 @@
-/** The admin routes that deploy and drain packages and repair stuck work. All need the admin key. */
+/** The admin routes that deploy and drain packages and repair stuck work. */
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { packageBody, packageOf } from '../package-upload.ts';
@@ -30,7 +30,7 @@ function deployRoute({ deployments }: AdminDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/admin/deployments',
-    grant: 'admin',
+    grant: 'deploy',
     operationId: 'deploy',
     tag: 'admin',
     summary: 'Deploys a package, as a zip archive or as JSON. The same bytes twice are a no-op.',
@@ -64,7 +64,7 @@ function drainRoute(deps: AdminDeps): RestRoute {
   return defineRoute({
     method: 'DELETE',
     path: '/admin/deployments/{id}',
-    grant: 'admin',
+    grant: 'deploy',
     operationId: 'drainDeployment',
     tag: 'admin',
     summary: 'Drains a deployment: it starts no more instances and retires when nothing of it is left.',
@@ -95,7 +95,7 @@ function taskRoutes({ tasks }: AdminDeps): readonly RestRoute[] {
     defineRoute({
       method: 'POST',
       path: '/admin/external-tasks/{id}/retries',
-      grant: 'admin',
+      grant: 'operate',
       operationId: 'rearmTask',
       tag: 'admin',
       summary: 'Gives a terminal task a new failure budget, so that workers fetch it again.',
@@ -109,7 +109,7 @@ function taskRoutes({ tasks }: AdminDeps): readonly RestRoute[] {
     defineRoute({
       method: 'DELETE',
       path: '/admin/external-tasks/{id}',
-      grant: 'admin',
+      grant: 'operate',
       operationId: 'discardTask',
       tag: 'admin',
       summary: 'Removes a task, whatever its state; its instance keeps waiting.',
@@ -128,7 +128,7 @@ function deliveryRoutes({ deliveries }: AdminDeps): readonly RestRoute[] {
     defineRoute({
       method: 'POST',
       path: '/admin/deliveries/{id}/requeue',
-      grant: 'admin',
+      grant: 'operate',
       operationId: 'requeueDelivery',
       tag: 'admin',
       summary: 'Has a poisoned delivery tried again at once, under the same idempotency key.',
@@ -143,7 +143,7 @@ function deliveryRoutes({ deliveries }: AdminDeps): readonly RestRoute[] {
     defineRoute({
       method: 'DELETE',
       path: '/admin/deliveries/{id}',
-      grant: 'admin',
+      grant: 'operate',
       operationId: 'discardDelivery',
       tag: 'admin',
       summary:
@@ -163,7 +163,7 @@ function retryRoute(deps: AdminDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/retry',
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'retryInstance',
     tag: 'admin',
     summary: 'Runs the failed elements of a failed instance again, after the cause is gone.',

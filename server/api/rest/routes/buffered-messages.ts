@@ -6,7 +6,7 @@ import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
-const common = { grant: 'admin', tag: 'buffered messages' } as const;
+const common = { grant: 'operate', tag: 'buffered messages' } as const;
 
 export function bufferedMessageRoutes({
   database,

@@ -45,7 +45,7 @@ function listRoute({ database }: DataStoreDeps): RestRoute {
   return defineRoute({
     method: 'GET',
     path: '/admin/data-stores/{store}/records',
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'listRecords',
     tag: 'data stores',
     summary: 'The records of a data store by key, without what they hold.',
@@ -64,7 +64,7 @@ function readRoute({ database }: DataStoreDeps): RestRoute {
   return defineRoute({
     method: 'GET',
     path: RECORD_PATH,
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'getRecord',
     tag: 'data stores',
     summary: 'One record of a data store.',
@@ -85,7 +85,7 @@ function putRoute({ database }: DataStoreDeps): RestRoute {
   return defineRoute({
     method: 'PUT',
     path: RECORD_PATH,
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'putRecord',
     tag: 'data stores',
     summary: 'Writes a record of a data store, whether there was one or not.',
@@ -103,7 +103,7 @@ function removeRoute({ database }: DataStoreDeps): RestRoute {
   return defineRoute({
     method: 'DELETE',
     path: RECORD_PATH,
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'removeRecord',
     tag: 'data stores',
     summary: 'Removes a record of a data store: to processes it is null then.',

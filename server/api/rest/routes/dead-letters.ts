@@ -51,7 +51,7 @@ function listRoute({ database }: DeadLetterDeps): RestRoute {
   return defineRoute({
     method: 'GET',
     path: '/admin/dead-letters',
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'listDeadLetters',
     tag: 'dead letters',
     summary: 'What could not be processed at all, oldest first, without headers and bodies.',
@@ -78,7 +78,7 @@ function getRoute({ database }: DeadLetterDeps): RestRoute {
   return defineRoute({
     method: 'GET',
     path: '/admin/dead-letters/{id}',
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'getDeadLetter',
     tag: 'dead letters',
     summary: 'One dead letter with its headers and its body.',
@@ -124,7 +124,7 @@ function replayRoute({ deadLetters }: DeadLetterDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/admin/dead-letters/{id}/replay',
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'replayDeadLetter',
     tag: 'dead letters',
     summary: 'Takes a dead letter in as if it came now, a message with a corrected body if one is given.',
@@ -149,7 +149,7 @@ function discardRoute({ deadLetters }: DeadLetterDeps): RestRoute {
   return defineRoute({
     method: 'DELETE',
     path: '/admin/dead-letters/{id}',
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'discardDeadLetter',
     tag: 'dead letters',
     summary: 'Removes a dead letter permanently.',

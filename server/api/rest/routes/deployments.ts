@@ -22,7 +22,7 @@ export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'
     defineRoute({
       method: 'GET',
       path: '/sutra/deployments',
-      grant: 'read',
+      grant: 'deployments:read',
       operationId: 'listDeployments',
       tag: 'deployments',
       summary: 'Deployments, newest first.',
@@ -42,7 +42,7 @@ export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'
     defineRoute({
       method: 'GET',
       path: '/sutra/deployments/{id}',
-      grant: 'read',
+      grant: 'deployments:read',
       operationId: 'getDeployment',
       tag: 'deployments',
       summary: 'One deployment with its channels, its processes and what still runs under it.',

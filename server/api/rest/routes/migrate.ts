@@ -50,7 +50,7 @@ export function migrateRoute({ instances }: Pick<Services, 'instances'>): RestRo
   return defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/migrate',
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'migrateInstance',
     tag: 'admin',
     summary:

@@ -27,7 +27,7 @@ export function moveRoute({ instances }: Pick<Services, 'instances'>): RestRoute
   return defineRoute({
     method: 'POST',
     path: '/admin/instances/{id}/move',
-    grant: 'admin',
+    grant: 'operate',
     operationId: 'moveTokens',
     tag: 'admin',
     summary:

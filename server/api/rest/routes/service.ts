@@ -14,7 +14,7 @@ export function serviceRoutes(
     defineRoute({
       method: 'GET',
       path: '/metrics',
-      grant: 'read',
+      grant: 'metrics:read',
       operationId: 'getMetrics',
       tag: 'service',
       summary: 'Metrics in the Prometheus text format.',
@@ -29,7 +29,7 @@ export function serviceRoutes(
     defineRoute({
       method: 'GET',
       path: '/openapi.json',
-      grant: 'read',
+      grant: 'authenticated',
       operationId: 'getOpenApi',
       tag: 'service',
       summary: 'This description.',

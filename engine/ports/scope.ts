@@ -1,0 +1,49 @@
+/** A scope says in which tenants, modules and channels a caller holds a grant. */
+
+/** Null in a field means any. */
+export interface ScopeEntry {
+  readonly tenant: string | null;
+  readonly module: string | null;
+  readonly channels: readonly string[] | null;
+}
+
+/** Null is everything: authentication is off, or the grant has no limits. An empty list is nothing. */
+export type Scope = readonly ScopeEntry[] | null;
+
+/** Where something belongs. A task or a message has a channel; an instance or a deployment has none. */
+export interface Place {
+  readonly tenant: string;
+  readonly module: string;
+  readonly channel?: string | null;
+}
+
+/** An entry that lists channels covers only things on those channels, and so no instance or deployment. */
+export function isInScope(scope: Scope, { tenant, module, channel = null }: Place): boolean {
+  return (
+    scope === null ||
+    scope.some(
+      (entry) =>
+        (entry.tenant === null || entry.tenant === tenant) &&
+        (entry.module === null || entry.module === module) &&
+        (entry.channels === null || (channel !== null && entry.channels.includes(channel))),
+    )
+  );
+}
+
+/** Whether the scope covers a channel of this name in some tenant and module. */
+export function hasChannel(scope: Scope, channel: string): boolean {
+  return scope === null || scope.some(({ channels }) => channels === null || channels.includes(channel));
+}
+
+/** Whether one entry of the scope covers everything that `inner` covers. */
+export function covers(scope: Scope, inner: ScopeEntry): boolean {
+  return (
+    scope === null ||
+    scope.some(
+      ({ tenant, module, channels }) =>
+        (tenant === null || tenant === inner.tenant) &&
+        (module === null || module === inner.module) &&
+        (channels === null || (inner.channels?.every((name) => channels.includes(name)) ?? false)),
+    )
+  );
+}
