@@ -98,6 +98,7 @@ export class RegisteredWorker implements Service {
     const demand = {
       workerId,
       channels: this.#channels,
+      access: { scope: null },
       maxTasks,
       lockDurationMs: null,
       waitMs: limits.wait.max,

@@ -31,7 +31,8 @@ import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { PullCode } from './codes.ts';
 import { keepDiagnostic } from './diagnostics.ts';
 import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
-import type { FetchDemand, TaskDispatcher } from './dispatch/dispatcher.ts';
+import type { TaskDispatcher } from './dispatch/dispatcher.ts';
+import type { FetchDemand } from './dispatch/open-fetch.ts';
 import { failMany, failOne } from './report-failures.ts';
 import {
   checkField,

@@ -26,10 +26,10 @@ export async function readTopics(
   database: Database,
   dispatcher: Pick<TaskDispatcher, 'livePairs' | 'waitingByChannel'>,
 ): Promise<TopicsAnswer> {
-  const pairs = dispatcher.livePairs();
+  const pairs = dispatcher.livePairs(null);
   const counts = new Map((await countOpenTasks(database, pairs)).map((row) => [row.channel, row]));
   const terminal = await countTerminalTasks(database);
-  const waiting = dispatcher.waitingByChannel();
+  const waiting = dispatcher.waitingByChannel(null);
   const names = new Set([...pairs.map(({ channel }) => channel), ...terminal.keys()]);
   const topics = [...names].sort().map((channel): Topic => {
     const { open = 0, locked = 0, delayed = 0, oldestAgeSeconds = null } = counts.get(channel) ?? {};

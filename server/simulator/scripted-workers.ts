@@ -13,7 +13,7 @@ import { REGISTERED } from '../../definitions/scenarios/check-names.ts';
 import type { Answer, AnswerOutcome, AnswerResult } from '../../definitions/scenarios/scenario.ts';
 import type { TaskCompletion } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
-import { nextVisibleAt, type LivePair } from '../../engine/store/tasks/fetch.ts';
+import { nextVisibleAt, type QueuePair } from '../../engine/store/tasks/fetch.ts';
 import type { CallFailurePort } from '../../engine/turns/ports.ts';
 import { jsonResult } from '../api/json-result.ts';
 import { FUNCTION_FAILED, hasRetry } from '../call-retry.ts';
@@ -58,15 +58,22 @@ export class ScriptedWorkers {
     return due.size === 0 ? null : Math.min(...due.values());
   }
 
-  #pairs(): readonly LivePair[] {
+  #pairs(): readonly QueuePair[] {
     const { deploymentId } = this.#options.model;
-    return this.#options.book.channels().map((channel) => ({ channel, deploymentId }));
+    return this.#options.book.channels().map((channel) => ({ queue: channel, channel, deploymentId }));
   }
 
   async #fetch(): Promise<LockedTask | null> {
     const channels = this.#options.book.channels();
     if (channels.length === 0) return null;
-    const demand = { workerId: WORKER_ID, channels, maxTasks: 1, lockDurationMs: LOCK_MS, waitMs: 0 };
+    const demand = {
+      workerId: WORKER_ID,
+      channels,
+      access: { scope: null },
+      maxTasks: 1,
+      lockDurationMs: LOCK_MS,
+      waitMs: 0,
+    };
     const { tasks } = await this.#options.tasks.fetch(demand, new AbortController().signal);
     return tasks[0] ?? null;
   }

@@ -21,7 +21,8 @@ export function nativeCalls(tasks: Services['tasks']) {
     const route = routes.find((row) => row.operationId === operationId);
     assert.ok(route, operationId);
     return route.handle({
-      caller: { authorize: () => {} },
+      caller: { principal: null, authorize: () => {}, scope: () => null },
+      scope: null,
       params: route.params.parse({ id }),
       query: {},
       body: route.body?.parse(body),

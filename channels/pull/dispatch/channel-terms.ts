@@ -6,7 +6,7 @@
  *    group of its own.
  */
 import type { ChannelTerms } from '../../../engine/store/tasks/fetch.ts';
-import type { ChannelList } from './channel-lists.ts';
+import type { QueueList } from './queue-lists.ts';
 
 export type TermsByChannel = ReadonlyMap<string, ChannelTerms>;
 
@@ -55,14 +55,9 @@ export function lockDurationOn(channel: string, { lockDurationMs, terms }: Fetch
 }
 
 /** The same for all fetches that one group can stand for. `sequence` is the fetch's own. */
-export function groupKeyOf(
-  { channels, key }: ChannelList,
-  terms: TermsByChannel | undefined,
-  sequence: number,
-): string {
-  // It has a NUL, which no JSON has.
+export function groupKeyOf({ key }: QueueList, terms: TermsByChannel | undefined, sequence: number): string {
   if (terms === undefined) return key;
   const isBounded = [...terms.values()].some(({ maxTasks }) => maxTasks !== null);
-  const locks = channels.toSorted().map((channel) => [channel, terms.get(channel)?.lockDurationMs ?? null]);
-  return JSON.stringify([locks, isBounded ? sequence : null]);
+  const locks = [...terms.keys()].toSorted().map((channel) => [channel, terms.get(channel)?.lockDurationMs]);
+  return `${key}${JSON.stringify([locks, isBounded ? sequence : null])}`;
 }

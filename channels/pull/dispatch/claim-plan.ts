@@ -1,7 +1,7 @@
 /**
  * Combines concurrent fetches into one claim, and assigns each claimed task to a fetch.
  *
- * Fetches with the same channels and options form a group. The group's tasks are dealt round-robin, oldest fetch first,
+ * Fetches with the same queues and options form a group. The group's tasks are dealt round-robin, oldest fetch first,
  * up to each fetch's `maxTasks`: the first task goes to the fetch that has waited longest, the second to the next.
  */
 import { newId } from '../../../base/new-id.ts';
@@ -15,7 +15,8 @@ import type {
   FetchSlot,
 } from '../../../engine/store/tasks/fetch.ts';
 import type { TermsByChannel } from './channel-terms.ts';
-import type { LiveChannels } from './live-channels.ts';
+import type { LiveQueues } from './live-queues.ts';
+import type { Queue } from './queue.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
 
 /**
@@ -96,19 +97,17 @@ export function hashToken(token: string): Buffer {
 }
 
 /**
- * Null: none of the fetches names a channel that a live deployment has and that is asked for.
+ * Null: none of the fetches has a live queue that is asked for.
  * @param fetches oldest first
- * @param askedOf which of a fetch's channels are asked for
+ * @param askedOf which of a fetch's queues are asked for
  */
 export function planClaim<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
-  live: LiveChannels,
+  live: LiveQueues,
   options: Pick<FetchRequest, 'exceptIds' | 'defaultLockDurationMs' | 'maxBodyBytes' | 'maxAttempts'>,
-  askedOf: (channels: readonly string[]) => readonly string[] = (channels) => channels,
+  askedOf: (queues: readonly string[]) => readonly string[] = (queues) => queues,
 ): ClaimPlan<Fetch> | null {
-  const groups = groupFetches(fetches, (channels) =>
-    askedOf(channels).filter((channel) => live.deploymentsOf(channel).length > 0),
-  );
+  const groups = groupFetches(fetches, (keys) => askedOf(keys).flatMap((key) => live.get(key) ?? []));
   if (groups.length === 0) {
     return null;
   }
@@ -124,16 +123,17 @@ export function planClaim<Fetch extends WaitingFetch>(
   );
   const shares: FetchShare[] = [];
   const pairs: FetchPair[] = [];
-  for (const [channel, sharing] of groupsByChannel(groups)) {
+  for (const { queue, sharing } of groupsByQueue(groups)) {
+    const { key, channel, endpoints } = queue;
     let wanted = 0;
     sharing.forEach((group, shareIndex) => {
       const room = owners[group]?.length ?? 0;
       const terms = groups[group]?.terms?.get(channel);
-      const share = { channel, group, shareIndex, shareCount: sharing.length };
+      const share = { queue: key, group, shareIndex, shareCount: sharing.length };
       shares.push(terms === undefined ? share : { terms, ...share });
       wanted += Math.min(room, terms?.maxTasks ?? room);
     });
-    for (const deploymentId of live.deploymentsOf(channel)) pairs.push({ channel, deploymentId, wanted });
+    for (const { deploymentId } of endpoints) pairs.push({ queue: key, channel, deploymentId, wanted });
   }
   const incidentIds = options.maxAttempts === null ? [] : slots.map(() => newId());
   return { request: { pairs, shares, slots, incidentIds, ...options }, owners };
@@ -166,22 +166,22 @@ export function shareOut<Fetch extends WaitingFetch>(
 
 interface Group {
   readonly key: string;
-  readonly channels: readonly string[];
+  readonly queues: readonly Queue[];
   readonly terms: TermsByChannel | undefined;
 }
 
 function groupFetches(
   fetches: readonly WaitingFetch[],
-  askedOf: (channels: readonly string[]) => readonly string[],
+  askedOf: (keys: readonly string[]) => readonly Queue[],
 ): Group[] {
   const groups = new Map<string, Group>();
-  for (const { groupKey, channels, terms } of fetches) {
+  for (const { groupKey, queues, terms } of fetches) {
     if (groups.has(groupKey)) {
       continue;
     }
-    const known = askedOf(channels);
+    const known = askedOf(queues);
     if (known.length > 0) {
-      groups.set(groupKey, { key: groupKey, channels: known, terms });
+      groups.set(groupKey, { key: groupKey, queues: known, terms });
     }
   }
   return [...groups.values()];
@@ -206,13 +206,14 @@ function dealSlots<Fetch extends WaitingFetch>(
   return owners;
 }
 
-/** The places of the groups that want each channel. */
-function groupsByChannel(groups: readonly Group[]): ReadonlyMap<string, readonly number[]> {
-  const byChannel = new Map<string, number[]>();
-  groups.forEach(({ channels }, group) => {
-    for (const channel of channels) {
-      if (byChannel.get(channel)?.push(group) === undefined) byChannel.set(channel, [group]);
+/** The places of the groups that want each queue. */
+function groupsByQueue(groups: readonly Group[]): Iterable<{ queue: Queue; sharing: number[] }> {
+  const byKey = new Map<string, { queue: Queue; sharing: number[] }>();
+  groups.forEach(({ queues }, group) => {
+    for (const queue of queues) {
+      if (byKey.get(queue.key)?.sharing.push(group) === undefined)
+        byKey.set(queue.key, { queue, sharing: [group] });
     }
   });
-  return byChannel;
+  return byKey.values();
 }

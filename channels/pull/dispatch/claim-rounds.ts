@@ -7,8 +7,8 @@ import { fetchAndLock } from '../../../engine/store/tasks/fetch.ts';
 import type { Meter } from '../../../engine/telemetry/observe.ts';
 import { planClaim, shareOut } from './claim-plan.ts';
 import type { LockedTask } from './claim-plan.ts';
-import type { EmptyChannels } from './empty-channels.ts';
-import type { LiveChannels } from './live-channels.ts';
+import type { EmptyQueues } from './empty-queues.ts';
+import type { LiveQueues } from './live-queues.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
 
 /** A guess: two replicas that race seldom meet twice, and a third round is for a third replica. */
@@ -18,7 +18,7 @@ export interface ClaimOptions {
   readonly database: Database;
   readonly meter: Meter;
   /** Is told what each round has seen, before anybody is answered who might come back at once. */
-  readonly empty: EmptyChannels;
+  readonly empty: EmptyQueues;
   readonly defaultLockDurationMs: number;
   readonly maxAttempts: number | null;
   readonly maxBodyBytes: number;
@@ -26,7 +26,7 @@ export interface ClaimOptions {
 
 export interface ClaimOutcome {
   readonly taskCount: number;
-  /** Channels that have more than was picked. */
+  /** Queues that have more than was picked. */
   readonly leftover: ReadonlyMap<string, number>;
   /** Rows were held by others to the end: what is there could not be seen. */
   readonly isContended: boolean;
@@ -36,11 +36,11 @@ export interface ClaimOutcome {
 
 /**
  * @param hand gets each fetch's tasks as soon as they are locked, also when a later round fails
- * @param trustsEmpty channels that were just found empty are not asked for
+ * @param trustsEmpty queues that were just found empty are not asked for
  */
 export async function claimRounds<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
-  live: LiveChannels,
+  live: LiveQueues,
   options: ClaimOptions,
   hand: (fetch: Fetch, tasks: readonly LockedTask[]) => void,
   trustsEmpty: boolean,
@@ -54,17 +54,17 @@ export async function claimRounds<Fetch extends WaitingFetch>(
   let isContended = false;
   for (let round = 1; round <= MAX_ROUNDS; round += 1) {
     const askedAt = performance.now();
-    const plan = planClaim(unserved, live, { exceptIds, ...limits }, (channels) =>
-      trustsEmpty ? empty.without(channels, askedAt) : channels,
+    const plan = planClaim(unserved, live, { exceptIds, ...limits }, (queues) =>
+      trustsEmpty ? empty.without(queues, askedAt) : queues,
     );
     if (plan === null) {
       break;
     }
     const result = await fetchAndLock(database, plan.request);
     const hasSeenAll = exceptIds.length + result.contendedIds.length === 0;
-    for (const { channel } of plan.request.pairs) {
-      if (hasSeenAll && !result.leftover.has(channel)) empty.foundEmpty(channel, askedAt);
-      else empty.heard(channel, performance.now());
+    for (const { queue } of plan.request.pairs) {
+      if (hasSeenAll && !result.leftover.has(queue)) empty.foundEmpty(queue, askedAt);
+      else empty.heard(queue, performance.now());
     }
     meter.add('sutra_fetch_claims_total', 1);
     meter.add('sutra_fetch_tasks_total', result.tasks.length);

@@ -1,14 +1,15 @@
 /**
  * The task dispatcher holds the waiting fetches of one replica, and runs the claims for them.
  *
- * A new fetch polls at once, unless older fetches are already idle on all its channels or those channels were just found
- * empty (`empty-channels.ts`). An idle fetch costs only memory and one timer. It is woken when a task is parked here or on
+ * A fetch waits on the queues that it may take from (`queue.ts`); they are resolved again when deployments change.
+ * A new fetch polls at once, unless older fetches are already idle on all its queues or those queues were just found
+ * empty (`empty-queues.ts`). An idle fetch costs only memory and one timer. It is woken when a task is parked here or on
  * another replica, a lock expires or is released, a retry is due, a deployment arrives, or the wake timer ticks.
  *
  * A task is locked in three ways: by a claim, by a hand-off in the commit that parks it (`hand-off.ts`), and by its id
  * (`TaskService.lock`). Any rule about who may lock a task, or when, must cover all three.
  *
- * D1 Each channel is first come, first served: a wake-up takes the oldest idle fetch, and a claim serves the oldest first.
+ * D1 Each queue is first come, first served: a wake-up takes the oldest idle fetch, and a claim serves the oldest first.
  * D2 Parking k tasks wakes at most k fetches here, and other replicas are notified of the rest. A notification of several
  *    tasks wakes more (`withThoseBehind`).
  * D3 Only one claim runs at a time. Fetches that become due meanwhile share the next one.
@@ -21,27 +22,28 @@
  */
 import { setImmediate } from 'node:timers';
 import { EngineError } from '../../../base/engine-error.ts';
+import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Service } from '../../../engine/ports/service.ts';
-import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { nextVisibleAt, type LivePair } from '../../../engine/store/tasks/fetch.ts';
 import { releaseLocks } from '../../../engine/store/tasks/tasks.ts';
 import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
 import type { PullCode } from '../codes.ts';
-import { ChannelLists } from './channel-lists.ts';
-import { groupKeyOf, type FetchTerms } from './channel-terms.ts';
+import { groupKeyOf } from './channel-terms.ts';
 import { MAX_BODY_BYTES } from './claim-plan.ts';
 import type { LockedTask } from './claim-plan.ts';
 import { claimRounds } from './claim-rounds.ts';
 import type { ClaimOptions, ClaimOutcome } from './claim-rounds.ts';
-import { EmptyChannels } from './empty-channels.ts';
-import { LiveChannels } from './live-channels.ts';
+import { EmptyQueues } from './empty-queues.ts';
+import { LiveQueues } from './live-queues.ts';
 import { startLongTimer } from './long-timer.ts';
 import { TaskNotifier } from './notifier.ts';
+import { openFetch, type FetchDemand, type OpenFetch } from './open-fetch.ts';
+import { QueueLists } from './queue-lists.ts';
+import { splitQueueKey, type Queue, type QueueEndpoint } from './queue.ts';
 import { waitLengthMs } from './wait-length.ts';
 import { WaitingFetches } from './waiting-fetches.ts';
-import type { FetchState, WaitingFetch } from './waiting-fetches.ts';
-import { TICK_MS, WakeTimer } from './wake-timer.ts';
+import { WakeTimer } from './wake-timer.ts';
 import { Wakes } from './wakes.ts';
 
 export interface TaskDispatcherOptions {
@@ -58,28 +60,6 @@ export interface TaskDispatcherOptions {
   readonly tickMs?: number;
   /** Default: `MAX_BODY_BYTES` of the claim plan. */
   readonly maxBodyBytes?: number;
-}
-
-export interface FetchDemand extends FetchTerms {
-  readonly workerId: string;
-  readonly channels: readonly string[];
-  /** How long to wait when there is nothing; 0 looks once. */
-  readonly waitMs: number;
-}
-
-/** A fetch that waits, until it is answered. */
-export interface OpenFetch extends WaitingFetch {
-  state: FetchState;
-  /** It waits long enough for the wake timer to look for it, so it can rely on what is known as empty. */
-  readonly isPatient: boolean;
-  /** Its time is up: it is answered after the claim that it is due for. */
-  isExpired: boolean;
-  /** Its client hung up while it was being claimed for. */
-  isGone: boolean;
-  /** It was taken from the idle ones, so that a wake hangs on it (D4). */
-  isWoken: boolean;
-  readonly settle: (tasks: readonly LockedTask[]) => void;
-  readonly fail: (error: unknown) => void;
 }
 
 export const DEFAULT_MAX_WAITING = 20_000;
@@ -101,20 +81,23 @@ const FIRST_LOOK_DELAY_MS = 50;
  * behind, for a second claim. In `npm run bench:waiting` a claim found up to 2.5 times as many.
  */
 function withThoseBehind(counts: ReadonlyMap<string, number>): ReadonlyMap<string, number> {
-  return new Map([...counts].map(([channel, count]) => [channel, count === 1 ? 1 : 2 * count + 8]));
+  return new Map([...counts].map(([key, count]) => [key, count === 1 ? 1 : 2 * count + 8]));
 }
 
 export class TaskDispatcher implements Service {
   readonly #options: TaskDispatcherOptions;
   readonly #claimOptions: ClaimOptions;
-  readonly #live = new LiveChannels();
-  readonly #lists = new ChannelLists();
+  readonly #live = new LiveQueues();
+  readonly #lists = new QueueLists(this.#live);
   readonly #waiting = new WaitingFetches<OpenFetch>();
   readonly #due = new Set<OpenFetch>();
-  readonly #empty = new EmptyChannels();
+  readonly #empty = new EmptyQueues();
   readonly #wakes = new Wakes();
   readonly #wakeTimer: WakeTimer;
   readonly #notifier: TaskNotifier;
+  #endpoints: readonly QueueEndpoint[] = [];
+  /** A fetch with a scope has come, so tenants and modules have queues of their own. */
+  #isScoped = false;
   #sequence = 0;
   #working: Promise<void> | null = null;
   readonly #releasing = new Set<Promise<void>>();
@@ -151,7 +134,7 @@ export class TaskDispatcher implements Service {
       database,
       replicaId,
       log,
-      heard: (counts) => this.#wake(withThoseBehind(counts), 'elsewhere'),
+      heard: (counts) => this.#wakeNamed(withThoseBehind(counts), 'elsewhere'),
     });
     meter.gauge('sutra_fetches_waiting', () => this.#waiting.size);
   }
@@ -183,31 +166,54 @@ export class TaskDispatcher implements Service {
     return this.#waiting.size;
   }
 
-  /** How many fetches wait on each channel; one without any may be absent. */
-  waitingByChannel(): ReadonlyMap<string, number> {
-    return this.#waiting.liveCounts();
+  /** How many fetches wait on each channel for tasks that are in `scope`; a channel without any is absent. */
+  waitingByChannel(scope: Scope): ReadonlyMap<string, number> {
+    const counts = new Map<string, number>();
+    for (const { queues } of this.#waiting.live()) {
+      const channels = new Set(this.#live.pairsIn(queues, scope).map(({ channel }) => channel));
+      for (const channel of channels) counts.set(channel, (counts.get(channel) ?? 0) + 1);
+    }
+    return counts;
   }
 
-  /** The channels of live deployments. */
-  livePairs(): readonly LivePair[] {
-    return this.#live.pairsOf(this.#live.names());
+  /** The channels of live deployments that are in `scope`. */
+  livePairs(scope: Scope): readonly LivePair[] {
+    return this.#live.pairsIn(this.#live.declared().keys(), scope);
   }
 
   /** Replaces the channels of live deployments. */
-  bind(endpoints: readonly Pick<ChannelEndpoint, 'name' | 'deploymentId'>[]): void {
-    const gained = this.#live.bind(endpoints);
-    this.#empty.bind(this.#live.names(), performance.now());
-    this.#wake(new Map([...gained].map((channel) => [channel, 1])), 'elsewhere');
+  bind(endpoints: readonly QueueEndpoint[]): void {
+    this.#endpoints = endpoints;
+    const gained = this.#live.bind(endpoints, this.#isScoped);
+    this.#lists.clear();
+    this.#empty.bind(this.#live.declared().keys(), performance.now());
+    this.#waiting.requeue((fetch) => {
+      const list = this.#lists.of(fetch.channels, fetch.access);
+      fetch.queues = list.queues;
+      fetch.groupKey = groupKeyOf(list, fetch.terms, fetch.sequence);
+    });
+    this.#wake(new Map([...gained].map((key) => [key, 1])), 'elsewhere');
+    // For the names that only a deployment with computed job types has.
+    this.#wakeTimer.expect(FIRST_LOOK_DELAY_MS);
   }
 
-  /** Tasks were parked, let go or released by this replica. */
+  queueOf({ channel, deploymentId }: LivePair): Queue | undefined {
+    return this.#live.ofTask(channel, deploymentId);
+  }
+
+  /** Tasks were parked, let go or released by this replica; by channel. */
   parked(counts: ReadonlyMap<string, number>): void {
+    this.#wakeNamed(counts, 'here');
+  }
+
+  /** As `parked`, by the key of the queue. */
+  parkedIn(counts: ReadonlyMap<string, number>): void {
     this.#wake(counts, 'here');
   }
 
-  /** Takes at most `count` idle fetches out of the queue of `channel`, oldest first: to be handed over to, or given up. */
-  reserve(channel: string, count: number): readonly OpenFetch[] {
-    return this.#isStopped ? [] : this.#waiting.reserve(channel, count);
+  /** Takes at most `count` idle fetches of a queue, oldest first: to be handed over to, or given up. */
+  reserve(key: string, count: number): readonly OpenFetch[] {
+    return this.#isStopped ? [] : this.#waiting.reserve(key, count);
   }
 
   /** Answers a reserved fetch with tasks that were locked for it; if it has gone, the locks are given back. */
@@ -226,7 +232,7 @@ export class TaskDispatcher implements Service {
   deferred(channel: string, delayMs: number): void {
     if (delayMs <= 0) {
       this.parked(new Map([[channel, 1]]));
-    } else if (this.#waiting.idleCount(channel) > 0) {
+    } else if (this.#live.ofChannel(channel).some(({ key }) => this.#waiting.idleCount(key) > 0)) {
       this.#wakeTimer.expect(delayMs);
     }
   }
@@ -244,6 +250,10 @@ export class TaskDispatcher implements Service {
       const code: PullCode = 'SUTRA.EXTERNAL_TASK.CAPACITY';
       const message = `${maxWaiting} fetches already wait on this replica, which is its limit; try again later.`;
       return Promise.reject(new EngineError(code, message, { attributes: { limit: maxWaiting } }));
+    }
+    if (demand.access.scope !== null && !this.#isScoped) {
+      this.#isScoped = true;
+      this.bind(this.#endpoints);
     }
     return new Promise((resolve, reject) => this.#admit(demand, disconnected, resolve, reject));
   }
@@ -275,11 +285,10 @@ export class TaskDispatcher implements Service {
     resolve: (tasks: readonly LockedTask[]) => void,
     reject: (error: unknown) => void,
   ): void {
-    const list = this.#lists.of(demand.channels);
-    const { channels } = list;
-    const { workerId, maxTasks, lockDurationMs, terms, waitMs } = demand;
-    const sequence = (this.#sequence += 1);
-    const isBehindOthers = waitMs > 0 && channels.every((channel) => this.#waiting.idleCount(channel) > 0);
+    const list = this.#lists.of(demand.channels, demand.access);
+    const { queues } = list;
+    const { waitMs } = demand;
+    const isBehindOthers = waitMs > 0 && queues.every((key) => this.#waiting.idleCount(key) > 0);
     const onGone = (): void => this.#hungUp(fetch);
     const nowMs = performance.now();
     const timer = startLongTimer(waitLengthMs(waitMs, this.#waiting.size, nowMs), () => this.#expire(fetch));
@@ -287,19 +296,9 @@ export class TaskDispatcher implements Service {
       timer.cancel();
       disconnected.removeEventListener('abort', onGone);
     };
-    const fetch: OpenFetch = {
-      sequence,
-      channels,
-      groupKey: groupKeyOf(list, terms, sequence),
-      workerId,
-      maxTasks,
-      lockDurationMs,
-      ...(terms === undefined ? {} : { terms }),
+    const fetch = openFetch(demand, list, {
+      sequence: (this.#sequence += 1),
       state: isBehindOthers ? 'idle' : 'due',
-      isPatient: waitMs >= TICK_MS,
-      isExpired: false,
-      isGone: false,
-      isWoken: false,
       settle: (tasks) => {
         finish();
         resolve(tasks);
@@ -308,11 +307,11 @@ export class TaskDispatcher implements Service {
         finish();
         reject(error);
       },
-    };
+    });
     disconnected.addEventListener('abort', onGone, { once: true });
     this.#waiting.add(fetch);
     if (isBehindOthers) return;
-    if (fetch.isPatient && this.#empty.without(channels, nowMs).length === 0) {
+    if (fetch.isPatient && this.#empty.without(queues, nowMs).length === 0) {
       this.#goIdle(fetch);
     } else {
       this.#due.add(fetch);
@@ -336,7 +335,7 @@ export class TaskDispatcher implements Service {
     const isWakeStanding = fetch.state === 'due' && fetch.isWoken;
     this.#answer(fetch, []);
     if (isWakeStanding) {
-      this.#wake(new Map(fetch.channels.map((channel) => [channel, 1])), 'elsewhere');
+      this.#wake(new Map(fetch.queues.map((key) => [key, 1])), 'elsewhere');
     }
   }
 
@@ -346,13 +345,35 @@ export class TaskDispatcher implements Service {
     fetch.settle(tasks);
   }
 
+  /**
+   * Wakes by a queue's key, or by a channel's name alone. If the name has several queues, one poll finds out which of them
+   * has the tasks. Waking a fetch in each would cost a claim for every tenant.
+   */
+  #wakeNamed(counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere'): void {
+    const known = new Map<string, number>();
+    for (const [named, count] of counts) {
+      const [channel, partition] = splitQueueKey(named);
+      const exact = partition === '' ? undefined : this.#live.get(named);
+      const queues = exact === undefined ? this.#live.ofChannel(channel) : [exact];
+      if (queues.length <= 1) {
+        const key = queues[0]?.key ?? channel;
+        known.set(key, (known.get(key) ?? 0) + count);
+        continue;
+      }
+      for (const { key } of queues) this.#empty.heard(key, performance.now());
+      this.#wakeTimer.expect(0);
+      if (origin === 'here') this.#notifier.notify(channel, count);
+    }
+    this.#wake(known, origin);
+  }
+
   #wake(counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere'): void {
     if (this.#isStopped || counts.size === 0) {
       return;
     }
-    for (const [channel, count] of counts) {
-      this.#wakes.add(channel, count, origin);
-      this.#empty.heard(channel, performance.now());
+    for (const [queue, count] of counts) {
+      this.#wakes.add(queue, count, origin);
+      this.#empty.heard(queue, performance.now());
     }
     this.#work();
   }
@@ -384,21 +405,21 @@ export class TaskDispatcher implements Service {
     if (this.#isStopped) {
       this.#wakes.clear();
     }
-    for (const { channel, total, here } of this.#wakes.all()) {
+    for (const { queue, total, here } of this.#wakes.all()) {
       const room = Math.max(MAX_BATCH - this.#due.size, 0);
-      const woken = this.#waiting.wake(channel, Math.min(total, room));
+      const woken = this.#waiting.wake(queue, Math.min(total, room));
       for (const fetch of woken) {
         fetch.isWoken = true;
         this.#due.add(fetch);
       }
-      if (this.#waiting.idleCount(channel) > 0 && woken.length < total) {
-        this.#wakes.spend(channel, woken.length);
+      if (this.#waiting.idleCount(queue) > 0 && woken.length < total) {
+        this.#wakes.spend(queue, woken.length);
         continue;
       }
-      this.#wakes.drop(channel);
+      this.#wakes.drop(queue);
       const surplus = Math.min(here, total - woken.length);
       if (surplus > 0) {
-        this.#notifier.notify(channel, surplus);
+        this.#notifier.notify(queue, surplus);
       }
     }
     const batch = [...this.#due].sort((left, right) => left.sequence - right.sequence).slice(0, MAX_BATCH);
@@ -432,7 +453,7 @@ export class TaskDispatcher implements Service {
     this.#fruitlessCount = taskCount > 0 ? 0 : this.#fruitlessCount + 1;
     this.#wakeForLeftover(leftover, batch.length - unserved.length);
     const hasMore = (fetch: OpenFetch): boolean =>
-      taskCount > 0 && !isContended && fetch.channels.some((channel) => leftover.has(channel));
+      taskCount > 0 && !isContended && fetch.queues.some((queue) => leftover.has(queue));
     this.#putBack(unserved, hasMore);
     if (firstExpiryMs !== null) {
       this.#wakeTimer.expect(firstExpiryMs);
@@ -472,7 +493,7 @@ export class TaskDispatcher implements Service {
   }
 
   #goIdle(fetch: OpenFetch): void {
-    const isFirst = fetch.channels.some((channel) => this.#waiting.idleCount(channel) === 0);
+    const isFirst = fetch.queues.some((queue) => this.#waiting.idleCount(queue) === 0);
     this.#waiting.move(fetch, 'idle');
     if (isFirst) {
       this.#wakeTimer.expect(FIRST_LOOK_DELAY_MS);
@@ -480,7 +501,7 @@ export class TaskDispatcher implements Service {
   }
 
   /**
-   * What the claim did not find for a fetch is not there for another of the same channels, if that one
+   * What the claim did not find for a fetch is not there for another of the same queues, if that one
    * had arrived before the claim: hundreds of newcomers cost one statement.
    */
   #spare(fruitlessKeys: ReadonlySet<string>, arrivedBefore: number): void {
@@ -502,8 +523,8 @@ export class TaskDispatcher implements Service {
 
   /** More tasks than were picked: wake twice as many as were served, so that a burst is met in few claims. */
   #wakeForLeftover(leftover: ReadonlyMap<string, number>, servedCount: number): void {
-    for (const [channel, count] of leftover) {
-      this.#wakes.add(channel, Math.max(count, 2 * servedCount), 'elsewhere');
+    for (const [queue, count] of leftover) {
+      this.#wakes.add(queue, Math.max(count, 2 * servedCount), 'elsewhere');
     }
   }
 
@@ -516,22 +537,22 @@ export class TaskDispatcher implements Service {
     this.#wakeTimer.expect(Infinity);
   }
 
-  /** One statement for all idle fetches: wakes one on each channel that has a task to fetch. */
+  /** One statement for all idle fetches: wakes one on each queue that has a task to fetch. */
   async #look(): Promise<number | null> {
-    const pairs = this.#live.pairsOf(this.#waiting.awaitedChannels());
+    const pairs = this.#live.pairsOf(this.#waiting.awaitedQueues());
     if (pairs.length === 0) {
       return null;
     }
     const askedAt = performance.now();
     const delays = await nextVisibleAt(this.#options.database, pairs);
-    for (const { channel } of pairs) {
-      if (delays.get(channel) !== 0) this.#empty.foundEmpty(channel, askedAt);
+    for (const { queue } of pairs) {
+      if (delays.get(queue) !== 0) this.#empty.foundEmpty(queue, askedAt);
     }
     this.#options.meter.add('sutra_fetch_looks_total', 1);
-    const visible = [...delays].filter(([, delayMs]) => delayMs === 0).map(([channel]) => channel);
-    this.#wake(new Map(visible.map((channel) => [channel, 1])), 'elsewhere');
+    const visible = [...delays].filter(([, delayMs]) => delayMs === 0).map(([queue]) => queue);
+    this.#wake(new Map(visible.map((queue) => [queue, 1])), 'elsewhere');
     const ahead = [...delays.values()].filter((delayMs) => delayMs > 0);
-    // What is visible hides what comes after it on the same channel: look again soon, but do not spin on a
+    // What is visible hides what comes after it on the same queue: look again soon, but do not spin on a
     // task that stays visible because somebody holds its row.
     if (visible.length > 0) {
       ahead.push(FIRST_LOOK_DELAY_MS * 2 ** Math.min(this.#fruitlessCount, 5));

@@ -2,7 +2,7 @@
  * Hands new tasks directly to waiting fetches. The turn's commit inserts such a task already locked, and the fetch gets it
  * once that commit is durable. An idle worker thus has its task one commit after the message arrived, without a claim.
  *
- * H1 Only an idle fetch gets a task this way. It would already have taken any older task, so none is overtaken.
+ * H1 Only an idle fetch of the task's queue gets it this way. It would already have taken any older task, so none is overtaken.
  * H2 Tasks are dealt round-robin to fetches in their order of arrival, highest priority first. A fetch gets no more
  *    than it asked for, for each channel and in total.
  * H3 A task whose instance failed in the same commit is held, and is not handed off.
@@ -23,10 +23,11 @@ import {
   type LockedTask,
   type SlotOwner,
 } from './claim-plan.ts';
-import type { TaskDispatcher, OpenFetch } from './dispatcher.ts';
+import type { TaskDispatcher } from './dispatcher.ts';
+import type { OpenFetch } from './open-fetch.ts';
 
 export interface HandOffOptions {
-  readonly dispatcher: Pick<TaskDispatcher, 'reserve' | 'handOver' | 'giveUp' | 'parked'>;
+  readonly dispatcher: Pick<TaskDispatcher, 'queueOf' | 'reserve' | 'handOver' | 'giveUp' | 'parkedIn'>;
   readonly defaultLockDurationMs: number;
   readonly meter: Meter;
   /** Default: `MAX_BODY_BYTES` of the claim plan. */
@@ -70,11 +71,11 @@ export class HandOff {
 
   #deal(rows: readonly OutgoingRow[]): Deals {
     const deals = new Map<string, Deal>();
-    const { maxBodyBytes = MAX_BODY_BYTES } = this.#options;
-    for (const [channel, parked] of byChannel(mostUrgent(rows, maxBodyBytes))) {
-      const inTurn = [...this.#options.dispatcher.reserve(channel, parked.length)];
+    const { dispatcher, maxBodyBytes = MAX_BODY_BYTES } = this.#options;
+    for (const [key, parked] of byQueue(mostUrgent(rows, maxBodyBytes), dispatcher)) {
+      const inTurn = [...dispatcher.reserve(key, parked.length)];
       const counts = new Map<OpenFetch, number>();
-      for (const { id } of parked) {
+      for (const { id, channel } of parked) {
         const fetch = inTurn.shift();
         if (fetch === undefined) break;
         const token = newToken();
@@ -96,7 +97,8 @@ export class HandOff {
       const deal = deals.get(row.id);
       const lock = locks.get(row.id);
       if (deal === undefined || lock === undefined) {
-        free.set(row.channel, (free.get(row.channel) ?? 0) + 1);
+        const key = dispatcher.queueOf(row)?.key ?? row.channel;
+        free.set(key, (free.get(key) ?? 0) + 1);
         continue;
       }
       const tasks = handed.get(deal.fetch) ?? [];
@@ -106,7 +108,7 @@ export class HandOff {
     if (born.length > 0) meter.add('sutra_fetch_tasks_total', born.length);
     for (const [fetch, tasks] of handed) dispatcher.handOver(fetch, tasks);
     if (born.length < deals.size) dispatcher.giveUp(fetchesOf(deals).filter((fetch) => !handed.has(fetch)));
-    dispatcher.parked(free);
+    dispatcher.parkedIn(free);
   }
 }
 
@@ -126,12 +128,15 @@ function mostUrgent(rows: readonly OutgoingRow[], maxBodyBytes: number): readonl
   return taken;
 }
 
-function byChannel(rows: readonly OutgoingRow[]): ReadonlyMap<string, readonly OutgoingRow[]> {
+/** By the key of their queue. A row whose deployment is not live here has no queue, and is left out. */
+function byQueue(
+  rows: readonly OutgoingRow[],
+  dispatcher: HandOffOptions['dispatcher'],
+): ReadonlyMap<string, readonly OutgoingRow[]> {
   const groups = new Map<string, OutgoingRow[]>();
   for (const row of rows) {
-    const group = groups.get(row.channel);
-    if (group === undefined) groups.set(row.channel, [row]);
-    else group.push(row);
+    const key = dispatcher.queueOf(row)?.key;
+    if (key !== undefined && groups.get(key)?.push(row) === undefined) groups.set(key, [row]);
   }
   return groups;
 }

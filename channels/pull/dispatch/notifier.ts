@@ -8,11 +8,13 @@
  * B2 A notification is never sent inside a transaction of the engine, and no transaction waits for one.
  * B3 A replica ignores its own notifications. It also ignores malformed ones, because any session can notify.
  * B4 Nothing is sent on the embedded database, which has no other replicas.
+ * B5 An entry is `[channel, count]` or `[channel, count, partition]`. Release 0.1.0 sends the first and ignores the partition.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import type { Service } from '../../../engine/ports/service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
+import { queueKey, splitQueueKey } from './queue.ts';
 
 const NOTIFY_CHANNEL = 'sutra_tasks_parked';
 
@@ -26,6 +28,7 @@ const MAX_COUNTS_BYTES = 7_500;
 export interface TaskNotifierOptions {
   readonly database: Database;
   readonly replicaId: string;
+  /** By the key of the queue. */
   readonly heard: (counts: ReadonlyMap<string, number>) => void;
   readonly log: Log;
   readonly minIntervalMs?: number;
@@ -71,11 +74,11 @@ export class TaskNotifier implements Service {
     await this.#sending;
   }
 
-  notify(channel: string, count: number): void {
+  notify(key: string, count: number): void {
     if (!this.#isOn) {
       return;
     }
-    this.#pending.set(channel, (this.#pending.get(channel) ?? 0) + count);
+    this.#pending.set(key, (this.#pending.get(key) ?? 0) + count);
     if (this.#sending === null && this.#timer === null) {
       this.#sending = this.#send();
     }
@@ -112,16 +115,18 @@ export class TaskNotifier implements Service {
   }
 
   /** As many of the pending counts as fit into one payload. */
-  #take(): [string, number][] {
-    const taken: [string, number][] = [];
+  #take(): unknown[] {
+    const taken: unknown[] = [];
     let bytes = 0;
-    for (const [channel, count] of this.#pending) {
-      bytes += Buffer.byteLength(JSON.stringify([channel, count])) + 1;
+    for (const [key, count] of this.#pending) {
+      const [channel, partition] = splitQueueKey(key);
+      const entry = partition === '' ? [channel, count] : [channel, count, partition];
+      bytes += Buffer.byteLength(JSON.stringify(entry)) + 1;
       if (bytes > MAX_COUNTS_BYTES && taken.length > 0) {
         break;
       }
-      taken.push([channel, count]);
-      this.#pending.delete(channel);
+      taken.push(entry);
+      this.#pending.delete(key);
     }
     return taken;
   }
@@ -152,16 +157,17 @@ function readCounts(payload: string): ReadonlyMap<string, number> | null {
     if (!Array.isArray(entry)) {
       return null;
     }
-    const [channel, count] = entry as readonly unknown[];
+    const [channel, count, partition = ''] = entry as readonly unknown[];
     if (
       typeof channel !== 'string' ||
+      typeof partition !== 'string' ||
       typeof count !== 'number' ||
       !Number.isSafeInteger(count) ||
       count < 1
     ) {
       return null;
     }
-    read.set(channel, count);
+    read.set(queueKey(channel, partition), count);
   }
   return read;
 }

@@ -1,16 +1,16 @@
 /**
- * The waiting fetches of this replica, in one FIFO queue for each channel.
+ * The waiting fetches of this replica, in one FIFO list for each queue (`queue.ts`).
  *
  *   due ──claim──► claiming ──no task found──► idle ──woken──► due
  *                     ▲                         │
  *                     └───hand-off in progress──┘
  *    └─────────────────┴──────────────────────── ┴── answered (tasks, [], or an error)
  *
- * Q1 A fetch keeps its order of arrival, in the queues of all its channels, until it is answered. It is enqueued only when
- *    it first becomes idle. Under load most fetches are answered earlier, and so have no cost for each channel.
+ * Q1 A fetch keeps its order of arrival, in the lists of all its queues, until it is answered. It is enqueued only when
+ *    it first becomes idle. Under load most fetches are answered earlier, and so have no cost for each queue.
  * Q2 A wake-up takes only idle fetches, oldest first. A fetch that is due or claiming runs a claim anyway.
- * Q3 Answering is O(channels). Stale entries stay in the queues until they reach the head or outnumber the live ones.
- *    Up to `SPARE_QUEUES` empty queues are kept for the workers' next fetches.
+ * Q3 Answering is O(queues). Stale entries stay in the lists until they reach the head or outnumber the live ones.
+ *    Up to `SPARE_QUEUES` empty lists are kept for the workers' next fetches.
  */
 
 import type { FetchTerms } from './channel-terms.ts';
@@ -20,9 +20,9 @@ export type FetchState = 'due' | 'claiming' | 'idle' | 'answered';
 export interface WaitingFetch extends FetchTerms {
   /** The order of arrival on this replica. */
   readonly sequence: number;
-  /** Without repetitions. */
-  readonly channels: readonly string[];
-  /** The same for all fetches of the same set of channels under the same terms. */
+  /** The keys of the queues that it may take from, without repetitions. */
+  readonly queues: readonly string[];
+  /** The same for all fetches of the same set of queues under the same terms. */
   readonly groupKey: string;
   readonly workerId: string;
   readonly state: FetchState;
@@ -34,7 +34,7 @@ const DEAD_ENTRY_SLACK = 32;
 /** A guess: the channels of a large installation. Any name can be asked for, so they cannot all stay. */
 export const SPARE_QUEUES = 4_096;
 
-class ChannelQueue<Fetch extends WaitingFetch> {
+class WaitList<Fetch extends WaitingFetch> {
   liveCount = 0;
   idleCount = 0;
   #entries: Fetch[] = [];
@@ -48,7 +48,7 @@ class ChannelQueue<Fetch extends WaitingFetch> {
     else if (place === this.#entries.length) this.#entries.push(fetch);
     else this.#entries.splice(place, 0, fetch);
     this.liveCount += 1;
-    this.idleCount += 1;
+    if (fetch.state === 'idle') this.idleCount += 1;
   }
 
   dropped(): void {
@@ -81,11 +81,11 @@ class ChannelQueue<Fetch extends WaitingFetch> {
 }
 
 export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> {
-  readonly #queues = new Map<string, ChannelQueue<Fetch>>();
+  readonly #queues = new Map<string, WaitList<Fetch>>();
   /** With the queues in which it stands; null: it has not been idle yet. */
-  readonly #live = new Map<Fetch, readonly ChannelQueue<Fetch>[] | null>();
-  /** By the arrays of `channel-lists.ts`. */
-  #ofLists = new WeakMap<readonly string[], readonly ChannelQueue<Fetch>[]>();
+  readonly #live = new Map<Fetch, readonly WaitList<Fetch>[] | null>();
+  /** By the arrays of `queue-lists.ts`. */
+  #ofLists = new WeakMap<readonly string[], readonly WaitList<Fetch>[]>();
   #spareCount = 0;
 
   get size(): number {
@@ -108,7 +108,7 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
   }
 
   #enqueue(fetch: Fetch): void {
-    const queues = this.#queuesOf(fetch.channels);
+    const queues = this.#queuesOf(fetch.queues);
     this.#live.set(fetch, queues);
     for (const queue of queues) {
       if (queue.liveCount === 0) this.#spareCount -= 1;
@@ -116,26 +116,36 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
     }
   }
 
-  #queuesOf(channels: readonly string[]): readonly ChannelQueue<Fetch>[] {
-    let queues = this.#ofLists.get(channels);
+  /** Lets `resolve` change the queues of every fetch. Each keeps its state and its order of arrival. */
+  requeue(resolve: (fetch: Fetch) => void): void {
+    this.#queues.clear();
+    this.#dropSpares();
+    for (const [fetch, before] of this.#live) {
+      resolve(fetch);
+      if (before !== null) this.#enqueue(fetch);
+    }
+  }
+
+  #queuesOf(keys: readonly string[]): readonly WaitList<Fetch>[] {
+    let queues = this.#ofLists.get(keys);
     if (queues === undefined) {
-      queues = channels.map((channel) => this.#queueOf(channel));
-      this.#ofLists.set(channels, queues);
+      queues = keys.map((key) => this.#queueOf(key));
+      this.#ofLists.set(keys, queues);
     }
     return queues;
   }
 
-  #queueOf(channel: string): ChannelQueue<Fetch> {
-    const known = this.#queues.get(channel);
+  #queueOf(key: string): WaitList<Fetch> {
+    const known = this.#queues.get(key);
     if (known !== undefined) return known;
-    const queue = new ChannelQueue<Fetch>();
-    this.#queues.set(channel, queue);
+    const queue = new WaitList<Fetch>();
+    this.#queues.set(key, queue);
     this.#spareCount += 1;
     return queue;
   }
 
   #dropSpares(): void {
-    for (const [channel, { liveCount }] of this.#queues) if (liveCount === 0) this.#queues.delete(channel);
+    for (const [key, { liveCount }] of this.#queues) if (liveCount === 0) this.#queues.delete(key);
     this.#spareCount = 0;
     this.#ofLists = new WeakMap();
   }
@@ -162,46 +172,36 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
     }
   }
 
-  idleCount(channel: string): number {
-    return this.#queues.get(channel)?.idleCount ?? 0;
+  idleCount(key: string): number {
+    return this.#queues.get(key)?.idleCount ?? 0;
   }
 
-  /** How many fetches wait on each channel, whatever is being done for them. */
-  liveCounts(): ReadonlyMap<string, number> {
-    const counts = new Map([...this.#queues].map(([channel, { liveCount }]) => [channel, liveCount]));
-    for (const [{ channels }, queues] of this.#live) {
-      if (queues === null)
-        for (const channel of channels) counts.set(channel, (counts.get(channel) ?? 0) + 1);
-    }
-    return counts;
+  /** At most `count` idle fetches of a queue, oldest first, moved to `due`. */
+  wake(key: string, count: number): Fetch[] {
+    return this.#takeIdle(key, count, 'due');
   }
 
-  /** At most `count` idle fetches of `channel`, oldest first, moved to `due`. */
-  wake(channel: string, count: number): Fetch[] {
-    return this.#takeIdle(channel, count, 'due');
+  /** At most `count` idle fetches of a queue, oldest first, moved to `claiming`. */
+  reserve(key: string, count: number): Fetch[] {
+    return this.#takeIdle(key, count, 'claiming');
   }
 
-  /** At most `count` idle fetches of `channel`, oldest first, moved to `claiming`. */
-  reserve(channel: string, count: number): Fetch[] {
-    return this.#takeIdle(channel, count, 'claiming');
-  }
-
-  #takeIdle(channel: string, count: number, state: FetchState): Fetch[] {
-    const taken = this.#queues.get(channel)?.oldestIdle(count) ?? [];
+  #takeIdle(key: string, count: number, state: FetchState): Fetch[] {
+    const taken = this.#queues.get(key)?.oldestIdle(count) ?? [];
     for (const fetch of taken) {
       this.move(fetch, state);
     }
     return taken;
   }
 
-  /** The channels that an idle fetch waits on. */
-  awaitedChannels(): string[] {
-    const channels: string[] = [];
-    for (const [channel, queue] of this.#queues) {
+  /** The queues that an idle fetch waits on. */
+  awaitedQueues(): string[] {
+    const keys: string[] = [];
+    for (const [key, queue] of this.#queues) {
       if (queue.idleCount > 0) {
-        channels.push(channel);
+        keys.push(key);
       }
     }
-    return channels;
+    return keys;
   }
 }

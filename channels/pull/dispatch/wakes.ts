@@ -1,45 +1,45 @@
-/** Pending wake-ups for each channel: the number of new tasks for which no claim has run yet. */
-export interface ChannelWakes {
-  readonly channel: string;
+/** Pending wake-ups for each queue: the number of new tasks for which no claim has run yet. */
+export interface QueueWakes {
+  readonly queue: string;
   readonly total: number;
   /** Those that this replica caused, and of which the others know only if they are told. */
   readonly here: number;
 }
 
 export class Wakes {
-  readonly #byChannel = new Map<string, ChannelWakes>();
+  readonly #byQueue = new Map<string, QueueWakes>();
 
   get size(): number {
-    return this.#byChannel.size;
+    return this.#byQueue.size;
   }
 
-  add(channel: string, count: number, origin: 'here' | 'elsewhere'): void {
-    const { total, here } = this.#byChannel.get(channel) ?? { total: 0, here: 0 };
-    this.#byChannel.set(channel, {
-      channel,
+  add(queue: string, count: number, origin: 'here' | 'elsewhere'): void {
+    const { total, here } = this.#byQueue.get(queue) ?? { total: 0, here: 0 };
+    this.#byQueue.set(queue, {
+      queue,
       total: total + count,
       here: here + (origin === 'here' ? count : 0),
     });
   }
 
-  all(): readonly ChannelWakes[] {
-    return [...this.#byChannel.values()];
+  all(): readonly QueueWakes[] {
+    return [...this.#byQueue.values()];
   }
 
   /** `count` of them found a fetch; the rest stand. */
-  spend(channel: string, count: number): void {
-    const standing = this.#byChannel.get(channel);
+  spend(queue: string, count: number): void {
+    const standing = this.#byQueue.get(queue);
     if (standing !== undefined) {
       const total = standing.total - count;
-      this.#byChannel.set(channel, { channel, total, here: Math.min(standing.here, total) });
+      this.#byQueue.set(queue, { queue, total, here: Math.min(standing.here, total) });
     }
   }
 
-  drop(channel: string): void {
-    this.#byChannel.delete(channel);
+  drop(queue: string): void {
+    this.#byQueue.delete(queue);
   }
 
   clear(): void {
-    this.#byChannel.clear();
+    this.#byQueue.clear();
   }
 }

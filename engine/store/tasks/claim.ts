@@ -1,5 +1,5 @@
 /**
- * The text of the claim: what is fetchable, who gets it, and the locks. What it must do is in `external-tasks-fetch.ts`.
+ * The text of the claim: what is fetchable, who gets it, and the locks. What it must do is in `fetch.ts`.
  */
 import { terminalTasks } from './terminal.ts';
 
@@ -21,10 +21,10 @@ export const isQueuedOn = (pair: string): string => `t.channel = ${pair}.channel
       AND t.state = 'open'
       AND NOT t.held`;
 
-/** Stands behind the rows `pair`: channel, deployment_id, wanted. */
+/** Stands behind the rows `pair`: queue, channel, deployment_id, wanted. */
 export const LEVELS = `
-level (channel, deployment_id, wanted, priority, depth) AS (
-  SELECT pair.channel, pair.deployment_id, pair.wanted, top.priority, 1
+level (queue, channel, deployment_id, wanted, priority, depth) AS (
+  SELECT pair.queue, pair.channel, pair.deployment_id, pair.wanted, top.priority, 1
   FROM pair
   CROSS JOIN LATERAL (
     SELECT t.priority
@@ -34,7 +34,7 @@ level (channel, deployment_id, wanted, priority, depth) AS (
     LIMIT 1
   ) AS top
   UNION ALL
-  SELECT level.channel, level.deployment_id, level.wanted, below.priority, level.depth + 1
+  SELECT level.queue, level.channel, level.deployment_id, level.wanted, below.priority, level.depth + 1
   FROM level
   CROSS JOIN LATERAL (
     SELECT t.priority
@@ -60,21 +60,23 @@ const readyTasks = (priorities: string): string => `
     LIMIT level.wanted + 1`;
 
 const CANDIDATES = `
-pair (channel, deployment_id, wanted) AS (
-  SELECT unnest($4::text[]), unnest($5::text[]), unnest($6::integer[])
+pair (channel, deployment_id, wanted, queue) AS (
+  SELECT unnest($4::text[]), unnest($5::text[]), unnest($6::integer[]), unnest($14::integer[])
 ),
 slot (group_no, position, worker_id, token_hash, lock_ms) AS (
   SELECT unnest($7::integer[]), unnest($8::integer[]), unnest($9::text[]), unnest($10::bytea[]),
     unnest($11::double precision[])
 ),${LEVELS},
 candidate AS (
-  SELECT ready.id, ready.address, level.channel, level.deployment_id, ready.priority, ready.visible_at, ready.size_bytes
+  SELECT ready.id, ready.address, level.queue, level.channel, level.deployment_id, ready.priority, ready.visible_at,
+    ready.size_bytes
   FROM level
   CROSS JOIN LATERAL (${readyTasks('=')}
   ) AS ready
   WHERE level.depth < ${maxLevels}
   UNION ALL
-  SELECT ready.id, ready.address, level.channel, level.deployment_id, ready.priority, ready.visible_at, ready.size_bytes
+  SELECT ready.id, ready.address, level.queue, level.channel, level.deployment_id, ready.priority, ready.visible_at,
+    ready.size_bytes
   FROM level
   CROSS JOIN LATERAL (${readyTasks('<=')}
   ) AS ready
@@ -82,40 +84,45 @@ candidate AS (
 )`;
 
 /** Of a candidate `c`. */
-const TASK = 'c.id, c.address, c.channel, c.deployment_id, c.priority, c.visible_at, c.size_bytes';
+const TASK = 'c.id, c.address, c.queue, c.channel, c.deployment_id, c.priority, c.visible_at, c.size_bytes';
 
-/** Each channel is one group's. */
+/** Each queue is one group's. */
 const OFFERED_WHOLE = `
-share (channel, group_no) AS (
-  SELECT unnest($12::text[]), unnest($13::integer[])
+share (queue, group_no) AS (
+  SELECT unnest($12::integer[]), unnest($13::integer[])
 ),
 offered AS (
   SELECT ${TASK}, share.group_no, NULL::double precision AS lock_ms
   FROM candidate AS c
-  JOIN share ON share.channel = c.channel
+  JOIN share ON share.queue = c.queue
 )`;
 
-/** A channel's tasks are dealt to its groups in turn. Those beyond what a share allows are of no group. */
+/** A queue's tasks are dealt to its groups in turn. Those beyond what a group takes of the channel are of no group. */
 const OFFERED_IN_SHARES = `
-share (channel, group_no, share_index, share_count, lock_ms, max_tasks) AS (
-  SELECT unnest($12::text[]), unnest($13::integer[]), unnest($14::integer[]), unnest($15::integer[]),
-    unnest($16::double precision[]), unnest($17::integer[])
+share (queue, group_no, share_index, share_count, lock_ms, max_tasks) AS (
+  SELECT unnest($12::integer[]), unnest($13::integer[]), unnest($15::integer[]), unnest($16::integer[]),
+    unnest($17::double precision[]), unnest($18::integer[])
 ),
 queued AS (
   SELECT ${TASK},
-    row_number() OVER (PARTITION BY c.channel, c.deployment_id ORDER BY c.priority DESC, c.visible_at, c.id) AS turn
+    row_number() OVER (PARTITION BY c.queue, c.deployment_id ORDER BY c.priority DESC, c.visible_at, c.id) AS turn
   FROM candidate AS c
 ),
 dealt AS (
   SELECT ${TASK},
-    row_number() OVER (PARTITION BY c.channel ORDER BY c.priority DESC, c.turn, c.visible_at, c.id) - 1 AS deal
+    row_number() OVER (PARTITION BY c.queue ORDER BY c.priority DESC, c.turn, c.visible_at, c.id) - 1 AS deal
   FROM queued AS c
 ),
 offered AS (
   SELECT ${TASK}, share.lock_ms,
-    CASE WHEN share.max_tasks IS NULL OR c.deal / share.share_count < share.max_tasks THEN share.group_no END AS group_no
+    CASE
+      WHEN share.max_tasks IS NULL
+        OR row_number() OVER (PARTITION BY share.group_no, c.channel ORDER BY c.priority DESC, c.deal, c.visible_at)
+          <= share.max_tasks
+      THEN share.group_no
+    END AS group_no
   FROM dealt AS c
-  JOIN share ON share.channel = c.channel AND share.share_index = c.deal % share.share_count
+  JOIN share ON share.queue = c.queue AND share.share_index = c.deal % share.share_count
 )`;
 
 /** All candidates. Picked are each group's first ones, as far as its slots and the bytes of the bodies go. */
@@ -126,12 +133,12 @@ turned AS (
   FROM offered AS c
 ),
 ranked AS (
-  SELECT c.id, c.address, c.channel, c.size_bytes, c.group_no, c.lock_ms,
+  SELECT c.id, c.address, c.queue, c.size_bytes, c.group_no, c.lock_ms,
     row_number() OVER (PARTITION BY c.group_no ORDER BY c.priority DESC, c.turn, c.visible_at, c.id) AS position
   FROM turned AS c
 ),
 weighed AS (
-  SELECT c.id, c.address, c.channel, slot.group_no, slot.position, slot.worker_id, slot.token_hash,
+  SELECT c.id, c.address, c.queue, slot.group_no, slot.position, slot.worker_id, slot.token_hash,
     COALESCE(c.lock_ms, slot.lock_ms) AS lock_ms,
     slot.position IS NOT NULL
       AND sum(c.size_bytes) OVER (ORDER BY slot.position NULLS LAST, slot.group_no ROWS UNBOUNDED PRECEDING)
@@ -176,7 +183,7 @@ granted AS (
     t.visible_at, t.created_at, t.deadline, l.group_no, l.position
 )`;
 
-const IS_SPENT = 't.lock_owner IS NOT NULL AND t.lost_locks + 1 >= $18::integer';
+const IS_SPENT = 't.lock_owner IS NOT NULL AND t.lost_locks + 1 >= $19::integer';
 
 /** Those whose lock ran out too often turn terminal. */
 const SPENT = `
@@ -191,13 +198,13 @@ spent AS (
   'spent',
   `
   SELECT s.id, s.tenant, s.module, s.process_id, s.instance_id, s.element_id, s.policy, s.last_error,
-    ($19::uuid[])[row_number() OVER (ORDER BY s.id)] AS incident_id
+    ($20::uuid[])[row_number() OVER (ORDER BY s.id)] AS incident_id
   FROM spent AS s`,
 )}`;
 
-/** The tasks; then a row for each that was picked in vain, and one for what is left of each channel. */
+/** The tasks; then a row for each that was picked in vain, and one for what is left of each queue. */
 const ANSWER = `
-SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", g.channel,
+SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::integer AS "leftoverQueue", g.channel,
   g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
   g.deployment_id AS "deploymentId", g.process_id AS "processId", g.element_id AS "elementId",
   g.instance_id AS "instanceId", g.idempotency_key AS "idempotencyKey", g.headers,
@@ -206,11 +213,11 @@ SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", g.channel,
   g.created_at AS "createdAt", g.deadline
 FROM granted AS g
 UNION ALL
-SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.channel, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
+SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.queue, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
   NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
 FROM weighed AS w
 WHERE w.id NOT IN (SELECT g.id FROM granted AS g)
-GROUP BY 1, w.channel`;
+GROUP BY 1, w.queue`;
 
 /**
  * Uses `external_task_fetch` to find, the row's address to lock and to update. A row that has changed since the statement
@@ -218,7 +225,7 @@ GROUP BY 1, w.channel`;
  * failed, instead of as open, so that the partial index is no way to them.
  *
  * PostgreSQL sets every step of a plan up, whether it has rows or not, and for a few tasks that is most of a claim. So the
- * usual one has no steps for shared channels, their terms, and a ceiling on attempts.
+ * usual one has no steps for shared queues, their terms, and a ceiling on attempts.
  */
 export const CLAIM = `
 WITH RECURSIVE${CANDIDATES},${OFFERED_WHOLE},${WEIGHED},${granted('false')}${ANSWER}`;

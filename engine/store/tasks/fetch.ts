@@ -3,13 +3,13 @@
  * something to take.
  *
  * F1 A task goes to at most one slot, and a slot gets at most one task: the task is dealt to one group
- *    (its channel's share), ranked once in it, and the rank is the slot's position.
+ *    (its queue's share), ranked once in it, and the rank is the slot's position.
  * F2 Only what is handed out is locked. Candidates are read without locks; the picked ones are locked by
  *    their address with SKIP LOCKED, and the whole predicate is checked again on the locked row, so what
  *    another replica took in between is left alone and answered as `contended`.
  * F3 Fetchable: open, not held, `visible_at <= now()`, deadline absent or ahead; by the database's clock.
  * F4 The bodies of one claim are bounded: no task is picked once those before it exceed `maxBodyBytes`.
- * F5 What was not picked is counted in the answer, per channel: no fetchable task is forgotten.
+ * F5 What was not picked is counted in the answer, per queue: no fetchable task is forgotten.
  * F6 A task whose lock ran out for the `maxAttempts`th time in a row turns terminal here, with its incident, and is
  *    handed to nobody. It is answered as `contended`: another task may take its place.
  * F7 A lock never outlives the task's deadline, and a new one begins without a progress note.
@@ -20,10 +20,18 @@
 import type { Connection, Statement } from '../driver/database.ts';
 import { CLAIM, CLAIM_IN_FULL, isQueuedOn, LEVELS, maxLevels } from './claim.ts';
 
-/** A channel of a live deployment, and how many tasks the claim could use of it. */
-export interface FetchPair {
+export interface LivePair {
   readonly channel: string;
   readonly deploymentId: string;
+}
+
+/** A channel of a live deployment. Pairs with the same `queue` are shared out and counted together. */
+export interface QueuePair extends LivePair {
+  readonly queue: string;
+}
+
+export interface FetchPair extends QueuePair {
+  /** How many tasks the claim could use of it. */
   readonly wanted: number;
 }
 
@@ -36,11 +44,11 @@ export interface ChannelTerms {
 }
 
 /**
- * A group's part of a channel. Where `shareCount` groups want the same channel, its tasks are dealt to
+ * A group's part of a queue. Where `shareCount` groups want the same queue, its tasks are dealt to
  * them in turn; `shareIndex` is this group's place in the deal.
  */
 export interface FetchShare {
-  readonly channel: string;
+  readonly queue: string;
   readonly group: number;
   readonly shareIndex: number;
   readonly shareCount: number;
@@ -104,14 +112,14 @@ export interface FetchResult {
   readonly tasks: readonly FetchedTask[];
   /** Picked, but locked or taken by someone else. */
   readonly contendedIds: readonly string[];
-  /** Channels that have more than was picked. A count of at least 1; not the size of the backlog. */
+  /** Queues that have more than was picked. A count of at least 1; not the size of the backlog. */
   readonly leftover: ReadonlyMap<string, number>;
 }
 
 /** The text says what it uses, and why. */
 export const FETCH_AND_LOCK: Statement = { name: 'fetch_and_lock', text: CLAIM };
 
-/** For claims in which groups share a channel or have terms for one, and under a ceiling on attempts. */
+/** For claims in which groups share a queue or have terms for one, and under a ceiling on attempts. */
 export const FETCH_AND_LOCK_IN_FULL: Statement = { name: 'fetch_and_lock_in_full', text: CLAIM_IN_FULL };
 
 type FetchRow =
@@ -119,13 +127,15 @@ type FetchRow =
   | {
       readonly id: null;
       readonly contendedId: string | null;
-      readonly channel: string;
+      /** The index of the first pair of the queue. */
+      readonly leftoverQueue: number;
       readonly leftoverCount: number;
     };
 
 /** Claims for all slots at once. Tasks come in no order: `group` and `position` say whose they are. */
 export async function fetchAndLock(connection: Connection, request: FetchRequest): Promise<FetchResult> {
   const { pairs, shares, slots } = request;
+  const numbers = queueNumbers(pairs);
   const isUsual =
     request.maxAttempts === null &&
     shares.every(({ terms, shareCount }) => terms === undefined && shareCount === 1);
@@ -141,8 +151,9 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
     slots.map((slot) => slot.workerId),
     slots.map((slot) => slot.tokenHash),
     slots.map((slot) => slot.lockDurationMs),
-    shares.map((share) => share.channel),
+    shares.map((share) => numbers.get(share.queue)),
     shares.map((share) => share.group),
+    pairs.map((pair) => numbers.get(pair.queue)),
     ...(isUsual ? [] : furtherValues(request)),
   ]);
   const tasks: FetchedTask[] = [];
@@ -154,10 +165,19 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
     } else if (row.contendedId !== null) {
       contendedIds.push(row.contendedId);
     } else {
-      leftover.set(row.channel, row.leftoverCount);
+      leftover.set(pairs[row.leftoverQueue]?.queue ?? '', row.leftoverCount);
     }
   }
   return { tasks, contendedIds, leftover };
+}
+
+/** In SQL a queue is the index of its first pair. */
+function queueNumbers(pairs: readonly QueuePair[]): ReadonlyMap<string, number> {
+  const numbers = new Map<string, number>();
+  pairs.forEach(({ queue }, index) => {
+    if (!numbers.has(queue)) numbers.set(queue, index);
+  });
+  return numbers;
 }
 
 function furtherValues({ shares, maxAttempts, incidentIds }: FetchRequest): readonly unknown[] {
@@ -184,12 +204,12 @@ export const NEXT_VISIBLE_AT: Statement = {
   name: 'next_visible_at',
   text: `
 WITH RECURSIVE
-pair (channel, deployment_id, wanted) AS (
-  SELECT p.channel, p.deployment_id, 1
-  FROM unnest((SELECT $1::text[]), (SELECT $2::text[])) AS p (channel, deployment_id)
+pair (channel, deployment_id, queue, wanted) AS (
+  SELECT p.channel, p.deployment_id, p.queue, 1
+  FROM unnest((SELECT $1::text[]), (SELECT $2::text[]), (SELECT $3::integer[])) AS p (channel, deployment_id, queue)
 ),${LEVELS},
-next (channel, visible_at) AS (
-  SELECT level.channel, ready.visible_at
+next (queue, visible_at) AS (
+  SELECT level.queue, ready.visible_at
   FROM level
   CROSS JOIN LATERAL (${nextTask('=', 't.visible_at')}
     ORDER BY t.visible_at
@@ -197,34 +217,31 @@ next (channel, visible_at) AS (
   ) AS ready
   WHERE level.depth < ${maxLevels}
   UNION ALL
-  SELECT level.channel, ready.visible_at
+  SELECT level.queue, ready.visible_at
   FROM level
   CROSS JOIN LATERAL (${nextTask('<=', 'min(t.visible_at) AS visible_at')}
   ) AS ready
   WHERE level.depth = ${maxLevels}
 )
-SELECT n.channel, GREATEST(EXTRACT(EPOCH FROM min(n.visible_at) - now()) * 1000, 0)::double precision AS "delayMs"
+SELECT n.queue, GREATEST(EXTRACT(EPOCH FROM min(n.visible_at) - now()) * 1000, 0)::double precision AS "delayMs"
 FROM next AS n
 WHERE n.visible_at IS NOT NULL
-GROUP BY n.channel`,
+GROUP BY n.queue`,
 };
 
-export interface LivePair {
-  readonly channel: string;
-  readonly deploymentId: string;
-}
-
 /**
- * In how many milliseconds, by the database's clock, each channel has a task to fetch: 0 when it has one
- * now. Channels that will have none are absent.
+ * In how many milliseconds, by the database's clock, each queue has a task to fetch: 0 when it has one
+ * now. Queues that will have none are absent.
  */
 export async function nextVisibleAt(
   connection: Connection,
-  pairs: readonly LivePair[],
+  pairs: readonly QueuePair[],
 ): Promise<Map<string, number>> {
-  const rows = await connection.run<{ readonly channel: string; readonly delayMs: number }>(NEXT_VISIBLE_AT, [
+  const numbers = queueNumbers(pairs);
+  const rows = await connection.run<{ readonly queue: number; readonly delayMs: number }>(NEXT_VISIBLE_AT, [
     pairs.map((pair) => pair.channel),
     pairs.map((pair) => pair.deploymentId),
+    pairs.map((pair) => numbers.get(pair.queue)),
   ]);
-  return new Map(rows.map((row) => [row.channel, row.delayMs]));
+  return new Map(rows.map((row) => [pairs[row.queue]?.queue ?? '', row.delayMs]));
 }

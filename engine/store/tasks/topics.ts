@@ -46,8 +46,8 @@ export const COUNT_OPEN_TASKS: Statement = {
   name: 'count_open_tasks',
   text: `
 WITH RECURSIVE
-pair (channel, deployment_id, wanted) AS (
-  SELECT p.channel, p.deployment_id, 1
+pair (channel, deployment_id, queue, wanted) AS (
+  SELECT p.channel, p.deployment_id, 0, 1
   FROM unnest((SELECT $1::text[]), (SELECT $2::text[])) AS p (channel, deployment_id)
 ),${LEVELS},
 seen AS (

@@ -1,21 +1,22 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { ChannelLists } from '../../../channels/pull/dispatch/channel-lists.ts';
 import { groupKeyOf, simplifyTerms, type FetchTerms } from '../../../channels/pull/dispatch/channel-terms.ts';
 import { hashToken, planClaim, shareOut } from '../../../channels/pull/dispatch/claim-plan.ts';
-import { LiveChannels } from '../../../channels/pull/dispatch/live-channels.ts';
+import { LiveQueues } from '../../../channels/pull/dispatch/live-queues.ts';
+import { QueueLists } from '../../../channels/pull/dispatch/queue-lists.ts';
 import type { WaitingFetch } from '../../../channels/pull/dispatch/waiting-fetches.ts';
 import type { ChannelTerms, FetchedTask } from '../../../engine/store/tasks/fetch.ts';
 
-const lists = new ChannelLists();
+const anyone = { scope: null };
+const lists = new QueueLists(liveOn('a', 'b'));
 const options = { exceptIds: [], defaultLockDurationMs: 1, maxAttempts: null, maxBodyBytes: 1 };
 
 function fetchOf(sequence: number, channels: readonly string[], maxTasks: number): WaitingFetch {
   const groupKey = [...channels].sort().join();
   return {
     sequence,
-    channels,
+    queues: channels,
     groupKey,
     workerId: `w${sequence}`,
     maxTasks,
@@ -24,8 +25,8 @@ function fetchOf(sequence: number, channels: readonly string[], maxTasks: number
   };
 }
 
-function liveOn(...channels: readonly string[]): LiveChannels {
-  const live = new LiveChannels();
+function liveOn(...channels: readonly string[]): LiveQueues {
+  const live = new LiveQueues();
   live.bind(channels.flatMap((name) => ['dep-1', 'dep-2'].map((deploymentId) => ({ name, deploymentId }))));
   return live;
 }
@@ -53,7 +54,7 @@ test('slots are dealt in turn, oldest fetch first, up to each one’s maxTasks',
 test('channels without a live deployment are left out, and a claim for nothing else is none', () => {
   const plan = planClaim([fetchOf(1, ['a', 'x'], 1)], liveOn('a'), options);
   assert.deepEqual(
-    plan?.request.shares.map(({ channel }) => channel),
+    plan?.request.shares.map(({ queue }) => queue),
     ['a'],
   );
   assert.equal(planClaim([fetchOf(1, ['x'], 1)], liveOn('a'), options), null);
@@ -82,7 +83,7 @@ test('every claimed task has one owner, with the token whose hash was stored', (
         );
         for (const channel of ['a', 'b', 'c']) {
           const indexes = shares
-            .filter((share) => share.channel === channel)
+            .filter((share) => share.queue === channel)
             .map(({ shareIndex }) => shareIndex);
           assert.deepEqual(indexes, [...indexes.keys()], 'shares of a channel are numbered without gaps');
         }
@@ -135,10 +136,10 @@ test('what says the same for all channels is no term, and only a bound makes a f
     null,
   );
   const key = ({ terms }: FetchTerms, sequence: number): string =>
-    groupKeyOf(lists.of(['b', 'a']), terms, sequence);
+    groupKeyOf(lists.of(['b', 'a'], anyone), terms, sequence);
   assert.equal(key(durations, 1), key(durations, 2));
   assert.notEqual(key(bounds, 1), key(bounds, 2));
-  assert.notEqual(key(durations, 1), groupKeyOf(lists.of(['a', 'b']), undefined, 1));
+  assert.notEqual(key(durations, 1), groupKeyOf(lists.of(['a', 'b'], anyone), undefined, 1));
   const fetches = [1, 2, 3].map((sequence) => {
     const terms = sequence === 3 ? durations : bounds;
     return { ...fetchOf(sequence, ['a', 'b'], 5), ...terms, groupKey: key(terms, sequence) };
@@ -148,7 +149,7 @@ test('what says the same for all channels is no term, and only a bound makes a f
   const wanted = new Map(plan.request.pairs.map((pair) => [pair.channel, pair.wanted]));
   assert.deepEqual([wanted.get('a'), wanted.get('b')], [1 + 1 + 5, 15]);
   assert.deepEqual(
-    plan.request.shares.map(({ channel, terms }) => [channel, terms]),
+    plan.request.shares.map(({ queue, terms }) => [queue, terms]),
     [
       ['a', entry(null, 1)],
       ['a', entry(null, 1)],
@@ -167,7 +168,7 @@ test('binding tells which channels gained a deployment', () => {
     ]),
     new Set(['b']),
   );
-  assert.deepEqual(live.deploymentsOf('a'), ['dep-2']);
+  assert.deepEqual(live.pairsOf(['a']), [{ queue: 'a', channel: 'a', deploymentId: 'dep-2' }]);
   assert.deepEqual(live.bind([]), new Set());
-  assert.deepEqual(live.deploymentsOf('a'), []);
+  assert.deepEqual(live.pairsOf(['a']), []);
 });

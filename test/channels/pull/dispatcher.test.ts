@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
-import type { FetchDemand } from '../../../channels/pull/dispatch/dispatcher.ts';
+import type { FetchDemand } from '../../../channels/pull/dispatch/open-fetch.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { reportFailure } from '../../../engine/store/tasks/failure.ts';
 import { parkTasks } from '../../../engine/store/tasks/tasks.ts';
@@ -60,6 +60,7 @@ for (const target of testDatabases()) {
       const whole = {
         workerId: 'w',
         channels: ['score'],
+        access: { scope: null },
         maxTasks: 1,
         lockDurationMs: null,
         waitMs: LONG_MS,

@@ -95,7 +95,15 @@ for (const target of testDatabases()) {
       const statement = demand.terms === undefined ? 'fetch_and_lock' : 'fetch_and_lock_in_full';
       const hasLooked = dispatcher.waitingCount === 0 ? view.next(statement) : Promise.resolve();
       const tasks = dispatcher.fetch(
-        { workerId: 'w', channels: ['score'], maxTasks: 1, lockDurationMs: null, waitMs: LONG_MS, ...demand },
+        {
+          workerId: 'w',
+          channels: ['score'],
+          access: { scope: null },
+          maxTasks: 1,
+          lockDurationMs: null,
+          waitMs: LONG_MS,
+          ...demand,
+        },
         signal,
       );
       await hasLooked;
@@ -193,7 +201,14 @@ for (const target of testDatabases()) {
       const row = rowOf();
       await park([row]);
       const fetched = await dispatcher.fetch(
-        { workerId: 'w', channels: ['score'], maxTasks: 1, lockDurationMs: null, waitMs: 0 },
+        {
+          workerId: 'w',
+          channels: ['score'],
+          access: { scope: null },
+          maxTasks: 1,
+          lockDurationMs: null,
+          waitMs: 0,
+        },
         new AbortController().signal,
       );
       assert.equal(fetched[0]?.id, row.id);

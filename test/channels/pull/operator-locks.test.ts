@@ -199,7 +199,13 @@ for (const target of testDatabases()) {
           errorDetails: null,
           incidentId: randomUUID(),
         });
-        const demand = { channels: ['score'], maxTasks: 1, lockDurationMs: null, waitMs: 20_000 };
+        const demand = {
+          channels: ['score'],
+          access: { scope: null },
+          maxTasks: 1,
+          lockDurationMs: null,
+          waitMs: 20_000,
+        };
         const waiting = dispatcher.fetch({ workerId: 'w', ...demand }, new AbortController().signal);
         await new Promise((resolve) => setTimeout(resolve, 100));
         await adjust(id, { retries: 5, priority: 9 });

@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { after, afterEach, before, describe, test } from 'node:test';
 import type { LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
-import type { FetchDemand } from '../../../channels/pull/dispatch/dispatcher.ts';
+import type { FetchDemand } from '../../../channels/pull/dispatch/open-fetch.ts';
 import { TaskService } from '../../../channels/pull/task-service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { writeTurns } from '../../../engine/store/instances/writes.ts';
@@ -81,7 +81,15 @@ for (const target of testDatabases()) {
       const dispatcher = dispatchers[replica];
       assert.ok(dispatcher);
       return dispatcher.fetch(
-        { workerId: 'w', channels: ['a'], maxTasks: 1, lockDurationMs: null, waitMs: LONG_MS, ...demand },
+        {
+          workerId: 'w',
+          channels: ['a'],
+          access: { scope: null },
+          maxTasks: 1,
+          lockDurationMs: null,
+          waitMs: LONG_MS,
+          ...demand,
+        },
         never,
       );
     }

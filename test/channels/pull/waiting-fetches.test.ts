@@ -11,7 +11,7 @@ interface Entry extends WaitingFetch {
 function entry(sequence: number, channels: readonly string[], state: FetchState = 'idle'): Entry {
   return {
     sequence,
-    channels,
+    queues: channels,
     groupKey: channels.join(),
     workerId: 'w',
     maxTasks: 1,
@@ -74,13 +74,13 @@ test('ten thousand waits that come and go on a quiet channel leave nothing behin
     waiting.move(passing, 'answered');
   }
   assert.equal(waiting.size, 1);
-  assert.deepEqual(waiting.awaitedChannels(), ['a']);
+  assert.deepEqual(waiting.awaitedQueues(), ['a']);
   assert.deepEqual(waiting.wake('a', 1), [stays]);
 });
 
 test('counts and wakes agree with a plain list, whatever happens', () => {
   const step = fc.record({
-    kind: fc.constantFrom('add', 'wake', 'idle', 'claiming', 'answered'),
+    kind: fc.constantFrom('add', 'wake', 'idle', 'claiming', 'answered', 'requeue'),
     pick: fc.nat(50),
     channels: fc.uniqueArray(fc.constantFrom('a', 'b', 'c'), { minLength: 1 }),
   });
@@ -89,7 +89,7 @@ test('counts and wakes agree with a plain list, whatever happens', () => {
       const waiting = new WaitingFetches<Entry>();
       const model: Entry[] = [];
       const idleOn = (channel: string): Entry[] =>
-        model.filter(({ state, channels }) => state === 'idle' && channels.includes(channel));
+        model.filter(({ state, queues }) => state === 'idle' && queues.includes(channel));
       for (const [index, { kind, pick, channels }] of steps.entries()) {
         const chosen = model[pick % Math.max(model.length, 1)];
         if (kind === 'add') {
@@ -100,14 +100,16 @@ test('counts and wakes agree with a plain list, whatever happens', () => {
           const channel = channels[0] ?? 'a';
           const expected = idleOn(channel).slice(0, pick % 4);
           assert.deepEqual(waiting.wake(channel, pick % 4), expected);
+        } else if (kind === 'requeue') {
+          waiting.requeue((fetch) => {
+            if (fetch === chosen) fetch.queues = channels;
+          });
         } else if (chosen !== undefined) {
           waiting.move(chosen, kind);
         }
         const live = model.filter(({ state }) => state !== 'answered');
         for (const channel of ['a', 'b', 'c']) {
           assert.equal(waiting.idleCount(channel), idleOn(channel).length);
-          const liveOn = live.filter((fetch) => fetch.channels.includes(channel));
-          assert.equal(waiting.liveCounts().get(channel) ?? 0, liveOn.length);
         }
         assert.deepEqual([...waiting.live()], live);
       }
@@ -124,7 +126,7 @@ test('Q3: queues of channels that were asked for once are bounded, and one in wh
     waiting.move(fetch, 'answered');
     assert.ok(waiting.queueCount <= SPARE_QUEUES + 1);
   }
-  assert.deepEqual(waiting.awaitedChannels(), ['kept']);
+  assert.deepEqual(waiting.awaitedQueues(), ['kept']);
   assert.equal(waiting.wake('kept', 9).length, 1);
 });
 

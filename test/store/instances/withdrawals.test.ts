@@ -14,8 +14,8 @@ import { testDatabases } from '../../support/database.ts';
 
 async function lockOne(database: Database): Promise<void> {
   await fetchAndLock(database, {
-    pairs: [{ channel: 'score', deploymentId: 'dep-1', wanted: 1 }],
-    shares: [{ channel: 'score', group: 0, shareIndex: 0, shareCount: 1 }],
+    pairs: [{ queue: 'score', channel: 'score', deploymentId: 'dep-1', wanted: 1 }],
+    shares: [{ queue: 'score', group: 0, shareIndex: 0, shareCount: 1 }],
     slots: [{ group: 0, position: 1, workerId: 'w', tokenHash: Buffer.alloc(32, 1), lockDurationMs: 60_000 }],
     exceptIds: [],
     maxBodyBytes: 1e6,

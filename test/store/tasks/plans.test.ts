@@ -65,7 +65,7 @@ const IDS = `ARRAY[${ID}, ${ID}]`;
 const FAILURES = `(${IDS}, '{w,w}', '{NULL,NULL}', '{NULL,1}', '{NULL,5}', '{1000,1000}', '{e,e}', '{NULL,NULL}', ${IDS})`;
 const MIGRATED = `(${IDS}, '{a,b}', '{d,d}', '{1,1}', '{p,p}', '{e,e}', '{"{}","{}"}')`;
 const CLAIM_VALUES = `'{}', 1000000, 30000, '{c0,c1}', '{dep-0,dep-1}', '{5,5}', '{0,0}', '{1,2}', '{w,w}',
-  '{"\\\\x01","\\\\x02"}', '{NULL,NULL}', '{c0,c1}', '{0,0}'`;
+  '{"\\\\x01","\\\\x02"}', '{NULL,NULL}', '{0,1}', '{0,0}', '{0,1}'`;
 const CLAIM = `(${CLAIM_VALUES})`;
 const CLAIM_IN_FULL = `(${CLAIM_VALUES}, '{0,0}', '{1,1}', '{1000,NULL}', '{NULL,1}', 3, ${IDS})`;
 
@@ -81,7 +81,7 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [ADJUST_TASK, `(${ID}, 0, 1, NULL, ${ID})`, ['external_task_pkey', 'incident_instance']],
   [COUNT_OPEN_TASKS, `('{c0,c1}', '{dep-0,dep-1}', 100)`, ['external_task_fetch']],
   [COUNT_TERMINAL_TASKS, '(100)', ['external_task_terminal']],
-  [NEXT_VISIBLE_AT, `('{c0,c1}', '{dep-0,dep-1}')`, ['external_task_fetch']],
+  [NEXT_VISIBLE_AT, `('{c0,c1}', '{dep-0,dep-1}', '{0,1}')`, ['external_task_fetch']],
   [RELEASE_LOCKS, `(${IDS}, '{"\\\\x01","\\\\x02"}')`, ['external_task_pkey']],
   [REPORT_FAILURE, FAILURES, ['external_task_pkey']],
   [REPORT_FAILURES, FAILURES, ['external_task_pkey']],
@@ -130,7 +130,7 @@ for (const target of testDatabases()) {
         for (const [statement, values] of [
           [FETCH_AND_LOCK, CLAIM],
           [FETCH_AND_LOCK_IN_FULL, CLAIM_IN_FULL],
-          [NEXT_VISIBLE_AT, `('{c0,c1}', '{dep-0,dep-1}')`],
+          [NEXT_VISIBLE_AT, `('{c0,c1}', '{dep-0,dep-1}', '{0,1}')`],
         ] as const) {
           await sql(`PREPARE kept AS ${statement.text}`);
           for (let run = 0; run < 8; run += 1) await sql(`EXECUTE kept${values}`);

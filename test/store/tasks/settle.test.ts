@@ -20,8 +20,8 @@ import { noWrites } from '../../support/turn-writes.ts';
 
 function fetchOne(database: Database, exceptIds: readonly string[] = []): Promise<FetchResult> {
   return fetchAndLock(database, {
-    pairs: [{ channel: 'score', deploymentId: 'dep-1', wanted: 1 }],
-    shares: [{ channel: 'score', group: 0, shareIndex: 0, shareCount: 1 }],
+    pairs: [{ queue: 'score', channel: 'score', deploymentId: 'dep-1', wanted: 1 }],
+    shares: [{ queue: 'score', group: 0, shareIndex: 0, shareCount: 1 }],
     slots: [{ group: 0, position: 1, workerId: 'w', tokenHash: Buffer.alloc(32, 1), lockDurationMs: 60_000 }],
     exceptIds,
     maxBodyBytes: 1e6,

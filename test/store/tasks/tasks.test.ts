@@ -41,6 +41,7 @@ for (const target of testDatabases()) {
       return fetchAndLock(database, {
         pairs: channels.flatMap((channel) =>
           ['dep-1', 'dep-2'].map((deploymentId) => ({
+            queue: channel,
             channel,
             deploymentId,
             wanted: groupsOf(channel).reduce((sum, group) => sum + (wishes[group]?.count ?? 0), 0),
@@ -48,7 +49,7 @@ for (const target of testDatabases()) {
         ),
         shares: channels.flatMap((channel) =>
           groupsOf(channel).map((group, shareIndex, all) => ({
-            channel,
+            queue: channel,
             group,
             shareIndex,
             shareCount: all.length,
@@ -275,6 +276,7 @@ for (const target of testDatabases()) {
       await seedTasks(database, { channel: 'never', isHeld: true });
       await seedTasks(database, { channel: 'never', visibleInMs: 60_000, deadlineInMs: 30_000 });
       const pairs = ['now', 'later', 'never', 'unknown'].map((channel) => ({
+        queue: channel,
         channel,
         deploymentId: 'dep-1',
       }));
@@ -290,7 +292,9 @@ for (const target of testDatabases()) {
         await seedTasks(database, { priority, visibleInMs: 10_000 + priority * 1_000 });
       }
       const delay =
-        (await nextVisibleAt(database, [{ channel: 'score', deploymentId: 'dep-1' }])).get('score') ?? 0;
+        (await nextVisibleAt(database, [{ queue: 'score', channel: 'score', deploymentId: 'dep-1' }])).get(
+          'score',
+        ) ?? 0;
       assert.ok(delay > 5_000 && delay <= 10_000, `${delay}`);
     });
 

@@ -13,7 +13,7 @@ import { readTaskErrors } from '../../../../engine/store/queries/compat-tasks.ts
 import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
-import type { Route } from '../../http/route.ts';
+import type { Call, Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { requiredFields } from './camunda-request.ts';
 import { route } from './protocol.ts';
@@ -34,15 +34,15 @@ const NO_CHANNEL = ' nothing';
 
 export function fetchRoute(services: Services): Route {
   const options = { grant: 'tasks:work', isHot: true, body: requiredFields(FETCH_FIELDS) } as const;
-  return route('POST', 'external-task/fetchAndLock', options, ({ body, signal }) =>
-    fetchAndLock(services, readTopicFetch(body, services.tasks.limits), signal),
+  return route('POST', 'external-task/fetchAndLock', options, (call) =>
+    fetchAndLock(services, readTopicFetch(call.body, services.tasks.limits), call),
   );
 }
 
 async function fetchAndLock(
   services: Services,
   request: TopicFetchRequest,
-  signal: AbortSignal,
+  { scope, signal }: Call,
 ): Promise<Answer> {
   const { workerId, maxTasks, waitMs, topics } = request;
   const barren = await findBarren(
@@ -59,6 +59,7 @@ async function fetchAndLock(
   const demand = {
     workerId,
     waitMs,
+    access: { scope },
     channels: [...terms.keys()],
     ...simplifyTerms(terms, { maxTasks, lockDurationMs: null }),
   };

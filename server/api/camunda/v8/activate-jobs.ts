@@ -6,7 +6,7 @@
  *    if a live package of another tenant has the channel, and nothing stays locked.
  */
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
-import type { FetchDemand } from '../../../../channels/pull/dispatch/dispatcher.ts';
+import type { FetchDemand } from '../../../../channels/pull/dispatch/open-fetch.ts';
 import {
   checkField,
   countViolation,
@@ -51,10 +51,10 @@ export function activateJobsRoute(services: Services, definitions: Definitions):
 async function activateJobs(
   services: Services,
   definitions: Definitions,
-  { body, signal }: CamundaCall<RequestBody>,
+  { body, scope, signal }: CamundaCall<RequestBody>,
 ): Promise<Answer> {
   const type = body.text('type');
-  const demand = demandOf(body, type, services.tasks.limits);
+  const demand = { access: { scope }, ...demandOf(body, type, services.tasks.limits) };
   const wording = {
     worker: demand.workerId,
     fetchVariables: namesOrAll(body.optionalTexts('fetchVariable', MAX_NAMES)),
@@ -76,7 +76,7 @@ async function activateJobs(
   }
 }
 
-function demandOf(body: RequestBody, type: string, limits: TaskLimits): FetchDemand {
+function demandOf(body: RequestBody, type: string, limits: TaskLimits): Omit<FetchDemand, 'access'> {
   const workerId = body.optionalText('worker')?.trim() || NAMELESS_WORKER;
   const lockDurationMs = positive(body, 'timeout');
   const maxTasks = positive(body, 'maxJobsToActivate');

@@ -1,7 +1,7 @@
 /** A worker fetches and locks tasks. */
 import { z } from 'zod';
 import { simplifyTerms, type FetchTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
-import type { FetchDemand } from '../../../../channels/pull/dispatch/dispatcher.ts';
+import type { FetchDemand } from '../../../../channels/pull/dispatch/open-fetch.ts';
 import { invalidField } from '../../../../channels/pull/task-limits.ts';
 import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
 import { bytesAnswer } from '../../http/answer.ts';
@@ -44,14 +44,17 @@ export function fetchRoute({ tasks }: Pick<Services, 'tasks'>): RestRoute {
     body: taskBody('FetchAndLockRequest', request),
     answers: { 200: jsonDoc('The locked tasks; none when the wait elapsed.', 'FetchedTasks') },
     codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID', 'SUTRA.EXTERNAL_TASK.CAPACITY'],
-    handle: async ({ body, signal }) => {
+    handle: async ({ body, scope, signal }) => {
       const forAll = { maxTasks: body.maxTasks ?? limits.maxTasks.max, lockDurationMs: body.lockDuration };
       const waitMs = body.asyncResponseTimeout ?? limits.wait.max;
       const { channels } = body;
       const wanted = channels.every((channel) => typeof channel === 'string')
         ? { channels, ...forAll }
         : withTerms(channels, forAll);
-      const fetched = await tasks.fetch({ workerId: body.workerId, waitMs, ...wanted }, signal);
+      const fetched = await tasks.fetch(
+        { workerId: body.workerId, access: { scope }, waitMs, ...wanted },
+        signal,
+      );
       return {
         undelivered: fetched.release,
         ...bytesAnswer(200, 'application/json', encodeFetchAnswer(fetched.tasks)),

@@ -1,0 +1,47 @@
+/**
+ * A queue is the part of a channel whose tasks are alike in who may take them. Fetches wait on queues, and claims,
+ * hand-offs and wake-ups go by queue, so a fetch never comes near a task that it may not have.
+ *
+ * U1 Each channel of a live deployment is in exactly one queue.
+ * U2 Whatever `admits` reads of an endpoint is part of `partitionOf`. Otherwise it would refuse a whole queue for one member.
+ * U3 While nothing tells the deployments of a channel apart, they share one queue, whose key is the channel's name.
+ *    An installation without scopes then pays nothing for having many tenants.
+ */
+import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
+import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
+
+export type QueueEndpoint = Pick<ChannelEndpoint, 'name' | 'deploymentId' | 'tenant' | 'module'>;
+
+export interface Queue {
+  /** The same on every replica, and from one deployment of a module to the next. */
+  readonly key: string;
+  readonly channel: string;
+  /** One for each live deployment, so never empty. A deployment that computes job types is here under its wildcard name. */
+  readonly endpoints: readonly QueueEndpoint[];
+}
+
+/** What decides which queues a fetch may take from. Plain data: its JSON is the key of a cache. */
+export interface QueueAccess {
+  readonly scope: Scope;
+}
+
+/** Endpoints of one channel with the same partition share a queue. */
+export function partitionOf({ tenant, module }: QueueEndpoint, isScoped: boolean): string {
+  return isScoped ? JSON.stringify([tenant, module]) : '';
+}
+
+export function admits({ channel, endpoints }: Queue, { scope }: QueueAccess): boolean {
+  return (
+    scope === null || endpoints.every(({ tenant, module }) => isInScope(scope, { tenant, module, channel }))
+  );
+}
+
+/** No channel name has a NUL. */
+export function queueKey(channel: string, partition: string): string {
+  return partition === '' ? channel : `${channel}\0${partition}`;
+}
+
+export function splitQueueKey(key: string): readonly [channel: string, partition: string] {
+  const end = key.indexOf('\0');
+  return end < 0 ? [key, ''] : [key.slice(0, end), key.slice(end + 1)];
+}
