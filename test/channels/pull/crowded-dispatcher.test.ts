@@ -34,7 +34,13 @@ for (const target of anyDatabase()) {
         ...{ replicaId: 'here', meter: silentMeter, log: silentLog },
       });
       try {
-        const demand = { workerId: 'w', channels: ['score'], maxTasks: 1, lockDurationMs: null };
+        const demand = {
+          access: { scope: null },
+          workerId: 'w',
+          channels: ['score'],
+          maxTasks: 1,
+          lockDurationMs: null,
+        };
         const answers = Array.from({ length: CROWD + 3 }, () =>
           dispatcher.fetch({ ...demand, waitMs: LONG_WAIT_MS }, never),
         );
