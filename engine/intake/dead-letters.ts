@@ -140,7 +140,7 @@ export class DeadLetters {
       if (!(error instanceof EngineError)) throw error;
       if (isMessageForGood(error)) {
         this.#count('refused');
-        await refuseDeadLetter(this.#options.database, id, reasonOf(error));
+        await refuseDeadLetter(this.#options.database, letter, reasonOf(error));
       }
       throw refusalOf(id, error);
     }

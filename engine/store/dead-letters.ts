@@ -107,11 +107,11 @@ export function insertDeadLetters(
     letters.map((letter) => letter.start?.processId ?? null),
     letters.map((letter) => letter.start?.startEventId ?? null),
     letters.map((letter) => letter.start?.trigger ?? null),
-    letters.map((letter) => JSON.stringify(letter.headers)),
+    letters.map((letter) => runner.cipher.sealJson(JSON.stringify(letter.headers), letter.tenant)),
     letters.map((letter) => letter.contentType),
-    letters.map((letter) => letter.body),
+    letters.map((letter) => runner.cipher.seal(letter.body, letter.tenant)),
     letters.map((letter) => letter.code),
-    letters.map((letter) => letter.message),
+    letters.map((letter) => runner.cipher.seal(letter.message, letter.tenant)),
     maxCount,
   ]);
 }
@@ -217,8 +217,8 @@ FROM refused`,
 /** After a replay that was refused for good. A letter that has gone meanwhile stays gone. */
 export async function refuseDeadLetter(
   runner: StatementRunner,
-  id: string,
+  { id, tenant }: Pick<DeadLetterWrite, 'id' | 'tenant'>,
   { code, message }: { readonly code: string; readonly message: string },
 ): Promise<void> {
-  await runner.run(REFUSE_DEAD_LETTER, [id, code, message]);
+  await runner.run(REFUSE_DEAD_LETTER, [id, code, runner.cipher.seal(message, tenant)]);
 }

@@ -110,6 +110,10 @@ export class WatchedRunner implements StatementRunner {
     this.#database = database;
   }
 
+  get cipher() {
+    return this.#database.cipher;
+  }
+
   async run<Row>(
     statement: { readonly name: string; readonly text: string },
     values: readonly unknown[],

@@ -7,7 +7,6 @@
  * V2 Memory is bounded: the least recently used values are evicted first.
  * V3 An instance has exactly the rows that its snapshot refers to.
  */
-import { createHash } from 'node:crypto';
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { memorySize } from '../../../definitions/values/memory-size.ts';
@@ -29,6 +28,7 @@ import { readSnapshots } from '../../store/instances/instances.ts';
 import {
   forEachValue,
   READ_CHUNK_BYTES,
+  valueIdOf,
   type ValueKey,
   type ValueRow,
 } from '../../store/instances/values.ts';
@@ -131,7 +131,7 @@ export class LargeValues {
         return id;
       },
       keep: (value, valueText) => {
-        const id = createHash('sha256').update(valueText).digest('base64url');
+        const id = valueIdOf(valueText);
         named.push({ id, value, text: known.has(id) ? null : valueText });
         this.#remember(id, value, valueText.length);
         return id;

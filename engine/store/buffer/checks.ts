@@ -190,7 +190,8 @@ export async function deleteExpiredMessages(
   runner: StatementRunner,
   limit: number,
 ): Promise<readonly StoredMessage[]> {
-  return (await runner.run<MessageRow>(DELETE_EXPIRED_MESSAGES, [limit])).map(storedMessageOf);
+  const rows = await runner.run<MessageRow>(DELETE_EXPIRED_MESSAGES, [limit]);
+  return rows.map((row) => storedMessageOf(runner, row));
 }
 
 /** Uses `buffered_message_waiting` and `buffered_message_expiry`. */

@@ -46,8 +46,9 @@ export const MESSAGE_COLUMNS = `id, position, tenant, module, channel, lookup_ke
 
 export type MessageRow = Omit<StoredMessage, 'headers'> & { readonly headers: string };
 
-export function storedMessageOf(row: MessageRow): StoredMessage {
-  return { ...row, headers: JSON.parse(row.headers) as StoredMessage['headers'] };
+export function storedMessageOf({ cipher }: StatementRunner, row: MessageRow): StoredMessage {
+  const headers = JSON.parse(cipher.open(row.headers, row.tenant)) as StoredMessage['headers'];
+  return { ...row, headers, body: cipher.open(row.body, row.tenant) };
 }
 
 /** Uses the primary key. */
@@ -65,7 +66,7 @@ export async function readBufferedMessage(
   id: string,
 ): Promise<StoredMessage | null> {
   const [row] = await runner.run<MessageRow>(READ_BUFFERED_MESSAGE, [id]);
-  return row === undefined ? null : storedMessageOf(row);
+  return row === undefined ? null : storedMessageOf(runner, row);
 }
 
 /** Uses the primary key. */
@@ -208,9 +209,9 @@ export function insertBufferedMessages(
     rows.map((row) => JSON.stringify([row.queueKey, ...row.waitKeys])),
     rows.map((row) => JSON.stringify(row.correlationKeys)),
     rows.map((row) => row.dedupKey),
-    rows.map((row) => JSON.stringify(row.headers)),
+    rows.map((row) => runner.cipher.seal(JSON.stringify(row.headers), row.tenant)),
     rows.map((row) => row.contentType),
-    rows.map((row) => row.body),
+    rows.map((row) => runner.cipher.seal(row.body, row.tenant)),
     rows.map((row) => JSON.stringify(row.mayStart)),
     rows.map((row) => JSON.stringify(row.receivedBy)),
     rows.map((row) => row.isDeadLettered),

@@ -16,6 +16,13 @@ export const storeCodes = {
     remedy:
       'Work resumes by itself when the database answers; at a start, correct what the message names. A call that failed while its commit was under way (attributes.outcome is "unknown") may have taken effect: repeat it under the same idempotency key.',
   },
+  'SUTRA.ENCRYPTION.DATA_DAMAGED': {
+    httpStatus: 500,
+    retry: 'never',
+    meaning: 'An encrypted value in the database was changed, or copied from another row.',
+    remedy:
+      'Nothing was changed. The message names the instance, task or tenant that the value belongs to. Restore its rows from a backup.',
+  },
   'SUTRA.STORE.URL_INVALID': {
     httpStatus: 500,
     retry: 'never',

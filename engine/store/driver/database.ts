@@ -11,6 +11,7 @@
  *    bounded time; nothing is queued without bound.
  */
 import type { Knex } from 'knex';
+import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 
 /** A statement is one named constant: keywords upper case, columns listed, values always bound. */
@@ -35,7 +36,7 @@ export interface Transaction extends StatementRunner {
   commitBehind(): void;
 }
 
-export interface Database {
+export interface Database extends StatementRunner {
   readonly kind: 'postgresql' | 'embedded';
   /** How many transactions can be under way at once: the pool's size, or 1 when embedded. */
   readonly poolSize: number;
@@ -44,6 +45,8 @@ export interface Database {
   /** Runs one statement on any free connection, outside a transaction. */
   run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]>;
   transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result>;
+  /** For statements and transactions that begin from now on. */
+  useCipher(cipher: PayloadCipher): void;
   /** Sends a notification. A hint only: polling alone must be correct. Payload at most 7,900 bytes. */
   notify(channel: string, payload: string): Promise<void>;
   /** Calls `onNotification` for each notification until the returned function is called. Reconnects by itself. */

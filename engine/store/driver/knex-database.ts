@@ -12,7 +12,9 @@
  */
 import type { Knex } from 'knex';
 import { EngineError } from '../../../base/engine-error.ts';
+import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { Log } from '../../telemetry/observe.ts';
+import { noCipher } from '../encryption/no-cipher.ts';
 import {
   asStoreError,
   causeOf,
@@ -70,6 +72,7 @@ export class KnexDatabase implements Database {
   readonly poolSize: number;
   readonly knex: Knex;
   readonly listen: Listen;
+  cipher = noCipher;
   readonly #parts: KnexDatabaseParts;
   readonly #pool: KnexClient;
   #statementCount = 0;
@@ -131,6 +134,7 @@ export class KnexDatabase implements Database {
   ): Promise<Result> {
     const open = new OpenTransaction({
       client,
+      cipher: this.cipher,
       count: () => (this.#statementCount += 1),
       dispose: (why) => dispose(client, why),
     });
@@ -147,6 +151,10 @@ export class KnexDatabase implements Database {
     } finally {
       this.#commitCount += open.isCommitted ? 1 : 0;
     }
+  }
+
+  useCipher(cipher: PayloadCipher): void {
+    this.cipher = cipher;
   }
 
   async notify(channel: string, payload: string): Promise<void> {

@@ -5,6 +5,7 @@
  * It keeps K1 to K3 of `knex-database.ts`.
  */
 import { EngineError } from '../../../base/engine-error.ts';
+import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StoreCode } from './codes.ts';
 import { asStoreError, isConnectionLost, type UnavailableOutcome } from './connection-errors.ts';
 import type { Statement, Transaction } from './database.ts';
@@ -18,6 +19,7 @@ const ROLLBACK: Statement = { name: 'ROLLBACK', text: 'ROLLBACK' };
 
 export interface TransactionHost {
   readonly client: PooledClient;
+  readonly cipher: PayloadCipher;
   /** Called for each statement that is sent. */
   readonly count: () => void;
   /** The connection must not be lent again. */
@@ -26,6 +28,7 @@ export interface TransactionHost {
 
 export class OpenTransaction implements Transaction {
   isCommitted = false;
+  readonly cipher: PayloadCipher;
   readonly #host: TransactionHost;
   /** Collects statements, and has not left yet. */
   #trip: Pipeline | null = null;
@@ -37,6 +40,7 @@ export class OpenTransaction implements Transaction {
 
   constructor(host: TransactionHost) {
     this.#host = host;
+    this.cipher = host.cipher;
   }
 
   /** Not `async`: its frame would keep the values until they are answered. */

@@ -6,11 +6,13 @@
  *
  * G1 Both forms are the same relation, so a statement is written once for both.
  */
+import type { PayloadCipher } from '../../ports/payload-cipher.ts';
+import { noCipher } from '../encryption/no-cipher.ts';
 
 export type Form = 'one' | 'many';
 
 /** Its type in SQL, and its value in a row. */
-type Column<Row> = readonly [type: string, valueOf: (row: Row) => unknown];
+type Column<Row> = readonly [type: string, valueOf: (row: Row, cipher: PayloadCipher) => unknown];
 
 /** By name, in the order of their parameters. */
 export type Columns<Row> = Readonly<Record<string, Column<Row>>>;
@@ -53,12 +55,15 @@ export class RowParameters<Row> {
     };
   }
 
-  /** @throws RangeError when the form is for one row, and they are not one */
-  values(form: Form, rows: readonly Row[]): unknown[] {
-    if (form === 'many') return this.#columns.map((column) => rows.map(column[1]));
+  /**
+   * @param cipher needed if a column is a payload
+   * @throws RangeError when the form is for one row, and they are not one
+   */
+  values(form: Form, rows: readonly Row[], cipher = noCipher): unknown[] {
+    if (form === 'many') return this.#columns.map((column) => rows.map((row) => column[1](row, cipher)));
     const row = rows[0];
     if (row === undefined || rows.length > 1) throw new RangeError(`${rows.length} rows are given for one`);
-    return this.#columns.map((column) => column[1](row));
+    return this.#columns.map((column) => column[1](row, cipher));
   }
 }
 

@@ -121,7 +121,7 @@ async function find(
 ): Promise<Found> {
   if (names.length === 0) return new Map();
   const rows = await runner.run<RecordColumns>(statement, keyColumns(names));
-  return new Map(rows.map((row) => [recordText(row), row.value]));
+  return new Map(rows.map((row) => [recordText(row), runner.cipher.open(row.value, row.tenant)]));
 }
 
 /**
@@ -201,7 +201,7 @@ async function change(
   const columns =
     statement === DELETE_RECORDS
       ? keyColumns(writes)
-      : [...keyColumns(writes), writes.map((write) => write.value)];
+      : [...keyColumns(writes), writes.map((write) => runner.cipher.seal(write.value, write.tenant))];
   const rows = await runner.run(statement, columns);
   return rows.length === writes.length;
 }

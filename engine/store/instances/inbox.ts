@@ -5,6 +5,7 @@
  * adding the outcome later would write every row twice; two commits racing for one key are caught by
  * the primary key at the end, and the later one runs again and finds the duplicate.
  */
+import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { RowParameters, type Columns } from '../driver/row-parameters.ts';
 
@@ -29,6 +30,10 @@ export interface StoredReply {
   readonly contentType: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly bodyBase64: string;
+}
+
+export function sealReply(cipher: PayloadCipher, reply: StoredReply | null, owner: string): string | null {
+  return reply === null ? null : cipher.sealJson(JSON.stringify(reply), owner);
 }
 
 export interface InboxRow extends InboxKey {
@@ -130,7 +135,7 @@ export async function insertInboxRows(
   const inserted = await runner.run(INSERT_INBOX_ROWS, [
     ...INBOX_KEYS.values('many', rows),
     rows.map((row) => row.instanceId),
-    rows.map((row) => (row.reply === null ? null : JSON.stringify(row.reply))),
+    rows.map((row) => sealReply(runner.cipher, row.reply, row.tenant)),
   ]);
   return inserted.length;
 }
@@ -162,7 +167,7 @@ export async function recordReplies(
 ): Promise<void> {
   await runner.run(RECORD_REPLIES, [
     ...INBOX_KEYS.values('many', rows),
-    rows.map((row) => JSON.stringify(row.reply)),
+    rows.map((row) => sealReply(runner.cipher, row.reply, row.tenant)),
   ]);
 }
 
@@ -182,5 +187,5 @@ export async function readInboxReply(runner: StatementRunner, key: InboxKey): Pr
     key.channel,
     key.dedupKey,
   ]);
-  return rows[0]?.reply ?? null;
+  return runner.cipher.openJson(rows[0]?.reply ?? null, key.tenant);
 }

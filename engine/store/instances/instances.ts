@@ -38,7 +38,7 @@ export async function lockInstances(
   runner: StatementRunner,
   ids: readonly string[],
 ): Promise<readonly LockedInstance[]> {
-  return toLocked(await runner.run<LockedColumns>(LOCK_INSTANCES, [ids]));
+  return toLocked(runner, await runner.run<LockedColumns>(LOCK_INSTANCES, [ids]));
 }
 
 /** Uses `external_task_pkey` and `instance_pkey`. Sent behind the locks of the tasks, without waiting for them. */
@@ -55,16 +55,16 @@ export async function lockInstancesOfTasks(
   runner: StatementRunner,
   taskIds: readonly string[],
 ): Promise<readonly LockedInstance[]> {
-  return toLocked(await runner.run<LockedColumns>(LOCK_INSTANCES_OF_TASKS, [taskIds]));
+  return toLocked(runner, await runner.run<LockedColumns>(LOCK_INSTANCES_OF_TASKS, [taskIds]));
 }
 
-function toLocked(rows: readonly LockedColumns[]): readonly LockedInstance[] {
+function toLocked({ cipher }: StatementRunner, rows: readonly LockedColumns[]): readonly LockedInstance[] {
   return rows.map((row) => ({
     id: row.id,
     deploymentId: row.deployment_id,
     tenant: row.tenant,
     module: row.module,
-    snapshot: row.snapshot,
+    snapshot: cipher.open(row.snapshot, row.id),
     turn: row.turn,
   }));
 }
@@ -83,12 +83,13 @@ WHERE bytes_before < $2::integer`,
 };
 
 /** Reads snapshots until they have `maxBytes` together, and at least one. */
-export function readSnapshots(
+export async function readSnapshots(
   runner: StatementRunner,
   ids: readonly string[],
   maxBytes: number,
 ): Promise<readonly { readonly id: string; readonly data: string }[]> {
-  return runner.run(READ_SNAPSHOTS, [ids, maxBytes]);
+  const rows = await runner.run<{ id: string; data: string }>(READ_SNAPSHOTS, [ids, maxBytes]);
+  return rows.map(({ id, data }) => ({ id, data: runner.cipher.open(data, id) }));
 }
 
 /** Uses `instance_pkey`. Tells an instance that is locked elsewhere from one that does not exist. */
@@ -161,7 +162,7 @@ export async function readInstanceStates(
     id: row.id,
     status: row.status,
     failureCode: row.failure_code,
-    failureMessage: row.failure_message,
-    reply: row.reply,
+    failureMessage: runner.cipher.open(row.failure_message, row.id),
+    reply: runner.cipher.openJson(row.reply, row.id),
   }));
 }

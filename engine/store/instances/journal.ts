@@ -49,7 +49,7 @@ export async function raiseInstanceIncidents(
     incidents.map((incident) => incident.instanceId),
     incidents.map((incident) => incident.elementId),
     incidents.map((incident) => incident.code),
-    incidents.map((incident) => incident.message),
+    incidents.map((incident) => runner.cipher.seal(incident.message, incident.instanceId)),
   ]);
 }
 

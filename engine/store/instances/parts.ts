@@ -6,6 +6,7 @@
  * one reads all parts of an instance, which are many.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { opening } from '../encryption/open-rows.ts';
 import { firstChunkOf } from './values.ts';
 
 /** Names a part: of which instance, and its id there. */
@@ -37,12 +38,17 @@ function toRows(rows: readonly PartColumns[]): readonly PartRow[] {
   return rows.map((row) => ({ instanceId: row.instance_id, partId: row.part_id, data: row.data }));
 }
 
+type ReadPart = PartKey & { readonly data: string | null };
+
+const openParts = opening<ReadPart>((part) => part.instanceId, ['data']);
+
 function keyColumns(keys: readonly PartKey[]): [string[], number[]] {
   return [keys.map((key) => key.instanceId), keys.map((key) => key.partId)];
 }
 
-function writeColumns(writes: readonly PartWrite[]): [string[], number[], boolean[], string[]] {
-  return [...keyColumns(writes), writes.map((write) => write.isOpen), writes.map((write) => write.data)];
+function writeColumns({ cipher }: StatementRunner, writes: readonly PartWrite[]): unknown[] {
+  const data = writes.map((write) => cipher.seal(write.data, write.instanceId));
+  return [...keyColumns(writes), writes.map((write) => write.isOpen), data];
 }
 
 /** Uses `instance_part_pkey`. */
@@ -60,11 +66,11 @@ CROSS JOIN LATERAL (
 };
 
 /** Those of the parts that exist. One without `data` must be asked for again. */
-export function readParts(
+export async function readParts(
   runner: StatementRunner,
   keys: readonly PartKey[],
-): Promise<readonly (PartKey & { readonly data: string | null })[]> {
-  return runner.run(READ_PARTS, keyColumns(keys));
+): Promise<readonly ReadPart[]> {
+  return openParts(runner.cipher, await runner.run<ReadPart>(READ_PARTS, keyColumns(keys)));
 }
 
 /** Uses `instance_part_pkey`. */
@@ -82,7 +88,7 @@ export async function readAllParts(
   runner: StatementRunner,
   instanceIds: readonly string[],
 ): Promise<readonly PartRow[]> {
-  return toRows(await runner.run<PartColumns>(READ_ALL_PARTS, [instanceIds]));
+  return openParts(runner.cipher, toRows(await runner.run<PartColumns>(READ_ALL_PARTS, [instanceIds])));
 }
 
 export const INSERT_PARTS = {
@@ -94,7 +100,7 @@ FROM unnest($1::uuid[], $2::integer[], $3::boolean[], $4::text[]) AS w (instance
 };
 
 export async function insertParts(runner: StatementRunner, writes: readonly PartWrite[]): Promise<void> {
-  await runner.run(INSERT_PARTS, writeColumns(writes));
+  await runner.run(INSERT_PARTS, writeColumns(runner, writes));
 }
 
 /** Uses `instance_part_pkey`. */
@@ -116,7 +122,7 @@ RETURNING instance_part.part_id`,
 
 /** Answers how many rows were updated; the caller compares. */
 export async function updateParts(runner: StatementRunner, writes: readonly PartWrite[]): Promise<number> {
-  const rows = await runner.run(UPDATE_PARTS, writeColumns(writes));
+  const rows = await runner.run(UPDATE_PARTS, writeColumns(runner, writes));
   return rows.length;
 }
 

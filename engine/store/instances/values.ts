@@ -2,8 +2,13 @@
  * Large variables of instances, as a turn's commit uses them. Whoever holds an instance's row locked owns its
  * values: they need no locks of their own. A row never changes: its id is the hash of what it holds.
  *
+ * A plain hash would confirm a guess at the content. So an encrypted row has a keyed hash of the id as its key, and is looked
+ * for under each key of the cipher.
+ *
  * Rows are found by the whole key and deleted at their address, as parts are (instance-parts.ts).
  */
+import { createHash } from 'node:crypto';
+import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 
 /** Names a value: of which instance, and its id there. */
@@ -17,8 +22,23 @@ export interface ValueRow extends ValueKey {
   readonly data: string;
 }
 
-function keyColumns(keys: readonly ValueKey[]): [string[], string[]] {
-  return [keys.map((key) => key.instanceId), keys.map((key) => key.id)];
+export function valueIdOf(data: string): string {
+  return createHash('sha256').update(data).digest('base64url');
+}
+
+/** @param stored a row as it is stored */
+export function openValue(cipher: PayloadCipher, stored: ValueRow): ValueRow {
+  const { instanceId } = stored;
+  const data = cipher.open(stored.data, instanceId);
+  return data === stored.data ? stored : { instanceId, id: valueIdOf(data), data };
+}
+
+/** Every key under which one of the values may be stored. */
+function keyColumns({ cipher }: StatementRunner, keys: readonly ValueKey[]): [string[], string[]] {
+  const stored = keys.flatMap(({ instanceId, id }) =>
+    cipher.keyedHashes(id, instanceId).map((hash) => ({ instanceId, id: hash })),
+  );
+  return [stored.map((key) => key.instanceId), stored.map((key) => key.id)];
 }
 
 /** Uses `instance_value_pkey`. */
@@ -50,8 +70,12 @@ export function firstChunkOf(column: string): string {
 }
 
 /** The first of the values that exist, up to `READ_CHUNK_BYTES`. */
-export function readValues(runner: StatementRunner, keys: readonly ValueKey[]): Promise<readonly ValueRow[]> {
-  return runner.run<ValueRow>(READ_VALUES, [...keyColumns(keys), READ_CHUNK_BYTES]);
+export async function readValues(
+  runner: StatementRunner,
+  keys: readonly ValueKey[],
+): Promise<readonly ValueRow[]> {
+  const rows = await runner.run<ValueRow>(READ_VALUES, [...keyColumns(runner, keys), READ_CHUNK_BYTES]);
+  return rows.map((row) => openValue(runner.cipher, row));
 }
 
 /** Reads the values that exist, a chunk at a time, so that each text can be dropped before the next are read. */
@@ -79,7 +103,12 @@ FROM unnest($1::uuid[], $2::text[], $3::text[]) AS w (instance_id, id, data)`,
 };
 
 export async function insertValues(runner: StatementRunner, rows: readonly ValueRow[]): Promise<void> {
-  await runner.run(INSERT_VALUES, [...keyColumns(rows), rows.map((row) => row.data)]);
+  const { cipher } = runner;
+  await runner.run(INSERT_VALUES, [
+    rows.map((row) => row.instanceId),
+    rows.map((row) => cipher.keyedHashes(row.id, row.instanceId)[0]),
+    rows.map((row) => cipher.seal(row.data, row.instanceId)),
+  ]);
 }
 
 /** Uses `instance_value_pkey`. */
@@ -98,5 +127,5 @@ WHERE instance_value.ctid = found.ctid`,
 };
 
 export async function deleteValues(runner: StatementRunner, keys: readonly ValueKey[]): Promise<void> {
-  await runner.run(DELETE_VALUES, keyColumns(keys));
+  await runner.run(DELETE_VALUES, keyColumns(runner, keys));
 }

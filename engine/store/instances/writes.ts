@@ -9,11 +9,12 @@
  *    instead of deadlocking. Nothing else in here can wait: the other rows are new, or locked by this transaction.
  * W3 A receipt of a used (task, generation) is never overwritten: the first answer stands.
  */
+import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { RowParameters, type Columns, type Form, type GivenText } from '../driver/row-parameters.ts';
 import type { Receipt } from '../tasks/settle.ts';
-import { INBOX_KEY_COLUMNS, type InboxRow, type StoredReply } from './inbox.ts';
+import { INBOX_KEY_COLUMNS, sealReply, type InboxRow, type StoredReply } from './inbox.ts';
 
 export interface InstanceWrite {
   readonly id: string;
@@ -55,7 +56,7 @@ interface Clause {
   readonly given: Pick<RowParameters<never>, 'text' | 'parameterCount'>;
   readonly text: (given: GivenText) => string;
   readonly rowsOf: (writes: TurnWrites) => readonly unknown[];
-  readonly values: (form: Form, writes: TurnWrites) => readonly unknown[];
+  readonly values: (form: Form, writes: TurnWrites, cipher: PayloadCipher) => readonly unknown[];
 }
 
 function clause<Row>(
@@ -63,14 +64,19 @@ function clause<Row>(
   given: RowParameters<Row>,
   text: Clause['text'],
 ): Clause {
-  return { given, text, rowsOf, values: (form, writes) => given.values(form, rowsOf(writes)) };
+  return {
+    given,
+    text,
+    rowsOf,
+    values: (form, writes, cipher) => given.values(form, rowsOf(writes), cipher),
+  };
 }
 
 const OUTCOME_COLUMNS: Columns<InstanceWrite> = {
   failure_code: ['text', (row) => row.failureCode],
-  failure_message: ['text', (row) => row.failureMessage],
+  failure_message: ['text', (row, cipher) => cipher.seal(row.failureMessage, row.id)],
   failure_element: ['text', (row) => row.failureElement],
-  reply: ['jsonb', (row) => encodeReply(row.reply)],
+  reply: ['jsonb', (row, cipher) => sealReply(cipher, row.reply, row.id)],
 };
 
 const BEGUN = clause(
@@ -82,7 +88,7 @@ const BEGUN = clause(
     module: ['text', (row) => row.module],
     process_id: ['text', (row) => row.processId],
     status: ['text', (row) => row.status],
-    snapshot: ['text', (row) => row.snapshot],
+    snapshot: ['text', (row, cipher) => cipher.seal(row.snapshot, row.id)],
     turn: ['integer', (row) => row.turn],
     ...OUTCOME_COLUMNS,
   }),
@@ -103,7 +109,7 @@ const CHANGED = clause(
     id: ['uuid', (row) => row.id],
     deployment_id: ['text', (row) => row.deploymentId],
     status: ['text', (row) => row.status],
-    snapshot: ['text', (row) => row.snapshot],
+    snapshot: ['text', (row, cipher) => cipher.seal(row.snapshot, row.id)],
     turn: ['integer', (row) => row.turn],
     read_turn: ['integer', (row) => row.readTurn],
     ...OUTCOME_COLUMNS,
@@ -134,7 +140,7 @@ const RECORDED = clause(
   new RowParameters<TurnWrites['inbox'][number]>({
     ...INBOX_KEY_COLUMNS,
     instance_id: ['uuid', (row) => row.instanceId],
-    reply: ['jsonb', (row) => encodeReply(row.reply)],
+    reply: ['jsonb', (row, cipher) => sealReply(cipher, row.reply, row.tenant)],
   }),
   ({ rows }) => `
 recorded AS (
@@ -164,7 +170,7 @@ const ANSWERED = clause(
     completion_id: ['text', (row) => row.completionId],
     outcome: ['text', (row) => row.outcome],
     lock_owner: ['text', (row) => row.lockOwner],
-    body_hash: ['bytea', (row) => row.bodyHash],
+    body_hash: ['bytea', (row, cipher) => cipher.seal(row.bodyHash, row.taskId)],
     channel: ['text', (row) => row.channel],
     instance_id: ['uuid', (row) => row.instanceId],
   }),
@@ -182,7 +188,7 @@ const TOLD = clause(
   new RowParameters<HistoryRow>({
     instance_id: ['uuid', (row) => row.instanceId],
     turn: ['integer', (row) => row.turn],
-    entries: ['text', (row) => row.entries],
+    entries: ['text', (row, cipher) => cipher.seal(row.entries, row.instanceId)],
   }),
   ({ rows }) => `
 told AS (
@@ -257,7 +263,7 @@ const NARROWER = [
 export function writeTurns(runner: StatementRunner, writes: TurnWrites): Promise<string> {
   const statement = NARROWER.find((narrower) => fits(narrower, writes)) ?? WRITE_TURNS;
   const values: unknown[] = [];
-  for (const each of statement.clauses) values.push(...each.values(statement.form, writes));
+  for (const each of statement.clauses) values.push(...each.values(statement.form, writes, runner.cipher));
   return runner.run<Answer>(statement, values).then(writerOf);
 }
 
@@ -293,8 +299,4 @@ export function isWriteConflict(error: unknown): boolean {
   if (error.code === 'SU001') return true;
   if (error.code !== '23505' || !('constraint' in error)) return false;
   return error.constraint === 'inbox_pkey' || error.constraint === 'buffered_message_dedup';
-}
-
-function encodeReply(reply: StoredReply | null): string | null {
-  return reply === null ? null : JSON.stringify(reply);
 }

@@ -103,7 +103,8 @@ export function purgeInstances(runner: StatementRunner, retentionMs: number, lim
 
 /**
  * Uses `history_end_ended` and `history_pkey`. The journals of several instances, in the order of their ids, as far as
- * the limit reaches: of the last one some turns may be left, and then it is still due.
+ * the limit reaches: of the last one some turns may be left, and then it is still due. So are all of them if a row
+ * was missed because `sutra db rekey` moved it meanwhile.
  */
 export const PURGE_HISTORY: Statement = {
   name: 'purge_history',
@@ -128,6 +129,7 @@ WITH due AS MATERIALIZED (
 ), ended AS (
   DELETE FROM history_end
   WHERE instance_id = ANY(ARRAY(SELECT instance_id FROM due))
+    AND (SELECT count(*) FROM gone) = (SELECT count(*) FROM chosen)
     AND ((SELECT count(*) FROM chosen) < $2::integer
       OR instance_id < (SELECT instance_id FROM chosen ORDER BY instance_id DESC LIMIT 1))
 )

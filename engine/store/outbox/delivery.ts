@@ -16,6 +16,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Delivery } from '../../ports/transport.ts';
+import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 
 interface DeliveryColumns {
   readonly id: string;
@@ -32,6 +33,8 @@ interface DeliveryColumns {
   readonly attempt: number;
   readonly expects_answer: boolean;
 }
+
+const openDeliveries = opening<DeliveryColumns>((row) => row.id, ['body'], ['headers']);
 
 function toDelivery(row: DeliveryColumns): Delivery {
   return {
@@ -103,7 +106,7 @@ export async function claimDeliveries(
     visibilityMs,
     exceptChannels,
   ]);
-  return rows.map(toDelivery);
+  return withoutDamaged(openDeliveries, runner.cipher, rows).map(toDelivery);
 }
 
 /**
@@ -134,7 +137,7 @@ export async function peekDeliveries(
   exceptIds: readonly string[] = [],
 ): Promise<readonly Delivery[]> {
   const rows = await runner.run<DeliveryColumns>(PEEK_DELIVERIES, [transport, limit, exceptIds]);
-  return rows.map(toDelivery);
+  return openDeliveries(runner.cipher, rows).map(toDelivery);
 }
 
 /** What became of an attempt that did not get through. */
@@ -183,7 +186,7 @@ export async function rescheduleDeliveries(
     reschedules.map((reschedule) => reschedule.id),
     reschedules.map((reschedule) => reschedule.attempt),
     reschedules.map((reschedule) => reschedule.delayMs),
-    reschedules.map((reschedule) => storableError(reschedule.error)),
+    reschedules.map((reschedule) => runner.cipher.seal(storableError(reschedule.error), reschedule.id)),
   ]);
   return rows.length;
 }
@@ -224,7 +227,7 @@ export async function poisonDeliveries(
   const rows = await runner.run<{ subject_id: string }>(POISON_DELIVERIES, [
     poisonings.map((poisoning) => poisoning.id),
     poisonings.map((poisoning) => poisoning.attempt),
-    poisonings.map((poisoning) => storableError(poisoning.error)),
+    poisonings.map((poisoning) => runner.cipher.seal(storableError(poisoning.error), poisoning.id)),
     poisonings.map((poisoning) => poisoning.code),
     poisonings.map((poisoning) => poisoning.incidentId),
   ]);

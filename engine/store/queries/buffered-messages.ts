@@ -1,5 +1,6 @@
 /** Buffered messages as operators list them: without body and headers, which are the sender's data. */
 import type { Database } from '../driver/database.ts';
+import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
 
 /** Null: not filtered by. */
@@ -29,10 +30,10 @@ const LIST = 'list_buffered_messages';
 
 const SUMMARY_COLUMNS = `id, tenant, NULLIF(module, '') AS module, channel, correlation_keys AS "correlationKeys",
   dedup_key AS "dedupKey", received_by AS "receivedBy", content_type AS "contentType",
-  octet_length(body) AS "bodyBytes", created_at AS "createdAt", expires_at AS "expiresAt"`;
+  octet_length(body) AS "bodyBytes", ${headOf('body')}, created_at AS "createdAt", expires_at AS "expiresAt"`;
 
 /** The messages that have not expired, oldest first. Uses the primary key. */
-export function listBufferedMessages(
+export async function listBufferedMessages(
   database: Database,
   filter: BufferedMessageFilter,
   page: PageRequest,
@@ -47,5 +48,10 @@ export function listBufferedMessages(
   }
   if (filter.correlationKey !== null) builder.whereRaw('? = ANY(correlation_keys)', [filter.correlationKey]);
   if (page.cursor !== null) builder.where('id', '>', decodeCursor(LIST, page.cursor, [UUID_PART])[0] ?? '');
-  return readPage<BufferedMessageSummary>(database, { list: LIST, builder, page }, ({ id }) => [id]);
+  const { rows, nextCursor } = await readPage<WithHead<BufferedMessageSummary>>(
+    database,
+    { list: LIST, builder, page },
+    ({ id }) => [id],
+  );
+  return { rows: rows.map((row) => withOpenSize(database.cipher, 'bodyBytes', row)), nextCursor };
 }

@@ -7,7 +7,7 @@
  */
 import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
-import { selectInstanceRow, type InstanceRow, type InstanceSummary } from './instances.ts';
+import { openInstanceRow, selectInstanceRow, type InstanceRow, type InstanceSummary } from './instances.ts';
 import { runComposed } from './list.ts';
 
 /** The alias under which an instance has its business key. */
@@ -198,6 +198,10 @@ WHERE id = ANY($1::uuid[])`,
 };
 
 /** Those of the instances that there are, in no order; ended ones, too, as long as they are kept. */
-export function readInstances(database: Database, ids: readonly string[]): Promise<readonly InstanceRow[]> {
-  return database.run<InstanceRow>(READ_INSTANCES, [ids]);
+export async function readInstances(
+  database: Database,
+  ids: readonly string[],
+): Promise<readonly InstanceRow[]> {
+  const rows = await database.run<InstanceRow>(READ_INSTANCES, [ids]);
+  return rows.map((row) => openInstanceRow(database, row));
 }

@@ -7,6 +7,7 @@
  */
 import type { Knex } from 'knex';
 import type { Database, Statement } from '../driver/database.ts';
+import { opening } from '../encryption/open-rows.ts';
 import { runComposed } from './list.ts';
 
 /** Null: not filtered by. Of several fields a task must match each. An empty list is matched by nothing. */
@@ -99,7 +100,7 @@ const COLUMNS = `id, deployment_id AS "deploymentId", tenant, version, process_i
  * `external_task_instance` for instances, `external_task_fetch` for a deployment with a topic; anything else reads every
  * task there is.
  */
-export function listCompatTasks(
+export async function listCompatTasks(
   database: Database,
   filter: CompatTaskFilter,
   page: { readonly orders: readonly CompatTaskOrder[]; readonly offset: number; readonly limit: number },
@@ -111,7 +112,8 @@ export function listCompatTasks(
   }
   // Ids are drawn in time order; and a page needs an order that is one.
   if (!page.orders.some(({ by }) => by === 'id')) builder.orderBy('id');
-  return runComposed<CompatTask>(database, 'list_compat_tasks', builder);
+  const rows = await runComposed<CompatTask>(database, 'list_compat_tasks', builder);
+  return opening<CompatTask>((task) => task.id, ['lastError'])(database.cipher, rows);
 }
 
 /** COUNT_COMPAT_TASKS. Uses the indexes of the list. */
@@ -189,5 +191,6 @@ export async function readTaskErrors(
   ids: readonly string[],
 ): Promise<ReadonlyMap<string, TaskErrors>> {
   const rows = await database.run<TaskErrors & { readonly id: string }>(READ_TASK_ERRORS, [ids]);
+  opening<(typeof rows)[number]>((task) => task.id, ['lastError', 'lastErrorDetails'])(database.cipher, rows);
   return new Map(rows.map(({ id, ...errors }) => [id, errors]));
 }

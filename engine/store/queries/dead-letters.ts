@@ -1,6 +1,7 @@
 /** What operators read of dead letters: no body and no header in a list, which are whatever somebody has sent. */
 import type { DeadLetterKind } from '../dead-letters.ts';
 import type { Database } from '../driver/database.ts';
+import { headOf, opening, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
 
 /** Null: not filtered by. */
@@ -42,11 +43,11 @@ export interface DeadLetterRow extends DeadLetterSummary {
 
 const SUMMARY_COLUMNS = `id, kind, tenant, module, channel, message_key AS "messageKey", signal_name AS "signalName",
   deployment_id AS "deploymentId", process_id AS "processId", start_event_id AS "startEventId",
-  content_type AS "contentType", octet_length(body) AS "bodyBytes", code, message, attempts,
+  content_type AS "contentType", octet_length(body) AS "bodyBytes", ${headOf('body')}, code, message, attempts,
   created_at AS "createdAt", updated_at AS "updatedAt"`;
 
 /** LIST_DEAD_LETTERS, oldest first. Uses the primary key; there are at most `sutra.dead-letter.max-count`. */
-export function listDeadLetters(
+export async function listDeadLetters(
   database: Database,
   filter: DeadLetterFilter,
   page: PageRequest,
@@ -63,9 +64,12 @@ export function listDeadLetters(
     const [id = ''] = decodeCursor('list_dead_letters', page.cursor, [UUID_PART]);
     builder.where('id', '>', id);
   }
-  return readPage<DeadLetterSummary>(database, { list: 'list_dead_letters', builder, page }, (row) => [
+  const open = opening<DeadLetterSummary>((row) => row.tenant, ['message']);
+  const query = { list: 'list_dead_letters', builder, page, open };
+  const { rows, nextCursor } = await readPage<WithHead<DeadLetterSummary>>(database, query, (row) => [
     row.id,
   ]);
+  return { rows: rows.map((row) => withOpenSize(database.cipher, 'bodyBytes', row)), nextCursor };
 }
 
 /** Uses the primary key. */
@@ -79,6 +83,7 @@ WHERE id = $1::uuid`,
 
 /** Null: there is no such letter. */
 export async function readDeadLetter(database: Database, id: string): Promise<DeadLetterRow | null> {
-  const [row] = await database.run<DeadLetterRow>(READ_DEAD_LETTER, [id]);
-  return row ?? null;
+  const open = opening<DeadLetterRow>((row) => row.tenant, ['message', 'body'], ['headers']);
+  const [row] = open(database.cipher, await database.run<WithHead<DeadLetterRow>>(READ_DEAD_LETTER, [id]));
+  return row === undefined ? null : withOpenSize(database.cipher, 'bodyBytes', row);
 }

@@ -1,5 +1,6 @@
 /** What operators read of deliveries on their way: never a body or a header, which may hold what is secret. */
 import type { Database } from '../driver/database.ts';
+import { opening } from '../encryption/open-rows.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
 
 export const DELIVERY_STATES = ['open', 'poisoned'] as const;
@@ -66,7 +67,8 @@ export function listDeliveries(
     const [id = ''] = decodeCursor('list_deliveries', page.cursor, [UUID_PART]);
     builder.where('id', '>', id);
   }
-  return readPage<DeliveryRow>(database, { list: 'list_deliveries', builder, page }, (row) => [row.id]);
+  const open = opening<DeliveryRow>((row) => row.id, ['lastError']);
+  return readPage<DeliveryRow>(database, { list: 'list_deliveries', builder, page, open }, (row) => [row.id]);
 }
 
 /** Uses the primary key. */

@@ -1,6 +1,7 @@
 /** What waits for a person: open incidents, oldest first, and how many there are of which sort. */
 import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
+import { opening } from '../encryption/open-rows.ts';
 import { decodeCursor, readPage, runComposed, UUID_PART, type Page, type PageRequest } from './list.ts';
 
 export const INCIDENT_KINDS = [
@@ -39,6 +40,12 @@ export interface IncidentRow {
   readonly message: string;
   readonly createdAt: Date;
 }
+
+/** An incident's message is a copy of its subject's, and has that owner. */
+const openMessages = opening<IncidentRow>(
+  (row) => (row.kind === 'dead-letter' ? row.tenant : (row.subjectId ?? row.instanceId ?? '')),
+  ['message'],
+);
 
 /** `incident_open` is small whatever there was before, so that what it leads to is filtered, sorted and counted row by row. */
 function openIncidents(database: Database, filter: IncidentFilter): Knex.QueryBuilder {
@@ -83,7 +90,11 @@ export function listOpenIncidents(
     .select([...columns, 'code', 'message', 'createdAt'])
     .from('open')
     .orderBy('id', 'asc');
-  return readPage<IncidentRow>(database, { list: 'list_incidents', builder, page }, (row) => [row.id]);
+  return readPage<IncidentRow>(
+    database,
+    { list: 'list_incidents', builder, page, open: openMessages },
+    (row) => [row.id],
+  );
 }
 
 export interface IncidentGroup {

@@ -1,5 +1,7 @@
 /** What operators read of instances: lists, one instance whole, its journal, its open work. */
 import type { Database } from '../driver/database.ts';
+import { opening, type OpenRows } from '../encryption/open-rows.ts';
+import { openValue } from '../instances/values.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
 
 export const INSTANCE_STATUSES = ['running', 'completed', 'terminated', 'failed'] as const;
@@ -43,6 +45,21 @@ export interface InstanceRow extends InstanceSummary {
   readonly largeValues: Readonly<Record<string, string>> | null;
   /** Of the snapshot and those texts together. */
   readonly textBytes: number;
+}
+
+const openSummaries = opening<InstanceSummary>((row) => row.id, ['failureMessage']);
+
+/** A row of `selectInstanceRow`, decrypted. */
+export function openInstanceRow({ cipher }: Database, row: InstanceRow): InstanceRow {
+  const values = Object.entries(row.largeValues ?? {})
+    .map(([id, data]) => openValue(cipher, { instanceId: row.id, id, data }))
+    .map(({ id, data }) => [id, data] as const);
+  return {
+    ...row,
+    failureMessage: cipher.open(row.failureMessage, row.id),
+    snapshot: cipher.open(row.snapshot, row.id),
+    largeValues: row.largeValues === null ? null : Object.fromEntries(values),
+  };
 }
 
 const SUMMARY_COLUMNS = [
@@ -98,7 +115,11 @@ export function listInstances(
     const [id = ''] = decodeCursor('list_instances', page.cursor, [UUID_PART]);
     builder.where('instance.id', '<', id);
   }
-  return readPage<InstanceSummary>(database, { list: 'list_instances', builder, page }, (row) => [row.id]);
+  return readPage<InstanceSummary>(
+    database,
+    { list: 'list_instances', builder, page, open: openSummaries },
+    (row) => [row.id],
+  );
 }
 
 /** Selects an `InstanceRow`. A snapshot and its large values belong together, so they come in one statement if they fit. */
@@ -130,7 +151,7 @@ WHERE id = $1::uuid`,
 
 export async function readInstance(database: Database, id: string): Promise<InstanceRow | null> {
   const [row] = await database.run<InstanceRow>(READ_INSTANCE, [id]);
-  return row ?? null;
+  return row === undefined ? null : openInstanceRow(database, row);
 }
 
 /** Uses the primary keys. */
@@ -143,7 +164,7 @@ WHERE id = $1::uuid`,
 /** As `readInstance`, with a snapshot of any length. */
 export async function readLongInstance(database: Database, id: string): Promise<InstanceRow | null> {
   const [row] = await database.run<InstanceRow>(READ_LONG_INSTANCE, [id]);
-  return row ?? null;
+  return row === undefined ? null : openInstanceRow(database, row);
 }
 
 export interface AliasRow {
@@ -184,13 +205,14 @@ LIMIT $3::integer`,
 };
 
 /** The open parts after `afterPart`, in the order of their ids, at most `limit`. */
-export function listInstanceParts(
+export async function listInstanceParts(
   database: Database,
   id: string,
   afterPart: number,
   limit: number,
 ): Promise<readonly PartRow[]> {
-  return database.run<PartRow>(LIST_INSTANCE_PARTS, [id, afterPart, limit]);
+  const rows = await database.run<PartRow>(LIST_INSTANCE_PARTS, [id, afterPart, limit]);
+  return opening<PartRow>(() => id, ['data'])(database.cipher, rows);
 }
 
 /** Uses the primary key. */
@@ -233,8 +255,12 @@ ORDER BY created_at, id
 LIMIT 1000`,
 };
 
-export function readInstanceDeliveries(database: Database, id: string): Promise<readonly OpenDeliveryRow[]> {
-  return database.run<OpenDeliveryRow>(READ_INSTANCE_DELIVERIES, [id]);
+export async function readInstanceDeliveries(
+  database: Database,
+  id: string,
+): Promise<readonly OpenDeliveryRow[]> {
+  const rows = await database.run<OpenDeliveryRow>(READ_INSTANCE_DELIVERIES, [id]);
+  return opening<OpenDeliveryRow>((row) => row.id, ['lastError'])(database.cipher, rows);
 }
 
 export interface HistoryTurnRow {
@@ -243,6 +269,8 @@ export interface HistoryTurnRow {
   /** JSON, as text: numbers keep their digits. */
   readonly entries: string;
 }
+
+const openHistory = (id: string): OpenRows<HistoryTurnRow> => opening<HistoryTurnRow>(() => id, ['entries']);
 
 /** A page ends with the turn that takes its entries to this size. */
 export const MAX_HISTORY_PAGE_BYTES = 8 * 1024 * 1024;
@@ -266,13 +294,14 @@ export const READ_HISTORY = {
 };
 
 /** The turns after `afterTurn`, in order, at most `limit`. Also of an instance whose row has gone. */
-export function readHistory(
+export async function readHistory(
   database: Database,
   id: string,
   afterTurn: number,
   limit: number,
 ): Promise<readonly HistoryTurnRow[]> {
-  return database.run<HistoryTurnRow>(READ_HISTORY, [id, afterTurn, limit]);
+  const rows = await database.run<HistoryTurnRow>(READ_HISTORY, [id, afterTurn, limit]);
+  return openHistory(id)(database.cipher, rows);
 }
 
 /** Uses the primary key. */
@@ -282,13 +311,14 @@ export const READ_HISTORY_BACK = {
 };
 
 /** The turns before `beforeTurn`, the latest first, at most `limit`. */
-export function readHistoryBack(
+export async function readHistoryBack(
   database: Database,
   id: string,
   beforeTurn: number,
   limit: number,
 ): Promise<readonly HistoryTurnRow[]> {
-  return database.run<HistoryTurnRow>(READ_HISTORY_BACK, [id, beforeTurn, limit]);
+  const rows = await database.run<HistoryTurnRow>(READ_HISTORY_BACK, [id, beforeTurn, limit]);
+  return openHistory(id)(database.cipher, rows);
 }
 
 /** An incident of a task or a delivery. */
@@ -314,9 +344,10 @@ ORDER BY created_at, id
 LIMIT 1000`,
 };
 
-export function readInstanceIncidents(
+export async function readInstanceIncidents(
   database: Database,
   id: string,
 ): Promise<readonly InstanceIncidentRow[]> {
-  return database.run<InstanceIncidentRow>(READ_INSTANCE_INCIDENTS, [id]);
+  const rows = await database.run<InstanceIncidentRow>(READ_INSTANCE_INCIDENTS, [id]);
+  return opening<InstanceIncidentRow>((row) => row.subjectId, ['message'])(database.cipher, rows);
 }

@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto';
 import type { Knex } from 'knex';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Database } from '../driver/database.ts';
+import type { OpenRows } from '../encryption/open-rows.ts';
 
 export interface Page<Row> {
   readonly rows: readonly Row[];
@@ -22,21 +23,24 @@ export interface PageRequest {
   readonly cursor: string | null;
 }
 
-export interface ListQuery {
+export interface ListQuery<Row> {
   /** Names the list, and its cursors: one list's cursor is refused by another. */
   readonly list: string;
   readonly builder: Knex.QueryBuilder;
   readonly page: PageRequest;
+  /** For rows that have payloads. */
+  readonly open?: OpenRows<Row>;
 }
 
 /** Runs the composed query with one row more than the page, which tells whether another page follows. */
 export async function readPage<Row>(
   database: Database,
-  query: ListQuery,
+  query: ListQuery<Row>,
   keyOf: (row: Row) => readonly string[],
 ): Promise<Page<Row>> {
   const found = await runComposed<Row>(database, query.list, query.builder.limit(query.page.limit + 1));
   const rows = found.slice(0, query.page.limit);
+  query.open?.(database.cipher, rows);
   const last = rows.at(-1);
   const hasMore = found.length > rows.length && last !== undefined;
   return { rows, nextCursor: hasMore ? encodeCursor(query.list, keyOf(last)) : null };

@@ -1,5 +1,6 @@
 /** What operators see and change of the records of data stores. */
 import type { Database } from '../driver/database.ts';
+import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import type { RecordName } from '../instances/data-records.ts';
 import { decodeCursor, readPage, type Page, type PageRequest } from './list.ts';
 
@@ -21,7 +22,7 @@ export interface DataRecord extends RecordName {
 const KEY_PART = /^[^\0]+$/;
 
 /** LIST_DATA_RECORDS by key. Uses the primary key. */
-export function listDataRecords(
+export async function listDataRecords(
   database: Database,
   { tenant, store }: Omit<RecordName, 'key'>,
   page: PageRequest,
@@ -29,7 +30,7 @@ export function listDataRecords(
   const { knex } = database;
   const builder = knex('data_record')
     .select('tenant', 'store', 'key')
-    .select(knex.raw('octet_length(value) AS "sizeBytes"'))
+    .select(knex.raw(`octet_length(value) AS "sizeBytes", ${headOf('value')}`))
     .select({ createdAt: 'created_at', updatedAt: 'updated_at' })
     .where({ tenant, store })
     .orderBy('key');
@@ -37,7 +38,9 @@ export function listDataRecords(
     const [key = ''] = decodeCursor('list_data_records', page.cursor, [KEY_PART]);
     builder.where('key', '>', key);
   }
-  return readPage<RecordSummary>(database, { list: 'list_data_records', builder, page }, (row) => [row.key]);
+  const query = { list: 'list_data_records', builder, page };
+  const { rows, nextCursor } = await readPage<WithHead<RecordSummary>>(database, query, (row) => [row.key]);
+  return { rows: rows.map((row) => withOpenSize(database.cipher, 'sizeBytes', row)), nextCursor };
 }
 
 interface RecordColumns {
@@ -58,7 +61,9 @@ WHERE tenant = $1::text AND store = $2::text AND key = $3::text`,
 export async function readDataRecord(database: Database, name: RecordName): Promise<DataRecord | null> {
   const { tenant, store, key } = name;
   const [row] = await database.run<RecordColumns>(READ_DATA_RECORD, [tenant, store, key]);
-  return row === undefined ? null : { tenant, store, key, ...row };
+  return row === undefined
+    ? null
+    : { tenant, store, key, ...row, value: database.cipher.open(row.value, tenant) };
 }
 
 /** Uses `data_record_pkey`. Waits for a turn that has the record. */
@@ -82,7 +87,7 @@ export async function putDataRecord(
     tenant,
     store,
     key,
-    value,
+    database.cipher.seal(value, tenant),
   ]);
   if (row === undefined) throw new Error('an upsert gave no row');
   return { tenant, store, key, value, ...row };

@@ -1,5 +1,6 @@
 /** What operators read of external tasks: never a lock token or its hash, and no body in a list. */
 import type { Database } from '../driver/database.ts';
+import { opening } from '../encryption/open-rows.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
 
 export const TASK_STATES = ['open', 'failed'] as const;
@@ -54,6 +55,13 @@ export interface TaskRow extends TaskSummary {
   readonly lastErrorDetails: string | null;
 }
 
+const openSummaries = opening<TaskSummary>((task) => task.id, ['lastError', 'progress']);
+const openTasks = opening<TaskRow>(
+  (task) => task.id,
+  ['lastError', 'progress', 'body', 'lastErrorDetails'],
+  ['headers'],
+);
+
 /** An expired lock is nobody's: its owner shows as null although the row still has the name. */
 const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, version, process_id AS "processId",
   channel, instance_id AS "instanceId", element_id AS "elementId", idempotency_key AS "idempotencyKey",
@@ -89,7 +97,11 @@ export function listExternalTasks(
     const [id = ''] = decodeCursor('list_external_tasks', page.cursor, [UUID_PART]);
     builder.where('id', '>', id);
   }
-  return readPage<TaskSummary>(database, { list: 'list_external_tasks', builder, page }, (row) => [row.id]);
+  return readPage<TaskSummary>(
+    database,
+    { list: 'list_external_tasks', builder, page, open: openSummaries },
+    (row) => [row.id],
+  );
 }
 
 /** Uses the primary key. */
@@ -102,7 +114,7 @@ WHERE id = $1::uuid`,
 };
 
 export async function readExternalTask(database: Database, id: string): Promise<TaskRow | null> {
-  const [row] = await database.run<TaskRow>(READ_EXTERNAL_TASK, [id]);
+  const [row] = openTasks(database.cipher, await database.run<TaskRow>(READ_EXTERNAL_TASK, [id]));
   return row ?? null;
 }
 
@@ -117,6 +129,9 @@ ORDER BY created_at, id
 LIMIT 1000`,
 };
 
-export function readInstanceTasks(database: Database, instanceId: string): Promise<readonly TaskSummary[]> {
-  return database.run<TaskSummary>(READ_INSTANCE_TASKS, [instanceId]);
+export async function readInstanceTasks(
+  database: Database,
+  instanceId: string,
+): Promise<readonly TaskSummary[]> {
+  return openSummaries(database.cipher, await database.run<TaskSummary>(READ_INSTANCE_TASKS, [instanceId]));
 }

@@ -80,7 +80,7 @@ SELECT f.id AS "taskId", f.channel, f.instance_id AS "instanceId", f.retries, f.
 FROM failed AS f`;
 }
 
-function values(failures: readonly TaskFailure[]): unknown[] {
+function values({ cipher }: Connection, failures: readonly TaskFailure[]): unknown[] {
   return [
     failures.map((failure) => failure.taskId),
     failures.map((failure) => failure.workerId),
@@ -88,8 +88,8 @@ function values(failures: readonly TaskFailure[]): unknown[] {
     failures.map((failure) => failure.retries),
     failures.map((failure) => failure.retryTimeoutMs),
     failures.map((failure) => failure.defaultRetryTimeoutMs),
-    failures.map((failure) => failure.errorMessage),
-    failures.map((failure) => failure.errorDetails),
+    failures.map((failure) => cipher.seal(failure.errorMessage, failure.taskId)),
+    failures.map((failure) => cipher.seal(failure.errorDetails, failure.taskId)),
     failures.map((failure) => failure.incidentId),
   ];
 }
@@ -102,7 +102,7 @@ export async function reportFailure(
   connection: Connection,
   failure: TaskFailure,
 ): Promise<TaskFailed | null> {
-  const [row] = await connection.run<TaskFailed>(REPORT_FAILURE, values([failure]));
+  const [row] = await connection.run<TaskFailed>(REPORT_FAILURE, values(connection, [failure]));
   return row ?? null;
 }
 
@@ -117,6 +117,6 @@ export async function reportFailures(
   connection: Connection,
   failures: readonly TaskFailure[],
 ): Promise<Map<string, TaskFailed>> {
-  const rows = await connection.run<TaskFailed>(REPORT_FAILURES, values(failures));
+  const rows = await connection.run<TaskFailed>(REPORT_FAILURES, values(connection, failures));
   return new Map(rows.map((row) => [row.taskId, row]));
 }

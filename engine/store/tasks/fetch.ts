@@ -18,6 +18,7 @@
  * Within a group: priority first, then turn by turn across deployments, then the longest waiting.
  */
 import type { Connection, Statement } from '../driver/database.ts';
+import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CLAIM, CLAIM_IN_FULL, isQueuedOn, LEVELS, maxLevels } from './claim.ts';
 
 export interface LivePair {
@@ -122,6 +123,8 @@ export const FETCH_AND_LOCK: Statement = { name: 'fetch_and_lock', text: CLAIM }
 /** For claims in which groups share a queue or have terms for one, and under a ceiling on attempts. */
 export const FETCH_AND_LOCK_IN_FULL: Statement = { name: 'fetch_and_lock_in_full', text: CLAIM_IN_FULL };
 
+const openTasks = opening<FetchedTask>((task) => task.id, ['body'], ['headers']);
+
 type FetchRow =
   | FetchedTask
   | {
@@ -168,7 +171,7 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
       leftover.set(pairs[row.leftoverQueue]?.queue ?? '', row.leftoverCount);
     }
   }
-  return { tasks, contendedIds, leftover };
+  return { tasks: withoutDamaged(openTasks, connection.cipher, tasks), contendedIds, leftover };
 }
 
 /** In SQL a queue is the index of its first pair. */

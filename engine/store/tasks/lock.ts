@@ -79,7 +79,8 @@ export async function noteProgress(
   { taskId, workerId, tokenHash }: TaskClaimant,
   progress: string,
 ): Promise<HeldLock | null> {
-  const [row] = await connection.run<HeldLock>(NOTE_PROGRESS, [taskId, workerId, tokenHash, progress]);
+  const sealed = connection.cipher.seal(progress, taskId);
+  const [row] = await connection.run<HeldLock>(NOTE_PROGRESS, [taskId, workerId, tokenHash, sealed]);
   return row ?? null;
 }
 

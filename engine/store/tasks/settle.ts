@@ -8,6 +8,7 @@
  * S3 One statement a function, whatever the number of rows.
  */
 import type { Connection, Statement } from '../driver/database.ts';
+import { opening } from '../encryption/open-rows.ts';
 
 /** A task as a completion must judge it. Times are the database's. */
 export interface TaskForCompletion {
@@ -64,13 +65,16 @@ WHERE id = ANY ($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
 };
 
+const openTasks = opening<TaskForCompletion>((task) => task.id, ['body', 'lastError']);
+
 /** Locks those of `ids` that exist and that nobody else is working on; the others are left out. */
-export function lockTasksForCompletion(
+export async function lockTasksForCompletion(
   connection: Connection,
   ids: readonly string[],
   idsWithBody = ids,
 ): Promise<TaskForCompletion[]> {
-  return connection.run<TaskForCompletion>(LOCK_TASKS_FOR_COMPLETION, [ids, idsWithBody]);
+  const rows = await connection.run<TaskForCompletion>(LOCK_TASKS_FOR_COMPLETION, [ids, idsWithBody]);
+  return openTasks(connection.cipher, rows);
 }
 
 /** Index: external_task_pkey. */
@@ -121,9 +125,11 @@ WHERE task_id = ANY ($1::uuid[])
 ORDER BY task_id, generation DESC`,
 };
 
+const openReceipts = opening<Receipt>((receipt) => receipt.taskId, ['bodyHash']);
+
 /** All receipts of those tasks, the latest attempt of each task first. */
-export function findReceipts(connection: Connection, taskIds: readonly string[]): Promise<Receipt[]> {
-  return connection.run<Receipt>(FIND_RECEIPTS, [taskIds]);
+export async function findReceipts(connection: Connection, taskIds: readonly string[]): Promise<Receipt[]> {
+  return openReceipts(connection.cipher, await connection.run<Receipt>(FIND_RECEIPTS, [taskIds]));
 }
 
 /** Index: external_task_pkey. */

@@ -98,9 +98,9 @@ const NEW_TASKS = new RowParameters<{ readonly row: OutgoingRow; readonly lock: 
   policy: ['jsonb', ({ row }) => JSON.stringify(row.policy)],
   priority: ['integer', ({ row }) => row.priority],
   deadline_ms: ['double precision', ({ row }) => row.deadlineMs],
-  headers: ['jsonb', ({ row }) => JSON.stringify(row.headers)],
+  headers: ['jsonb', ({ row }, cipher) => cipher.sealJson(JSON.stringify(row.headers), row.id)],
   content_type: ['text', ({ row }) => row.contentType],
-  body: ['bytea', ({ row }) => row.body],
+  body: ['bytea', ({ row }, cipher) => cipher.seal(row.body, row.id)],
   lock_owner: ['text', ({ lock }) => lock?.workerId ?? null],
   lock_token_hash: ['bytea', ({ lock }) => lock?.tokenHash ?? null],
   lock_ms: ['double precision', ({ lock }) => lock?.lockDurationMs ?? null],
@@ -168,7 +168,7 @@ export function insertTasks(
 ): Promise<readonly BornLocked[]> {
   const form = formOf(rows);
   const tasks = rows.map((row, index) => ({ row, lock: locks[index] ?? null }));
-  const values = [...NEW_TASKS.values(form, tasks), defaultLockDurationMs];
+  const values = [...NEW_TASKS.values(form, tasks, runner.cipher), defaultLockDurationMs];
   return runner.run<BornLocked>(form === 'one' ? INSERT_TASK : INSERT_TASKS, values);
 }
 

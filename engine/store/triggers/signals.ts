@@ -115,7 +115,7 @@ export async function throwSignals(
   const [reach] = await runner.run<SignalReach>(THROW_SIGNALS, [
     signals.map((signal) => signal.tenant),
     signals.map((signal) => signal.name),
-    signals.map((signal) => signal.payload),
+    signals.map((signal) => runner.cipher.seal(signal.payload, signal.tenant)),
     signals.map((signal) => signal.throwerId),
   ]);
   return reach ?? { instances: 0, starts: 0 };
@@ -301,7 +301,7 @@ export async function dueSignalDeliveries(
     id: row.id,
     tenant: row.tenant,
     name: row.name,
-    payload: row.payload,
+    payload: runner.cipher.open(row.payload, row.tenant),
     target: targetOf(row),
     lagMs: row.lagMs,
   }));

@@ -119,6 +119,7 @@ export function counted(inner: Database): CountedDatabase {
       statementCount: () => inner.statementCount(),
       commitCount: () => inner.commitCount(),
       knex: inner.knex,
+      cipher: inner.cipher,
       run: async <Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> => {
         const { name } = statement;
         counts.set(name, (counts.get(name) ?? 0) + 1);

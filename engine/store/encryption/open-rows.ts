@@ -1,0 +1,53 @@
+/** Decrypts the payload fields of the rows that a statement returns. */
+import { EngineError } from '../../../base/engine-error.ts';
+import { HEAD_LENGTH, type Payload, type PayloadCipher } from '../../ports/payload-cipher.ts';
+
+type PayloadField<Row> = { [Field in keyof Row]: Row[Field] extends Payload ? Field : never }[keyof Row];
+
+/** Changes the rows in place, and returns them. */
+export type OpenRows<Row> = <Rows extends readonly Row[]>(cipher: PayloadCipher, rows: Rows) => Rows;
+
+/** @param fields from text and bytea columns @param jsonFields from jsonb columns */
+export function opening<Row>(
+  ownerOf: (row: Row) => string,
+  fields: readonly PayloadField<Row>[],
+  jsonFields: readonly (keyof Row)[] = [],
+): OpenRows<Row> {
+  return (cipher, rows) => {
+    for (const row of rows) {
+      const owner = ownerOf(row);
+      for (const field of fields) row[field] = cipher.open(row[field] as Row[typeof field] & Payload, owner);
+      for (const field of jsonFields) row[field] = cipher.openJson(row[field], owner);
+    }
+    return rows;
+  };
+}
+
+/** For claims: a damaged row is left out, so that it does not hold up the others. The cipher has logged it. */
+export function withoutDamaged<Row>(open: OpenRows<Row>, cipher: PayloadCipher, rows: readonly Row[]): Row[] {
+  return rows.filter((row) => {
+    try {
+      open(cipher, [row]);
+      return true;
+    } catch (error) {
+      if (error instanceof EngineError && error.code === 'SUTRA.ENCRYPTION.DATA_DAMAGED') return false;
+      throw error;
+    }
+  });
+}
+
+/** SQL that selects the beginning of a payload, which says whether it is encrypted. */
+export const headOf = (column: string): string => `substr(${column}, 1, ${HEAD_LENGTH}) AS head`;
+
+/** A row that has a payload's stored size, and `headOf` it. */
+export type WithHead<Row> = Row & { readonly head: string | Uint8Array };
+
+/** Turns the stored size into the size that the payload has for its reader. */
+export function withOpenSize<Field extends string, Row extends Readonly<Record<Field, number>>>(
+  cipher: PayloadCipher,
+  field: Field,
+  { head, ...row }: WithHead<Row>,
+): Row {
+  const stored = row as unknown as Row;
+  return { ...stored, [field]: cipher.openSize(head, stored[field]) };
+}
