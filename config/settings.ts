@@ -55,5 +55,10 @@ export interface Settings {
     readonly isOpen: boolean;
   };
   /** Which facades of other systems are served. */
-  readonly compat: { readonly camunda7: boolean; readonly camunda8: boolean };
+  readonly compat: {
+    readonly camunda7: boolean;
+    readonly camunda8: boolean;
+    readonly runsCodeAsTasks?: boolean;
+    readonly ignoresListeners?: boolean;
+  };
 }

@@ -50,7 +50,12 @@ export function toSettings(values: SettingValues): Settings {
     feel: costLimits(values),
     codec: { maxPayloadBytes: values['sutra.codec.max-payload-bytes'] },
     admin: { apiKey: values['sutra.admin.api-key'], isOpen: values['sutra.admin.open'] },
-    compat: { camunda7: values['sutra.compat.camunda7'], camunda8: values['sutra.compat.camunda8'] },
+    compat: {
+      camunda7: values['sutra.compat.camunda7'],
+      camunda8: values['sutra.compat.camunda8'],
+      runsCodeAsTasks: values['sutra.compat.code-as-tasks'],
+      ignoresListeners: values['sutra.compat.ignore-listeners'],
+    },
   });
 }
 

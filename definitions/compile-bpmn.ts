@@ -18,9 +18,10 @@ import { bpmnChildren, booleanOf, label, nameOf, placeOf, type ReadContext } fro
 import { readScopeVariables } from './bpmn/read-data.ts';
 import { readNode } from './bpmn/read-nodes.ts';
 import { Report } from './bpmn/report.ts';
+import type { RequiredVariables } from './bpmn/required-variables.ts';
 import { eventSubProcessesOf, scopeStartOf } from './bpmn/scope-start.ts';
 import { withSharedParts } from './bpmn/shared-parts.ts';
-import { readRequiredVariables, semanticsOf } from './bpmn/vendor-semantics.ts';
+import { semanticsOf } from './bpmn/vendor-semantics.ts';
 import { versionTagOf } from './dialects/called-versions.ts';
 import { withCamunda7Facts } from './dialects/camunda7-facts.ts';
 import type { ChannelRequest } from './dialects/dialect-context.ts';
@@ -62,9 +63,12 @@ export function compileBpmn(
   if (xml.document === null) {
     return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
-  const { document, channelRequests, findings, isCamunda7 } = translateDialects(xml.document, allowed);
+  const { document, channelRequests, findings, isCamunda7, required } = translateDialects(
+    xml.document,
+    allowed,
+  );
   const dialect = allowed.edition === 1 ? 'standard' : feelDialectOf(xml.document.root);
-  const result = compileDocument(document, findings, decisions, allowed.edition, dialect);
+  const result = compileDocument(document, findings, decisions, allowed.edition, { dialect, required });
   const processes = withCamunda7Facts(result.processes, xml.document.root, isCamunda7);
   return { ...result, processes, channelRequests };
 }
@@ -75,10 +79,10 @@ export function compileDocument(
   found: readonly Finding[],
   decisions: DecisionDirectory,
   edition: Edition = CURRENT_EDITION,
-  dialect: FeelDialect = 'standard',
+  { dialect, required }: { readonly dialect?: FeelDialect; readonly required?: RequiredVariables } = {},
 ): BpmnResult {
   const report = new Report(document);
-  const expressions = new Expressions(document, report, dialect);
+  const expressions = new Expressions(document, report, dialect, required);
   const compiled = compileRoot({ document, report, decisions, expressions, edition });
   const findings = inOrder(found, report.findings);
   return findings.some(({ severity }) => severity === 'error')
@@ -177,7 +181,6 @@ function readFlows(context: ReadContext, graph: GraphDraft): ReadonlyMap<string,
         sourceId,
         targetId,
         condition: condition === null ? null : context.expressions.formal(condition),
-        ...readRequiredVariables(element),
         place: placeOf(context, element),
       }),
     );

@@ -24,4 +24,16 @@ export const apiRows = {
     default: 'false',
     meaning: 'Serve what clients of the Camunda 8 REST API call, under `/v2`.',
   },
+  'sutra.compat.code-as-tasks': {
+    kind: 'boolean',
+    default: 'false',
+    meaning:
+      'In models that are uploaded through a Camunda API, Java classes, beans and scripts become tasks for workers, as with `unbound-tasks: external-task` in a package.',
+  },
+  'sutra.compat.ignore-listeners': {
+    kind: 'boolean',
+    default: 'false',
+    meaning:
+      'An upload through a Camunda API that has a listener that cannot run is deployed without its listeners, as with `listeners: ignore` in a package.',
+  },
 } as const satisfies SettingRows;

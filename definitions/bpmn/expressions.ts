@@ -6,6 +6,7 @@ import type { XmlAttribute, XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import type { Report } from './report.ts';
+import { RequiredVariables } from './required-variables.ts';
 import { sharedExpression } from './shared-parts.ts';
 
 const FEEL_LANGUAGE =
@@ -29,10 +30,17 @@ export class Expressions {
   readonly #placed: ModelExpression[] = [];
   readonly #report: Report;
   readonly #dialect: FeelDialect;
+  readonly #required: RequiredVariables;
   /** Of BPMN's own expressions that name none; null when it is FEEL or not given. */
   readonly #otherLanguage: string | null;
 
-  constructor(document: XmlDocument, report: Report, dialect: FeelDialect = 'standard') {
+  constructor(
+    document: XmlDocument,
+    report: Report,
+    dialect: FeelDialect = 'standard',
+    required = new RequiredVariables(),
+  ) {
+    this.#required = required;
     this.#dialect = dialect;
     this.#report = report;
     const language = attributeOf(document.root, 'expressionLanguage');
@@ -122,12 +130,13 @@ export class Expressions {
   }
 
   #read(text: string, role: ExpressionRole, placeAt: (index: number) => Place): CompiledExpression | null {
-    const expression = this.#compile(text, placeAt);
-    if (expression !== null) {
-      // What stands before the expression is white space and a sign.
-      const lead = text.trimEnd().length - expression.text.length;
-      this.#placed.push({ expression, role, placeAt: (offset) => placeAt(lead + offset) });
-    }
+    const compiled = this.#compile(text, placeAt);
+    if (compiled === null) return null;
+    // What stands before the expression is white space and a sign.
+    const lead = text.trimEnd().length - compiled.text.length;
+    const placeInside = (offset: number): Place => placeAt(lead + offset);
+    const expression = this.#required.enforce(compiled, placeInside);
+    this.#placed.push({ expression, role, placeAt: placeInside });
     return expression;
   }
 

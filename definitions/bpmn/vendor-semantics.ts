@@ -16,8 +16,6 @@ export interface VendorSemantics {
   readonly camunda8Variables: never;
   /** On a process: a condition that gives null is an incident. */
   readonly strictConditions: never;
-  /** On a sequence flow, any number: the name of a variable without which its condition fails. */
-  readonly requiredVariable: 'name';
   /** On a service task. `channel` is a name that may have spaces. */
   readonly jobType: 'expression' | 'channel';
   readonly jobRetries: 'expression';
@@ -57,12 +55,6 @@ export function semanticExpression(
 ): CompiledExpression | null {
   const found = semanticsOf(element, name);
   return found === null ? null : context.expressions.attribute(found, 'expression');
-}
-
-/** To be spread into a sequence flow. */
-export function readRequiredVariables(flow: XmlElement): { readonly requiredVariables?: readonly string[] } {
-  const names = allOf(flow, 'requiredVariable').map((variable) => attributeOf(variable, 'name') ?? '');
-  return names.length === 0 ? {} : { requiredVariables: names };
 }
 
 /** To be spread into a service task: empty for one that says nothing about its job. */

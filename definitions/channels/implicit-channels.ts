@@ -38,6 +38,7 @@ export function addImplicitChannels(
   const findings: Finding[] = [];
   for (const [name, uses] of usesByName(channelRequests)) {
     const [first] = uses;
+    findings.push(...mergedNames(name, uses));
     const own = declared.get(name);
     if (own !== undefined) channels.set(name, withPublications(withPriority(own, uses), uses));
     if (own !== undefined || first === undefined) continue;
@@ -55,6 +56,16 @@ export function addImplicitChannels(
     });
   }
   return { channels, findings };
+}
+
+/** Messages whose names differ only by a space or `-` share a channel. */
+function mergedNames(channel: string, uses: readonly ChannelRequest[]): readonly Finding[] {
+  const [first, ...others] = uses.filter(({ use }) => use !== 'work');
+  const other = others.find(({ messageName }) => messageName !== first?.messageName);
+  if (first === undefined || other === undefined) return [];
+  const names = [first, other].map(({ messageName = channel }) => quoteText(messageName)).join(' and ');
+  const message = `The messages ${names} share the channel ${quoteText(channel)}, so each is taken for the other; rename one.`;
+  return [{ code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place: other.place }];
 }
 
 /** What the author of the channel says of its tasks wins over what the file of a model says. */

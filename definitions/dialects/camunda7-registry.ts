@@ -279,7 +279,13 @@ export const camunda7: DialectRegistry = {
       'source sourceExpression target variables businessKey local',
       'what goes in and out; without any, nothing does. With `local`, the variables of the call activity itself',
     ),
-    ...rows('element', 'listener', NODES + ' process sequenceFlow', 'executionListener', LISTENER),
+    ...rows(
+      'element',
+      'listener',
+      NODES + ' process sequenceFlow',
+      'executionListener',
+      'one with a class, a bean or an expression runs as a task, by the rules for tasks; other listeners must be rewritten as tasks',
+    ),
     ...rows('element', 'listener', 'userTask', 'taskListener', LISTENER),
     ...rows('element', 'listener', 'process', 'eventListener', LISTENER),
     ...rows(

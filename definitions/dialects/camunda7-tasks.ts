@@ -15,6 +15,7 @@ import {
 } from '../xml/source-text.ts';
 import { camunda7Binding } from './called-versions.ts';
 import { callMapping } from './camunda7-activities.ts';
+import { bindAssignment } from './camunda7-assignment.ts';
 import { feelOfHolder } from './camunda7-values.ts';
 import {
   type DialectContext,
@@ -122,7 +123,7 @@ function addFields(
   holder: XmlElement,
   isUnbound: boolean,
 ): void {
-  for (const field of camundaElements(holder, 'field')) {
+  for (const field of [...camundaElements(holder, 'field'), ...ownChildren(holder, 'field')]) {
     const name = ownAttribute(context, field, 'name');
     if (name === null) continue;
     const text = ownAttribute(context, field, 'stringValue') ?? ownAttribute(context, field, 'expression');
@@ -227,11 +228,20 @@ function addResult(context: DialectContext, draft: ElementDraft, holder: XmlElem
   if (variable !== null) draft.addExtension(context.make.q('output', variable, { variable }));
 }
 
-function bindCode(context: DialectContext, draft: ElementDraft, holder: XmlElement): boolean {
-  const expression = camundaAttribute(context, holder, 'expression');
+/**
+ * The class, bean or expression of a task or an execution listener. False: it has none.
+ * @param attribute reads the holder's attributes, which on a listener have no prefix
+ */
+export function bindCode(
+  context: DialectContext,
+  draft: ElementDraft,
+  holder: XmlElement,
+  attribute = camundaAttribute,
+): boolean {
+  const expression = attribute(context, holder, 'expression');
   if (expression !== null) return bindExpression(context, draft, holder, expression);
   for (const name of ['class', 'delegateExpression']) {
-    const code = camundaAttribute(context, holder, name);
+    const code = attribute(context, holder, name);
     if (code === null) continue;
     const what = `${name} ${shown(code.text)}`;
     const isBound = bindUnbound(context, draft, { what, at: code, channel: channelOfCode(code) });
@@ -255,6 +265,7 @@ function bindExpression(
   holder: XmlElement,
   expression: Written,
 ): boolean {
+  if (resultVariable(context, holder) === null && bindAssignment(context, draft, expression)) return true;
   const feel = isJuel(expression.text) ? tryJuel(context, expression) : stringLiteral(expression);
   if (typeof feel !== 'string') {
     makeScript(context, draft, feel, resultVariable(context, holder));

@@ -5,6 +5,7 @@ import { writtenAttribute } from '../xml/source-text.ts';
 import { camunda7 } from './camunda7-registry.ts';
 import { type DialectContext, isCorrected, made } from './dialect-context.ts';
 import { jbpm } from './jbpm-registry.ts';
+import { becomesTask } from './listener-tasks.ts';
 import { type DialectRegistry, type ExtensionRow, findRow } from './registry.ts';
 import { zeebe } from './zeebe-registry.ts';
 
@@ -91,6 +92,7 @@ function checkElement(context: DialectContext, element: XmlElement, owner: strin
     );
     return false;
   }
+  if (becomesTask(context, element)) return false;
   const isIgnored = element.localName === 'executionListeners' && context.listeners === 'ignore';
   if (row.status === 'refused' || row.status === 'listener' || isIgnored) {
     reportRefused(context, element, row);

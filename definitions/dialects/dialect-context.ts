@@ -3,6 +3,7 @@ import type { Place } from '../../base/engine-error.ts';
 import type { ElementMaker } from '../bpmn/element-maker.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
 import type { Report } from '../bpmn/report.ts';
+import type { RequiredVariables } from '../bpmn/required-variables.ts';
 import type { Edition } from '../edition.ts';
 import type { XmlDocument, XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
@@ -22,6 +23,8 @@ export interface ChannelRequest {
   /** `work`: workers take tasks and answer. `catch`, `throw`: messages of that name come in, go out. */
   readonly use: 'work' | 'catch' | 'throw';
   readonly place: Place;
+  /** The name of the message, if it is not that of the channel. */
+  readonly messageName?: string;
   /** The header `priority` of its tasks says theirs. */
   readonly hasPriority?: boolean;
   /** A Camunda 8 model catches the message. */
@@ -42,6 +45,7 @@ export interface DialectContext {
   readonly addedRoots: XmlElement[];
   readonly addedErrors: AddedErrors;
   readonly channelRequests: ChannelRequest[];
+  readonly required: RequiredVariables;
   /** Whether the file was made for Camunda 7 or one of its forks: then it has their defaults. */
   readonly isCamunda7: boolean;
   /** Whether it was made for Camunda 8, or uses its extensions. */
@@ -91,6 +95,7 @@ export function requestChannel(
   context: DialectContext,
   name: Written,
   use: ChannelRequest['use'],
+  messageName?: string,
 ): Written | null {
   // Job types and topics may have spaces between their words.
   const fault = channelNameFault(use === 'work' ? name.text.replace(/(?<=\S) +(?=\S)/g, '-') : name.text);
@@ -102,7 +107,12 @@ export function requestChannel(
       `the name ${shown(name.text)} of a channel ${fault}`,
     );
   }
-  const request = { name: name.text, use, place: name.place() };
+  const request = {
+    name: name.text,
+    use,
+    place: name.place(),
+    ...(messageName === undefined ? {} : { messageName }),
+  };
   context.channelRequests.push(
     use === 'catch' && context.isCamunda8 ? { isPublished: true, ...request } : request,
   );

@@ -14,11 +14,11 @@ export interface JuelDifference {
 
 export const juelDifferences: readonly JuelDifference[] = [
   {
-    rule: 'a name that stands for nothing is an error',
-    juel: '${missing}',
-    variables: {},
+    rule: 'a list has no properties',
+    juel: '${a.b}',
+    variables: { a: [{ b: 1 }] },
     there: 'an error',
-    here: null,
+    here: [1],
   },
   {
     rule: 'numbers are binary fractions',

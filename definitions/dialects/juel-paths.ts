@@ -74,8 +74,10 @@ export function element(
   }
   if (literal === null) return computedElement(base, index, offset);
   if (kind === 'string') {
-    if (!/^\d+$/.test(literal)) return property(base, literal, index.offset, replacements);
-    return ofLiteral(computedElement(base, index, offset));
+    if (/^\d+$/.test(literal)) return ofLiteral(computedElement(base, index, offset));
+    // Whether `'0.5'` is a key or a wrong position depends on the data.
+    if (/^[+-]?[\d.]+$/.test(literal)) return computedElement(base, index, offset);
+    return property(base, literal, index.offset, replacements);
   }
   if (!/^\d{1,9}$/.test(literal)) {
     const message = 'an index is a whole number from 0; write one';

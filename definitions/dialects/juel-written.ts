@@ -1,8 +1,10 @@
 /** Expressions in JUEL, as texts with places. */
+import type { WhenMissing } from '../bpmn/required-variables.ts';
 import { shown } from '../xml/shown.ts';
 import { rewritten, stringLiteral, type Written } from '../xml/source-text.ts';
 import type { DialectContext } from './dialect-context.ts';
 import { translateJuel } from './juel-translate.ts';
+import { noteVariables } from './juel-variables.ts';
 
 const JUEL = /[$#]\{/;
 
@@ -21,8 +23,12 @@ const REPLACEMENTS: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** `${…}` as FEEL; null when it has no translation, which was reported. */
-export function feelOfJuel(context: DialectContext, juel: Written): Written | null {
-  const translation = tryJuel(context, juel);
+export function feelOfJuel(
+  context: DialectContext,
+  juel: Written,
+  whenMissing?: WhenMissing,
+): Written | null {
+  const translation = tryJuel(context, juel, whenMissing);
   if (typeof translation !== 'string') return translation;
   const refused = translateJuel(juel.text, { replacements: REPLACEMENTS, edition: context.edition });
   const offset = refused.kind === 'refused' ? refused.offset : 0;
@@ -31,12 +37,16 @@ export function feelOfJuel(context: DialectContext, juel: Written): Written | nu
   return null;
 }
 
-/** As `feelOfJuel`; a text: why it has no translation. Nothing is reported. */
-export function tryJuel(context: DialectContext, juel: Written): Written | string {
+/** As `feelOfJuel`; a text: why it has no translation, which is not reported. */
+export function tryJuel(
+  context: DialectContext,
+  juel: Written,
+  whenMissing: WhenMissing = 'fails',
+): Written | string {
   const translation = translateJuel(juel.text, { replacements: REPLACEMENTS, edition: context.edition });
-  return translation.kind === 'refused'
-    ? translation.message
-    : rewritten(juel, translation.text, translation.offsets);
+  if (translation.kind === 'refused') return translation.message;
+  noteVariables(context, juel, whenMissing);
+  return rewritten(juel, translation.text, translation.offsets);
 }
 
 /** A value that may be JUEL and else is a text. */

@@ -16,7 +16,13 @@ type Difference = readonly [at: Written | null, message: string];
 type Check = (context: DialectContext, element: XmlElement) => readonly Difference[];
 
 const CAMUNDA7: readonly Check[] = [formValues, repeatedCondition, dottedParameters, returnedBusinessKey];
-const CAMUNDA8: readonly Check[] = [earlyOutputCollection, adHocVariables, noRetries, inboundConnector];
+const CAMUNDA8: readonly Check[] = [
+  earlyOutputCollection,
+  adHocVariables,
+  noRetries,
+  inboundConnector,
+  userTaskJob,
+];
 
 export function warnOfKnownDifferences(context: DialectContext, element: XmlElement): void {
   if (context.edition === 1) return;
@@ -113,4 +119,11 @@ function inboundConnector(context: DialectContext, element: XmlElement): readonl
       made(context, property, ''),
       `the inbound connector of ${labelOf(element)} is not run; start the process or publish the message through the API`,
     ]);
+}
+
+/** Without `zeebe:userTask`, Camunda 8 creates a job for the task. */
+function userTaskJob(context: DialectContext, element: XmlElement): readonly Difference[] {
+  if (element.localName !== 'userTask' || zeebeElement(element, 'userTask') !== null) return [];
+  const message = `${labelOf(element)} is completed through the user task API; Camunda 8 also offers it to workers as a job of the type io.camunda.zeebe:userTask. Add zeebe:userTask if no worker takes it`;
+  return [[made(context, element, ''), message]];
 }

@@ -16,15 +16,18 @@ import { constantText, feelOfZeebe, isZeebeExpression } from './zeebe-expression
 /** The variable that holds the business key, and the alias by which an instance is found. */
 const BUSINESS_KEY = 'businessKey';
 
-/** The channel of a message: its name, with `-` for spaces; without a name its id. */
-function channelOf(context: DialectContext, message: XmlElement): Written | null {
+/** Requests the channel of a message: its name, with `-` for spaces; without a name its id. */
+function channelOf(context: DialectContext, message: XmlElement, use: 'catch' | 'throw'): Written | null {
   const attribute = message.attributes.find(
     ({ namespace, localName, value }) => namespace === '' && localName === 'name' && value.trim() !== '',
   );
   const id = attributeOf(message, 'id');
-  if (attribute === undefined) return id === null ? null : made(context, message, id);
+  if (attribute === undefined)
+    return id === null ? null : requestChannel(context, made(context, message, id), use);
   const written = writtenAttribute(context.document, message, attribute);
-  return { ...written, text: constantName(context, written).trim().replace(/\s+/g, '-') };
+  const name = constantName(context, written).trim();
+  const text = name.replace(/\s+/g, '-');
+  return requestChannel(context, { ...written, text }, use, text === name ? undefined : name);
 }
 
 /** Channels exist from the deployment on, so a name that depends on variables is refused. */
@@ -53,8 +56,7 @@ export function waitOnChannel(
   message: XmlElement,
   isStart: boolean,
 ): void {
-  const name = channelOf(context, message);
-  const channel = name === null ? null : requestChannel(context, name, 'catch');
+  const channel = channelOf(context, message, 'catch');
   if (channel === null) return;
   const { make } = context;
   const at = made(context, draft.base, '');
@@ -89,9 +91,14 @@ function keyOf(
       }
     : {
         name: channel,
-        expression: feelOfZeebe(key),
+        expression: isPath(context, key) ? key : feelOfZeebe(key),
         message: made(context, draft.base, brought('correlation-key', 'correlationKey')),
       };
+}
+
+/** Camunda 8 refuses a key without `=`. Before version 0.23 Zeebe read it as the path of a variable. */
+function isPath(context: DialectContext, key: Written): boolean {
+  return !isZeebeExpression(key) && isCorrected(context, key, 'this correlation key is a fixed text');
 }
 
 function brought(header: string, variable: string): string {
@@ -101,8 +108,7 @@ function brought(header: string, variable: string): string {
 
 /** Lets the holder (a definition or a send task) send its message on the channel of its name. */
 export function sendOnChannel(context: DialectContext, draft: ElementDraft, message: XmlElement): void {
-  const name = channelOf(context, message);
-  const channel = name === null ? null : requestChannel(context, name, 'throw');
+  const channel = channelOf(context, message, 'throw');
   if (channel === null) return;
   draft.addExtension(context.make.q('send', made(context, draft.base, ''), { channel }));
 }

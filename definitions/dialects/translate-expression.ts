@@ -32,7 +32,8 @@ export function translateExpression(context: DialectContext, element: XmlElement
   // Timers are often text around an expression, as `R3/PT${hours}H`.
   const isComposedTime = element.localName.startsWith('time') && /^\s*[RP\d*][^"]*[$#]\{/.test(element.text);
   if (!EXPRESSIONS.has(element.localName) || !(isJuelExpression(element.text) || isComposedTime)) return null;
-  const translated = feelOfJuel(context, writtenText(context.document, element));
+  const whenMissing = element.localName === 'condition' ? 'false' : 'fails';
+  const translated = feelOfJuel(context, writtenText(context.document, element), whenMissing);
   // Camunda 7 also takes a string of digits for a number of instances.
   const isCount =
     element.localName === 'loopCardinality' && translated !== null && !/^\d+$/.test(translated.text);

@@ -20,14 +20,14 @@ import { checkConditionFilter, mapSignal, mapTerminate, mapThrownCode } from './
 import { readConstants } from './jbpm-constants.ts';
 import { bindWorkItem, checkFlowPriorities } from './jbpm-nodes.ts';
 import { warnOfKnownDifferences } from './known-differences.ts';
+import { addListenerTasks } from './listener-tasks.ts';
 import { messageOf, registerBusinessKey, sendOnChannel, waitOnChannel } from './messages.ts';
 import { declareError } from './root-references.ts';
-import { requireVariables, useStrictConditions } from './strict-conditions.ts';
+import { useStrictConditions } from './strict-conditions.ts';
 import { becomeTask } from './task-drafts.ts';
 import { bindUnbound } from './unbound-work.ts';
 import { camundaAttribute, zeebeElement } from './vendor-settings.ts';
 import { addFirstEditionOutput, mapAdHoc, mapIo, mapZeebeLoop, useCamunda8Variables } from './zeebe-data.ts';
-import { addListenerTasks } from './zeebe-listeners.ts';
 import { bindZeebeWork, mapZeebeCall, mapZeebeScript } from './zeebe-nodes.ts';
 
 /** `around`: the elements around it, from the outermost. */
@@ -45,7 +45,6 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
     mapAdHoc(context, draft);
     mapScope(context, draft);
   },
-  sequenceFlow: requireVariables,
   task: bindWorkItem,
   serviceTask: bindTask,
   sendTask: bindTask,

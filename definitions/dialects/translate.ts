@@ -9,6 +9,7 @@ import { isDocumentation } from '../bpmn/check-structure.ts';
 import { ElementMaker } from '../bpmn/element-maker.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { Report } from '../bpmn/report.ts';
+import { RequiredVariables } from '../bpmn/required-variables.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { Origins, TranslatedDocument } from '../xml/translated-document.ts';
@@ -34,6 +35,7 @@ export interface Translation {
   /** Channels that the file uses without an author having declared them. */
   readonly channelRequests: readonly ChannelRequest[];
   readonly isCamunda7: boolean;
+  readonly required: RequiredVariables;
 }
 
 /** What the author of a package allows. Default: nothing. */
@@ -61,6 +63,7 @@ export function translateDialects(
     addedRoots: [],
     addedErrors: new AddedErrors(base.root),
     channelRequests: [],
+    required: new RequiredVariables(),
     isCamunda7: isMadeForCamunda7(base.root, edition),
     isCamunda8: isMadeForCamunda8(base.root),
     isJbpm: isMadeForJbpm(base.root),
@@ -68,7 +71,13 @@ export function translateDialects(
     processId: '',
   };
   if (base.root.namespace !== BPMN_NAMESPACE || base.root.localName !== 'definitions') {
-    return { document: base, findings: [], channelRequests: [], isCamunda7: false };
+    return {
+      document: base,
+      findings: [],
+      channelRequests: [],
+      isCamunda7: false,
+      required: context.required,
+    };
   }
   checkNames(context, base.root, isDocumentation);
   const root = translateRoot(context, base.root);
@@ -78,6 +87,7 @@ export function translateDialects(
     findings: report.findings,
     channelRequests: context.channelRequests,
     isCamunda7: context.isCamunda7,
+    required: context.required,
   };
 }
 

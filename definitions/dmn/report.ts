@@ -9,7 +9,7 @@ const OWNERS: ReadonlySet<string> = new Set([
   ...['itemDefinition', 'import'],
 ]);
 
-export class Report extends FileReport<DmnCode> {
+export class Report extends FileReport<DmnCode | 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS'> {
   constructor(document: XmlDocument) {
     super(document, { ownerIdOf, tooManyFindings: 'SUTRA.DMN.TOO_MANY_FINDINGS' });
   }

@@ -2,6 +2,7 @@
 import { builtins } from './builtins/index.ts';
 import { addedFunctions } from './camunda/added-functions.ts';
 import { changedFunctions } from './camunda/changed-functions.ts';
+import { withExactLists } from './camunda/exact-lists.ts';
 import { lenientConversions, strictConversions } from './camunda/juel-conversions.ts';
 import { randomFunctions } from './camunda/random-functions.ts';
 import type { FeelFunction } from './runtime.ts';
@@ -11,9 +12,7 @@ export type FeelDialect = 'standard' | 'camunda';
 export const builtinsOf: Readonly<Record<FeelDialect, ReadonlyMap<string, FeelFunction>>> = {
   standard: new Map([...builtins, ...lenientConversions]),
   camunda: new Map([
-    ...builtins,
-    ...changedFunctions,
-    ...addedFunctions,
+    ...[...builtins, ...changedFunctions, ...addedFunctions].map(withExactLists),
     ...randomFunctions,
     ...strictConversions,
   ]),

@@ -96,7 +96,7 @@ function parse(text: string, top: Top, { knownNames = [], dialect }: ParseOption
   const prepared = prepareText(text, masked);
   const known = namesOf(knownNames);
   const words = new Words(prepared.text);
-  const names = new NameReader(prepared, words, known);
+  const names = new NameReader(prepared, words, known, dialect === 'camunda');
   const parseWithNames = (): SyntaxTree => {
     const contextTracker = createNameTracker(words, known);
     return parseToFirstFault(parser.configure({ top, contextTracker }), prepared.text);

@@ -6,6 +6,7 @@
  *    caller knows it, or the text declares it (a key, a parameter, a variable of an iteration). Of several the longest.
  * W3 White space around a sign is nothing: `a - b` is the known name `a-b`, and is spelled as that one.
  * W4 So without names that the caller knows, the text alone tells how it is read.
+ * W5 In Camunda's FEEL such a name needs backticks, and is spelled exactly.
  */
 import type { Identifier } from './ast.ts';
 import { SyntaxFault } from './check-text.ts';
@@ -70,12 +71,14 @@ export class Words {
 /** Reads the names of one text, in the order of the text. */
 export class NameReader {
   readonly #prepared: PreparedText;
+  readonly #isCamunda: boolean;
   /** Names that can be written in several ways, by their bare form. */
   readonly #spellings = new Map<string, string[]>();
   /** True when one is known that the parser must be told of (W2). */
   readonly hasSpecialNames: boolean;
 
-  constructor(prepared: PreparedText, words: Words, knownNames: KnownNames) {
+  constructor(prepared: PreparedText, words: Words, knownNames: KnownNames, isCamunda: boolean) {
+    this.#isCamunda = isCamunda;
     this.#prepared = prepared;
     let hasSpecialNames = false;
     for (const name of allNames(knownNames)) {
@@ -109,9 +112,19 @@ export class NameReader {
   /** A property, an argument, a type: what has it is told elsewhere. */
   chosen(node: SyntaxNode): Identifier {
     const name = this.#written(node);
+    if (this.#isCamunda) return this.#asCamunda(name, node);
     const spellings = this.#spellings.get(bareForm(name)) ?? [];
     const spelling = spellings.includes(name) ? name : (spellings[0] ?? name);
     return { name: spelling, from: node.from, to: this.#endOf(node) };
+  }
+
+  /** W5. @throws SyntaxFault */
+  #asCamunda(name: string, node: SyntaxNode): Identifier {
+    const to = this.#endOf(node);
+    if (!/[-+*/]/.test(this.#prepared.written.slice(node.from, to).replace(/`[^`]*`/g, '')))
+      return { name, from: node.from, to };
+    const message = `'${name}' is a name here, and arithmetic in Camunda; put the name in backticks, or the operands in parentheses`;
+    throw new SyntaxFault(message, node.from);
   }
 
   #addSpelling(name: string): void {

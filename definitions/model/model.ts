@@ -62,8 +62,6 @@ export interface SequenceFlow {
   readonly sourceId: string;
   readonly targetId: string;
   readonly condition: CompiledExpression | null;
-  /** The condition fails if it reads one of these and there is no such variable. */
-  readonly requiredVariables?: readonly string[];
   readonly place: Place;
 }
 

@@ -81,7 +81,7 @@ describe('settings from their sources', () => {
       },
       codec: { maxPayloadBytes: 10_485_760 },
       admin: { apiKey: null, isOpen: false },
-      compat: { camunda7: false, camunda8: false },
+      compat: { camunda7: false, camunda8: false, runsCodeAsTasks: false, ignoresListeners: false },
     });
     assert.deepEqual(
       entries.map((entry) => [entry.key, entry.source]),

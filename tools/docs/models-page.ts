@@ -66,7 +66,8 @@ unbound-tasks: external-task
 listeners: ignore
 \`\`\`
 
-Both settings default to \`refuse\`.
+Both settings default to \`refuse\`, because such a task waits for ever unless somebody has written its worker. For uploads through
+a Camunda API, the operator sets \`sutra.compat.code-as-tasks\` and \`sutra.compat.ignore-listeners\` instead.
 
 - \`unbound-tasks: external-task\` turns such tasks, and tasks without an implementation, into external tasks. The channel is
   named after the class or bean, else \`<process id>.<element id>\`. A warning names each channel. The task waits until a worker
@@ -79,10 +80,14 @@ events do not interrupt it. An activity with input mappings or a loop runs with 
 \`<element>.scope\`, so they see the inputs and run for each instance. A listener is refused at the end of a process, and where no
 task can stand for it ([camunda8.md](camunda8.md#differences-in-models) lists the cases).
 
+An execution listener of Camunda 7 runs as a task in the same way, or as \`<flow>.take.1\` on a flow. The rules for tasks apply:
+\`\${execution.setVariable('name', value)}\` is evaluated, and a class or bean needs \`unbound-tasks: external-task\`. It is
+refused on an activity with mappings or a loop. Task listeners and script listeners are refused.
+
 ## Messages
 
 A message event or task without \`q:source\` or \`q:send\` uses the channel with its message's name, with \`-\` for each space.
-If \`channels.yaml\` does not declare that channel, Sutra adds one:
+If \`channels.yaml\` does not declare that channel, Sutra adds one. Two names in a package that give the same channel get a warning.
 
 | the package's models      | the channel                                                                  |
 | ------------------------- | ---------------------------------------------------------------------------- |
@@ -119,8 +124,7 @@ evaluated when the event is reached. The signal of a process's start event needs
   with a warning. Camunda 7 announces the same, but at run time it takes that flow without evaluating the flows that follow it
   in the file. The warning says when that can matter.
 - In a Camunda 7 file, a flow without a condition out of an inclusive gateway is always taken.
-- In Camunda 7 and 8 files, a flow's condition or a completion condition that gives null is an incident. So is a JUEL condition
-  of a flow that reads a variable that does not exist; \`execution.getVariable('name')\` gives null instead.
+- In Camunda 7 and 8 files, a flow's condition or a completion condition that gives null is an incident.
 - In Camunda 7 and 8 files, conditions after a parallel or event-based gateway are ignored, with a warning.
 
 ## Expressions
@@ -128,6 +132,8 @@ evaluated when the event is reached. The signal of a process's start event needs
 Zeebe's expressions are already FEEL. Camunda 7's JUEL (\`\${…}\`, \`#{…}\`) is translated into FEEL where FEEL has an equivalent:
 operators, properties, indexes and some methods. An expression that calls a bean or a Java class is refused. JUEL's type
 conversions apply, and \`loopCounter\` counts from 0 ([camunda7.md](camunda7.md#expressions)).
+A variable that does not exist is an incident, but only makes the condition of a conditional event false.
+\`execution.getVariable('name')\` gives null instead.
 As in Camunda 7, \`language="http://www.w3.org/1999/XPath"\` is ignored.
 
 A file counts as a Camunda 7 model if it declares a namespace of Camunda 7 or a fork. A file that declares no Zeebe namespace
@@ -154,6 +160,12 @@ A file that uses Zeebe's extensions follows Camunda 8's rules:
 In Camunda 7 a loop may have a cardinality beside a collection: the cardinality counts the instances, and each takes the item of
 its number. In a file of jBPM (\`http://www.jboss.org/drools\`) an input without a source is set to the text that is written,
 whatever the language of the file; \`#{…}\` in it is translated as JUEL is.`;
+
+const APPLICATION_SAMPLE = `Those are mostly test models. Of a small sample of application files, 12 of 15 executable BPMN files compile by default, 14 with
+\`unbound-tasks: external-task\`, and 5 of 5 DMN files. Two BPMN files have Java delegates, and one has conditions in the syntax of Zeebe
+before 0.23. The sample is every third \`src/main/resources/order-process.bpmn\` and every second \`src/main/resources/decision.dmn\` in an index of GitHub,
+and every eighth model of camunda-community-hub/camunda-8-examples, less one drawing. A language model retyped the files with their
+structure, settings and expressions but without diagrams and labels, so the figures are an estimate.`;
 
 function publicModelsSection(): string {
   const { alone, allowed, withDecisions, runElsewhere } = publicShares();
@@ -182,6 +194,7 @@ Group ([sources](../CONTRIBUTING.md#the-public-corpus)). ${withDecisions.of} of 
     `The others are refused for these reasons. In the repository, \`${REFUSALS_FILE}\` has the model-labelled
 reason for each file.`,
     [line('class', 'models', 'what it means'), line('---', '---', '---'), ...classes].join('\n'),
+    APPLICATION_SAMPLE,
   ].join('\n\n');
 }
 

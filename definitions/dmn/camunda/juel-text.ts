@@ -9,6 +9,9 @@ import type { Report } from '../report.ts';
 /** An input entry in JUEL is a condition. A test that names `?` is one too, also where the input is a boolean. */
 const AS_CONDITION = '? = ? and (';
 
+/** One warning for each file is enough. */
+const warned = new WeakSet<Report>();
+
 /** The text in FEEL. Null: it has no translation, which was reported. */
 export function feelOfJuel(juel: SourceText, isInputEntry: boolean, report: Report): SourceText | null {
   const { translation, placeAt } = translate(juel);
@@ -16,6 +19,12 @@ export function feelOfJuel(juel: SourceText, isInputEntry: boolean, report: Repo
     const message = `${shown(juel.text.trim())} is not translated from JUEL into FEEL: ${translation.message}`;
     report.at('SUTRA.DMN.LANGUAGE_UNSUPPORTED', placeAt(translation.offset), message);
     return null;
+  }
+  if (!warned.has(report)) {
+    warned.add(report);
+    const message =
+      'in the JUEL of this file a variable that does not exist is null; Camunda 7 fails the decision';
+    report.warningAt('SUTRA.DIALECT.BEHAVIOUR_DIFFERS', placeAt(0), message);
   }
   const [before, after] = isInputEntry ? [AS_CONDITION, ')'] : ['', ''];
   return {

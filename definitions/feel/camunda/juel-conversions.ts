@@ -87,10 +87,12 @@ function compared(left: FeelValue, sign: string, right: FeelValue, run: Run): bo
 }
 
 /** `base[key]`. Undefined: JUEL throws. */
-function elementOf(base: FeelValue, key: FeelValue): FeelValue | undefined {
+function elementOf(base: FeelValue, key: FeelValue, isStrict: boolean): FeelValue | undefined {
   if (base === null || key === null) return null;
   if (isList(base)) {
-    const index = key === '' ? undefined : juelNumber(key);
+    // Java cuts the fraction off a number, and parses a string as a whole number.
+    const isRefused = typeof key === 'string' && (isStrict ? !/^[+-]?\d+$/.test(key) : key === '');
+    const index = isRefused ? undefined : juelNumber(key);
     if (index === undefined) return undefined;
     return typeof index === 'number' ? (base[Math.trunc(index)] ?? null) : null;
   }
@@ -139,7 +141,7 @@ function conversions(isStrict: boolean): readonly Builtin[] {
         failed(false, [left, right], 'compare %: they have no common type'),
     ),
     binary('juelElement', value, other, (base, key) => {
-      const element = elementOf(base, key);
+      const element = elementOf(base, key, isStrict);
       return element === undefined ? failed(null, [base, key], 'index %') : element;
     }),
     // Only Java could tell the size of a collection that is not serialised as JSON.

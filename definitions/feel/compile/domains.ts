@@ -2,7 +2,7 @@
  * What iterations go through.
  *
  * D1 A list; or the whole numbers or the dates from one to another, which a range has only upwards; anything else but
- *    null is a list of one.
+ *    null is a list of one, except in Camunda's FEEL.
  * D2 It is paid for, with what is done for each element, before it is made.
  *
  * Source: DMN 1.5, 10.3.2.14, and the standard's conformance tests (0084): no letters, times or durations.
@@ -13,7 +13,7 @@ import { FeelRange, type FeelValue } from '../runtime.ts';
 import { fieldsOf, temporalOf } from '../temporal/fields.ts';
 import { isList } from '../value-kind.ts';
 import type { Frame } from './evaluation.ts';
-import { compileBorrowed } from './names.ts';
+import { compileList } from './names.ts';
 import type { Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
@@ -33,7 +33,7 @@ export function compileDomain(node: Expression | IterationRange, scope: Scope, u
       return steps(first, last, frame, units) ?? notIterable(node, [first, last], frame);
     };
   }
-  const code = node.kind === 'name' ? compileBorrowed(node, scope) : scope.compile(node);
+  const code = compileList(node, scope);
   return (frame) => elementsOf(code(frame), node, units, frame);
 }
 

@@ -4,7 +4,7 @@
  * F1 Whether it is an index tells the value that is computed for the first element: a number is one. Of an empty list
  *    without an element.
  * F2 Indexes count from 1, and from the end below 0.
- * F3 What is no list is a list of one. Of null there is nothing.
+ * F3 What is no list is a list of one, except in Camunda's FEEL. Of null there is nothing.
  * F4 An element passes when the condition is true for it, and not when it is null.
  *
  * Source: DMN 1.5, 10.3.2.5; 10.3.2.15, table 68.
@@ -16,7 +16,7 @@ import { isList } from '../value-kind.ts';
 import { constantOf } from './constants.ts';
 import { unitsPerElement } from './cost.ts';
 import type { Code, Frame } from './evaluation.ts';
-import { compileBorrowed } from './names.ts';
+import { compileList } from './names.ts';
 import { ElementScope, type Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
@@ -40,7 +40,7 @@ export interface FilterParts {
 
 export function compileFilter(node: Filter, scope: Scope): Code {
   const { source, condition } = node;
-  const code = source.kind === 'name' ? compileBorrowed(source, scope) : scope.compile(source);
+  const code = compileList(source, scope);
   const constant = constantOf(condition);
   if (isFeelNumber(constant)) {
     return (frame) => {

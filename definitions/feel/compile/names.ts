@@ -1,7 +1,7 @@
 /** Names that stand for a value, and paths. */
 import { isCamundaObject } from '../../values/camunda-object.ts';
 import { Temporal } from '../../values/value.ts';
-import type { InputValue, NameReference, Path } from '../ast.ts';
+import type { Expression, InputValue, NameReference, Path } from '../ast.ts';
 import { isStrict } from '../camunda/juel-conversions.ts';
 import { deserialised, unreadableObject } from '../camunda/object-values.ts';
 import { FeelRange, type FeelContext, type FeelValue } from '../runtime.ts';
@@ -40,6 +40,17 @@ export function compileBorrowed(node: NameReference, scope: Scope): Code {
   if (location.kind !== 'slot' || !location.isGrowing) return compileName(node, scope);
   const read = borrowerOf(location);
   return (frame) => read(frame) ?? null;
+}
+
+/** What is filtered or iterated over. In Camunda's FEEL a single value is null there (camunda/exact-lists.ts). */
+export function compileList(node: Expression, scope: Scope): Code {
+  const code = node.kind === 'name' ? compileBorrowed(node, scope) : scope.compile(node);
+  if (!isStrict(scope.program.builtins)) return code;
+  return (frame) => {
+    const value = code(frame);
+    if (value === null || isList(value) || value instanceof FeelRange) return value;
+    return warn(frame, node, 'OPERAND', `${describe(value)} is no list`);
+  };
 }
 
 export function compileInput(node: InputValue, scope: Scope): Code {

@@ -11,6 +11,11 @@ export function isCamunda7({ graph }: LiveScope): boolean {
   return graph.process.isCamunda7 === true;
 }
 
+/** JUEL's `execution`. An instance is its only execution. Other properties get a warning at deployment. */
+export function executionOf(instanceId: string, elementId: string): Context {
+  return { id: instanceId, processInstanceId: instanceId, currentActivityId: elementId };
+}
+
 /** A snapshot has no place for local variables, so a task that fails leaves them in a variable for its retry. */
 export function saveLocals(token: LiveToken): void {
   const local = token.message?.scoped?.local;

@@ -8,7 +8,7 @@ import { ownProperty, Temporal, type Context, type Value } from '../../../defini
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { isCamunda7, isUsersCounter, loopCount } from './camunda7-variables.ts';
+import { executionOf, isCamunda7, isUsersCounter, loopCount } from './camunda7-variables.ts';
 import { lookUp } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
@@ -60,10 +60,11 @@ function camunda7Variable({ scope, message }: Site, name: string): Value | undef
  * @throws ElementFailure for whatever the expression cannot do with the variables
  */
 export function evaluate(step: Step, site: Site, expression: CompiledExpression, names?: Context): Value {
-  const find =
-    names === undefined
-      ? (name: string) => resolve(site, name)
-      : (name: string) => ownProperty(names, name) ?? resolve(site, name);
+  const find = (name: string): Value | undefined => {
+    const value = (names === undefined ? undefined : ownProperty(names, name)) ?? resolve(site, name);
+    const isExecution = value === undefined && name === 'execution' && isCamunda7(site.scope);
+    return isExecution ? executionOf(step.context.instanceId, site.elementId) : value;
+  };
   return evaluateOver(step, expression, find);
 }
 
@@ -108,21 +109,7 @@ export function evaluateName(step: Step, site: Site, expression: CompiledExpress
 
 /** A flow without a condition may always be taken. */
 export function flowHolds(step: Step, token: LiveToken, flow: SequenceFlow): boolean {
-  const { id, condition, requiredVariables } = flow;
-  if (condition === null) return true;
-  if (requiredVariables === undefined) return decides(step, token, condition, id);
-  const missing: string[] = [];
-  const value = evaluateOver(step, condition, (name) => {
-    const found = resolve(token, name);
-    if (found === undefined && requiredVariables.includes(name)) missing.push(name);
-    return found;
-  });
-  const [unknown] = missing;
-  if (unknown === undefined) return asBoolean(value, condition, id);
-  throw new ElementFailure(
-    'SUTRA.CORE.EXPRESSION_FAILED',
-    `the condition of ${id} reads the variable ${unknown}, which does not exist (expression: ${shorten(condition.text)})`,
-  );
+  return flow.condition === null || decides(step, token, flow.condition, flow.id);
 }
 
 /** As `holds`, for a condition that is asked once to choose a path. In a strict process, null fails. */

@@ -14,8 +14,8 @@ const assigned = (from: string): string =>
 
 function jbpmFile(inside: string): string {
   return zeebeFile(node('userTask', '', '', inside)).replace(
-    'targetNamespace',
-    'xmlns:drools="http://www.jboss.org/drools" expressionLanguage="http://www.mvel.org/2.0" targetNamespace',
+    /xmlns:zeebe="[^"]*"/,
+    'xmlns:drools="http://www.jboss.org/drools" expressionLanguage="http://www.mvel.org/2.0"',
   );
 }
 

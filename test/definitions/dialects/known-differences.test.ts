@@ -1,6 +1,7 @@
 /** What Camunda does with a condition that it cannot decide, and the warnings about what runs differently here. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { compilePackage } from '../../../definitions/package/package.ts';
 import { chain, compileVendor, element, instanceOf, node, vendorFile, zeebeFile } from './vendor-file.ts';
 
 const choice = (condition: string): string =>
@@ -83,10 +84,13 @@ describe('a known difference', () => {
       node('endEvent', '', '', '<bpmn:messageEventDefinition messageRef="m"/>'),
       '<bpmn:message id="m" name="done"/>',
     ),
-    'outputCollection=': zeebeFile(node('userTask', '', '', loop('=list contains(votes, false)'))),
-    '<bpmn:adHocSubProcess': zeebeFile(node('adHocSubProcess', '', '', element('userTask', 'a'))),
+    'outputCollection=': zeebeFile(node('task', '', '', loop('=list contains(votes, false)'))),
+    '<bpmn:adHocSubProcess': zeebeFile(node('adHocSubProcess', '', '', element('task', 'a'))),
     'retries=': zeebeFile(node('serviceTask', '', '<zeebe:taskDefinition type="a" retries="0"/>')),
-    '<zeebe:property ': zeebeFile(node('userTask', '', inbound)),
+    '<zeebe:property ': zeebeFile(node('task', '', inbound)),
+    '<bpmn:userTask': zeebeFile(node('userTask', '')),
+    'tenantId}': vendorFile(node('serviceTask', 'camunda:expression="${execution.tenantId}"')),
+    authenticatedUserId: vendorFile(node('serviceTask', 'camunda:expression="${authenticatedUserId}"')),
   };
   const warnedAt = (file: string, options = {}): readonly string[] =>
     compileVendor(file, options)
@@ -103,8 +107,83 @@ describe('a known difference', () => {
     });
   }
 
+  test('is reported for two messages that share a channel', () => {
+    const codesWith = (name) => {
+      const file = vendorFile(
+        node('receiveTask', 'messageRef="m"') +
+          element('receiveTask', 'o', 'messageRef="k"') +
+          chain('n', 'o'),
+        `<bpmn:message id="m" name="order paid"/><bpmn:message id="k" name="${name}"/>`,
+      );
+      const files = [{ path: 'bpmn/a.bpmn', content: Buffer.from(file) }];
+      return compilePackage(files, { folderName: 't--m--v' }).findings.map(({ code }) => code);
+    };
+    assert.ok(codesWith('order-paid').includes('SUTRA.DIALECT.BEHAVIOUR_DIFFERS'));
+    assert.ok(!codesWith('order paid').includes('SUTRA.DIALECT.BEHAVIOUR_DIFFERS'));
+  });
+
   test('is not reported where it cannot show', () => {
     assert.deepEqual(warnedAt(call('#{execution.processBusinessKey}')), []);
-    assert.deepEqual(warnedAt(zeebeFile(node('userTask', '', '', loop('=vote.votes = 1')))), []);
+    assert.deepEqual(
+      warnedAt(zeebeFile(node('userTask', '', '<zeebe:userTask/>', loop('=vote.votes = 1')))),
+      [],
+    );
   });
+});
+
+describe('JUEL outside of conditions', () => {
+  const FAILED = 'SUTRA.CORE.EXPRESSION_FAILED';
+  const valueOf = (parameter, variables = {}, options = {}) => {
+    const output = `<camunda:inputOutput><camunda:outputParameter name="got">${parameter}</camunda:outputParameter></camunda:inputOutput>`;
+    const file = vendorFile(node('task', '', output) + element('userTask', 'u') + chain('n', 'u'));
+    const instance = instanceOf(file, options).start({ variables });
+    return instance.failureCode ?? instance.variables.got;
+  };
+
+  test('fails for a variable that does not exist, however the text is put together', () => {
+    const list =
+      '<camunda:list><camunda:value>${a}</camunda:value><camunda:value>${b}</camunda:value></camunda:list>';
+    for (const parameter of ['${b}', '<![CDATA[ ${a && b.c} ]]>', '${a} &amp; ${b}', list, '${count}']) {
+      assert.equal(valueOf(parameter, { a: true }), FAILED, parameter);
+    }
+    assert.deepEqual(valueOf(list, { a: true, b: null }), [true, null]);
+    assert.equal(valueOf("${execution.getVariable('b')}"), null);
+    assert.equal(valueOf('${b}', {}, { edition: 1 }), null);
+  });
+
+  test('leaves a conditional event waiting until its variables exist', () => {
+    const condition =
+      '<bpmn:conditionalEventDefinition><bpmn:condition>${a != 1}</bpmn:condition></bpmn:conditionalEventDefinition>';
+    const instance = instanceOf(vendorFile(node('intermediateCatchEvent', '', '', condition))).start();
+    assert.equal(instance.status, 'running');
+    assert.equal(instance.set({ a: 2 }).status, 'completed');
+  });
+
+  test('fails for a list index that is a string but no whole number', () => {
+    const variables = { list: [7, 8], map: { '0.5': 1 }, key: '0.5' };
+    assert.deepEqual(
+      ["${list['0.5']}", '${list[key]}', "${list['1']}", "${map['0.5']}"].map((juel) =>
+        valueOf(juel, variables),
+      ),
+      [FAILED, FAILED, 8, 1],
+    );
+  });
+
+  test('reads the ids of the execution', () => {
+    assert.equal(valueOf('${execution.currentActivityId}'), 'n');
+    assert.equal(
+      valueOf('${execution.getProcessInstanceId()}'),
+      instanceOf(vendorFile(node('task', ''))).start().snapshot.instanceId,
+    );
+  });
+});
+
+test('a correlation key without = is a variable, as in the early versions of Zeebe', () => {
+  const message =
+    '<bpmn:message id="m" name="paid"><bpmn:extensionElements><zeebe:subscription correlationKey="orderId"/></bpmn:extensionElements></bpmn:message>';
+  const keyIn = (edition) =>
+    instanceOf(zeebeFile(node('receiveTask', 'messageRef="m"'), message), { edition }).start({
+      variables: { orderId: 'o-1' },
+    }).snapshot.aliases[0].value;
+  assert.deepEqual([keyIn(2), keyIn(1)], ['o-1', 'orderId']);
 });

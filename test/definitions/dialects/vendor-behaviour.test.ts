@@ -280,7 +280,8 @@ describe('sequence flows', () => {
       assert.deepEqual(waysOf(file), ['large', 'small']);
       assert.deepEqual(codesOf(file), [
         'SUTRA.BPMN.DEFAULT_FLOW_CONDITION',
-        ...(kind === 'task' ? ['SUTRA.DIALECT.BEHAVIOUR_DIFFERS'] : []),
+        // One for each user task that is a job in Camunda 8, and one for a condition after a task.
+        ...Array(kind === 'task' ? 3 : 2).fill('SUTRA.DIALECT.BEHAVIOUR_DIFFERS'),
       ]);
     });
   }

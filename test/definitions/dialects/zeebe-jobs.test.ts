@@ -166,8 +166,9 @@ describe('execution listeners of Camunda 8', () => {
 
   test('ask for nothing when their list is empty', () => {
     assert.deepEqual(
-      compileVendor(zeebeFile(node('userTask', '', '<zeebe:executionListeners/><zeebe:taskListeners/>')))
-        .findings,
+      compileVendor(
+        zeebeFile(node('userTask', '', '<zeebe:userTask/><zeebe:executionListeners/><zeebe:taskListeners/>')),
+      ).findings,
       [],
     );
   });

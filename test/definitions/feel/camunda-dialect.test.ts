@@ -43,6 +43,27 @@ describe("Camunda's FEEL", () => {
     });
   }
 
+  it('takes no single value for a list of one, and no list of one for its element', () => {
+    for (const text of ['count(a)', 'string length(["ab"])', 'a[1]', 'for x in a return x', 'append(a, 1)']) {
+      assert.equal(camunda(text), null, text);
+      assert.notEqual(
+        compileExpression(text).evaluate((name) => variables[name], new TurnBudget(0)),
+        null,
+        text,
+      );
+    }
+    assert.deepEqual(camunda('[concatenate([1], a), sum(a), context put({}, "k", [1])]'), [
+      [1, 7],
+      7,
+      { k: [1] },
+    ]);
+  });
+
+  it('refuses a name that Camunda would read as arithmetic, and keeps apart names in backticks', () => {
+    assert.throws(() => camunda('{"a-b": 1, c: a - b}'), /backticks/);
+    assert.deepEqual(camunda('{"a-b": 1, c: [`a-b`, `a - b`]}.c'), [1, null]);
+  });
+
   it('leaves backticks in strings and comments alone', () => {
     assert.equal(camunda('"`a`" /* ` */ + `first name`'), '`a`Ann');
   });

@@ -5,6 +5,7 @@
  * L2 Concurrent uploads do not undo each other: an upload that was overtaken is assembled again.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { dialectCodes } from '../../../../definitions/dialects/codes.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import type { Deployed } from '../../../../engine/deployments/deployer.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
@@ -22,7 +23,7 @@ export interface DeployedUpload {
   readonly warnings: readonly string[];
 }
 
-type DeployServices = Pick<Services, 'database' | 'deployments' | 'log'>;
+type DeployServices = Pick<Services, 'database' | 'deployments' | 'log' | 'settings'>;
 
 /** Only another replica, or a deployment through another API, can overtake an upload. A guess. */
 const MAX_ATTEMPTS = 20;
@@ -35,7 +36,7 @@ export async function deployUpload(
   services: DeployServices,
   request: PackageRequest,
 ): Promise<DeployedUpload> {
-  const { files, folderName, model: upload, leftOut } = packageOfFiles(request);
+  const { files, folderName, model: upload, leftOut } = packageOfFiles(request, services.settings.compat);
   if (upload === null) {
     // This throws, with the faults.
     await services.deployments.deploy(files, folderName);
@@ -76,7 +77,7 @@ async function deployJoined(
     const deployed = await deployments.deploy(files, null, { seenIds, supersededIds });
     for (const deploymentId of supersededIds)
       log.info('compat.superseded', { deploymentId, supersededBy: deployed.deploymentId });
-    for (const warning of warnings)
+    for (const warning of [...warnings, ...differencesOf(deployed)])
       log.warn('compat.upload-differs', { deploymentId: deployed.deploymentId, warning });
     return { deployed, warnings };
   } catch (error) {
@@ -84,4 +85,11 @@ async function deployJoined(
     if (!isOvertaken || attempt === MAX_ATTEMPTS) throw error;
     return deployJoined(services, upload, attempt + 1);
   }
+}
+
+/** Where the models run differently than in Camunda. Few clients show a response's warnings, so they are logged too. */
+export function differencesOf({ warnings }: Deployed): readonly string[] {
+  return warnings
+    .filter(({ code }) => Object.hasOwn(dialectCodes, code))
+    .map(({ place: { file = '', line = 0 }, message }) => `${file}:${line}: ${message}`);
 }

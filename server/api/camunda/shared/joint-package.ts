@@ -11,10 +11,10 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { callsOf, decisionsIn } from '../../../../definitions/package/calls.ts';
-import { PACKAGE_FILE } from '../../../../definitions/package/identity.ts';
+import { PACKAGE_FILE, readIdentity } from '../../../../definitions/package/identity.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
-import { versionOf } from './package-of-files.ts';
+import { manifestOf, versionOf } from './package-of-files.ts';
 
 export interface JointPackage {
   /** With a `package.yaml`. */
@@ -117,9 +117,10 @@ function joined(upload: PackageModel, replaced: readonly Overlap[]): Omit<JointP
   );
   // Nothing is carried over, or the upload changes nothing.
   if (version === home.identity.version) return { files: home.files, supersededIds };
-  const manifest = { labels: { tenant, module, version }, 'deployed-with': Object.fromEntries(deployedWith) };
-  const content = new TextEncoder().encode(`${JSON.stringify(manifest, null, 2)}\n`);
-  return { files: [...files, { path: PACKAGE_FILE, content }], supersededIds };
+  const keys = { labels: { tenant, module, version }, 'deployed-with': Object.fromEntries(deployedWith) };
+  const sources = [upload, ...replaced.flatMap(({ model, carried }) => (carried.length > 0 ? [model] : []))];
+  const options = sources.map((source) => readIdentity(source.files, undefined).allowed);
+  return { files: [...files, manifestOf(keys, options)], supersededIds };
 }
 
 /** The deployment that calls of the file are bound to (J2). Null: it has no such call. */

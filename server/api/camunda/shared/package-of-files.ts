@@ -6,13 +6,16 @@
  * U2 With one process, the module is named after it, whatever the deployment's name. With several, it is named after the
  *    deployment, or else the first process by id. With none, it is named after the first decision.
  * U3 A file that no package can use is left out with a note, or refused if leaving it out would change what runs.
+ * U4 Of the package options that the operator allows, an upload gets the fewest with which it compiles.
  */
 import { createHash } from 'node:crypto';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import type { Settings } from '../../../../config/settings.ts';
+import type { TranslateOptions } from '../../../../definitions/dialects/translate.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
-import { identityOfFolderName } from '../../../../definitions/package/identity.ts';
+import { identityOfFolderName, PACKAGE_FILE } from '../../../../definitions/package/identity.ts';
 import { pathFault } from '../../../../definitions/package/layout.ts';
 import { compileSavedPackage } from '../../../../definitions/package/standard-names.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
@@ -75,7 +78,10 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
 };
 
 /** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
-export function packageOfFiles({ files, tenant, deploymentName }: PackageRequest): PackageOfFiles {
+export function packageOfFiles(
+  { files, tenant, deploymentName }: PackageRequest,
+  compat: Settings['compat'],
+): PackageOfFiles {
   const taken: PackageFile[] = [];
   const leftOut: LeftOutFile[] = [];
   for (const { fileName, content } of files) {
@@ -89,11 +95,40 @@ export function packageOfFiles({ files, tenant, deploymentName }: PackageRequest
     throw uploadRefused(`the upload has no BPMN model (.bpmn or .bpmn20.xml) and no DMN model (.dmn).${why}`);
   }
   const version = versionOf(taken);
-  const probe = compileSavedPackage(taken, { folderName: folderNameOf(tenant, 'probe', version) });
-  const module = moduleOf(probe.model, deploymentName);
-  const folderName = folderNameOf(tenant, module, version);
-  const { model } = probe.model === null ? { model: null } : compileSavedPackage(taken, { folderName });
-  return { files: taken, folderName, model, leftOut };
+  const compile = (module: string, options: TranslateOptions): Omit<PackageOfFiles, 'leftOut'> => {
+    const folderName = folderNameOf(tenant, module, version);
+    const isPlain = Object.keys(options).length === 0;
+    const all = isPlain ? taken : [...taken, manifestOf({ labels: { tenant, module, version } }, [options])];
+    return { files: all, folderName, model: compileSavedPackage(all, { folderName }).model };
+  };
+  let options: TranslateOptions = {};
+  let probe = compile('probe', options);
+  for (const more of allowedOptions(compat)) {
+    if (probe.model !== null) break;
+    options = { ...options, ...more };
+    probe = compile('probe', options);
+  }
+  return { ...compile(moduleOf(probe.model, deploymentName), options), leftOut };
+}
+
+function allowedOptions({
+  runsCodeAsTasks,
+  ignoresListeners,
+}: Settings['compat']): readonly TranslateOptions[] {
+  return [
+    ...(runsCodeAsTasks === true ? [{ unboundTasks: 'external-task' } as const] : []),
+    ...(ignoresListeners === true ? [{ listeners: 'ignore' } as const] : []),
+  ];
+}
+
+/** A `package.yaml` with these keys that allows whatever one of `options` allows. */
+export function manifestOf(keys: object, options: readonly TranslateOptions[]): PackageFile {
+  const manifest = {
+    ...keys,
+    'unbound-tasks': options.find(({ unboundTasks }) => unboundTasks === 'external-task')?.unboundTasks,
+    listeners: options.find(({ listeners }) => listeners === 'ignore')?.listeners,
+  };
+  return { path: PACKAGE_FILE, content: new TextEncoder().encode(`${JSON.stringify(manifest, null, 2)}\n`) };
 }
 
 /** Where the file is in the package; null: it is left out. @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */

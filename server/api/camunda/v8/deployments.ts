@@ -9,7 +9,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { formParts } from '../shared/camunda-route.ts';
-import { deployUpload } from '../shared/deploy-upload.ts';
+import { deployUpload, differencesOf } from '../shared/deploy-upload.ts';
 import { textOf, type FormPart } from '../shared/multipart.ts';
 import { packagePathOf, type UploadedFile } from '../shared/package-of-files.ts';
 import type { Definitions } from './definitions.ts';
@@ -34,7 +34,11 @@ async function deploy(
   definitions: Definitions,
   { files, tenant }: Upload,
 ): Promise<Answer> {
-  const { deployed, model } = await deployUpload(services, { files, tenant, deploymentName: null });
+  const {
+    deployed,
+    model,
+    warnings: notes,
+  } = await deployUpload(services, { files, tenant, deploymentName: null });
   const byPath = new Map(files.map(({ fileName }) => [packagePathOf(fileName), fileName]));
   const processes = (await afterCommit(definitions.in(model))).flatMap((definition) => {
     const resourceName = byPath.get(model.processes.get(definition.processDefinitionId)?.place.file ?? '');
@@ -46,7 +50,8 @@ async function deploy(
   ];
   const { deploymentId } = deployed;
   const answer = { deploymentKey: deploymentKeyOf(deploymentId), tenantId: tenantIdOf(tenant), deployments };
-  return jsonAnswer(200, answer);
+  const warnings = [...notes, ...differencesOf(deployed)];
+  return jsonAnswer(200, warnings.length === 0 ? answer : { ...answer, warnings });
 }
 
 /** Of the uploaded files. Their keys follow those of the processes. */

@@ -1,7 +1,7 @@
 /**
- * Zeebe's execution listeners, as service tasks before and after their element.
+ * Execution listeners of Camunda 7 and 8, as tasks before and after their element.
  *
- * A listener is a job that blocks its element, and so is such a task. What differs is told in a warning; where no
+ * A listener blocks its element, and so does such a task. What differs is told in a warning; where no
  * task can stand for the listener, it is refused.
  */
 import { FLOW_NODES } from '../bpmn/elements.ts';
@@ -9,26 +9,44 @@ import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { bpmnChildren } from '../bpmn/read-context.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
+import { camunda7 } from './camunda7-registry.ts';
+import { bindCode } from './camunda7-tasks.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
-import { ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
+import { camundaElements, ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
 import { bindJob } from './zeebe-jobs.ts';
 import { enclose, needsOwnScope, scopeObstacleOf } from './zeebe-listener-scope.ts';
 
 type Side = 'before' | 'after';
 
+/** Whether the element is a listener of Camunda 7 that `addListenerTasks` runs or reports. */
+export function becomesTask(context: DialectContext, listener: XmlElement): boolean {
+  const isRead = context.edition > 1 && context.isCamunda7 && context.listeners === 'refuse';
+  return (
+    isRead &&
+    listener.localName === 'executionListener' &&
+    isOfCamunda7(listener) &&
+    ['class', 'delegateExpression', 'expression'].some((name) => attributeOf(listener, name) !== null)
+  );
+}
+
+function isOfCamunda7({ namespace }: XmlElement): boolean {
+  return camunda7.namespaces.includes(namespace);
+}
+
 /** Adds the tasks for the listeners of the scope's flow nodes, and for those of a process itself. */
 export function addListenerTasks(context: DialectContext, scope: ElementDraft): void {
-  if (!context.isCamunda8 || context.listeners === 'ignore') return;
+  if (!(context.isCamunda7 || context.isCamunda8) || context.listeners === 'ignore') return;
   const nodes = scope.children.filter(({ namespace }) => namespace === BPMN_NAMESPACE);
-  const ofProcess = scope.localName === 'process' ? listenersOf(scope.base) : [];
+  const ofProcess = scope.localName === 'process' ? listenersOf(context, scope.base) : [];
   const atStart = ofProcess.filter((listener) => {
     const isStart = eventTypeOf(context, listener) === 'start';
     if (!isStart) refuseListener(context, scope.base, listener, 'a process has only start listeners here');
     return isStart;
   });
   for (const node of nodes) {
-    addTasksOf(context, scope, node, node.localName === 'startEvent' ? atStart : []);
+    if (node.localName === 'sequenceFlow') addTasksOnFlow(context, scope, node);
+    else addTasksOf(context, scope, node, node.localName === 'startEvent' ? atStart : []);
   }
 }
 
@@ -41,14 +59,17 @@ function addTasksOf(
 ): void {
   const outer: Record<Side, XmlElement[]> = { before: [], after: [...ofProcess] };
   const inner: Record<Side, XmlElement[]> = { before: [], after: [] };
-  for (const listener of listenersOf(node)) {
+  for (const listener of listenersOf(context, node)) {
     const eventType = eventTypeOf(context, listener);
-    const side = sideOf(node, eventType);
+    const side =
+      isOfCamunda7(listener) && node.localName === 'startEvent' ? 'after' : sideOf(node, eventType);
     const isInner = eventType !== 'beforeAll' && needsOwnScope(node);
     // The sub-process must stand where a task before the element could.
-    const obstacle = isInner
-      ? (obstacleOf(scope, node, eventType, 'before') ?? scopeObstacleOf(scope, node))
-      : obstacleOf(scope, node, eventType, side);
+    const obstacle =
+      mappingObstacleOf(node, listener, eventType) ??
+      (isInner
+        ? (obstacleOf(scope, node, eventType, 'before') ?? scopeObstacleOf(scope, node))
+        : obstacleOf(scope, node, eventType, side));
     if (obstacle === null) (isInner ? inner : outer)[side].push(listener);
     else refuseListener(context, node, listener, obstacle);
   }
@@ -68,13 +89,40 @@ function addTasksOf(
   insert(scope, isEnclosed ? enclose(context, scope, node, fill) : node, outer);
 }
 
-function listenersOf(element: XmlElement): readonly XmlElement[] {
+/** The flow keeps its id and its condition, and leads to the first task. */
+function addTasksOnFlow(context: DialectContext, scope: ElementDraft, flow: XmlElement): void {
+  const id = attributeOf(flow, 'id');
+  const target = attributeOf(flow, 'targetRef') ?? '';
+  const tasks = listenersOf(context, flow).flatMap((listener, index) => {
+    const sourceId = attributeOf(flow, 'sourceRef');
+    const isRace = scope.bpmn('eventBasedGateway').some((gateway) => attributeOf(gateway, 'id') === sourceId);
+    if (isOfCamunda7(listener) && id !== null && !isRace)
+      return [taskOf(context, flow, listener, `${id}.take.${index + 1}`, false)];
+    refuseListener(context, flow, listener, 'no task can stand on this flow');
+    return [];
+  });
+  const node = scope.children.find((child) => tasks.length > 0 && attributeOf(child, 'id') === target);
+  if (node !== undefined) insertTasks(context, scope, node, 'before', tasks, id);
+}
+
+function listenersOf(context: DialectContext, element: XmlElement): readonly XmlElement[] {
   const listeners = zeebeElement(element, 'executionListeners');
-  return listeners === null ? [] : ownChildren(listeners, 'executionListener');
+  return [
+    ...(listeners === null ? [] : ownChildren(listeners, 'executionListener')),
+    ...camundaElements(element, 'executionListener').filter((listener) => becomesTask(context, listener)),
+  ];
 }
 
 function eventTypeOf(context: DialectContext, listener: XmlElement): string {
-  return ownAttribute(context, listener, 'eventType')?.text ?? '';
+  return ownAttribute(context, listener, isOfCamunda7(listener) ? 'event' : 'eventType')?.text ?? '';
+}
+
+/** Camunda 7 runs listeners between the input and output mappings, and for each instance of a loop. */
+function mappingObstacleOf(node: XmlElement, listener: XmlElement, eventType: string): string | null {
+  const hasOutputs = eventType === 'end' && bpmnChildren(node, 'dataOutputAssociation').length > 0;
+  return isOfCamunda7(listener) && (hasOutputs || needsOwnScope(node))
+    ? 'the element has mappings or a loop'
+    : null;
 }
 
 /** No flow leaves an end event. */
@@ -96,7 +144,7 @@ function obstacleOf(scope: ElementDraft, node: XmlElement, eventType: string, si
   );
   if (!FLOW_NODES.some((kind) => kind === node.localName))
     return 'only activities, events and gateways have listeners';
-  if (!['start', 'end', 'beforeAll'].includes(eventType)) return `its eventType is ${shown(eventType)}`;
+  if (!['start', 'end', 'beforeAll'].includes(eventType)) return `its event is ${shown(eventType)}`;
   if (side === 'before' && (incoming.length === 0 || isJoin || followsEventGateway))
     return 'no task can stand before the element';
   const isDeadEnd =
@@ -126,12 +174,14 @@ function flowsAt(
   return scope.bpmn('sequenceFlow').filter((flow) => attributeOf(flow, end) === attributeOf(node, 'id'));
 }
 
+/** @param flowId the only flow that gets them. Default: all on that side of the node. */
 function insertTasks(
   context: DialectContext,
   scope: ElementDraft,
   node: XmlElement,
   side: Side,
   tasks: readonly XmlElement[],
+  flowId: string | null = null,
 ): void {
   const { make } = context;
   const nodeId = attributeOf(node, 'id') ?? '';
@@ -149,7 +199,9 @@ function insertTasks(
     side === 'before'
       ? (['targetRef', 'incoming', chain[0]] as const)
       : (['sourceRef', 'outgoing', chain.at(-1)] as const);
-  const moved = flowsAt(scope, node, end);
+  const moved = flowsAt(scope, node, end).filter(
+    (flow) => flowId === null || attributeOf(flow, 'id') === flowId,
+  );
   scope.changeChildren((child) => {
     const draft = new ElementDraft(child, child.children);
     if (moved.includes(child)) draft.set(make.attribute(end, text(outerId ?? '')));
@@ -169,6 +221,15 @@ function taskOf(
 ): XmlElement {
   const at = made(context, listener, id);
   const task = new ElementDraft(context.make.bpmn('serviceTask', at, { id: at }), []);
+  if (isOfCamunda7(listener)) {
+    bindCode(context, task, listener, ownAttribute);
+    // It was refused, as code.
+    if (task.localName === 'serviceTask' && context.unboundTasks === 'refuse')
+      return task.build(context.make, at);
+    const message = `this listener of ${labelOf(node)} runs as the task ${shown(id)}; it does not run when the element is cancelled, and the element's boundary events do not cover it`;
+    warnOfDifference(context, at, message);
+    return task.build(context.make, at);
+  }
   bindJob(context, task, listener, node);
   const more = isEnclosed
     ? "it sees the element's inputs and mapped outputs but not its other local variables"
