@@ -9,6 +9,8 @@ import { getHeapStatistics } from 'node:v8';
 export interface HeapLimits {
   /** Objects and lists in one JSON text. A number that needs a decimal counts twice. */
   readonly jsonNodeCount: number;
+  /** Different keys in one JSON text. Each costs V8 some microseconds, so a million would stall the process. */
+  readonly jsonKeyCount: number;
   /** The variables of one instance, as `memorySize` estimates them. Also the other instances and the records of one turn. */
   readonly instanceBytes: number;
   /** The values that one commit of several turns holds, and those that are cached between commits. Also estimated. */
@@ -19,16 +21,20 @@ export interface HeapLimits {
   readonly waitingBytes: number;
   /** The models and schemas of a new package, weighted by their format. */
   readonly packageBytes: number;
+  /** Characters of all expressions in one model of a new package. Each takes up to 10 microseconds to compile. */
+  readonly expressionLength: number;
 }
 
 export function heapLimitsOf(heapBytes: number): HeapLimits {
   return {
     jsonNodeCount: Math.floor(heapBytes / 512),
+    jsonKeyCount: Math.floor(heapBytes / 4_096),
     instanceBytes: Math.floor(heapBytes / 6),
     batchBytes: Math.floor(heapBytes / 16),
     requestBytes: Math.floor(heapBytes / 48),
     waitingBytes: Math.floor(heapBytes / 2),
     packageBytes: Math.floor(heapBytes / 64),
+    expressionLength: Math.floor(heapBytes / 2_048),
   };
 }
 

@@ -93,7 +93,8 @@ export const definitionsCodes = {
   'SUTRA.CODEC.TOO_MANY_VALUES': {
     httpStatus: 413,
     retry: 'after-change',
-    meaning: 'A JSON text has more objects, lists and long numbers than fit into the heap of the engine.',
+    meaning:
+      'A JSON text has more objects, lists, long numbers or different keys than the heap of the engine allows.',
     remedy:
       'Nothing was kept. Send the data in several messages, or give the engine a larger heap (docs/limits.md).',
   },

@@ -8,6 +8,7 @@
  */
 import { deepFreeze } from '../base/deep-freeze.ts';
 import type { Finding } from '../base/engine-error.ts';
+import { runAtOnce, type Steps } from '../base/steps.ts';
 import { checkGraph } from './bpmn/check-graph.ts';
 import { isDocumentation, StructureCheck } from './bpmn/check-structure.ts';
 import { Expressions } from './bpmn/expressions.ts';
@@ -52,23 +53,38 @@ export interface BpmnResult {
 export interface BpmnOptions extends TranslateOptions {
   /** Those of the package. Default: it has none. */
   readonly decisions?: DecisionDirectory;
+  /** Of all expressions of the file together. Default: no limit. */
+  readonly maxExpressionLength?: number;
 }
 
 /** Compiles one BPMN file of a package. */
-export function compileBpmn(
+export function compileBpmn(file: PackageFile, options: BpmnOptions = {}): BpmnResult {
+  return runAtOnce(bpmnSteps(file, options));
+}
+
+export function* bpmnSteps(
   file: PackageFile,
-  { decisions = DecisionDirectory.empty, ...allowed }: BpmnOptions = {},
-): BpmnResult {
+  { decisions = DecisionDirectory.empty, maxExpressionLength = Infinity, ...allowed }: BpmnOptions,
+): Steps<BpmnResult> {
   const xml = readBpmnXml(file);
   if (xml.document === null) {
     return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
+  yield;
   const { document, channelRequests, findings, isCamunda7, required } = translateDialects(
     xml.document,
     allowed,
   );
   const dialect = allowed.edition === 1 ? 'standard' : feelDialectOf(xml.document.root);
-  const result = compileDocument(document, findings, decisions, allowed.edition, { dialect, required });
+  const { edition = CURRENT_EDITION } = allowed;
+  yield;
+  const result = yield* documentSteps(document, findings, {
+    decisions,
+    edition,
+    dialect,
+    required,
+    maxExpressionLength,
+  });
   const processes = withCamunda7Facts(result.processes, xml.document.root, isCamunda7);
   return { ...result, processes, channelRequests };
 }
@@ -79,11 +95,27 @@ export function compileDocument(
   found: readonly Finding[],
   decisions: DecisionDirectory,
   edition: Edition = CURRENT_EDITION,
-  { dialect, required }: { readonly dialect?: FeelDialect; readonly required?: RequiredVariables } = {},
 ): BpmnResult {
+  const options = { decisions, edition, dialect: 'standard', maxExpressionLength: Infinity } as const;
+  return runAtOnce(documentSteps(document, found, options));
+}
+
+interface DocumentOptions {
+  readonly decisions: DecisionDirectory;
+  readonly edition: Edition;
+  readonly dialect: FeelDialect;
+  readonly required?: RequiredVariables;
+  readonly maxExpressionLength: number;
+}
+
+function* documentSteps(
+  document: XmlDocument,
+  found: readonly Finding[],
+  { decisions, edition, dialect, required, maxExpressionLength }: DocumentOptions,
+): Steps<BpmnResult> {
   const report = new Report(document);
-  const expressions = new Expressions(document, report, dialect, required);
-  const compiled = compileRoot({ document, report, decisions, expressions, edition });
+  const expressions = new Expressions(document, report, dialect, required, maxExpressionLength);
+  const compiled = yield* compileRoot({ document, report, decisions, expressions, edition });
   const findings = inOrder(found, report.findings);
   return findings.some(({ severity }) => severity === 'error')
     ? { processes: [], findings, expressions: [], channelRequests: [] }
@@ -99,7 +131,7 @@ function inOrder(found: readonly Finding[], reading: readonly Finding[]): readon
   return [...listed.toSorted((left, right) => comparePlaces(left.place, right.place)), ...all.filter(isRest)];
 }
 
-function compileRoot(file: Omit<ReadContext, 'structure' | 'roots'>): readonly ProcessDefinition[] {
+function* compileRoot(file: Omit<ReadContext, 'structure' | 'roots'>): Steps<readonly ProcessDefinition[]> {
   const { document, report } = file;
   const { root } = document;
   if (root.namespace !== BPMN_NAMESPACE || root.localName !== 'definitions') {
@@ -115,7 +147,13 @@ function compileRoot(file: Omit<ReadContext, 'structure' | 'roots'>): readonly P
   if (processes.length === 0) {
     report.error('SUTRA.BPMN.PROCESS_MISSING', root, 'the file has no process; add one or remove the file');
   }
-  return processes.flatMap((process) => compileProcess(context, process) ?? []);
+  const compiled: ProcessDefinition[] = [];
+  for (const process of processes) {
+    yield;
+    const definition = yield* compileProcess(context, process);
+    if (definition !== null) compiled.push(definition);
+  }
+  return compiled;
 }
 
 function rootsById(root: XmlElement): ReadonlyMap<string, XmlElement> {
@@ -129,7 +167,7 @@ function rootsById(root: XmlElement): ReadonlyMap<string, XmlElement> {
   return roots;
 }
 
-function compileProcess(context: ReadContext, process: XmlElement): ProcessDefinition | null {
+function* compileProcess(context: ReadContext, process: XmlElement): Steps<ProcessDefinition | null> {
   const { report } = context;
   if (isDocumentation(process)) {
     const message = `${label(process)} has isExecutable="false" and is not compiled; set it to true to run it`;
@@ -142,9 +180,10 @@ function compileProcess(context: ReadContext, process: XmlElement): ProcessDefin
     report.error('SUTRA.BPMN.ID_MISSING', process, 'the process has no id; give it one');
   }
   const graph = buildGraph(context, process, id ?? '');
-  const flows = readFlows(context, graph);
+  const flows = yield* readFlows(context, graph);
   const nodes = new Map<string, FlowNode>();
   for (const draft of graph.nodes.values()) {
+    yield;
     const node = readNode(context, draft, graph);
     if (node !== null) {
       nodes.set(node.id, deepFreeze(withSharedParts(node)));
@@ -170,9 +209,10 @@ function compileProcess(context: ReadContext, process: XmlElement): ProcessDefin
   });
 }
 
-function readFlows(context: ReadContext, graph: GraphDraft): ReadonlyMap<string, SequenceFlow> {
+function* readFlows(context: ReadContext, graph: GraphDraft): Steps<ReadonlyMap<string, SequenceFlow>> {
   const flows = new Map<string, SequenceFlow>();
   for (const { id, element, sourceId, targetId, condition } of graph.flows.values()) {
+    yield;
     flows.set(
       id,
       deepFreeze({

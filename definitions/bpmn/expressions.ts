@@ -1,6 +1,7 @@
 /** FEEL in a BPMN file: compiled, or reported where in the file it is wrong. */
 import type { Place } from '../../base/engine-error.ts';
 import { roleOf, type ExpressionRole, type ModelExpression } from '../expression-check/expression-use.ts';
+import { ExpressionCount } from '../expression-count.ts';
 import { compileExpression, type CompiledExpression, type FeelDialect, FeelSyntaxError } from '../feel.ts';
 import type { XmlAttribute, XmlDocument, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
@@ -14,9 +15,6 @@ const FEEL_LANGUAGE =
 /** The syntax of other engines. FEEL has no `$` or `#` before a brace. */
 const OTHER_ENGINE = /^\s*[$#]\{/;
 
-/** Compiling one costs about as much as parsing 4 kB of XML; the largest known model has some hundreds. */
-const MAX_EXPRESSIONS = 10_000;
-
 /**
  * Stands for an expression that was reported. A file with a reported fault yields no model, so it is
  * never evaluated.
@@ -24,7 +22,7 @@ const MAX_EXPRESSIONS = 10_000;
 export const REPORTED: CompiledExpression = compileExpression('null');
 
 export class Expressions {
-  #count = 0;
+  readonly #count: ExpressionCount;
   /** By text: an expression is data without a place, and models repeat themselves. */
   readonly #compiled = new Map<string, CompiledExpression>();
   readonly #placed: ModelExpression[] = [];
@@ -39,7 +37,9 @@ export class Expressions {
     report: Report,
     dialect: FeelDialect = 'standard',
     required = new RequiredVariables(),
+    maxLength = Infinity,
   ) {
+    this.#count = new ExpressionCount(maxLength);
     this.#required = required;
     this.#dialect = dialect;
     this.#report = report;
@@ -95,7 +95,7 @@ export class Expressions {
     if (known !== undefined) {
       return isVariable(known, name) ? known : null;
     }
-    if (this.#isOverLimit(() => this.#report.placeOf(element))) {
+    if (this.#isOverLimit(name, () => this.#report.placeOf(element))) {
       return REPORTED;
     }
     const compiled = compiledName(name);
@@ -120,13 +120,10 @@ export class Expressions {
   }
 
   /** Counts one more expression; the first one too many is reported. */
-  #isOverLimit(place: () => Place): boolean {
-    this.#count += 1;
-    if (this.#count === MAX_EXPRESSIONS + 1) {
-      const message = `the file has more than the limit of ${MAX_EXPRESSIONS} expressions; split the model`;
-      this.#report.at('SUTRA.BPMN.TOO_MANY_EXPRESSIONS', place(), message);
-    }
-    return this.#count > MAX_EXPRESSIONS;
+  #isOverLimit(text: string, place: () => Place): boolean {
+    const message = this.#count.add(text);
+    if (message !== null) this.#report.at('SUTRA.BPMN.TOO_MANY_EXPRESSIONS', place(), message);
+    return this.#count.isOverLimit;
   }
 
   #read(text: string, role: ExpressionRole, placeAt: (index: number) => Place): CompiledExpression | null {
@@ -141,7 +138,7 @@ export class Expressions {
   }
 
   #compile(text: string, placeAt: (index: number) => Place): CompiledExpression | null {
-    if (this.#isOverLimit(() => placeAt(firstVisible(text)))) {
+    if (this.#isOverLimit(text, () => placeAt(firstVisible(text)))) {
       return null;
     }
     if (OTHER_ENGINE.test(text)) {

@@ -5,6 +5,7 @@
  * C2 Unknown names are reported where texts are read (compile-text.ts), and not here.
  */
 import type { Finding } from '../../base/engine-error.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { Expression, UnaryTests } from '../feel/ast.ts';
 import { checkExpression, checkUnaryTests, type FeelFinding } from '../feel/check/check-expression.ts';
 import type { CheckScope, KnownTypes } from '../feel/check/scope.ts';
@@ -16,9 +17,10 @@ import type { ItemType } from './item-types.ts';
 /** A person corrects tens of faults, not thousands. */
 const MAX_FINDINGS = 500;
 
-export function checkTexts(texts: readonly ReadText[]): readonly Finding[] {
+export function* checkTexts(texts: readonly ReadText[]): Steps<readonly Finding[]> {
   const findings = new Map<string, Finding>();
   for (const text of texts) {
+    yield;
     for (const { code, message, from } of checkText(text)) {
       const place = text.source.placeAt(from);
       // What is compiled in several places is the same text.

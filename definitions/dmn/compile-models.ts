@@ -1,6 +1,7 @@
 /** All models of a package, element by element. */
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import type { Steps } from '../../base/steps.ts';
 import { camundaNames } from './camunda/decision-names.ts';
 import type { DmnCode } from './codes.ts';
 import { compileBoxed } from './compile-boxed.ts';
@@ -54,7 +55,7 @@ class Findings {
   };
 }
 
-export function compileModels(models: readonly DmnModel[]): CompiledModels {
+export function* compileModels(models: readonly DmnModel[]): Steps<CompiledModels> {
   const findings = new Findings();
   const { report } = findings;
   checkNamespaces(models, report);
@@ -80,6 +81,7 @@ export function compileModels(models: readonly DmnModel[]): CompiledModels {
   const inputs = new InputCollector();
   const known: Known = (element) => compiled.get(element);
   for (const element of graph.elements) {
+    yield;
     const compilation = compilations.get(element.model);
     if (compilation === undefined) continue;
     compiled.set(element, compileElement(element, graph, compilation, known));

@@ -12,6 +12,7 @@
  * Source: OMG DMN 1.5, 10.4 (execution semantics).
  */
 import type { Finding, Place } from '../../base/engine-error.ts';
+import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import { Meter, type TurnBudget } from '../feel/budget.ts';
 import { deserialised } from '../feel/camunda/object-values.ts';
@@ -80,10 +81,19 @@ export function compileDecisions(
   files: readonly PackageFile[],
   edition: Edition = CURRENT_EDITION,
 ): CompiledDecisions {
-  const byDialect = compileFiles(files, edition > 1);
+  return runAtOnce(decisionSteps(files, edition, Infinity));
+}
+
+/** @param maxExpressionLength of all expressions of one file together */
+export function* decisionSteps(
+  files: readonly PackageFile[],
+  edition: Edition,
+  maxExpressionLength: number,
+): Steps<CompiledDecisions> {
+  const byDialect = yield* compileFiles(files, edition > 1, maxExpressionLength);
   const marked = byDialect.sources.filter(({ dialect }) => dialect !== 'standard');
   if (marked.length === 0) return { models: byDialect.models, findings: byDialect.findings };
-  const byStandard = compileFiles(files, false);
+  const byStandard = yield* compileFiles(files, false, maxExpressionLength);
   const faulty = new Set(byStandard.findings.filter(isError).map(({ place }) => place.file));
   // A fault of an imported file is one of the importer too.
   const valid = marked.filter(({ file, imports }) =>
@@ -116,19 +126,21 @@ function withBothReadings(standard: DecisionModel, camunda: DecisionModel): Deci
   return { ...standard, decisions };
 }
 
-function compileFiles(
+function* compileFiles(
   files: readonly PackageFile[],
   allowsDialects: boolean,
-): CompiledDecisions & { readonly sources: readonly DmnModel[] } {
+  maxExpressionLength: number,
+): Steps<CompiledDecisions & { readonly sources: readonly DmnModel[] }> {
   const findings: Finding[] = [];
   const sources: DmnModel[] = [];
   for (const { path, content } of files) {
-    const reading = readDmn(path, content, allowsDialects);
+    yield;
+    const reading = readDmn(path, content, allowsDialects, maxExpressionLength);
     findings.push(...reading.findings);
     if (reading.model !== null) sources.push(reading.model);
   }
-  const compiled = compileModels(sources);
-  findings.push(...compiled.findings, ...checkTexts(compiled.texts));
+  const compiled = yield* compileModels(sources);
+  findings.push(...compiled.findings, ...(yield* checkTexts(compiled.texts)));
   return { models: sources.map((model) => decisionModelOf(model, compiled)), findings, sources };
 }
 

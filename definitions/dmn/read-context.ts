@@ -1,5 +1,6 @@
 /** What every reader of a DMN file shares, and the small questions they ask of elements. */
 import type { Place } from '../../base/engine-error.ts';
+import { ExpressionCount } from '../expression-count.ts';
 import type { XmlAttribute, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { readBoolean } from '../xml/schema-values.ts';
@@ -9,9 +10,6 @@ import type { DmnDialect, SourceText, TypeReference, Variable } from './model.ts
 import { isFeel } from './namespaces.ts';
 import type { Report } from './report.ts';
 
-/** Compiling one costs about as much as parsing 4 kB of XML; the largest known model has some hundreds. */
-export const MAX_EXPRESSIONS = 10_000;
-
 export class ReadContext {
   readonly report: Report;
   readonly dialect: DmnDialect;
@@ -19,14 +17,15 @@ export class ReadContext {
   readonly #namespace: string;
   /** Of expressions that name none; null when it is FEEL or not given. */
   readonly #otherLanguage: string | null;
-  #expressionCount = 0;
+  readonly #expressions: ExpressionCount;
 
   /** More than are compiled; this was reported. */
   get hasTooManyExpressions(): boolean {
-    return this.#expressionCount > MAX_EXPRESSIONS;
+    return this.#expressions.isOverLimit;
   }
 
-  constructor(root: XmlElement, report: Report, dialect: DmnDialect) {
+  constructor(root: XmlElement, report: Report, dialect: DmnDialect, maxExpressionLength: number) {
+    this.#expressions = new ExpressionCount(maxExpressionLength);
     this.dialect = dialect;
     this.report = report;
     this.#namespace = root.namespace;
@@ -70,11 +69,8 @@ export class ReadContext {
     const language = attributeOf(element, 'expressionLanguage') ?? this.#otherLanguage;
     const isJuel = this.dialect === 'camunda7' && language?.trim().toLowerCase() === 'juel';
     if ((!isJuel && !this.#isFeel(element)) || isBlank) return null;
-    this.#expressionCount += 1;
-    if (this.#expressionCount === MAX_EXPRESSIONS + 1) {
-      const message = `the file has more than the limit of ${MAX_EXPRESSIONS} expressions and tests; split the model`;
-      this.report.error('SUTRA.DMN.TOO_MANY_EXPRESSIONS', element, message);
-    }
+    const message = this.#expressions.add(text.text);
+    if (message !== null) this.report.error('SUTRA.DMN.TOO_MANY_EXPRESSIONS', element, message);
     const source: SourceText = { text: text.text, placeAt: (index) => this.report.placeInText(text, index) };
     const isInputEntry = element.localName === 'inputEntry';
     // `${…}` is JUEL also in a file that was migrated to a later DMN.

@@ -36,22 +36,33 @@ export interface DmnResult {
  * @param file its path in the package
  * @param allowsDialects false: a file that was made for Camunda is read by the standard all the same
  */
-export function readDmn(file: string, content: Uint8Array, allowsDialects = true): DmnResult {
+export function readDmn(
+  file: string,
+  content: Uint8Array,
+  allowsDialects = true,
+  maxExpressionLength = Infinity,
+): DmnResult {
   const { document, findings } = readXml({ path: file, content });
   if (document === null) return { model: null, findings };
   const report = new Report(document);
-  const model = readDefinitions(document, report, allowsDialects ? dialectOf(document.root) : 'standard');
+  const dialect = allowsDialects ? dialectOf(document.root) : 'standard';
+  const model = readDefinitions(document, report, dialect, maxExpressionLength);
   return { model, findings: report.findings };
 }
 
-function readDefinitions({ file, root }: XmlDocument, report: Report, dialect: DmnDialect): DmnModel | null {
+function readDefinitions(
+  { file, root }: XmlDocument,
+  report: Report,
+  dialect: DmnDialect,
+  maxExpressionLength: number,
+): DmnModel | null {
   if (!isDmnNamespace(root.namespace) || root.localName !== 'definitions') {
     const message = `the root element is ${shown(root.name)} of the namespace ${shown(root.namespace)}; it must be definitions of DMN 1.1 to 1.5, as of ${NEWEST_DMN_NAMESPACE}`;
     report.error('SUTRA.DMN.ROOT_INVALID', root, message);
     return null;
   }
   checkStructure(root, report);
-  const context = new ReadContext(root, report, dialect);
+  const context = new ReadContext(root, report, dialect, maxExpressionLength);
   const typeLanguage = findAttribute(root, 'typeLanguage');
   if (typeLanguage !== null && typeLanguage.value.trim() !== '') context.checkLanguage(root, typeLanguage);
   const namespace = readNamespace(context, root);

@@ -1,6 +1,7 @@
 /** The static checks of all expressions of a package (feel/check/check-expression.ts). */
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import type { Steps } from '../../base/steps.ts';
 import { checkExpression } from '../feel/check/check-expression.ts';
 import { anyType } from '../feel/check/static-type.ts';
 import type { ProcessDefinition } from '../model/model.ts';
@@ -21,7 +22,7 @@ export interface CheckedParts {
 }
 
 /** In no order. */
-export function checkUses(parts: CheckedParts): readonly Finding[] {
+export function* checkUses(parts: CheckedParts): Steps<readonly Finding[]> {
   const payloads = new PayloadTypes(parts.channels, parts.schemas);
   const findings: Finding[] = [];
   for (const use of parts.channelExpressions) {
@@ -32,6 +33,7 @@ export function checkUses(parts: CheckedParts): readonly Finding[] {
   const owners = ownersOf(processes);
   for (const use of parts.modelExpressions) {
     if (findings.length >= MAX_FINDINGS) break;
+    yield;
     const { file, elementId } = use.placeAt(0);
     const owner = owners.get(ownerKey(file, elementId));
     if (owner !== undefined) findings.push(...owner.check(use, elementId ?? ''));

@@ -6,6 +6,7 @@
  * F2 A finding names the file as it was given, and is about that file.
  */
 import type { Finding } from '../../base/engine-error.ts';
+import { runAtOnce } from '../../base/steps.ts';
 import { readChannels } from '../channels/read-channels.ts';
 import { compileBpmn, type BpmnResult } from '../compile-bpmn.ts';
 import { AnyDecision } from '../dmn/decision-directory.ts';
@@ -59,7 +60,7 @@ function lintFlow(file: PackageFile): readonly Finding[] {
 }
 
 function ofProcesses({ processes, expressions, findings }: BpmnResult): readonly Finding[] {
-  const uses = checkUses({ ...nothingElse, processes, modelExpressions: expressions });
+  const uses = runAtOnce(checkUses({ ...nothingElse, processes, modelExpressions: expressions }));
   return [...findings, ...uses, ...processes.flatMap(lintProcess)];
 }
 
@@ -86,7 +87,7 @@ function lintChannels(file: PackageFile): readonly Finding[] {
   const { channels, expressions, findings } = readChannels(file, unknownIdentity);
   // An address that is written has the labels in it.
   const ofFile = findings.filter(({ code }) => code !== 'SUTRA.CHANNELS.BIND_INVALID');
-  return [...ofFile, ...checkUses({ ...nothingElse, channels, channelExpressions: expressions })];
+  return [...ofFile, ...runAtOnce(checkUses({ ...nothingElse, channels, channelExpressions: expressions }))];
 }
 
 function lintLabels(file: PackageFile): readonly Finding[] {

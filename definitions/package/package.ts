@@ -8,12 +8,13 @@
  */
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { addImplicitChannels } from '../channels/implicit-channels.ts';
 import { readChannels, type ChannelsReading, type TaskCeilings } from '../channels/read-channels.ts';
-import { type BpmnOptions, compileBpmn } from '../compile-bpmn.ts';
+import { type BpmnOptions, bpmnSteps } from '../compile-bpmn.ts';
 import type { ChannelRequest } from '../dialects/dialect-context.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
-import { compileDecisions } from '../dmn/decisions.ts';
+import { decisionSteps } from '../dmn/decisions.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import { checkUses } from '../expression-check/check-uses.ts';
 import type { ModelExpression } from '../expression-check/expression-use.ts';
@@ -37,6 +38,8 @@ export interface CompileOptions {
   readonly ceilings?: TaskCeilings;
   /** The edition of a stored deployment. Default: the current one. */
   readonly edition?: Edition;
+  /** Of all expressions of one BPMN or DMN file together. Default: no limit, as a stored package must always open. */
+  readonly maxExpressionLength?: number;
 }
 
 export interface CompiledPackage {
@@ -53,52 +56,57 @@ const noChannels: ChannelsReading = { channels: new Map(), findings: [], isCompl
 
 /** Compiles a package. Never throws for what is in the files; it does when it has schemas and ajv cannot be loaded. */
 export function compilePackage(files: readonly PackageFile[], options: CompileOptions = {}): CompiledPackage {
+  return runAtOnce(packageSteps(files, options));
+}
+
+/** `compilePackage` for a server, which must answer requests meanwhile. */
+export function* packageSteps(
+  files: readonly PackageFile[],
+  options: CompileOptions = {},
+): Steps<CompiledPackage> {
+  const { edition = CURRENT_EDITION, maxExpressionLength = Infinity } = options;
   const layout = layOut(files);
   const labels = readIdentity(files, options.folderName);
   const findings: Finding[] = [...layout.findings, ...labels.findings];
 
+  const assumed = labels.identity ?? unknownIdentity;
   const { channels: declared, ...reading } =
-    layout.channels === null
-      ? noChannels
-      : readChannels(layout.channels, labels.identity ?? unknownIdentity, options.ceilings ?? null);
+    layout.channels === null ? noChannels : readChannels(layout.channels, assumed, options.ceilings ?? null);
   // Without the labels every written address would seem wrong.
   const isBindKnown = labels.identity !== null;
   findings.push(
     ...reading.findings.filter(({ code }) => isBindKnown || code !== 'SUTRA.CHANNELS.BIND_INVALID'),
   );
 
-  const schemas = readSchemas(layout.schemas);
+  const schemas = yield* readSchemas(layout.schemas);
   findings.push(...schemas.findings);
-  const decisions = readDecisions(layout.decisions, findings, options.edition);
+  const rules = yield* decisionSteps(layout.decisions, edition, maxExpressionLength);
+  findings.push(...rules.findings);
+  const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError));
   const channelRequests: ChannelRequest[] = [];
   const modelExpressions: ModelExpression[] = [];
-  const bpmn = { decisions, edition: options.edition ?? CURRENT_EDITION, ...labels.allowed };
+  const bpmn = { decisions, edition, maxExpressionLength, ...labels.allowed };
   const found = { findings, channelRequests, expressions: modelExpressions };
-  const processes = compileModels(layout.models, bpmn, found);
-  const { channels, findings: notes } = addImplicitChannels(
-    declared,
-    channelRequests,
-    labels.identity ?? unknownIdentity,
-  );
+  const processes = yield* compileModels(layout.models, bpmn, found);
+  const { channels, findings: notes } = addImplicitChannels(declared, channelRequests, assumed);
   findings.push(...notes);
   if (reading.isComplete) {
     const crossed = crossCheck(channels, processes, schemas.schemas, options.ceilings?.maxRetries);
     findings.push(...crossed.map(inFlowWords));
   }
   findings.push(
-    ...checkUses({
+    ...(yield* checkUses({
       channels,
       // Without all of them a payload would seem to be less than it is.
       schemas: schemas.findings.length === 0 ? schemas.schemas : new Map(),
       processes: processes.values(),
       channelExpressions: reading.expressions,
       modelExpressions,
-    }),
+    })),
   );
 
   const { identity } = labels;
-  if (identity === null || findings.some(({ severity }) => severity === 'error'))
-    return { model: null, findings };
+  if (identity === null || findings.some(isError)) return { model: null, findings };
   const allFiles = withLabels(files, identity);
   const model: PackageModel = {
     identity,
@@ -118,15 +126,8 @@ export function packageIdOf(files: readonly PackageFile[], folderName?: string):
   return identity === null ? null : deploymentIdOf(withLabels(files, identity));
 }
 
-function readDecisions(
-  files: readonly PackageFile[],
-  findings: Finding[],
-  edition?: Edition,
-): DecisionDirectory {
-  const compiled = compileDecisions(files, edition);
-  findings.push(...compiled.findings);
-  const isComplete = compiled.findings.every(({ severity }) => severity !== 'error');
-  return new DecisionDirectory(compiled.models, isComplete);
+function isError({ severity }: Finding): boolean {
+  return severity === 'error';
 }
 
 /** What models bring besides processes; added to. */
@@ -136,11 +137,11 @@ interface FoundInModels {
   readonly expressions: ModelExpression[];
 }
 
-function compileModels(
+function* compileModels(
   models: readonly PackageFile[],
   options: BpmnOptions,
   { findings, channelRequests, expressions }: FoundInModels,
-): Map<string, ProcessDefinition> {
+): Steps<Map<string, ProcessDefinition>> {
   const processes = new Map<string, ProcessDefinition>();
   if (models.length === 0 && (options.decisions?.models.length ?? 0) === 0) {
     const message =
@@ -148,7 +149,8 @@ function compileModels(
     findings.push({ code: 'SUTRA.PACKAGE.MODEL_MISSING', severity: 'error', message, place: {} });
   }
   for (const file of models) {
-    const compiled = isFlow(file) ? compileFlow(file, options) : compileBpmn(file, options);
+    yield;
+    const compiled = isFlow(file) ? compileFlow(file, options) : yield* bpmnSteps(file, options);
     findings.push(...compiled.findings);
     expressions.push(...compiled.expressions);
     channelRequests.push(...compiled.channelRequests);

@@ -1,5 +1,6 @@
 /** `schemas/<folder>/<name>.json`: read exactly, and compiled once to see that each can be. */
 import type { Finding } from '../../base/engine-error.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { PackageModel } from '../model/package-model.ts';
 import { defaultJsonLimits, parseExactJsonFile } from '../values/exact-json.ts';
 import { schemaCompiler } from './compile-schema.ts';
@@ -10,10 +11,11 @@ export interface SchemasReading {
   readonly findings: readonly Finding[];
 }
 
-export function readSchemas(files: PackageLayout['schemas']): SchemasReading {
+export function* readSchemas(files: PackageLayout['schemas']): Steps<SchemasReading> {
   const schemas = new Map<string, Map<string, unknown>>();
   const findings: Finding[] = [];
   for (const { folder, name, file } of files) {
+    yield;
     // A folder with a broken schema still exists: its channels are not reported as well.
     const ofFolder = schemas.get(folder) ?? new Map<string, unknown>();
     schemas.set(folder, ofFolder);

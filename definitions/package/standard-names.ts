@@ -5,11 +5,13 @@
  * a stored package whose `.yml` file was skipped when it was deployed skips it for ever.
  */
 import type { Finding } from '../../base/engine-error.ts';
+import { heapLimits } from '../../base/heap-limits.ts';
+import { runAtOnce, type Steps } from '../../base/steps.ts';
 import type { PackageFile } from '../model/package-model.ts';
 import { compileSizeError } from './compile-size.ts';
 import { PACKAGE_FILE, SCENARIOS_FOLDER } from './identity.ts';
 import { CHANNELS_FILE } from './layout.ts';
-import { compilePackage, type CompiledPackage, type CompileOptions } from './package.ts';
+import { packageSteps, type CompiledPackage, type CompileOptions } from './package.ts';
 
 const ENDINGS: readonly (readonly [saved: RegExp, standard: string])[] = [
   [/\.bpmn(?:(?:20)?\.xml)?$/i, '.bpmn'],
@@ -64,10 +66,18 @@ export function compileSavedPackage(
   files: readonly PackageFile[],
   options: CompileOptions = {},
 ): CompiledPackage {
+  return runAtOnce(savedPackageSteps(files, options));
+}
+
+export function* savedPackageSteps(
+  files: readonly PackageFile[],
+  given: CompileOptions,
+): Steps<CompiledPackage> {
+  const options = { maxExpressionLength: heapLimits.expressionLength, ...given };
   const renamed = withStandardPaths(files);
   const tooLarge = compileSizeError(renamed.filter(({ path }) => READ_PATH.test(path)));
   if (tooLarge !== null) return { model: null, findings: [tooLarge] };
-  const compiled = compilePackage(renamed, options);
+  const compiled = yield* packageSteps(renamed, options);
   if (renamed === files) return compiled;
   const savedPaths = new Map(renamed.map(({ path }, index) => [path, files[index]?.path ?? path]));
   const findings = compiled.findings.map((finding): Finding => {
@@ -76,7 +86,7 @@ export function compileSavedPackage(
   });
   if (compiled.model !== null) return { model: compiled.model, findings };
   // Release 0.1.0 skipped these files with a warning, and a package that it took must still deploy.
-  const exact = compilePackage(files, options);
+  const exact = yield* packageSteps(files, options);
   if (exact.model === null) return { model: null, findings };
   const reasons = findings
     .filter(({ severity }) => severity === 'error')

@@ -8,7 +8,8 @@
  *    that parse, and searched after it (json-decimals.ts). Only a body that will be refused, or that looks like it, is
  *    read again by `json-faults.ts`.
  * J3 `__proto__` is an own key like any other. Depth is bounded before anything recursive runs.
- * J4 A text whose values would not fit into the heap is refused before they are made.
+ * J4 A text whose values would not fit into the heap is refused before they are made. So is one with too many
+ *    different keys.
  */
 import { decodeFileText } from '../../base/file-text.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
@@ -41,6 +42,11 @@ const TOO_MANY_VALUES: ExactJsonResult = {
   column: 1,
 };
 
+const TOO_MANY_KEYS: ExactJsonResult = {
+  ...TOO_MANY_VALUES,
+  message: `it has more than ${heapLimits.jsonKeyCount} different keys, the limit for this heap; send a list of objects instead`,
+};
+
 /** Reads one JSON value (RFC 8259) from UTF-8 bytes. The message never shows the payload. */
 export function parseExactJson(bytes: Uint8Array, limits: JsonLimits = defaultJsonLimits): ExactJsonResult {
   let text: string;
@@ -67,6 +73,7 @@ export function parseExactJsonText(text: string, limits: JsonLimits = defaultJso
   const { spans } = traits;
   if (traits.isTooDeep) return refused(text, limits);
   if (traits.collectionCount + spans.length > heapLimits.jsonNodeCount) return TOO_MANY_VALUES;
+  if (traits.colonCount > heapLimits.jsonKeyCount && hasTooManyKeys(text)) return TOO_MANY_KEYS;
   let parsed: unknown;
   try {
     parsed = JSON.parse(spans.length === 0 ? text : withStandIns(text, spans));
@@ -139,19 +146,40 @@ function scan(text: string, { maxDepth, numbers }: JsonLimits): Traits {
 }
 
 /** The offset of the closing quote. */
-function skipString(text: string, start: number, traits: Traits): number {
+function skipString(text: string, start: number, traits: Pick<Traits, 'isSuspect'>): number {
   let at = start + 1;
   for (; at < text.length; at += 1) {
     const char = text.charCodeAt(at);
     if (char === QUOTE) return at;
     if (char !== BACKSLASH) continue;
     at += 1;
-    if (text.charCodeAt(at) === LOWER_U && isRefusedEscape(text, at + 1)) traits.isSuspect = true;
+    if (text.charCodeAt(at) !== LOWER_U || !isRefusedEscape(text, at + 1)) continue;
+    SURROGATE_PAIR.lastIndex = at;
+    if (SURROGATE_PAIR.test(text)) at = SURROGATE_PAIR.lastIndex - 1;
+    else traits.isSuspect = true;
   }
   return at;
 }
 
-/** `\u0000`, or any surrogate: whether it has its other half is for the slow reader to find out. */
+/** From the first `u` on. Python writes every emoji like this, and such a body must not need the slow reader. */
+const SURROGATE_PAIR = /u[dD][89abAB][\da-fA-F]{2}\\u[dD][c-fC-F][\da-fA-F]{2}/y;
+
+function hasTooManyKeys(text: string): boolean {
+  const keys = new Set<string>();
+  const unread = { isSuspect: false };
+  let [start, end] = [0, 0];
+  for (let at = 0; at < text.length && keys.size <= heapLimits.jsonKeyCount; at += 1) {
+    const char = text.charCodeAt(at);
+    if (char === COLON) keys.add(text.slice(start, end));
+    if (char !== QUOTE) continue;
+    start = at;
+    at = skipString(text, at, unread);
+    end = at;
+  }
+  return keys.size > heapLimits.jsonKeyCount;
+}
+
+/** `\u0000`, or what may be a surrogate. */
 function isRefusedEscape(text: string, at: number): boolean {
   const first = text.charCodeAt(at) | 0x20;
   return first === 0x64 || text.startsWith('0000', at);

@@ -65,7 +65,10 @@ export class BatchSize {
     this.add(bytes, null);
   }
 
-  /** True: the text is counted by its length. False: there is too much text, and the caller must add what it decodes. */
+  /**
+   * Counts stored JSON by its length, which is cheap, while the batch is so small that any JSON of that length fits.
+   * @returns false once the batch is larger: the caller must then `add` the size of the decoded values
+   */
   takesUnmeasured(text: string): boolean {
     if (this.#bytes + text.length > UNMEASURED_BYTES) return false;
     this.#bytes += text.length;

@@ -7,11 +7,12 @@
  * Y3 At most one deployment of a (tenant, module) is active; the others drain.
  */
 import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { runInSlices } from '../../base/steps.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { compilePackage, packageIdOf, type TaskCeilings } from '../../definitions/package/package.ts';
-import { compileSavedPackage, withStandardPaths } from '../../definitions/package/standard-names.ts';
+import { packageIdOf, packageSteps, type TaskCeilings } from '../../definitions/package/package.ts';
+import { savedPackageSteps, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import {
   activateDeployment,
   drainDeployment,
@@ -69,14 +70,16 @@ export class Deployer {
   ): Promise<Deployed> {
     const { database } = this.#options;
     const isStoredAsSaved = await this.#isStoredAsSaved(files, folderName);
-    const compile = isStoredAsSaved ? compilePackage : compileSavedPackage;
+    const compile = isStoredAsSaved ? packageSteps : savedPackageSteps;
     const named = isStoredAsSaved ? files : withStandardPaths(files);
     const edition = await editionOf(database, packageIdOf(named, folderName ?? undefined));
-    const { model, findings } = compile(files, {
-      edition,
-      ...(folderName === null ? {} : { folderName }),
-      ceilings: this.#options.ceilings,
-    });
+    const { model, findings } = await runInSlices(
+      compile(files, {
+        edition,
+        ...(folderName === null ? {} : { folderName }),
+        ceilings: this.#options.ceilings,
+      }),
+    );
     if (model === null) throw invalid(findings);
     this.#checkParts(model);
     this.#checkBinds(model);

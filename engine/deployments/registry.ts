@@ -1,3 +1,5 @@
+import { performance } from 'node:perf_hooks';
+import { EngineError } from '../../base/engine-error.ts';
 /**
  * The live deployments as this replica knows them: compiled models and the routing table.
  *
@@ -8,10 +10,10 @@
  *    retired only when it has drained for `retireGraceMs`; and whoever learns that one was retired looks for a
  *    while whether something of it is there all the same, and has it drain again.
  */
-import { performance } from 'node:perf_hooks';
-import { EngineError } from '../../base/engine-error.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { compilePackage } from '../../definitions/package/package.ts';
+import { runInSlices, type Steps } from '../../base/steps.ts';
+import type { Edition } from '../../definitions/edition.ts';
+import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import { packageSteps } from '../../definitions/package/package.ts';
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import {
@@ -116,7 +118,18 @@ export class DeploymentRegistry implements Service {
     const files = await readDeploymentFiles(runner, deploymentId);
     if (files.length === 0) return null;
     const edition = await editionOf(runner, deploymentId);
-    const { model, findings } = compilePackage(files, { edition });
+    return runInSlices(this.#compile(deploymentId, files, edition));
+  }
+
+  *#compile(
+    deploymentId: string,
+    files: readonly PackageFile[],
+    edition: Edition,
+  ): Steps<PackageModel | null> {
+    // Another caller may have compiled it while this one waited for its turn.
+    const known = this.#models.get(deploymentId);
+    if (known !== undefined || this.#broken.has(deploymentId)) return known ?? null;
+    const { model, findings } = yield* packageSteps(files, { edition });
     if (model === null) {
       this.#broken.add(deploymentId);
       this.#options.log.error('deployment-unreadable', { deploymentId, findings: findings.slice(0, 5) });

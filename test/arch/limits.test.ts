@@ -11,7 +11,7 @@ import { settingRows } from '../../config/schema.ts';
 import { MAX_SECRET_BYTES } from '../../config/secrets.ts';
 import * as configFile from '../../config/yaml-file.ts';
 import * as channels from '../../definitions/channels/read-channels.ts';
-import { MAX_EXPRESSIONS } from '../../definitions/dmn/read-context.ts';
+import { MAX_EXPRESSIONS } from '../../definitions/expression-count.ts';
 import * as feel from '../../definitions/feel/check-text.ts';
 import { MAX_PATTERN_LENGTH } from '../../definitions/feel/pattern.ts';
 import * as flow from '../../definitions/flows/read/read-flow.ts';
@@ -57,6 +57,7 @@ const values: Record<string, string> = {
   'Text of a history page': size(MAX_HISTORY_PAGE_BYTES),
   'Depth of JSON': count(defaultJsonLimits.maxDepth),
   'Objects and lists in JSON': count(heap.jsonNodeCount),
+  'Different keys in JSON': count(heap.jsonKeyCount),
   'Significant digits': count(Decimal128.precision),
   'Characters of a YAML body': count(yamlBody.MAX_CHARACTERS),
   'Depth of a YAML body': count(yamlBody.MAX_DEPTH),
@@ -88,7 +89,8 @@ const values: Record<string, string> = {
   'XML elements': count(xmlBounds.maxElements, xmlBounds.maxAttributesPerElement),
   'Characters of an XML name': count(xmlBounds.maxNameLength, xmlBounds.maxAttributeLength),
   'Characters of an expression': count(feel.MAX_EXPRESSION_LENGTH, feel.MAX_TOKENS, feel.MAX_BRACKET_DEPTH),
-  'Expressions in a DMN': count(MAX_EXPRESSIONS),
+  'Expressions in a BPMN or DMN': count(MAX_EXPRESSIONS),
+  'Characters of all expressions': count(heap.expressionLength),
   'Size of the configuration': `${size(configFile.MAX_FILE_BYTES)}, ${size(MAX_SECRET_BYTES)}`,
   Boolean: count(MEMORY_SIZES.scalar),
   String: count(MEMORY_SIZES.string),

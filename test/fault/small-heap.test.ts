@@ -112,6 +112,25 @@ for (const target of anyDatabase()) {
       );
     });
 
+    it('refuses JSON with very many different keys, and takes as many equal ones', async () => {
+      const objects = (key) => JSON.stringify(range(60_000).map((n) => ({ [key(n)]: 1 })));
+      const { status, json } = await call(
+        '/orders',
+        objects((n) => `k${n}`),
+      );
+      assert.deepEqual([status, json.code], [413, 'SUTRA.CODEC.TOO_MANY_VALUES']);
+      assert.match(json.detail, /different keys/);
+      assert.equal(
+        (
+          await call(
+            '/orders',
+            objects((n) => `k:${n % 100}`),
+          )
+        ).status,
+        202,
+      );
+    });
+
     it('takes a YAML body of 25,000 keys, and finds a duplicate among them', async () => {
       const body = Array.from({ length: 25_000 }, (_, n) => `k${n}: 1\n`).join('');
       assert.equal((await call('/orders', body, 'application/yaml')).status, 202);

@@ -199,7 +199,7 @@ class ApplyPass implements TurnSteps {
     for (const key of target.keys) {
       const holders = this.holdersOf(key);
       const isMultiAlias = target.multiNames.has(key.name);
-      // The list is cut, and the message must reach all of them or none.
+      // Only so many holders were read. The message must reach all holders or none, so it is refused.
       if (isMultiAlias && holders.length > MAX_ALIAS_HOLDERS)
         return { kind: 'refused', error: tooManyHolders(key.name) };
       for (const id of holders) ids.set(id, (ids.get(id) ?? true) && isMultiAlias);

@@ -36,7 +36,12 @@ export async function deployUpload(
   services: DeployServices,
   request: PackageRequest,
 ): Promise<DeployedUpload> {
-  const { files, folderName, model: upload, leftOut } = packageOfFiles(request, services.settings.compat);
+  const {
+    files,
+    folderName,
+    model: upload,
+    leftOut,
+  } = await packageOfFiles(request, services.settings.compat);
   if (upload === null) {
     // This throws, with the faults.
     await services.deployments.deploy(files, folderName);
@@ -72,7 +77,7 @@ async function deployJoined(
     const model = await deployments.model(id);
     if (model !== null) active.push(model);
   }
-  const { files, supersededIds, warnings } = jointPackage(upload, active);
+  const { files, supersededIds, warnings } = await jointPackage(upload, active);
   try {
     const deployed = await deployments.deploy(files, null, { seenIds, supersededIds });
     for (const deploymentId of supersededIds)

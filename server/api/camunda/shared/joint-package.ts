@@ -9,10 +9,11 @@
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import { runInSlices } from '../../../../base/steps.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { callsOf, decisionsIn } from '../../../../definitions/package/calls.ts';
 import { PACKAGE_FILE, readIdentity } from '../../../../definitions/package/identity.ts';
-import { compilePackage } from '../../../../definitions/package/package.ts';
+import { packageSteps } from '../../../../definitions/package/package.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { manifestOf, versionOf } from './package-of-files.ts';
 
@@ -43,7 +44,10 @@ interface Overlap {
 }
 
 /** @param active the tenant's active packages, the oldest first. @throws EngineError SUTRA.COMPAT.PROCESS_SHARED */
-export function jointPackage(upload: PackageModel, active: readonly PackageModel[]): JointPackage {
+export async function jointPackage(
+  upload: PackageModel,
+  active: readonly PackageModel[],
+): Promise<JointPackage> {
   const overlaps = active
     .map((model) => overlapOf(upload, model))
     .filter(({ model, shared }) => shared.length > 0 || model.identity.module === upload.identity.module);
@@ -52,7 +56,8 @@ export function jointPackage(upload: PackageModel, active: readonly PackageModel
   if (refused !== undefined) throw sharedError(refused);
   const wanted = overlaps.filter((overlap) => isReplaceable(upload, overlap));
   const isPossible =
-    wanted.length === needed.length || compilePackage(joined(upload, wanted).files).model !== null;
+    wanted.length === needed.length ||
+    (await runInSlices(packageSteps(joined(upload, wanted).files))).model !== null;
   const replaced = isPossible ? wanted : needed;
   const warnings = overlaps.flatMap((overlap) => {
     const module = quoteText(overlap.model.identity.module);

@@ -11,13 +11,14 @@
 import { createHash } from 'node:crypto';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import { runInSlices } from '../../../../base/steps.ts';
 import type { Settings } from '../../../../config/settings.ts';
 import type { TranslateOptions } from '../../../../definitions/dialects/translate.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { identityOfFolderName, PACKAGE_FILE } from '../../../../definitions/package/identity.ts';
 import { pathFault } from '../../../../definitions/package/layout.ts';
-import { compileSavedPackage } from '../../../../definitions/package/standard-names.ts';
+import { savedPackageSteps } from '../../../../definitions/package/standard-names.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 
 export interface UploadedFile {
@@ -78,10 +79,10 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
 };
 
 /** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
-export function packageOfFiles(
+export async function packageOfFiles(
   { files, tenant, deploymentName }: PackageRequest,
   compat: Settings['compat'],
-): PackageOfFiles {
+): Promise<PackageOfFiles> {
   const taken: PackageFile[] = [];
   const leftOut: LeftOutFile[] = [];
   for (const { fileName, content } of files) {
@@ -95,20 +96,24 @@ export function packageOfFiles(
     throw uploadRefused(`the upload has no BPMN model (.bpmn or .bpmn20.xml) and no DMN model (.dmn).${why}`);
   }
   const version = versionOf(taken);
-  const compile = (module: string, options: TranslateOptions): Omit<PackageOfFiles, 'leftOut'> => {
+  const compile = async (
+    module: string,
+    options: TranslateOptions,
+  ): Promise<Omit<PackageOfFiles, 'leftOut'>> => {
     const folderName = folderNameOf(tenant, module, version);
     const isPlain = Object.keys(options).length === 0;
     const all = isPlain ? taken : [...taken, manifestOf({ labels: { tenant, module, version } }, [options])];
-    return { files: all, folderName, model: compileSavedPackage(all, { folderName }).model };
+    const { model } = await runInSlices(savedPackageSteps(all, { folderName }));
+    return { files: all, folderName, model };
   };
   let options: TranslateOptions = {};
-  let probe = compile('probe', options);
+  let probe = await compile('probe', options);
   for (const more of allowedOptions(compat)) {
     if (probe.model !== null) break;
     options = { ...options, ...more };
-    probe = compile('probe', options);
+    probe = await compile('probe', options);
   }
-  return { ...compile(moduleOf(probe.model, deploymentName), options), leftOut };
+  return { ...(await compile(moduleOf(probe.model, deploymentName), options)), leftOut };
 }
 
 function allowedOptions({

@@ -1,0 +1,38 @@
+/**
+ * Long computations that can pause. The engine has one thread, so it runs them in slices and answers requests in between.
+ * Commands and tests run them in one go.
+ */
+import { setImmediate as nextRound } from 'node:timers/promises';
+
+/** A computation that yields wherever it may pause. */
+export type Steps<Result> = Generator<void, Result, void>;
+
+/** The time that requests wait for a slice. A guess. */
+const SLICE_MS = 20;
+
+export function runAtOnce<Result>(steps: Steps<Result>): Result {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+let last: Promise<unknown> = Promise.resolve();
+
+/** Computations run one after the other, so that the heap holds the intermediate data of only one. */
+export function runInSlices<Result>(steps: Steps<Result>): Promise<Result> {
+  const result = last.then(async () => {
+    for (let since = performance.now(); ;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      if (performance.now() - since < SLICE_MS) continue;
+      await nextRound();
+      since = performance.now();
+    }
+  });
+  // The chain must not keep the result alive.
+  last = result.then(ignore, ignore);
+  return result;
+}
+
+function ignore(): void {}
