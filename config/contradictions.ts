@@ -1,4 +1,5 @@
 /** Rules over two settings. A start with values that contradict each other is refused. */
+import { isLoopback } from '../base/http/loopback.ts';
 import { formatDuration } from '../base/iso8601.ts';
 import type { SettingKey, SettingValues } from './schema.ts';
 
@@ -62,6 +63,22 @@ export const contradictions: readonly Contradiction[] = [
         ? 'sutra.admin.open is true and sutra.admin.api-key is set: the key would protect nothing; remove one of them'
         : null,
   },
+  {
+    keys: ['sutra.admin.open', 'sutra.auth.mode'],
+    fault: (values) =>
+      values['sutra.admin.open'] && values['sutra.auth.mode'] === 'required'
+        ? 'sutra.admin.open is true and sutra.auth.mode is required: set sutra.admin.api-key instead'
+        : null,
+  },
+  needs(
+    'sutra.auth.oidc.issuer',
+    'sutra.auth.oidc.audience',
+    'a token meant for another service would be accepted',
+  ),
+  ...(['audience', 'jwks-url', 'groups-claim', 'client-id'] as const).map((name) =>
+    needs(`sutra.auth.oidc.${name}`, 'sutra.auth.oidc.issuer', 'no token would be accepted'),
+  ),
+  needs('sutra.auth.oidc.group-grants', 'sutra.auth.oidc.groups-claim', 'nobody would be in a group'),
 ];
 
 type NumberKey = { [Key in SettingKey]: SettingValues[Key] extends number ? Key : never }[SettingKey];
@@ -81,6 +98,10 @@ function atMost(
   };
 }
 
-function isLoopback(host: string): boolean {
-  return host.toLowerCase() === 'localhost' || host === '::1' || /^127(?:\.\d{1,3}){3}$/.test(host);
+function needs(key: SettingKey, needed: SettingKey, reason: string): Contradiction {
+  return {
+    keys: [key, needed],
+    fault: (values) =>
+      values[key] !== null && values[needed] === null ? `${key} is set without ${needed}: ${reason}` : null,
+  };
 }

@@ -29,6 +29,10 @@ export function parseValue(row: SettingRow, written: string): ParsedValue {
       return /^(?:true|false)$/i.test(text)
         ? { ok: true, value: text.toLowerCase() === 'true', shown: text.toLowerCase() }
         : refuse(`must be true or false, not ${quoteText(text)}`);
+    case 'text': {
+      const problem = row.check?.(text) ?? null;
+      return problem === null ? { ok: true, value: text, shown: text } : refuse(problem);
+    }
     case 'host':
       return /^(?:[A-Za-z0-9](?:[A-Za-z0-9.-]{0,252}[A-Za-z0-9])?|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*)$/.test(text)
         ? { ok: true, value: text, shown: text }

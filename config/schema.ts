@@ -7,6 +7,7 @@
  * C3 What can be judged only over several keys is a row of `contradictions.ts`, with its reason.
  */
 import { apiRows } from './rows/apis.ts';
+import { authRows } from './rows/auth.ts';
 import { limitRows } from './rows/limits.ts';
 import { outboxRows } from './rows/outbox.ts';
 import { retentionRows } from './rows/retention.ts';
@@ -21,6 +22,7 @@ export const settingRows = {
   ...retentionRows,
   ...limitRows,
   ...apiRows,
+  ...authRows,
 };
 
 type Rows = typeof settingRows;

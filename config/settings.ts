@@ -1,3 +1,5 @@
+import type { GroupGrant } from './roles.ts';
+
 /** The checked, frozen settings. One field a key of `schema.ts`; durations are milliseconds. */
 export interface Settings {
   readonly http: { readonly port: number; readonly host: string; readonly maxHoldMs: number };
@@ -54,6 +56,10 @@ export interface Settings {
     readonly apiKey: string | null;
     readonly isOpen: boolean;
   };
+  /** Absent: authentication is off. */
+  readonly auth?: { readonly mode: 'off' | 'required'; readonly oidc: OidcSettings | null };
+  /** Absent: entries are kept for ever. */
+  readonly audit?: { readonly retentionMs: number };
   /** Which facades of other systems are served. */
   readonly compat: {
     readonly camunda7: boolean;
@@ -61,4 +67,16 @@ export interface Settings {
     readonly runsCodeAsTasks?: boolean;
     readonly ignoresListeners?: boolean;
   };
+}
+
+export interface OidcSettings {
+  readonly issuer: string;
+  readonly audience: string;
+  readonly jwksUrl: string | null;
+  readonly clockToleranceMs: number;
+  readonly groupsClaim: string | null;
+  readonly groupGrants: readonly GroupGrant[];
+  readonly nameClaim: string;
+  readonly clientId: string | null;
+  readonly scope: string;
 }

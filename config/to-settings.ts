@@ -1,6 +1,7 @@
 /** From the table's flat keys to the nested, deeply frozen object that the parts of the engine take. */
+import { parseGroupGrant } from './roles.ts';
 import type { SettingValues } from './schema.ts';
-import type { Settings } from './settings.ts';
+import type { OidcSettings, Settings } from './settings.ts';
 
 export function toSettings(values: SettingValues): Settings {
   return deepFreeze({
@@ -56,6 +57,8 @@ export function toSettings(values: SettingValues): Settings {
       runsCodeAsTasks: values['sutra.compat.code-as-tasks'],
       ignoresListeners: values['sutra.compat.ignore-listeners'],
     },
+    auth: { mode: values['sutra.auth.mode'] === 'off' ? 'off' : 'required', oidc: oidcSettings(values) },
+    audit: { retentionMs: values['sutra.audit.retention'] },
   });
 }
 
@@ -70,6 +73,23 @@ function taskSettings(values: SettingValues): Settings['externalTask'] {
     retryTimeoutMs: values['sutra.external-task.retry-timeout'],
     maxRetryTimeoutMs: values['sutra.external-task.max-retry-timeout'],
     maxAttempts: values['sutra.external-task.max-attempts'],
+  };
+}
+
+function oidcSettings(values: SettingValues): OidcSettings | null {
+  const { 'sutra.auth.oidc.issuer': issuer, 'sutra.auth.oidc.audience': audience } = values;
+  if (issuer === null || audience === null) return null;
+  const groupGrants = values['sutra.auth.oidc.group-grants']?.split(',').map(parseGroupGrant) ?? [];
+  return {
+    issuer,
+    audience,
+    jwksUrl: values['sutra.auth.oidc.jwks-url'],
+    clockToleranceMs: values['sutra.auth.oidc.clock-tolerance'],
+    groupsClaim: values['sutra.auth.oidc.groups-claim'],
+    groupGrants: groupGrants.filter((read) => typeof read !== 'string'),
+    nameClaim: values['sutra.auth.oidc.name-claim'],
+    clientId: values['sutra.auth.oidc.client-id'],
+    scope: values['sutra.auth.oidc.scope'],
   };
 }
 

@@ -30,6 +30,7 @@ import type { Database } from '../engine/store/driver/database.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { HttpServer } from './api/http/http-server.ts';
+import { Identity } from './api/identity/identity.ts';
 import type { Services } from './api/services.ts';
 import { bindTransports } from './bind-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
@@ -49,6 +50,7 @@ export interface EngineDeps {
 }
 
 export interface Components {
+  readonly identity: Identity;
   readonly registry: DeploymentRegistry;
   readonly intake: Intake;
   readonly relay: Relay;
@@ -89,6 +91,7 @@ export function assemble(deps: EngineDeps): Components {
   const services: Services = {
     settings,
     database,
+    identity: createIdentity(deps),
     tasks: pull.tasks,
     instances: intake.commands,
     starts: startCommands({ database, registry, starts: intake.starts, wakeSignals: () => signals.wake() }),
@@ -104,6 +107,7 @@ export function assemble(deps: EngineDeps): Components {
     isReady,
   };
   return {
+    identity: services.identity,
     registry,
     intake,
     ...loops,
@@ -158,6 +162,14 @@ function createRegisteredWorker(
     concurrency: registeredConcurrency,
     log,
   });
+}
+
+function createIdentity({ settings, secrets, database, log }: EngineDeps): Identity {
+  const fetch = nodeFetch((name) => {
+    const found = secrets.resolve(`env:${name}`);
+    return found.ok ? found.secret : undefined;
+  });
+  return new Identity({ settings, database, fetch, log });
 }
 
 function directSinks(transports: readonly Transport[]): DirectSinks {

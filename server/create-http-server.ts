@@ -1,5 +1,4 @@
 /** The HTTP server of an engine, from its services. */
-import { authenticator } from './api/http/access.ts';
 import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';
 import { Router } from './api/http/router.ts';
 import { routeTable } from './api/route-table.ts';
@@ -7,11 +6,12 @@ import type { Services } from './api/services.ts';
 
 /** Not started yet. `timeouts` shortens what a test would otherwise wait for. */
 export function createHttpServer(services: Services, timeouts: Partial<HttpTimeouts> = {}): HttpServer {
-  const { settings, log, metrics } = services;
+  const { settings, identity, log, metrics } = services;
   const router = new Router({
     routes: routeTable(services),
     channels: services.httpChannel,
-    authenticate: authenticator(settings.admin),
+    authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),
+    handle: (route, call, exchange) => identity.audit.handle(route, call, exchange),
     maxPayloadBytes: settings.codec.maxPayloadBytes,
   });
   const { host, port } = settings.http;

@@ -77,6 +77,7 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
 async function start(components: Components, database: Database): Promise<number> {
   const { registry, transports, intake, relay, timerLoop, startTimerLoop, signals } = components;
   const { folderWatch, registeredWorker, retention, vacuum, server } = components;
+  await components.identity.start();
   await registry.start();
   await database.listen(DEPLOYMENTS_CHANGED, () => {
     registry.notify();
@@ -126,6 +127,7 @@ function stopSteps(components: Components, database: Database): ShutdownStep[] {
     { name: 'vacuum', run: () => vacuum?.stop() ?? Promise.resolve() },
     { name: 'registry', run: () => registry.stop() },
     { name: 'sockets', run: () => server.close() },
+    { name: 'identity', run: () => components.identity.stop() },
     { name: 'database', run: () => database.close() },
   ];
 }

@@ -10,6 +10,12 @@ export type SettingRow =
   | (RowBase & { readonly kind: 'integer'; readonly min: number; readonly max: number })
   | (RowBase & { readonly kind: 'duration'; readonly minMs: number; readonly maxMs: number })
   | (RowBase & { readonly kind: 'boolean' })
+  /** `form` describes the value for the reference page. `check` says why a value is refused, or null. */
+  | (RowBase & {
+      readonly kind: 'text';
+      readonly form: string;
+      readonly check?: (text: string) => string | null;
+    })
   | (RowBase & { readonly kind: 'host' })
   /** Relative paths start at the working directory. */
   | (RowBase & { readonly kind: 'path' })

@@ -13,6 +13,7 @@ import type { StatementRunner } from '../ports/statement-runner.ts';
 import { reopenDeployments } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
+  purgeAuditEntries,
   purgeDeadLetters,
   purgeHistory,
   purgeIncidents,
@@ -26,7 +27,7 @@ import { WakeLoop } from './wake-loop.ts';
 
 export interface RetentionOptions {
   readonly database: Database;
-  readonly settings: Pick<Settings, 'inbox' | 'instance' | 'history' | 'deadLetter'>;
+  readonly settings: Pick<Settings, 'inbox' | 'instance' | 'history' | 'deadLetter' | 'audit'>;
   readonly log: Log;
   /** Spreads the replicas' sweeps. Default: `Math.random`. */
   readonly random?: () => number;
@@ -41,6 +42,7 @@ export interface Swept {
   readonly receipts: number;
   readonly deadLetters: number;
   readonly incidents: number;
+  readonly auditEntries?: number;
 }
 
 type Purge = (runner: StatementRunner, retentionMs: number, limit: number) => Promise<number>;
@@ -85,7 +87,7 @@ export class Retention implements Service {
 
   /** One sweep, to its end or to `stop`. */
   async sweep(): Promise<Swept> {
-    const { inbox, instance, history, deadLetter } = this.#options.settings;
+    const { inbox, instance, history, deadLetter, audit } = this.#options.settings;
     const swept = {
       instances: await this.#purge(purgeInstances, instance.retentionMs, INSTANCE_BATCH),
       // After the instances: where both are kept as long, the history of those that have just gone goes too.
@@ -94,6 +96,7 @@ export class Retention implements Service {
       receipts: await this.#purge(purgeReceipts, inbox.retentionMs, ROW_BATCH),
       deadLetters: await this.#purge(purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
       incidents: await this.#purge(purgeIncidents, instance.retentionMs, ROW_BATCH),
+      ...(audit && { auditEntries: await this.#purge(purgeAuditEntries, audit.retentionMs, ROW_BATCH) }),
     };
     for (const deploymentId of await reopenDeployments(this.#options.database)) {
       this.#options.log.warn('deployment.reopened', { deploymentId });

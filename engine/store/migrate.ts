@@ -32,6 +32,7 @@ import * as progress from './migrations/0008-progress.ts';
 import * as historyAsText from './migrations/0009-history-as-text.ts';
 import * as fetchByBytes from './migrations/0010-fetch-by-bytes.ts';
 import * as messageBuffer from './migrations/0011-message-buffer.ts';
+import * as identity from './migrations/0012-identity.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -53,6 +54,7 @@ export const migrations: readonly Migration[] = [
   historyAsText,
   fetchByBytes,
   messageBuffer,
+  identity,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -4,6 +4,7 @@ import { camunda8Routes } from './camunda/v8/index.ts';
 import type { Route } from './http/route.ts';
 import type { RestRoute } from './rest/rest-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
+import { auditRoute } from './rest/routes/audit.ts';
 import { bufferedMessageRoutes } from './rest/routes/buffered-messages.ts';
 import { dataStoreRoutes } from './rest/routes/data-stores.ts';
 import { deadLetterRoutes } from './rest/routes/dead-letters.ts';
@@ -14,6 +15,8 @@ import { healthRoutes } from './rest/routes/health.ts';
 import { incidentRoutes } from './rest/routes/incidents.ts';
 import { instanceCommandRoutes } from './rest/routes/instance-commands.ts';
 import { instanceRoutes } from './rest/routes/instances.ts';
+import { loginRoutes } from './rest/routes/login.ts';
+import { principalRoutes } from './rest/routes/principals.ts';
 import { serviceRoutes } from './rest/routes/service.ts';
 import { startRoutes } from './rest/routes/starts.ts';
 import { fetchRoute } from './rest/tasks/fetch-route.ts';
@@ -47,6 +50,9 @@ export function restRoutes(services: Services): readonly RestRoute[] {
     ...deploymentRoutes(services),
     ...adminRoutes(services),
     ...dataStoreRoutes(services),
+    ...loginRoutes(services),
+    ...principalRoutes(services),
+    auditRoute(services),
     ...healthRoutes(services),
     ...serviceRoutes(services, () => routes),
   ];

@@ -20,6 +20,7 @@ import type { Database } from '../../engine/store/driver/database.ts';
 import type { Metrics } from '../../engine/telemetry/metrics.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
 import type { TurnPreview } from '../../engine/turns/turn-preview.ts';
+import type { Identity } from './identity/identity.ts';
 
 /** Commands to one instance, each a turn, resolved once committed. @throws SUTRA.INSTANCE.NOT_FOUND, refusals. */
 export interface InstanceCommands {
@@ -134,6 +135,7 @@ export interface DeadLetterCommands {
 export interface Services {
   readonly settings: Settings;
   readonly database: Database;
+  readonly identity: Identity;
   readonly tasks: Pick<TaskService, keyof TaskService>;
   readonly instances: InstanceCommands;
   readonly starts: StartCommands;

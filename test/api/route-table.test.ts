@@ -19,8 +19,9 @@ describe('the route table', () => {
     );
   });
 
-  it('makes only the health probes public', () => {
+  it('makes only the health probes and the way to log in public', () => {
     assert.deepEqual(routes.filter(({ grant }) => grant === 'public').map(nameOf), [
+      'GET /sutra/login',
       'GET /sutra/health/live',
       'GET /sutra/health/ready',
     ]);

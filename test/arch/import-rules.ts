@@ -31,6 +31,7 @@ const api = ['base', 'config', 'definitions', 'engine', 'channels', 'server/api/
 const protocol = [
   ...api,
   'server/api/http',
+  'server/api/identity',
   'server/api/views',
   'server/api/services.ts',
   'server/api/json-result.ts',
@@ -84,6 +85,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'server/api/errors': { ours: api, packages: ['node:'] },
   'server/api/http': { ours: api, packages: ['express', 'zod', 'node:'] },
+  'server/api/identity': { ours: [...api, 'server/api/http'], packages: ['jose', 'uuid', 'zod', 'node:'] },
   'server/api/views': { ours: [...api, 'server/api/http/media-type.ts'], packages: ['node:'] },
   'server/api/camunda': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api/rest': { ours: protocol, packages: ['zod', 'node:'] },

@@ -81,6 +81,8 @@ describe('settings from their sources', () => {
       },
       codec: { maxPayloadBytes: 10_485_760 },
       admin: { apiKey: null, isOpen: false },
+      auth: { mode: 'off', oidc: null },
+      audit: { retentionMs: 400 * 86_400_000 },
       compat: { camunda7: false, camunda8: false, runsCodeAsTasks: false, ignoresListeners: false },
     });
     assert.deepEqual(

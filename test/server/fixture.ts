@@ -13,6 +13,7 @@ import type { Database } from '../../engine/store/driver/database.ts';
 import { createMetrics } from '../../engine/telemetry/metrics.ts';
 import { silentLog } from '../../engine/telemetry/observe.ts';
 import type { HttpServer, HttpTimeouts } from '../../server/api/http/http-server.ts';
+import { Identity } from '../../server/api/identity/identity.ts';
 import { openApiDocument } from '../../server/api/rest/openapi.ts';
 import type { RestRoute } from '../../server/api/rest/rest-route.ts';
 import { restRoutes } from '../../server/api/route-table.ts';
@@ -103,6 +104,13 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
   return {
     settings: testSettings,
     database: noDatabase,
+    identity: new Identity({
+      settings: overrides.settings ?? testSettings,
+      // It only gets the entries of the audit log.
+      database: databaseOf(() => Promise.resolve([])),
+      fetch,
+      log: silentLog,
+    }),
     tasks: {
       limits: taskLimits(testSettings.externalTask),
       fetch: () => Promise.resolve(noTasks),

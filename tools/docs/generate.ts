@@ -93,6 +93,8 @@ function bounds(row: SettingRow): string {
       return `${row.minMs === 0 ? 'PT0S' : 'more than PT0S'} to ${formatDuration(row.maxMs)}`;
     case 'boolean':
       return 'true or false';
+    case 'text':
+      return row.form;
     case 'host':
       return 'host name or address';
     case 'path':

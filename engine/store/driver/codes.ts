@@ -71,6 +71,13 @@ export const storeCodes = {
     meaning: 'The database was migrated by a newer engine than this one.',
     remedy: 'Nothing was changed. Run an engine at least as new as the newest that ever used this database.',
   },
+  'SUTRA.STORE.OLD_REPLICA_RUNNING': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'A replica of release 0.1.0 is connected to the database, and would ignore the feature that was to be turned on.',
+    remedy: 'Nothing was changed. Finish the upgrade of all replicas without the feature, then turn it on.',
+  },
   'SUTRA.STORE.MIGRATION_BUSY': {
     httpStatus: 503,
     retry: 'safe',

@@ -88,7 +88,8 @@ export class PgListener {
   async #listenOn(client: pg.Client, channel: string): Promise<void> {
     if (this.#listened.has(channel)) return;
     this.#listened.add(channel);
-    await this.#send(client, `LISTEN ${quoteIdentifier(channel)}`);
+    // The comment tells this connection from that of an old replica (../old-replicas.ts).
+    await this.#send(client, `LISTEN ${quoteIdentifier(channel)} /* sutra */`);
   }
 
   async #send(client: pg.Client, text: string): Promise<void> {

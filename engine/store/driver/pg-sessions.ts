@@ -73,7 +73,7 @@ export class PgSessions {
 
   /** A connection for LISTEN, or null where notifications cannot arrive. */
   async openListener(): Promise<pg.Client | null> {
-    const connected = await this.#connect('sutra-listen');
+    const connected = await this.#connect('sutra-listener');
     const { client, facts } = connected;
     let isKept = false;
     try {

@@ -196,6 +196,31 @@ export function purgeDeadLetters(
   return runCounted(runner, PURGE_DEAD_LETTERS, retentionMs, limit);
 }
 
+/** Uses `audit_entry_at`. */
+export const PURGE_AUDIT_ENTRIES: Statement = {
+  name: 'purge_audit_entries',
+  text: `
+WITH gone AS (
+  DELETE FROM audit_entry
+  WHERE id = ANY(ARRAY(
+    SELECT id
+    FROM audit_entry
+    WHERE at <= now() - $1::double precision * interval '1 millisecond'
+    LIMIT $2::integer
+    FOR UPDATE SKIP LOCKED))
+  RETURNING 1)
+SELECT count(*)::integer AS deleted
+FROM gone`,
+};
+
+export function purgeAuditEntries(
+  runner: StatementRunner,
+  retentionMs: number,
+  limit: number,
+): Promise<number> {
+  return runCounted(runner, PURGE_AUDIT_ENTRIES, retentionMs, limit);
+}
+
 async function runCounted(
   runner: StatementRunner,
   statement: Statement,

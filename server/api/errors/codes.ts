@@ -148,6 +148,51 @@ export const serverCodes = {
     meaning: 'This replica does not take work now: it is starting or stopping, or its database is away.',
     remedy: 'Nothing, if it is starting; otherwise look at the database named by sutra.datasource.url.',
   },
+  'SUTRA.AUTH.UNAUTHENTICATED': {
+    httpStatus: 401,
+    retry: 'after-change',
+    meaning:
+      'The request has no credential, or one that is unknown, expired, revoked or not linked to a principal.',
+    remedy:
+      'Send a valid key or a fresh token as "Authorization: Bearer <key>". The message says what was wrong.',
+  },
+  'SUTRA.AUTH.FORBIDDEN': {
+    httpStatus: 403,
+    retry: 'after-change',
+    meaning: 'The principal lacks the role for this request, or for this tenant, module or channel.',
+    remedy: 'Nothing was changed. GET /sutra/me shows its grants; ask an administrator for the missing one.',
+  },
+  'SUTRA.AUTH.PROVIDER_UNAVAILABLE': {
+    httpStatus: 503,
+    retry: 'safe',
+    meaning:
+      "The identity provider's discovery document or signing keys cannot be read, so no token can be checked.",
+    remedy: 'Keys still work. The log event oidc.provider-unavailable has the URL and the reason.',
+  },
+  'SUTRA.PRINCIPAL.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'never',
+    meaning: "There is no such principal, or it has a grant outside the caller's scope.",
+    remedy: 'GET /admin/principals lists those that you may manage.',
+  },
+  'SUTRA.PRINCIPAL.KEY_NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'never',
+    meaning: 'The principal has no key with this id. It may have been revoked already.',
+    remedy: 'GET /admin/principals/{id}/keys lists its keys.',
+  },
+  'SUTRA.PRINCIPAL.EXISTS': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'Another principal has this name or this subject.',
+    remedy: 'Nothing was changed. Choose another, or update that principal.',
+  },
+  'SUTRA.PRINCIPAL.LIMIT_REACHED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The installation has as many principals, or the principal as many keys, as it may.',
+    remedy: 'Delete unused ones. People who get their grants from OIDC groups need no principal.',
+  },
   'SUTRA.ADMIN.DISABLED': {
     httpStatus: 503,
     retry: 'after-change',
@@ -175,7 +220,8 @@ export const serverCodes = {
   'SUTRA.ADMIN.ORIGIN_REFUSED': {
     httpStatus: 403,
     retry: 'after-change',
-    meaning: 'An open admin surface answers only programs on this machine, not web pages of other origins.',
+    meaning:
+      'Open admin routes answer only programs on this machine: not web pages of other origins, and not requests that a proxy forwards from elsewhere.',
     remedy: 'Call it from the machine itself by its loopback name, or configure sutra.admin.api-key.',
   },
 } as const satisfies CodeTable;

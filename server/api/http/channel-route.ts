@@ -1,17 +1,31 @@
-/** The one route behind all paths that HTTP channels are bound to. A channel checks its own credentials and body size. */
+/** The route behind all paths that HTTP channels are bound to. A channel checks its own credentials and body size. */
 import { z } from 'zod';
-import type { HttpIntake, HttpIntakeAnswer } from '../../../channels/http/intake.ts';
+import type {
+  HttpIntake,
+  HttpIntakeAnswer,
+  HttpIntakeMatch,
+  HttpIntakeRequest,
+} from '../../../channels/http/intake.ts';
 import { makeProblem } from '../errors/problem.ts';
 import { bytesAnswer, jsonAnswer, type Answer } from './answer.ts';
 import { nativeProtocol } from './protocol.ts';
-import type { Route } from './route.ts';
+import type { Call, Route } from './route.ts';
 
-export function channelRoute(channels: HttpIntake): Route<{ path: string }> {
+/** A channel's own `auth` stands in for a principal, because the sender of a webhook has no key of ours. */
+export function hasOwnAuth({ binding }: HttpIntakeMatch): boolean {
+  return binding.kind !== 'ambiguous' && binding.credentials.kind !== 'none';
+}
+
+/** @param grant `public` only for paths of which `hasOwnAuth` holds in the same tick */
+export function channelRoute(
+  channels: HttpIntake,
+  grant: 'messages:send' | 'public',
+): Route<{ path: string }> {
   return {
     method: 'POST',
     // Not the real path: authors choose that, and a metric's labels must stay few.
     path: 'http-channel',
-    grant: 'messages:send',
+    grant,
     protocol: nativeProtocol,
     params: z.object({ path: z.string() }),
     query: null,
@@ -19,9 +33,18 @@ export function channelRoute(channels: HttpIntake): Route<{ path: string }> {
     handle: async (call) => {
       const match = channels.match(call.params.path);
       if (match === null) throw nativeProtocol.noRoute('POST', call.params.path, []);
+      // The other headers become part of the message, and this one may hold the principal's key.
+      if (call.caller.principal !== null) return answerOf(await channels.handle(match, withoutKey(call)));
       return answerOf(await channels.handle(match, call));
     },
   };
+}
+
+function withoutKey(call: Call): HttpIntakeRequest {
+  const { 'x-api-key': key, ...headers } = call.headers;
+  return key === undefined
+    ? call
+    : { headers, signal: call.signal, readBody: (maxBytes) => call.readBody(maxBytes) };
 }
 
 function answerOf(answer: HttpIntakeAnswer): Answer {

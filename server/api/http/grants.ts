@@ -1,35 +1,45 @@
-/** The grants that routes ask for. `docs/security.md` lists the roles that hold each. */
+/** The grants that routes ask for, and the roles that hold each. `docs/security.md` has the same table. */
+import type { Role } from '../../../config/roles.ts';
 
-/**
- * What a grant needs while authentication is off: nothing, or the admin key.
- * With `sutra.auth.mode: required`, every grant but `public` needs a principal.
- */
-const WHEN_OFF = {
+interface GrantRow {
+  /** Beside `admin`, which holds every grant. `all`: any principal, even one without a role. */
+  readonly roles: readonly Role[] | 'all';
+  /** While authentication is off, it needs the admin key. Every other grant is then open to anybody. */
+  readonly needsAdminKey?: true;
+  /** It shows all tenants at once, so a role with a scope does not hold it. */
+  readonly isGlobal?: true;
+  /** Its changes go into the audit log, unless the caller has this role of programs. Absent: never. */
+  readonly audit?: 'always' | { readonly except: Role };
+}
+
+const rows = {
   /** The health probes, and what a browser needs to log in. */
-  public: 'open',
-  /** Any principal: facts about the caller or the software, and no tenant's data. */
-  authenticated: 'open',
+  public: { roles: 'all' },
+  /** Facts about the caller or the software, and no tenant's data. */
+  authenticated: { roles: 'all' },
   /** Instances, tasks, incidents, deliveries and history. */
-  read: 'open',
-  /** Deployments and their models. */
-  'deployments:read': 'open',
-  /** Figures about the whole installation. A role with a scope does not hold it. */
-  'metrics:read': 'open',
-  'tasks:work': 'open',
-  'user-tasks:work': 'open',
+  read: { roles: ['viewer', 'operator'] },
+  'deployments:read': { roles: ['viewer', 'operator', 'deployer'] },
+  'metrics:read': { roles: ['viewer', 'operator'], isGlobal: true },
+  'tasks:work': { roles: ['worker'], audit: { except: 'worker' } },
+  'user-tasks:read': { roles: ['user', 'viewer', 'operator'] },
+  'user-tasks:work': { roles: ['user', 'operator'], audit: 'always' },
   /** Messages, signals and starts. */
-  'messages:send': 'open',
+  'messages:send': { roles: ['producer', 'operator'], audit: { except: 'producer' } },
   /** Cancelling an instance and setting its variables. */
-  'instances:write': 'open',
+  'instances:write': { roles: ['operator'], audit: 'always' },
   /** Repairs, dead letters, buffered messages and data stores. */
-  operate: 'admin-key',
-  deploy: 'admin-key',
+  operate: { roles: ['operator'], needsAdminKey: true, audit: 'always' },
+  deploy: { roles: ['deployer'], needsAdminKey: true, audit: 'always' },
   /** Principals, keys and the audit log. */
-  admin: 'admin-key',
-} as const;
+  admin: { roles: [], needsAdminKey: true, audit: 'always' },
+} as const satisfies Readonly<Record<string, GrantRow>>;
 
-export type Grant = keyof typeof WHEN_OFF;
+export type Grant = keyof typeof rows;
+
+export const grantRows: Readonly<Record<Grant, GrantRow>> = rows;
+export const GRANTS = Object.keys(rows) as readonly Grant[];
 
 export function needsAdminKey(grant: Grant): boolean {
-  return WHEN_OFF[grant] === 'admin-key';
+  return grantRows[grant].needsAdminKey === true;
 }

@@ -2,10 +2,9 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ZodType } from 'zod';
 import type { Scope } from '../../../engine/ports/scope.ts';
-import type { Caller } from './access.ts';
+import type { Caller, Guard } from './access.ts';
 import type { Answer } from './answer.ts';
 import type { Exchange } from './exchange.ts';
-import type { Grant } from './grants.ts';
 import type { Protocol } from './protocol.ts';
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE';
@@ -20,7 +19,7 @@ export interface Call<Params = unknown, Query = unknown, Body = unknown> {
   readonly query: Query;
   readonly body: Body;
   readonly headers: IncomingHttpHeaders;
-  /** Aborts when the client hangs up. */
+  /** Aborts when the client hangs up, or its credential is revoked, expires or gets other grants. */
   readonly signal: AbortSignal;
   /** For a route without a `body`, whose handler decides whether to read it and how much. */
   readBody(maxBytes: number): Promise<Buffer>;
@@ -33,20 +32,22 @@ export interface BodyReader<Body> {
   readonly parse: (decoded: unknown) => Body;
 }
 
-export interface Route<Params = unknown, Query = unknown, Body = unknown> {
+export interface Route<Params = unknown, Query = unknown, Body = unknown> extends Guard {
   readonly method: Method;
   /** With parameters in braces: `/sutra/instances/{id}`. Also the route's label in metrics. */
   readonly path: string;
   /** Found by a map in front of Express: for what workers and probes call. At most one parameter in the path. */
   readonly isHot?: true;
-  /** What the caller needs. There is no default, so that no route is open by accident. */
-  readonly grant: Grant;
+  /** Keeps a frequent call that changes nothing of note, such as a fetch, out of the audit log. */
+  readonly isAudited?: false;
   readonly protocol: Protocol;
   /** Gets the decoded path parameters by name. */
   readonly params: ZodType<Params>;
   /** Gets the query parameters by name, a repeated one as an array. Null: the query is ignored. */
   readonly query: ZodType<Query> | null;
   readonly body: BodyReader<Body> | null;
+  /** What the audit log keeps of the request beside its path. Never a payload or a secret. */
+  auditDetail?(call: Call<Params, Query, Body>): Readonly<Record<string, unknown>>;
   handle(call: Call<Params, Query, Body>): Promise<Answer>;
 }
 

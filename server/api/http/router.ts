@@ -10,7 +10,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { commonJs } from '../../../base/load-package.ts';
 import type { HttpIntake } from '../../../channels/http/intake.ts';
-import { channelRoute } from './channel-route.ts';
+import { channelRoute, hasOwnAuth } from './channel-route.ts';
 import type { Exchange } from './exchange.ts';
 import { nativeProtocol, type Protocol } from './protocol.ts';
 import { PATH_PARAMETER, type Route } from './route.ts';
@@ -45,6 +45,7 @@ export class Router {
   readonly #options: RouterOptions;
   readonly #protocols: readonly Protocol[];
   readonly #channelRoute: Route;
+  readonly #guardedChannelRoute: Route;
   readonly #exact = new Map<string, HotPath>();
   /** By what stands before the parameter, then by what follows it. */
   readonly #parametric = new Map<string, Map<string, HotPath>>();
@@ -57,7 +58,8 @@ export class Router {
     this.#protocols = [...new Set(options.routes.map((route) => route.protocol))].filter(
       ({ prefix }) => prefix !== '',
     );
-    this.#channelRoute = channelRoute(options.channels);
+    this.#channelRoute = channelRoute(options.channels, 'messages:send');
+    this.#guardedChannelRoute = channelRoute(options.channels, 'public');
     for (const route of options.routes.toSorted((one, other) => literalCount(other) - literalCount(one))) {
       if (route.isHot === true) this.#addHot(route);
       // For all methods, or Express would answer HEAD and OPTIONS by itself.
@@ -84,13 +86,13 @@ export class Router {
   serve(exchange: Exchange): void {
     if (this.#serveHot(exchange)) return;
     const { path, request, response, protocol } = exchange;
-    const isChannel =
-      protocol === nativeProtocol && !isReservedPath(path) && this.#options.channels.match(path) !== null;
-    if (isChannel) {
-      exchange.route = this.#channelRoute.path;
-      if (request.method === this.#channelRoute.method)
-        void runRoute(this.#options, this.#channelRoute, { path }, exchange);
-      else void exchange.fail(protocol.noRoute(request.method ?? '', path, [this.#channelRoute.method]));
+    const channel =
+      protocol === nativeProtocol && !isReservedPath(path) ? this.#options.channels.match(path) : null;
+    if (channel !== null) {
+      const route = hasOwnAuth(channel) ? this.#guardedChannelRoute : this.#channelRoute;
+      exchange.route = route.path;
+      if (request.method === route.method) void runRoute(this.#options, route, { path }, exchange);
+      else void exchange.fail(protocol.noRoute(request.method ?? '', path, [route.method]));
       return;
     }
     const others: Route[] = [];

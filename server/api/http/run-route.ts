@@ -1,32 +1,44 @@
 /** The pipeline that every route of every API runs: authenticate, authorise, parse, handle, format the error. */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
-import type { Authenticate, Caller } from './access.ts';
+import type { Authenticate, Session } from './access.ts';
+import type { Answer } from './answer.ts';
 import type { Exchange } from './exchange.ts';
 import { parseWith, type FieldError } from './parse-request.ts';
 import type { Call, Route } from './route.ts';
 
 export interface Pipeline {
   readonly authenticate: Authenticate;
+  /** Runs the route's handler, and writes the audit log around it. */
+  readonly handle: (route: Route, call: Call, exchange: Exchange) => Promise<Answer>;
   readonly maxPayloadBytes: number;
 }
 
 /** Never rejects: whatever is thrown becomes the answer. */
 export async function runRoute(
-  { authenticate, maxPayloadBytes }: Pipeline,
+  { authenticate, handle, maxPayloadBytes }: Pipeline,
   route: Route,
   params: Readonly<Record<string, unknown>>,
   exchange: Exchange,
 ): Promise<void> {
   exchange.route = route.path;
   try {
-    const caller = authenticate(exchange.request);
-    caller.authorize(route.grant);
-    const call = new ExchangeCall(exchange, caller, caller.scope(route.grant));
+    const found = authenticate(exchange.request, route);
+    const call = new ExchangeCall(
+      exchange,
+      route,
+      authenticate,
+      found instanceof Promise ? await found : found,
+    );
     if (route.query !== null) call.query = parseQuery(route.query, exchange.query);
     call.params = route.params.parse(params);
     if (route.body !== null) call.body = route.body.parse(await route.body.read(exchange, maxPayloadBytes));
-    await exchange.answer(await route.handle(call));
+    // A body may take a minute to arrive, and a fetch may wait as long: neither outlasts a revocation.
+    if (call.caller.hasEnded) await call.authenticateAgain();
+    const answer = await handle(route, call, exchange);
+    if (call.caller.hasEnded && answer.undelivered !== undefined)
+      await call.authenticateAgain(answer.undelivered);
+    await exchange.answer(answer);
   } catch (error) {
     await exchange.fail(error);
   } finally {
@@ -66,17 +78,23 @@ function queryInvalid({ field, reason }: FieldError): EngineError {
 }
 
 class ExchangeCall implements Call {
-  readonly caller: Caller;
-  readonly scope: Scope;
+  caller: Session;
+  scope: Scope;
   params: unknown;
   query: unknown;
   body: unknown;
   readonly #exchange: Exchange;
+  readonly #route: Route;
+  readonly #authenticate: Authenticate;
 
-  constructor(exchange: Exchange, caller: Caller, scope: Scope) {
+  /** @throws EngineError unless the caller has the route's grant */
+  constructor(exchange: Exchange, route: Route, authenticate: Authenticate, caller: Session) {
+    caller.authorize(route.grant);
     this.#exchange = exchange;
+    this.#route = route;
+    this.#authenticate = authenticate;
     this.caller = caller;
-    this.scope = scope;
+    this.scope = caller.scope(route.grant);
   }
 
   get headers(): Call['headers'] {
@@ -84,10 +102,27 @@ class ExchangeCall implements Call {
   }
 
   get signal(): AbortSignal {
-    return this.#exchange.disconnected;
+    return this.caller.signalWith(this.#exchange.disconnected);
   }
 
   readBody(maxBytes: number): Promise<Buffer> {
-    return this.#exchange.readBody(maxBytes);
+    const body = this.#exchange.readBody(maxBytes);
+    if (this.caller.principal === null) return body;
+    return body.then(async (bytes) => {
+      if (this.caller.hasEnded) await this.authenticateAgain();
+      return bytes;
+    });
+  }
+
+  /** @param giveBack called if the caller is refused now */
+  async authenticateAgain(giveBack?: () => Promise<void>): Promise<void> {
+    try {
+      this.caller = await this.#authenticate(this.#exchange.request, this.#route);
+      this.caller.authorize(this.#route.grant);
+      this.scope = this.caller.scope(this.#route.grant);
+    } catch (error) {
+      await giveBack?.();
+      throw error;
+    }
   }
 }

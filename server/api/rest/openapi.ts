@@ -40,11 +40,18 @@ const ADMIN_CODES = [
   'SUTRA.ADMIN.ORIGIN_REFUSED',
 ] as const;
 
+const AUTH_CODES = [
+  'SUTRA.AUTH.UNAUTHENTICATED',
+  'SUTRA.AUTH.FORBIDDEN',
+  'SUTRA.AUTH.PROVIDER_UNAVAILABLE',
+] as const;
+
 /** Every code that the route can answer. */
 export function codesOf(route: RestRoute): readonly string[] {
   const codes = [
     ...(route.codes ?? []),
     ...(needsAdminKey(route.grant) ? ADMIN_CODES : []),
+    ...(route.grant === 'public' ? [] : AUTH_CODES),
     ...(route.body === null ? [] : BODY_CODES),
     ...(route.body?.isRequired === true ? ['SUTRA.HTTP.BODY_REQUIRED'] : []),
     ...COMMON_CODES,
@@ -71,8 +78,17 @@ export function openApiDocument(routes: readonly RestRoute[]): Readonly<Record<s
     components: {
       schemas: { ...answerSchemas, ...requestSchemas(routes) },
       securitySchemes: {
-        adminBearer: { type: 'http', scheme: 'bearer' },
-        adminKey: { type: 'apiKey', in: 'header', name: 'X-Api-Key' },
+        adminBearer: {
+          type: 'http',
+          scheme: 'bearer',
+          description: "The admin key, a principal's key, or an OIDC token.",
+        },
+        adminKey: {
+          type: 'apiKey',
+          in: 'header',
+          name: 'X-Api-Key',
+          description: "The admin key or a principal's key.",
+        },
       },
     },
   };
@@ -86,8 +102,15 @@ function operation(route: RestRoute): Schema {
     parameters: [...parameters(route.params, 'path'), ...parameters(route.query, 'query')],
     ...(route.body === null ? {} : { requestBody: requestBody(route.body) }),
     responses: { ...successes(route), ...failures(codesOf(route)) },
-    security: needsAdminKey(route.grant) ? [{ adminBearer: [] }, { adminKey: [] }] : [],
+    security: securityOf(route),
   };
+}
+
+/** The empty requirement stands for no credential, which is enough while authentication is off. */
+function securityOf({ grant, isAuthRequired }: RestRoute): Schema[] {
+  if (grant === 'public') return [];
+  const isOptional = !needsAdminKey(grant) && isAuthRequired !== true;
+  return [{ adminBearer: [] }, { adminKey: [] }, ...(isOptional ? [{}] : [])];
 }
 
 function parameters(schema: z.ZodType, place: 'path' | 'query'): Schema[] {

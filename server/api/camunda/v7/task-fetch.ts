@@ -33,7 +33,12 @@ import { writeVariables } from './variables.ts';
 const NO_CHANNEL = ' nothing';
 
 export function fetchRoute(services: Services): Route {
-  const options = { grant: 'tasks:work', isHot: true, body: requiredFields(FETCH_FIELDS) } as const;
+  const options = {
+    grant: 'tasks:work',
+    isHot: true,
+    isAudited: false,
+    body: requiredFields(FETCH_FIELDS),
+  } as const;
   return route('POST', 'external-task/fetchAndLock', options, (call) =>
     fetchAndLock(services, readTopicFetch(call.body, services.tasks.limits), call),
   );

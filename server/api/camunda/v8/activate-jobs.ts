@@ -44,7 +44,7 @@ export const NAMELESS_WORKER = 'camunda8';
 const MAX_NAMES = 1_000;
 
 export function activateJobsRoute(services: Services, definitions: Definitions): Route {
-  const options = { grant: 'tasks:work', isHot: true, body: requiredBody(FIELDS) } as const;
+  const options = { grant: 'tasks:work', isHot: true, isAudited: false, body: requiredBody(FIELDS) } as const;
   return route('POST', 'jobs/activation', options, (call) => activateJobs(services, definitions, call));
 }
 

@@ -1,7 +1,7 @@
 /**
  * Waits for a process instance to end by polling its row, which works whichever replica ends it.
  *
- * W1 The wait ends at the caller's timeout, or when the client disconnects.
+ * W1 The wait ends at the caller's timeout, or when the call's signal aborts.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../../../base/engine-error.ts';
@@ -28,8 +28,9 @@ export async function awaitEnd(
     if (standing === null || standing.status === 'completed') return;
     if (standing.status !== 'running') throw notCompleted(instanceId, standing.status, standing.failureCode);
     const leftMs = endsAt - performance.now();
-    if (leftMs <= 0) throw timedOut(instanceId, waitMs);
-    await delay(Math.min(pauseMs, leftMs), undefined, { signal: signal, ref: false });
+    if (leftMs <= 0 || signal.aborted) throw timedOut(instanceId, waitMs);
+    // Rejects only when it is aborted.
+    await delay(Math.min(pauseMs, leftMs), undefined, { signal, ref: false }).catch(() => {});
   }
 }
 

@@ -5,6 +5,7 @@ import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.
 import { INCIDENT_KINDS } from '../../../../engine/store/queries/incidents.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
 import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
+import { identitySchemas } from './identity.ts';
 import {
   anyJson,
   count,
@@ -491,4 +492,5 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...deadLetters,
   ...incidents,
   ...dataStores,
+  ...identitySchemas,
 };

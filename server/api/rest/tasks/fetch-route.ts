@@ -38,6 +38,7 @@ export function fetchRoute({ tasks }: Pick<Services, 'tasks'>): RestRoute {
     path: '/sutra/external-tasks/fetch-and-lock',
     isHot: true,
     grant: 'tasks:work',
+    isAudited: false,
     operationId: 'fetchAndLock',
     tag: 'external tasks',
     summary: 'Locks tasks of the channels for a worker; waits, bounded, until there are some.',

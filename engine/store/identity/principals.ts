@@ -1,0 +1,253 @@
+/** Principals and their keys. Every change runs in `changePrincipals`, so that all replicas learn of it. */
+import { randomUUID } from 'node:crypto';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Database, Statement } from '../driver/database.ts';
+
+export const PRINCIPALS_CHANGED = 'sutra_principals';
+
+/** `Grant` is the type of a role with its scope, which the store only keeps. */
+export interface PrincipalFields<Grant> {
+  readonly name: string;
+  readonly subject: string | null;
+  readonly grants: readonly Grant[];
+  readonly groups: readonly string[];
+  readonly isDisabled: boolean;
+}
+
+export interface PrincipalRow<Grant> extends PrincipalFields<Grant> {
+  readonly id: string;
+  readonly createdAt: Date;
+  readonly updatedAt: Date;
+}
+
+export interface KeyRow {
+  readonly id: string;
+  readonly createdAt: Date;
+  readonly expiresAt: Date | null;
+}
+
+const COLUMNS = `id, name, subject, grants, groups, is_disabled AS "isDisabled", created_at AS "createdAt",
+  updated_at AS "updatedAt"`;
+
+export const REVISE_PRINCIPALS: Statement = {
+  name: 'revise_principals',
+  text: `
+INSERT INTO principal_revision (revision)
+VALUES ($1::uuid)
+ON CONFLICT (is_single) DO UPDATE SET revision = excluded.revision
+RETURNING pg_notify('${PRINCIPALS_CHANGED}', '')::text AS "notified"`,
+};
+
+/** Changes run one at a time, because each locks the revision first. So what `work` reads stays true until it commits. */
+export function changePrincipals<Result>(
+  database: Database,
+  work: (transaction: StatementRunner) => Promise<Result>,
+): Promise<Result> {
+  return database.transaction(async (transaction) => {
+    await transaction.run(REVISE_PRINCIPALS, [randomUUID()]);
+    return work(transaction);
+  });
+}
+
+/** Uses `principal_name_key`. */
+export const LIST_PRINCIPALS: Statement = {
+  name: 'list_principals',
+  text: `
+SELECT ${COLUMNS}
+FROM principal
+WHERE name > $1::text
+ORDER BY name`,
+};
+
+/** All whose name sorts after `afterName`. Their number is limited where they are created. */
+export function listPrincipals<Grant>(
+  runner: StatementRunner,
+  afterName: string,
+): Promise<PrincipalRow<Grant>[]> {
+  return runner.run(LIST_PRINCIPALS, [afterName]);
+}
+
+export const READ_PRINCIPAL: Statement = {
+  name: 'read_principal',
+  text: `
+SELECT ${COLUMNS}
+FROM principal
+WHERE id = $1::uuid`,
+};
+
+export async function readPrincipal<Grant>(
+  runner: StatementRunner,
+  id: string,
+): Promise<PrincipalRow<Grant> | null> {
+  const [row] = await runner.run<PrincipalRow<Grant>>(READ_PRINCIPAL, [id]);
+  return row ?? null;
+}
+
+export const READ_OTHER_PRINCIPALS: Statement = {
+  name: 'read_other_principals',
+  text: `
+SELECT count(*)::integer AS "count",
+  coalesce(bool_or(name = $2::text), false) AS "hasName",
+  coalesce(bool_or(subject = $3::text), false) AS "hasSubject"
+FROM principal
+WHERE id <> $1::uuid`,
+};
+
+interface OtherPrincipals {
+  readonly count: number;
+  readonly hasName: boolean;
+  readonly hasSubject: boolean;
+}
+
+export async function readOtherPrincipals(
+  runner: StatementRunner,
+  id: string,
+  { name, subject }: PrincipalFields<unknown>,
+): Promise<OtherPrincipals> {
+  return onlyRow(await runner.run<OtherPrincipals>(READ_OTHER_PRINCIPALS, [id, name, subject]));
+}
+
+export const WRITE_PRINCIPAL: Statement = {
+  name: 'write_principal',
+  text: `
+INSERT INTO principal (id, name, subject, grants, groups, is_disabled)
+VALUES ($1::uuid, $2::text, $3::text, $4::jsonb, $5::text[], $6::boolean)
+ON CONFLICT (id) DO UPDATE
+SET name = excluded.name, subject = excluded.subject, grants = excluded.grants, groups = excluded.groups,
+  is_disabled = excluded.is_disabled, updated_at = now()
+RETURNING ${COLUMNS}`,
+};
+
+export async function writePrincipal<Grant>(
+  runner: StatementRunner,
+  id: string,
+  { name, subject, grants, groups, isDisabled }: PrincipalFields<Grant>,
+): Promise<PrincipalRow<Grant>> {
+  const values = [id, name, subject, JSON.stringify(grants), groups, isDisabled];
+  return onlyRow(await runner.run<PrincipalRow<Grant>>(WRITE_PRINCIPAL, values));
+}
+
+export const DELETE_PRINCIPAL: Statement = {
+  name: 'delete_principal',
+  text: `
+DELETE FROM principal
+WHERE id = $1::uuid`,
+};
+
+export async function deletePrincipal(runner: StatementRunner, id: string): Promise<void> {
+  await runner.run(DELETE_PRINCIPAL, [id]);
+}
+
+/** Uses `principal_key_principal`. */
+export const LIST_PRINCIPAL_KEYS: Statement = {
+  name: 'list_principal_keys',
+  text: `
+SELECT id, created_at AS "createdAt", expires_at AS "expiresAt"
+FROM principal_key
+WHERE principal_id = $1::uuid
+ORDER BY created_at, id`,
+};
+
+export function listPrincipalKeys(runner: StatementRunner, principalId: string): Promise<KeyRow[]> {
+  return runner.run(LIST_PRINCIPAL_KEYS, [principalId]);
+}
+
+export const DELETE_EXPIRED_KEYS: Statement = {
+  name: 'delete_expired_keys',
+  text: `
+DELETE FROM principal_key
+WHERE principal_id = $1::uuid AND expires_at <= now()`,
+};
+
+export async function deleteExpiredKeys(runner: StatementRunner, principalId: string): Promise<void> {
+  await runner.run(DELETE_EXPIRED_KEYS, [principalId]);
+}
+
+export const INSERT_PRINCIPAL_KEY: Statement = {
+  name: 'insert_principal_key',
+  text: `
+INSERT INTO principal_key (id, principal_id, hash, expires_at)
+SELECT $1::uuid, $2::uuid, $3::bytea, $4::timestamptz
+WHERE $4::timestamptz IS NULL OR $4::timestamptz > now()
+RETURNING id, created_at AS "createdAt", expires_at AS "expiresAt"`,
+};
+
+/** Null: `expiresAt` has passed already. */
+export async function insertPrincipalKey(
+  runner: StatementRunner,
+  key: {
+    readonly id: string;
+    readonly principalId: string;
+    readonly hash: Buffer;
+    readonly expiresAt: Date | null;
+  },
+): Promise<KeyRow | null> {
+  const [row] = await runner.run<KeyRow>(INSERT_PRINCIPAL_KEY, [
+    key.id,
+    key.principalId,
+    key.hash,
+    key.expiresAt,
+  ]);
+  return row ?? null;
+}
+
+export const DELETE_PRINCIPAL_KEY: Statement = {
+  name: 'delete_principal_key',
+  text: `
+DELETE FROM principal_key
+WHERE id = $1::uuid AND principal_id = $2::uuid
+RETURNING id`,
+};
+
+/** False: the principal has no such key. */
+export async function deletePrincipalKey(
+  runner: StatementRunner,
+  principalId: string,
+  id: string,
+): Promise<boolean> {
+  return (await runner.run(DELETE_PRINCIPAL_KEY, [id, principalId])).length > 0;
+}
+
+/** One statement, so that the revision and the principals are of the same moment. Uses `principal_key_principal`. */
+export const READ_CREDENTIALS: Statement = {
+  name: 'read_credentials',
+  text: `
+SELECT now() AS "now", r.revision,
+  CASE WHEN r.revision IS DISTINCT FROM $1::uuid THEN (
+    SELECT coalesce(jsonb_agg(jsonb_build_object(
+      'id', p.id, 'name', p.name, 'subject', p.subject, 'grants', p.grants, 'groups', p.groups,
+      'isDisabled', p.is_disabled,
+      'keys', (
+        SELECT coalesce(jsonb_agg(jsonb_build_object(
+          'hash', encode(k.hash, 'hex'), 'expiresAtMs', floor(extract(epoch FROM k.expires_at) * 1000))), '[]')
+        FROM principal_key AS k
+        WHERE k.principal_id = p.id))), '[]')
+    FROM principal AS p)
+  END AS "principals"
+FROM (SELECT (SELECT revision FROM principal_revision WHERE is_single) AS revision) AS r`,
+};
+
+export interface PrincipalWithKeys<Grant> extends PrincipalFields<Grant> {
+  readonly id: string;
+  readonly keys: readonly { readonly hash: string; readonly expiresAtMs: number | null }[];
+}
+
+interface Credentials<Grant> {
+  readonly now: Date;
+  /** Null: no principal was ever created. */
+  readonly revision: string | null;
+  /** Null: they are as they were at the known revision. */
+  readonly principals: readonly PrincipalWithKeys<Grant>[] | null;
+}
+
+export async function readCredentials<Grant>(
+  runner: StatementRunner,
+  knownRevision: string | null,
+): Promise<Credentials<Grant>> {
+  return onlyRow(await runner.run<Credentials<Grant>>(READ_CREDENTIALS, [knownRevision]));
+}
+
+function onlyRow<Row>([row]: readonly Row[]): Row {
+  if (row === undefined) throw new TypeError('a statement that always returns a row returned none');
+  return row;
+}

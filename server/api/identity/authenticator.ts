@@ -1,0 +1,170 @@
+/**
+ * Finds the principal behind a request's credential: the admin key, a principal's key, or an OIDC token.
+ *
+ * I1 A credential that was accepted before costs one hash and one look-up in memory.
+ * I2 Only valid credentials get a session, and there are at most `MAX_SESSIONS`. Wrong ones are not remembered.
+ * I3 A session ends when its credential expires or is revoked, or when its principal changes.
+ * I4 A credential is refused only after a fresh read, so a key works on every replica as soon as it is created.
+ */
+import type { IncomingMessage } from 'node:http';
+import { v5, NIL } from 'uuid';
+import { EngineError } from '../../../base/engine-error.ts';
+import type { OidcSettings, Settings } from '../../../config/settings.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import type { Log } from '../../../engine/telemetry/observe.ts';
+import type { Guard, Principal, Session } from '../http/access.ts';
+import { anonymousSessions } from './anonymous.ts';
+import { credentialsOf, digestOf, digestOfSecret, KEY_PREFIX } from './credentials.ts';
+import { PrincipalDirectory, type StoredPrincipal } from './directory.ts';
+import { TRUST_MS, type OidcProvider, type VerifiedToken } from './oidc.ts';
+import { PrincipalSession } from './principal-session.ts';
+
+/** Beyond it the oldest session ends, and its credential is checked anew at its next use. About 20 MB. */
+const MAX_SESSIONS = 20_000;
+
+export const ADMIN_KEY_PRINCIPAL: Principal = {
+  id: NIL,
+  name: 'admin-key',
+  groups: [],
+  grants: [{ role: 'admin', tenant: null, module: null, channels: null }],
+};
+
+/** A credential that is genuine, and may or may not still stand for somebody. */
+interface Credential {
+  /** By the directory as it is now. A string is the reason why there is none. */
+  readonly principal: () => Principal | string;
+  readonly hasExpired: () => boolean;
+  /** Monotonic. After it, the credential's signature is checked again. */
+  readonly trustedUntil: number;
+}
+
+export interface AuthenticatorOptions {
+  readonly settings: Pick<Settings, 'admin' | 'auth'>;
+  readonly database: Database;
+  readonly provider: OidcProvider | null;
+  readonly log: Log;
+}
+
+export class Authenticator {
+  readonly directory: PrincipalDirectory;
+  readonly isRequired: boolean;
+  readonly #oidc: OidcSettings | null;
+  readonly #provider: OidcProvider | null;
+  readonly #anonymous: (request: IncomingMessage) => Session;
+  readonly #adminDigest: string | null;
+  readonly #adminSession = new PrincipalSession(ADMIN_KEY_PRINCIPAL);
+  /** By the credential's digest, oldest first. */
+  readonly #sessions = new Map<string, { credential: Credential; readonly session: PrincipalSession }>();
+
+  constructor({ settings: { admin, auth }, database, provider, log }: AuthenticatorOptions) {
+    this.directory = new PrincipalDirectory(database, log, (hasChanged) => this.#review(hasChanged));
+    this.isRequired = auth?.mode === 'required';
+    this.#oidc = auth?.oidc ?? null;
+    this.#provider = provider;
+    this.#anonymous = anonymousSessions(admin);
+    this.#adminDigest = admin.apiKey === null ? null : digestOfSecret(admin.apiKey);
+  }
+
+  authenticate(request: IncomingMessage, { grant, isAuthRequired }: Guard): Session | Promise<Session> {
+    if (grant === 'public' || !(this.isRequired || isAuthRequired === true)) return this.#anonymous(request);
+    const given = credentialsOf(request.headers);
+    for (const text of given) {
+      const digest = digestOf(text);
+      if (digest === this.#adminDigest) return this.#adminSession;
+      const known = this.#sessions.get(digest);
+      if (known === undefined || known.credential.hasExpired()) continue;
+      // Metrics are needed most while the database is down.
+      const isCurrent = this.directory.isFresh || grant === 'metrics:read';
+      if (isCurrent && performance.now() < known.credential.trustedUntil) return known.session;
+    }
+    return this.#admit(given);
+  }
+
+  async #admit(given: readonly string[]): Promise<Session> {
+    let reason: string | null = null;
+    for (const text of given) {
+      const digest = digestOf(text);
+      const credential = text.startsWith(KEY_PREFIX) ? this.#key(digest) : await this.#token(text);
+      const session = typeof credential === 'string' ? credential : await this.#open(digest, credential);
+      if (typeof session !== 'string') return session;
+      reason ??= session;
+    }
+    throw new EngineError(
+      'SUTRA.AUTH.UNAUTHENTICATED',
+      reason ?? 'send a key or a token as "Authorization: Bearer <key>", or a key as the password of Basic',
+    );
+  }
+
+  async #open(digest: string, credential: Credential): Promise<Session | string> {
+    if (!this.directory.isFresh || typeof credential.principal() === 'string') await this.directory.refresh();
+    const principal = credential.principal();
+    if (typeof principal === 'string') return principal;
+    if (credential.hasExpired()) return 'the credential has expired';
+    const session = this.#sessions.get(digest)?.session ?? new PrincipalSession(principal);
+    this.#sessions.set(digest, { credential, session });
+    const [oldest] = this.#sessions.size > MAX_SESSIONS ? this.#sessions.keys() : [];
+    if (oldest !== undefined) this.#end(oldest);
+    return session;
+  }
+
+  #key(digest: string): Credential {
+    const { directory } = this;
+    return {
+      principal: () => {
+        const key = directory.key(digest);
+        return key === undefined ? 'the key is unknown or was revoked' : enabled(key.principal);
+      },
+      hasExpired: () => (directory.key(digest)?.expiresAtMs ?? Infinity) <= directory.nowMs,
+      trustedUntil: Infinity,
+    };
+  }
+
+  async #token(text: string): Promise<Credential | string> {
+    if (!/^[\w-]+\.[\w-]+\.[\w-]*$/.test(text)) return 'the credential is not a known key or a JWT';
+    if (this.#provider === null) return 'tokens are not accepted: sutra.auth.oidc.issuer is not set';
+    const token = await this.#provider.verify(text);
+    if (typeof token === 'string') return token;
+    return {
+      principal: () => this.#principalOf(token),
+      hasExpired: () => token.expiresAtMs <= Date.now(),
+      trustedUntil: performance.now() + TRUST_MS,
+    };
+  }
+
+  /** The grants of the linked principal and of the mapped groups. Nothing else in a token grants anything. */
+  #principalOf({ subject, name, groups }: VerifiedToken): Principal | string {
+    const { issuer = '', groupGrants = [] } = this.#oidc ?? {};
+    const grants = groupGrants.filter(({ group }) => groups.includes(group)).map(({ grant }) => grant);
+    const stored = this.directory.linkedTo(subject);
+    if (stored === undefined) {
+      if (grants.length === 0)
+        return `the token's subject ${JSON.stringify(subject)} is not linked to a principal`;
+      // No stored name has a colon, so a token cannot pass for somebody else's assignee.
+      return { id: v5(`${issuer} ${subject}`, v5.URL), name: `oidc:${name}`, groups, grants };
+    }
+    const linked = enabled(stored);
+    if (typeof linked === 'string') return linked;
+    return {
+      ...linked,
+      groups: [...new Set([...linked.groups, ...groups])],
+      grants: [...linked.grants, ...grants],
+    };
+  }
+
+  #review(hasChanged: boolean): void {
+    for (const [digest, { credential, session }] of this.#sessions) {
+      const isSame =
+        !hasChanged || JSON.stringify(credential.principal()) === JSON.stringify(session.principal);
+      if (!isSame || credential.hasExpired()) this.#end(digest);
+    }
+  }
+
+  #end(digest: string): void {
+    this.#sessions.get(digest)?.session.end();
+    this.#sessions.delete(digest);
+  }
+}
+
+function enabled({ id, name, groups, grants, isDisabled }: StoredPrincipal): Principal | string {
+  return isDisabled ? `the principal ${name} is disabled` : { id, name, groups, grants };
+}

@@ -1,0 +1,71 @@
+/** Authentication, principals and the audit log of one engine, as one service. */
+import { isLoopback } from '../../../base/http/loopback.ts';
+import type { Settings } from '../../../config/settings.ts';
+import type { Service } from '../../../engine/ports/service.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { refuseOldReplicas } from '../../../engine/store/old-replicas.ts';
+import type { Log } from '../../../engine/telemetry/observe.ts';
+import { AuditLog } from './audit.ts';
+import { Authenticator } from './authenticator.ts';
+import { OidcProvider, type BrowserLogin } from './oidc.ts';
+import { Principals } from './principals.ts';
+
+export interface IdentityOptions {
+  readonly settings: Pick<Settings, 'admin' | 'auth' | 'http'>;
+  readonly database: Database;
+  /** Reaches the identity provider. */
+  readonly fetch: typeof fetch;
+  readonly log: Log;
+}
+
+export class Identity implements Service {
+  readonly authenticator: Authenticator;
+  readonly principals: Principals;
+  readonly audit: AuditLog;
+  readonly #provider: OidcProvider | null;
+  readonly #options: IdentityOptions;
+
+  constructor(options: IdentityOptions) {
+    const { settings, database, log } = options;
+    const oidc = settings.auth?.oidc ?? null;
+    this.#options = options;
+    this.#provider = oidc === null ? null : new OidcProvider(oidc, options.fetch, log);
+    this.authenticator = new Authenticator({ settings, database, provider: this.#provider, log });
+    this.principals = new Principals(database, this.authenticator.directory);
+    this.audit = new AuditLog(database, log, settings.admin.apiKey !== null);
+  }
+
+  /** @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING */
+  async start(): Promise<void> {
+    const { settings, database, log } = this.#options;
+    const { isRequired, directory } = this.authenticator;
+    if (!isRequired) {
+      if (!isLoopback(settings.http.host))
+        log.warn('auth.off', { host: settings.http.host, notice: OPEN_NOTICE });
+      return;
+    }
+    await refuseOldReplicas(database, 'sutra.auth.mode: required');
+    await directory.refresh();
+    if (settings.admin.apiKey === null && this.#provider === null && !directory.hasKeys)
+      log.warn('auth.locked-out', {
+        notice: 'no credential exists yet: set sutra.admin.api-key to create the first principal',
+      });
+  }
+
+  stop(): Promise<void> {
+    return this.authenticator.directory.stop();
+  }
+
+  /** How a browser logs in. @throws EngineError SUTRA.AUTH.PROVIDER_UNAVAILABLE */
+  async login(): Promise<{ readonly isAuthRequired: boolean; readonly oidc: BrowserLogin | null }> {
+    const { isRequired } = this.authenticator;
+    return {
+      isAuthRequired: isRequired,
+      oidc: isRequired ? ((await this.#provider?.browserLogin()) ?? null) : null,
+    };
+  }
+}
+
+const OPEN_NOTICE =
+  'sutra.auth.mode is off, and other machines can reach this address. Anybody who reaches it can read and set variables, ' +
+  'start and cancel instances, and fetch and complete tasks, in every tenant. Set sutra.auth.mode to required (docs/security.md)';
