@@ -40,6 +40,8 @@ export interface UnansweredReply {
   readonly retryAfterMs: number | null;
   /** Because the caller gave it up. */
   readonly isAborted: boolean;
+  /** The engine's code, where it had one: for a 401, a 429 or a 503, say. */
+  readonly code?: string;
 }
 
 export interface EngineClientOptions {
@@ -48,6 +50,8 @@ export interface EngineClientOptions {
   readonly baseUrl: string;
   readonly workerId: string;
   readonly parseJson: (text: string) => unknown;
+  /** Told of each call that the engine refuses because the worker's registration is revoked. */
+  readonly onRevoked?: (reply: RefusedReply) => void;
 }
 
 export interface CallBounds {
@@ -56,13 +60,21 @@ export interface CallBounds {
   readonly onHeaders?: () => void;
 }
 
-export interface TaskCall extends CallBounds {
-  readonly call: 'complete' | 'failure' | 'bpmn-error' | 'extend-lock' | 'unlock' | 'progress';
+export interface TaskCall {
+  readonly call:
+    | 'complete'
+    | 'failure'
+    | 'bpmn-error'
+    | 'extend-lock'
+    | 'unlock'
+    | 'progress'
+    | 'credentials';
   readonly taskId: string;
   readonly lockToken: string;
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
+const TASKS = '/sutra/external-tasks';
 /** The engine's answers have about 32 MB of bodies, or one task of any size; base64 makes a third more of it. */
 const MAX_FETCH_BYTES = 256 * 1024 * 1024;
 /** A problem document or a few fields. */
@@ -71,49 +83,83 @@ const MAX_ANSWER_BYTES = 1024 * 1024;
 const ANSWER_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly unknown[]>>>> = {
   complete: { outcome: ['ACCEPTED', 'DUPLICATE'] },
   'bpmn-error': { outcome: ['ACCEPTED', 'DUPLICATE'] },
-  failure: { status: ['PENDING', 'TERMINAL'] },
+  failure: { status: ['PENDING', 'TERMINAL', 'IGNORED', 'REJECTED', 'FAILED'] },
 };
 const VERDICT_STATUSES: readonly number[] = [400, 404, 409, 413, 415, 422];
+export const REVOKED = 'SUTRA.WORKER.REVOKED';
+/** A 403 that is about one secret, not about the worker's own credentials. */
+const DENIED = 'SUTRA.CREDENTIAL.DENIED';
 const MAX_DETAIL_LENGTH = 300;
 
 export class EngineClient {
+  /** A registration replaces it. */
+  workerId: string;
   readonly #options: EngineClientOptions;
 
   constructor(options: EngineClientOptions) {
     this.#options = options;
+    this.workerId = options.workerId;
   }
 
   /** `body.tasks` of a taken reply is an array. */
   async fetchAndLock(fields: Readonly<Record<string, unknown>>, bounds: CallBounds): Promise<Reply> {
-    const reply = await this.#post('fetch-and-lock', fields, bounds, MAX_FETCH_BYTES);
+    const reply = await this.#request(
+      'POST',
+      `${TASKS}/fetch-and-lock`,
+      this.#bodyOf(fields),
+      bounds,
+      MAX_FETCH_BYTES,
+    );
     return reply.kind === 'taken' && !Array.isArray(reply.body['tasks']) ? strange(200) : reply;
   }
 
-  /** `body` of a taken reply has the task's id and what `ANSWER_FIELDS` says. */
-  async about({ call, taskId, lockToken, fields, ...bounds }: TaskCall): Promise<Reply> {
-    const path = `${encodeURIComponent(taskId)}/${call}`;
-    const reply = await this.#post(path, { lockToken, ...fields }, bounds, MAX_ANSWER_BYTES);
-    if (reply.kind !== 'taken') return reply;
-    const isIts = Object.entries(ANSWER_FIELDS[call] ?? {}).every(([name, values]) =>
-      values.includes(reply.body[name]),
-    );
-    return reply.body['taskId'] === taskId && isIts ? reply : strange(200);
+  /**
+   * A call about a locked task, which sends the same bytes however often it is made. `body` of a taken reply has the task's
+   * id and what `ANSWER_FIELDS` says, or the value of a credential.
+   */
+  about({ call, taskId, lockToken, fields }: TaskCall): (bounds: CallBounds) => Promise<Reply> {
+    const path = `${TASKS}/${encodeURIComponent(taskId)}/${call}`;
+    const body = this.#bodyOf({ lockToken, ...fields });
+    return async (bounds) => {
+      const reply = await this.#request('POST', path, body, bounds, MAX_ANSWER_BYTES);
+      if (reply.kind !== 'taken') return reply;
+      if (call === 'credentials') return typeof reply.body['value'] === 'string' ? reply : strange(200);
+      const isIts = Object.entries(ANSWER_FIELDS[call] ?? {}).every(([name, values]) =>
+        values.includes(reply.body[name]),
+      );
+      return reply.body['taskId'] === taskId && isIts ? reply : strange(200);
+    };
   }
 
-  async #post(
+  /** Any other call. @param body undefined: none */
+  send(method: string, path: string, body: unknown, bounds: CallBounds): Promise<Reply> {
+    return this.#request(
+      method,
+      path,
+      body === undefined ? null : JSON.stringify(body),
+      bounds,
+      MAX_ANSWER_BYTES,
+    );
+  }
+
+  #bodyOf(fields: Readonly<Record<string, unknown>>): string {
+    return JSON.stringify({ workerId: this.workerId, ...fields });
+  }
+
+  async #request(
+    method: string,
     path: string,
-    fields: Readonly<Record<string, unknown>>,
+    body: string | null,
     bounds: CallBounds,
     maxAnswerBytes: number,
   ): Promise<Reply> {
-    const { http, baseUrl, workerId } = this.#options;
-    const answer = await http.call({
-      url: `${baseUrl}/sutra/external-tasks/${path}`,
-      body: JSON.stringify({ workerId, ...fields }),
-      maxAnswerBytes,
-      ...bounds,
-    });
-    if (answer.kind === 'answer') return this.#read(answer);
+    const { http, baseUrl, onRevoked } = this.#options;
+    const answer = await http.call({ method, url: `${baseUrl}${path}`, body, maxAnswerBytes, ...bounds });
+    if (answer.kind === 'answer') {
+      const reply = this.#read(answer);
+      if (reply.kind === 'refused' && reply.code === REVOKED) onRevoked?.(reply);
+      return reply;
+    }
     const { message, isAborted } = answer;
     return { kind: 'unanswered', message, status: null, retryAfterMs: null, isAborted };
   }
@@ -122,7 +168,7 @@ export class EngineClient {
     const { status, headers, text, sentAt, headersAt } = answer;
     const body = this.#parse(text);
     const date = headers.get('date');
-    if (status === 200) {
+    if (status === 200 || status === 201) {
       const serverNowMs = date === null ? Number.NaN : parseHttpDate(date);
       return body === null
         ? strange(status)
@@ -136,7 +182,7 @@ export class EngineClient {
     }
     const code = body?.['code'];
     const isEngines = typeof code === 'string' && code.split('.')[0] === 'SUTRA';
-    if (isEngines && VERDICT_STATUSES.includes(status)) {
+    if (isEngines && (VERDICT_STATUSES.includes(status) || code === DENIED)) {
       const { detail, attributes } = body ?? {};
       return {
         kind: 'refused',
@@ -148,7 +194,14 @@ export class EngineClient {
     }
     const message = isEngines ? `${status} ${code}` : `${status}, not from an engine that can answer`;
     const askedMs = retryAfterMs(headers.get('retry-after'), date);
-    return { kind: 'unanswered', message, status, retryAfterMs: askedMs, isAborted: false };
+    return {
+      kind: 'unanswered',
+      message,
+      status,
+      retryAfterMs: askedMs,
+      isAborted: false,
+      ...(isEngines ? { code } : {}),
+    };
   }
 
   #parse(text: string): Readonly<Record<string, unknown>> | null {

@@ -4,14 +4,17 @@
  * E1 A message is for operators and goes to the engine as it is. Nothing here puts a payload or a lock token into one.
  */
 
-export interface RetryableOptions {
+/**
+ * What is known about the work's effect. `not_started`: nothing was sent to the target. `failed`: the target refused.
+ * `unknown`: it may have happened, as after a timeout.
+ */
+export type FailureOutcome = 'not_started' | 'failed' | 'unknown';
+
+export interface RetryableOptions extends NonRetryableOptions {
   /** ISO-8601: when the task may be fetched again. Default: the channel's retry time. */
   readonly retryAfter?: string;
   /** Sets the failures that are left, from 0. Default: one less than before. */
   readonly retries?: number;
-  /** For operators, such as the end of a log. Default: the stack. */
-  readonly details?: string;
-  readonly cause?: unknown;
 }
 
 /** The work failed and may succeed later: one retry is spent. Any error that is none of these counts as one. */
@@ -20,18 +23,26 @@ export class RetryableError extends Error {
   readonly retryAfter: string | null;
   readonly retries: number | null;
   readonly details: string | null;
+  readonly outcome: FailureOutcome | null;
+  readonly failureCode: string | null;
 
   constructor(message: string, options: RetryableOptions = {}) {
     super(message, 'cause' in options ? { cause: options.cause } : {});
     this.retryAfter = options.retryAfter ?? null;
     this.retries = options.retries ?? null;
     this.details = options.details ?? null;
+    this.outcome = options.outcome ?? null;
+    this.failureCode = options.code ?? null;
   }
 }
 
 export interface NonRetryableOptions {
-  /** For operators. Default: the stack. */
+  /** For operators, such as the end of a log. Default: the stack. */
   readonly details?: string;
+  /** Default: `unknown`, after which a task with `effect: once` is not retried. */
+  readonly outcome?: FailureOutcome;
+  /** Names the failure for operators, such as `CARD_DECLINED`. */
+  readonly code?: string;
   readonly cause?: unknown;
 }
 
@@ -39,10 +50,14 @@ export interface NonRetryableOptions {
 export class NonRetryableError extends Error {
   override readonly name = 'NonRetryableError';
   readonly details: string | null;
+  readonly outcome: FailureOutcome | null;
+  readonly failureCode: string | null;
 
   constructor(message: string, options: NonRetryableOptions = {}) {
     super(message, 'cause' in options ? { cause: options.cause } : {});
     this.details = options.details ?? null;
+    this.outcome = options.outcome ?? null;
+    this.failureCode = options.code ?? null;
   }
 }
 

@@ -99,7 +99,9 @@ export class TaskFetcher {
     const askedMs = settings.channels.get(task.channel)?.lockDurationMs ?? settings.lockDurationMs;
     const serverNowMs = reply.serverNowMs ?? Date.now();
     const lockDurationMs = askedMs ?? estimate(lockExpiresAtMs - serverNowMs);
-    const deadlineMs = task.deadline === null ? Number.NaN : Date.parse(task.deadline);
+    const deadlineMs = Math.min(
+      ...[task.deadline, task.attemptDeadline].map((at) => (at ? Date.parse(at) : Infinity)),
+    );
     let deadlineAt: number | null = null;
     if (Number.isFinite(deadlineMs)) {
       // A lock that the deadline has cut says nothing about the time between them; the answer's own date does.

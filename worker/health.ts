@@ -73,9 +73,12 @@ export class HealthRecord {
     this.#lastError = messageOf(error);
   }
 
-  stopped(): void {
+  /** @param cause null: the program asked for it */
+  stopped(cause: Error | null): void {
     this.#isStopped = true;
-    for (const { reject } of this.#waiting) reject(new Error('the worker stopped before it was ready'));
+    this.#lastError = cause?.message ?? this.#lastError;
+    for (const { reject } of this.#waiting)
+      reject(cause ?? new Error('the worker stopped before it was ready'));
     this.#waiting.clear();
   }
 

@@ -18,12 +18,22 @@ export interface HttpCallerOptions {
   readonly fetch: typeof fetch;
   /** Of every call: credentials. A function is asked each time. */
   readonly headers: HeaderSource;
+  readonly authorizer?: HeaderAuthorizer | null;
+}
+
+interface HeaderAuthorizer {
+  header(): Promise<string>;
+  refused(header: string): void;
 }
 
 export interface HttpCall {
   readonly url: string;
-  /** JSON. */
-  readonly body: string;
+  /** Default: POST. */
+  readonly method?: string;
+  /** In lower case. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** JSON, unless `headers` names another content type. */
+  readonly body: string | null;
   readonly timeoutMs: number;
   readonly maxAnswerBytes: number;
   readonly signal?: AbortSignal;
@@ -81,19 +91,27 @@ export class HttpCaller {
 
   async #exchange(request: HttpCall, signal: AbortSignal): Promise<HttpAnswer | NoAnswer> {
     try {
-      const { headers: source, fetch: send } = this.#options;
+      const { headers: source, fetch: send, authorizer = null } = this.#options;
       const own = typeof source === 'function' ? await source() : source;
+      const auth = authorizer === null ? null : { authorization: await authorizer.header() };
       if (signal.aborted) return { kind: 'none', isAborted: true, message: 'the call was given up' };
       const sentAt = monotonicNow();
       const response = await send(request.url, {
-        method: 'POST',
-        headers: { 'content-type': 'application/json', accept: 'application/json', ...own },
+        method: request.method ?? 'POST',
+        headers: {
+          'content-type': 'application/json',
+          accept: 'application/json',
+          ...own,
+          ...auth,
+          ...request.headers,
+        },
         body: request.body,
         // An engine redirects nothing; a login page would look like an answer.
         redirect: 'manual',
         signal,
       });
       const headersAt = monotonicNow();
+      if (auth !== null && response.status === 401) authorizer?.refused(auth.authorization);
       request.onHeaders?.();
       const text = await readText(response, request.maxAnswerBytes, signal);
       return { kind: 'answer', status: response.status, headers: response.headers, text, sentAt, headersAt };

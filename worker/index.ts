@@ -1,6 +1,8 @@
 /** `sutra-engine/worker`: a worker for Sutra's external tasks. Runs on Node, Deno and Bun, and depends on nothing. */
 export { Worker, type WorkerEvents } from './worker.ts';
 export type { ChannelOptions, WorkerOptions } from './options.ts';
+export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './auth.ts';
+export type { Receipt } from './run-end.ts';
 export type { WorkerHealth, WorkerState } from './health.ts';
 export type { Handler, Task, TaskContext } from './task.ts';
 export { TaskResult } from './body.ts';
@@ -16,6 +18,7 @@ export {
   WorkerOptionsError,
   type AbortReason,
   type Failure,
+  type FailureOutcome,
   type NonRetryableOptions,
   type RetryableOptions,
 } from './errors.ts';

@@ -3,6 +3,8 @@
  *
  * O1 A wrong option is refused with a message that names it, all of them at once. Nothing is lowered or guessed.
  */
+import { fetchAnyPort } from './any-port.ts';
+import { isToken, type Auth } from './auth.ts';
 import type { Stringify } from './body.ts';
 import { parseDuration } from './duration.ts';
 import { WorkerOptionsError } from './errors.ts';
@@ -49,7 +51,16 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly drainTimeout?: string;
   /** ISO-8601: what they are given after that to react to their signal, before their tasks are given back. Default: PT2S. */
   readonly abortGrace?: string;
-  /** Of every call, such as credentials. A function is asked for each. */
+  /** An API key or a token; or a function or client credentials, with which the worker renews its token. */
+  readonly auth?: Auth;
+  /** ISO-8601: no task is fetched if a token that cannot be renewed expires sooner than this. Default: PT3M30S. */
+  readonly tokenMargin?: string;
+  /** The digest or id of an admitted release. The worker registers under it, with `concurrency` as its capacity. */
+  readonly release?: string;
+  /** With `release`: where to register, if the release and the worker's grants leave a choice. */
+  readonly tenant?: string;
+  readonly module?: string;
+  /** Of every call, such as those for a proxy. A function is asked for each. */
   readonly headers?: HeaderSource;
   /** Default: the runtime's. */
   readonly fetch?: typeof fetch;
@@ -87,6 +98,10 @@ export interface Settings {
   readonly unhealthyAfterMs: number;
   readonly drainTimeoutMs: number;
   readonly abortGraceMs: number;
+  readonly auth: Auth | null;
+  readonly tokenMarginMs: number;
+  /** The fields of a registration that say where and what. Null: the worker does not register. */
+  readonly release: Readonly<Record<string, string>> | null;
   readonly headers: HeaderSource;
   readonly fetch: typeof fetch;
   readonly classify: Classify | null;
@@ -108,6 +123,11 @@ const KEYS = [
   'unhealthyAfter',
   'drainTimeout',
   'abortGrace',
+  'auth',
+  'tokenMargin',
+  'release',
+  'tenant',
+  'module',
   'headers',
   'fetch',
   'classify',
@@ -116,6 +136,8 @@ const KEYS = [
   'log',
 ] as const satisfies readonly (keyof WorkerOptions)[];
 const CHANNEL_KEYS = ['handler', 'schema', 'lockDuration', 'maxTasks'] as const;
+/** The first three are required. */
+const CLIENT_KEYS = ['tokenUrl', 'clientId', 'clientSecret', 'scope', 'audience'] as const;
 const MAX_NAME_LENGTH = 255;
 const MAX_CHANNELS = 100;
 const MAX_CONCURRENCY = 10_000;
@@ -138,8 +160,11 @@ export function readOptions(options: unknown): Settings {
     unhealthyAfterMs: reader.duration('unhealthyAfter', 0) ?? 10_000,
     drainTimeoutMs: reader.duration('drainTimeout', 0) ?? 30_000,
     abortGraceMs: reader.duration('abortGrace', 0) ?? 2_000,
+    auth: reader.auth(),
+    tokenMarginMs: reader.duration('tokenMargin', 0) ?? 210_000,
+    release: reader.release(),
     headers: reader.headers(),
-    fetch: reader.callable<typeof fetch>('fetch') ?? fetch,
+    fetch: reader.callable<typeof fetch>('fetch') ?? fetchAnyPort(fetch),
     classify: reader.callable<Classify>('classify'),
     parseJson: reader.callable<(text: string) => unknown>('parseJson') ?? JSON.parse,
     stringify: reader.callable<Stringify>('stringify'),
@@ -219,6 +244,30 @@ class OptionsReader {
     const ms = typeof value === 'string' ? parseDuration(value) : null;
     if (ms !== null && ms >= minMs) return ms;
     this.#fault(key, `must be an ISO-8601 duration of at least ${minMs} ms, such as PT30S`);
+    return null;
+  }
+
+  auth(): Auth | null {
+    const value = this.#values['auth'];
+    if (value === undefined) return null;
+    if (isObject(value)) {
+      const reader = new OptionsReader(value, this.#faults, 'auth.');
+      reader.refuseUnknown(CLIENT_KEYS);
+      for (const [index, key] of CLIENT_KEYS.entries()) {
+        const isFine =
+          index < 3 || reader.has(key) ? typeof value[key] === 'string' && value[key] !== '' : true;
+        if (!isFine) reader.#fault(key, 'must be a string that is not empty');
+      }
+    } else if (typeof value !== 'function' && !isToken(value)) {
+      this.#fault('auth', 'must be a key or token, a function that returns one, or client credentials');
+    }
+    return value as Auth;
+  }
+
+  release(): Settings['release'] {
+    const given = ['release', 'tenant', 'module'].filter((key) => this.has(key));
+    if (this.has('release')) return Object.fromEntries(given.map((key) => [key, this.name(key) ?? '']));
+    for (const key of given) this.#fault(key, 'has an effect only together with release');
     return null;
   }
 

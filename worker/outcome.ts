@@ -21,8 +21,6 @@ export interface OutcomeOptions {
   readonly schema: StandardSchemaV1 | null;
   readonly classify: Classify | null;
   readonly stringify: Stringify | null;
-  /** Of this attempt; the same however often it is reported. */
-  readonly completionId: string;
   readonly log: (line: string) => void;
 }
 
@@ -32,29 +30,40 @@ const MAX_DETAILS_LENGTH = 200_000;
 
 /** Runs the handler. Never rejects. */
 export async function outcomeOf(task: Task, context: TaskContext, options: OutcomeOptions): Promise<Report> {
-  const { handler, schema, stringify, completionId } = options;
+  const { handler, schema, stringify } = options;
+  const completionId = completionIdOf(task);
   try {
-    const body = schema === null ? task.body : await validated(task.body, schema);
+    const body = schema === null ? task.body : await validated(task, schema);
     const result = await handler({ ...task, body } as Task<never>, context);
     return { call: 'complete', fields: { completionId, ...resultFields(result, stringify) } };
   } catch (error) {
     try {
-      return reportOf(error, options);
+      return reportOf(task, error, options);
     } catch (fault) {
       // An error whose own fields are not what they say: without types anything may be thrown.
       const message = `what the handler threw cannot be reported: ${messageOf(fault)}`;
-      return { call: 'failure', fields: { errorMessage: message }, error };
+      return { call: 'failure', fields: { errorMessage: message, ...failureId(task) }, error };
     }
   }
 }
 
+/** The same however often an attempt is reported. */
+function completionIdOf({ id, attempts }: Task): string {
+  return `${id}-${attempts}`;
+}
+
+/** An id gets a failure a receipt, which costs the engine a turn. So only tasks with a contract send one. */
+export function failureId(task: Task): Readonly<Record<string, unknown>> {
+  return task.effect === undefined ? {} : { completionId: completionIdOf(task) };
+}
+
 /** The report of what a handler threw. */
-function reportOf(error: unknown, options: OutcomeOptions): Report {
+function reportOf(task: Task, error: unknown, options: OutcomeOptions): Report {
   const failure = failureOf(error, options);
-  if (!(failure instanceof BpmnError)) return failureReport(failure, error);
+  if (!(failure instanceof BpmnError)) return failureReport(task, failure, error);
   const { code, errorMessage, variables } = failure;
   const fields = {
-    completionId: options.completionId,
+    completionId: completionIdOf(task),
     errorCode: code,
     ...(errorMessage === null ? {} : { errorMessage }),
     ...(variables === null ? {} : { variables }),
@@ -63,16 +72,23 @@ function reportOf(error: unknown, options: OutcomeOptions): Report {
     JSON.stringify(fields);
   } catch (unwritable) {
     const why = `the variables of BPMN error ${code} cannot be written as JSON: ${messageOf(unwritable)}`;
-    return failureReport(new NonRetryableError(why), error);
+    return failureReport(task, new NonRetryableError(why), error);
   }
   return { call: 'bpmn-error', fields };
 }
 
-export function failureReport(failure: RetryableError | NonRetryableError, error: unknown): Report {
+export function failureReport(
+  task: Task,
+  failure: RetryableError | NonRetryableError,
+  error: unknown,
+): Report {
   const details = failure.details ?? stackOf(failure) ?? stackOf(error);
   const common = {
     errorMessage: messageOf(failure).slice(0, MAX_MESSAGE_LENGTH),
     ...(details === null || details === '' ? {} : { errorDetails: details.slice(0, MAX_DETAILS_LENGTH) }),
+    ...failureId(task),
+    ...(failure.outcome === null ? {} : { outcome: failure.outcome }),
+    ...(failure.failureCode === null ? {} : { code: failure.failureCode }),
   };
   if (failure instanceof NonRetryableError) {
     return { call: 'failure', fields: { ...common, retries: 0 }, error };
@@ -106,10 +122,11 @@ function stackOf(error: unknown): string | null {
 }
 
 /** @throws NonRetryableError which names the places that are wrong, and none of the values. */
-async function validated(body: unknown, schema: StandardSchemaV1): Promise<unknown> {
+async function validated({ body, effect }: Task, schema: StandardSchemaV1): Promise<unknown> {
   const result = await schema['~standard'].validate(body);
   if (result.issues === undefined) return result.value;
   throw new NonRetryableError(`the body does not fit the handler's schema at ${pathsOf(result.issues)}`, {
     details: '',
+    ...(effect === undefined ? {} : { outcome: 'not_started' }),
   });
 }

@@ -27,7 +27,7 @@ export type LoopState = 'idle' | 'polling' | 'backing-off' | 'stopped';
 /** How a fetch went; what it brought has been taken care of. */
 export type PollOutcome =
   | { readonly kind: 'answered'; readonly taskCount: number }
-  /** Given up by P6 or `stop`. */
+  /** Nothing was fetched and nothing failed, as after P6 or `stop`. The loop goes on at once. */
   | { readonly kind: 'given-up' }
   | { readonly kind: 'failed'; readonly error: Error; readonly retryAfterMs: number | null };
 

@@ -12,8 +12,8 @@ export interface RepeatedCall {
   readonly make: (timeoutMs: number) => Promise<Reply>;
   /** Of a refusal that says itself that trying again may help. */
   readonly isRepeatable: (reply: Reply) => boolean;
-  /** Monotonic milliseconds. */
-  readonly until: number;
+  /** Monotonic milliseconds. It moves while the lock is extended. */
+  readonly until: () => number;
   readonly callTimeoutMs: number;
   readonly signal: AbortSignal;
   readonly backoff: BackoffOptions;
@@ -35,10 +35,10 @@ export async function repeatCall(call: RepeatedCall): Promise<RepeatedReply> {
   const backoff = new Backoff(call.backoff);
   let mayHaveBeenTaken = false;
   for (;;) {
-    const reply = await make(Math.min(callTimeoutMs, Math.max(until - now(), MIN_TIMEOUT_MS)));
+    const reply = await make(Math.min(callTimeoutMs, Math.max(until() - now(), MIN_TIMEOUT_MS)));
     if (!isRepeatable(reply)) return { reply, mayHaveBeenTaken };
     const waitMs = backoff.next(reply.kind === 'unanswered' ? reply.retryAfterMs : null);
-    if (now() + waitMs >= until) return { reply, mayHaveBeenTaken };
+    if (now() + waitMs >= until()) return { reply, mayHaveBeenTaken };
     await sleep(waitMs, signal);
     if (signal.aborted) return { reply, mayHaveBeenTaken };
     mayHaveBeenTaken ||= reply.kind === 'unanswered';

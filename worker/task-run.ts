@@ -4,13 +4,17 @@
  * U1 A run has exactly one end: completed, failed or lost. It is told once, through `onEnd`.
  * U2 `run` never rejects, and settles with its handler, or when `giveBack` is asked for.
  * U3 Under a lock that a verdict has ended nothing is reported. One that only our own reckoning has ended is reported once:
- *    the engine decides, and refuses what is late by the token.
- * U4 A report is repeated, byte for byte, until it is answered or the lock has ended; the lock is not extended meanwhile.
+ *    the engine decides, and refuses what is late by the token. The result of a withdrawn task with a contract is reported
+ *    too, so that the engine can record it as ignored.
+ * U4 A report is repeated, byte for byte, until it is answered or the lock has ended. Meanwhile the lock is extended only for a
+ *    task with a contract, where losing it may cost an incident.
  * U5 `completed` means that the engine said so.
+ * U6 Unlocking says that the work has not begun. So a task with `effect: once` is never unlocked once its handler has run: its
+ *    outcome is reported as unknown.
  */
 import type { BackoffOptions } from './backoff.ts';
 import { parseDuration } from './duration.ts';
-import type { EngineClient, RefusedReply, Reply } from './engine-client.ts';
+import type { EngineClient, RefusedReply, Reply, TaskCall } from './engine-client.ts';
 import { describe } from './engine-client.ts';
 import {
   CallError,
@@ -19,34 +23,19 @@ import {
   LockLostError,
   NonRetryableError,
   RetryableError,
+  WithdrawnError,
   type AbortReason,
 } from './errors.ts';
 import { LockKeeper } from './lock-keeper.ts';
-import { failureReport, outcomeOf, type OutcomeOptions, type Report } from './outcome.ts';
+import { failureId, failureReport, outcomeOf, type OutcomeOptions, type Report } from './outcome.ts';
 import { repeatCall, type RepeatedReply } from './repeat-call.ts';
+import { endOf, type RunEnd } from './run-end.ts';
 import type { Running } from './slots.ts';
 import type { LockedTask, Task, TaskContext } from './task.ts';
 import { monotonicNow, startTimer } from './timing.ts';
 import { callErrorOf, lossOf, type Loss } from './verdict.ts';
 
-/** How a run ended. */
-export type RunEnd =
-  | {
-      readonly kind: 'completed';
-      readonly status: 'COMPLETED' | 'BPMN_ERROR';
-      readonly outcome: 'ACCEPTED' | 'DUPLICATE';
-    }
-  | {
-      readonly kind: 'failed';
-      readonly error: unknown;
-      /** `UNKNOWN`: an answer was lost, and what the engine says since shows only that this attempt is over. */
-      readonly status: 'PENDING' | 'TERMINAL' | 'UNKNOWN';
-      /** What is left; null with `UNKNOWN`. */
-      readonly retries: number | null;
-    }
-  | ({ readonly kind: 'lost' } & Loss);
-
-export interface TaskRunOptions extends Omit<OutcomeOptions, 'completionId'> {
+export interface TaskRunOptions extends OutcomeOptions {
   readonly locked: LockedTask;
   /** Milliseconds. */
   readonly lockDurationMs: number;
@@ -62,6 +51,11 @@ export interface TaskRunOptions extends Omit<OutcomeOptions, 'completionId'> {
   readonly onEnd: (run: TaskRun, end: RunEnd) => void;
 }
 
+/** How long a lock is extended for a report that gets no answer, unless a deadline comes first. A guess. */
+const MAX_REPORTING_MS = 15 * 60_000;
+/** The waits after refusals for lack of capacity, for a task with a contract; the last one repeats. */
+const CAPACITY_WAITS_MS = [50, 100, 200, 250] as const;
+
 export class TaskRun implements Running {
   readonly #options: TaskRunOptions;
   readonly #keeper: LockKeeper;
@@ -70,6 +64,9 @@ export class TaskRun implements Running {
   readonly #reporting = new AbortController();
   #loss: Loss | null = null;
   #hasEnded = false;
+  #isReporting = false;
+  /** Refusals for lack of capacity in a row, by call. */
+  readonly #capacityRefusals: Partial<Record<TaskCall['call'], number>> = {};
 
   constructor(options: TaskRunOptions) {
     this.#options = options;
@@ -80,7 +77,7 @@ export class TaskRun implements Running {
       callTimeoutMs,
       backoff,
       extend: (lockDuration, timeoutMs, signal) =>
-        this.#call('extend-lock', { lockDuration }, timeoutMs, signal),
+        this.#call('extend-lock', { lockDuration })(timeoutMs, signal),
       onLost: (loss) => this.abort(loss),
       log: (line) => log(`task ${this.task.id}: ${line}`),
     });
@@ -109,9 +106,8 @@ export class TaskRun implements Running {
           );
     this.#keeper.start();
     try {
-      const completionId = `${this.task.id}-${this.task.attempts}`;
-      const report = await outcomeOf(this.task, this.#context(), { ...this.#options, completionId });
-      this.#keeper.stop();
+      const report = await outcomeOf(this.task, this.#context(), this.#options);
+      if (this.task.effect === undefined) this.#keeper.stop();
       if (this.#hasEnded) return;
       const finished = this.#finish(report);
       if (report.call === 'complete') this.#options.onResult(this);
@@ -142,13 +138,26 @@ export class TaskRun implements Running {
     if (this.#hasEnded) return;
     const isGone = this.#loss?.code !== null && this.#loss?.code !== undefined;
     this.#end({ kind: 'lost', reason: this.#loss?.reason ?? reason, code: this.#loss?.code ?? null });
-    if (!isGone) await this.#call('unlock', {}, this.#options.callTimeoutMs);
+    if (isGone) return;
+    const { callTimeoutMs } = this.#options;
+    if (this.task.effect !== 'once') await this.#call('unlock', {})(callTimeoutMs);
+    // A report that is under way may still be taken. If not, the lock runs out, which has the same effect.
+    else if (!this.#isReporting) {
+      const fields = {
+        errorMessage: 'the worker stopped during the work',
+        outcome: 'unknown',
+        ...failureId(this.task),
+      };
+      await this.#call('failure', fields)(callTimeoutMs);
+    }
   }
 
   async #finish(report: Report): Promise<void> {
     const loss = this.#loss;
     if (loss !== null && loss.code !== null) {
-      this.#end({ kind: 'lost', ...loss });
+      const isWorthTelling = this.task.effect !== undefined && loss.reason instanceof WithdrawnError;
+      if (isWorthTelling && report.call !== 'failure') await this.#report(report, true);
+      else this.#end({ kind: 'lost', ...loss });
     } else if (loss !== null && report.call === 'failure') {
       // It stopped as it was told to; that is no failure of the work.
       if (loss.reason instanceof DrainError) await this.#unlock(loss.reason);
@@ -161,7 +170,8 @@ export class TaskRun implements Running {
   /** @param hasLock false: by our reckoning it has ended, and one try must do. */
   async #report(report: Report, hasLock: boolean): Promise<void> {
     const { call, fields } = report;
-    const answered = await this.#repeat(call, fields, hasLock);
+    this.#isReporting = true;
+    const answered = await this.#repeat(call, fields, hasLock, this.#reporting.signal);
     const { reply } = answered;
     if (this.#hasEnded) return;
     if (reply.kind === 'taken') {
@@ -175,7 +185,7 @@ export class TaskRun implements Running {
     }
     const reason = lossOf(reply);
     if (reason === null) await this.#reportRefusal(report, reply, hasLock);
-    else if (report.call === 'failure' && answered.mayHaveBeenTaken) {
+    else if (report.call === 'failure' && answered.mayHaveBeenTaken && this.task.effect === undefined) {
       // The failure has no id by which the engine could know it again: taken the first time, it ended the lock itself.
       this.#end({ kind: 'failed', error: report.error, status: 'UNKNOWN', retries: null });
     } else this.#end({ kind: 'lost', reason, code: reply.code });
@@ -191,31 +201,39 @@ export class TaskRun implements Running {
         refused.status === 400
           ? new NonRetryableError(message, { details: '' })
           : new RetryableError(message, { details: '' });
-      await this.#report(failureReport(failure, callErrorOf(refused)), hasLock);
+      await this.#report(failureReport(this.task, failure, callErrorOf(refused)), hasLock);
       return;
     }
-    const { errorMessage, retries } = report.fields;
+    const { errorMessage, retries, outcome } = report.fields;
+    const fields = {
+      errorMessage,
+      ...failureId(this.task),
+      ...(retries === 0 ? { retries } : {}),
+      ...(outcome === 'not_started' || outcome === 'failed' ? { outcome } : {}),
+    };
     // A retry time or a budget over its ceiling, say; what is left cannot be refused.
-    if (Object.keys(report.fields).every((name) => name === 'errorMessage' || retries === 0)) {
+    if (Object.keys(report.fields).every((name) => name in fields)) {
       const reason = new LockLostError(`the failure could not be reported: ${describe(refused)}`);
       this.#end({ kind: 'lost', reason, code: refused.code });
       return;
     }
-    const fields = { errorMessage, ...(retries === 0 ? { retries } : {}) };
     await this.#report({ call, fields, error: report.error }, hasLock);
   }
 
   #repeat(
-    call: Report['call'],
-    fields: Readonly<Record<string, unknown>>,
+    call: TaskCall['call'],
+    fields: TaskCall['fields'],
     hasLock: boolean,
+    signal: AbortSignal,
   ): Promise<RepeatedReply> {
-    const { callTimeoutMs, backoff } = this.#options;
-    const { signal } = this.#reporting;
+    const { callTimeoutMs, backoff, deadlineAt } = this.#options;
+    const make = this.#call(call, fields);
+    const isKept = this.task.effect !== undefined;
+    const latest = isKept ? Math.min(monotonicNow() + MAX_REPORTING_MS, deadlineAt ?? Infinity) : Infinity;
     return repeatCall({
-      make: (timeoutMs) => this.#call(call, fields, timeoutMs, signal),
+      make: (timeoutMs) => make(timeoutMs, signal),
       isRepeatable,
-      until: hasLock ? this.#keeper.expiresAt : 0,
+      until: () => (hasLock ? Math.min(this.#keeper.expiresAt, latest) : 0),
       callTimeoutMs,
       signal,
       backoff,
@@ -223,14 +241,23 @@ export class TaskRun implements Running {
   }
 
   #call(
-    call: 'complete' | 'failure' | 'bpmn-error' | 'extend-lock' | 'unlock' | 'progress',
-    fields: Readonly<Record<string, unknown>>,
-    timeoutMs: number,
-    signal?: AbortSignal,
-  ): Promise<Reply> {
+    call: TaskCall['call'],
+    fields: TaskCall['fields'],
+  ): (timeoutMs: number, signal?: AbortSignal) => Promise<Reply> {
     const { client, locked } = this.#options;
-    const bounds = signal === undefined ? { timeoutMs } : { timeoutMs, signal };
-    return client.about({ call, taskId: locked.task.id, lockToken: locked.lockToken, fields, ...bounds });
+    const make = client.about({ call, taskId: locked.task.id, lockToken: locked.lockToken, fields });
+    return async (timeoutMs, signal) => {
+      const reply = await make(signal === undefined ? { timeoutMs } : { timeoutMs, signal });
+      if (this.task.effect === undefined) return reply;
+      const isAtCapacity = reply.kind === 'unanswered' && reply.code?.endsWith('.CAPACITY') === true;
+      const count = this.#capacityRefusals[call] ?? 0;
+      this.#capacityRefusals[call] = isAtCapacity ? count + 1 : 0;
+      if (!isAtCapacity) return reply;
+      return {
+        ...reply,
+        retryAfterMs: CAPACITY_WAITS_MS[Math.min(count, CAPACITY_WAITS_MS.length - 1)] ?? null,
+      };
+    };
   }
 
   #context(): TaskContext {
@@ -249,14 +276,25 @@ export class TaskRun implements Running {
       progress: async (progress) => {
         if (this.#hasEnded) throw new CallError('the run has ended', null, null);
         const { callTimeoutMs } = this.#options;
-        const reply = await this.#call('progress', { progress }, callTimeoutMs, this.#reporting.signal);
-        const reason = reply.kind === 'refused' ? lossOf(reply) : null;
-        if (reason !== null && reply.kind === 'refused') this.abort({ reason, code: reply.code });
+        const reply = await this.#call('progress', { progress })(callTimeoutMs, this.#reporting.signal);
+        this.#abortIfLost(reply);
         if (reply.kind === 'unanswered') return false;
         demandTaken(reply);
         return true;
       },
+      credential: async (slot) => {
+        if (this.#hasEnded) throw new CallError('the run has ended', null, null);
+        const { reply } = await this.#repeat('credentials', { slot }, true, this.#work.signal);
+        this.#abortIfLost(reply);
+        if (reply.kind !== 'taken') throw callErrorOf(reply);
+        return String(reply.body['value']);
+      },
     };
+  }
+
+  #abortIfLost(reply: Reply): void {
+    const reason = reply.kind === 'refused' ? lossOf(reply) : null;
+    if (reason !== null && reply.kind === 'refused') this.abort({ reason, code: reply.code });
   }
 
   #end(end: RunEnd): void {
@@ -271,24 +309,7 @@ function demandTaken(reply: Reply): void {
 }
 
 function isRepeatable(reply: Reply): boolean {
-  return reply.kind === 'unanswered' || (reply.kind === 'refused' && reply.attributes['retryable'] === true);
-}
-
-function endOf(report: Report, body: Readonly<Record<string, unknown>>): RunEnd {
-  if (report.call === 'failure') {
-    const { retries } = body;
-    const status = body['status'] === 'TERMINAL' ? 'TERMINAL' : 'PENDING';
-    return {
-      kind: 'failed',
-      error: report.error,
-      status,
-      retries: typeof retries === 'number' ? retries : null,
-    };
-  }
-  const status = report.call === 'bpmn-error' ? 'BPMN_ERROR' : 'COMPLETED';
-  return {
-    kind: 'completed',
-    status,
-    outcome: body['outcome'] === 'DUPLICATE' ? 'DUPLICATE' : 'ACCEPTED',
-  };
+  // The operator must repair a secret that cannot be read; to wait for that would hold the task.
+  if (reply.kind === 'unanswered') return reply.code !== 'SUTRA.CREDENTIAL.UNAVAILABLE';
+  return reply.kind === 'refused' && reply.attributes['retryable'] === true;
 }

@@ -28,6 +28,10 @@ export interface Task<Body = unknown> {
   readonly createdAt: string;
   /** RFC 3339, by the engine's clock: nobody wants the result after it. Null: none. */
   readonly deadline: string | null;
+  /** Present if the channel has a contract. `once`: the engine does not repeat an attempt whose outcome is unknown. */
+  readonly effect?: 'unknown' | 'idempotent' | 'once';
+  /** RFC 3339, by the engine's clock: when this attempt ends. Present if the channel has a `timeout`. */
+  readonly attemptDeadline?: string;
 }
 
 export interface TaskContext {
@@ -51,6 +55,11 @@ export interface TaskContext {
    * @throws CallError when the engine refuses it: it is too long, or the lock is lost.
    */
   progress(value: unknown): Promise<boolean>;
+  /**
+   * Fetches the secret of a slot in the channel's `credentials`. Use it for this task only, and never log it.
+   * @throws CallError when the engine denies it, or does not answer before the lock ends.
+   */
+  credential(slot: string): Promise<string>;
 }
 
 /**
@@ -102,8 +111,19 @@ export function readTask(value: unknown): LockedTask | null {
     priority: typeof value['priority'] === 'number' ? value['priority'] : 0,
     createdAt: textOf(value['createdAt']),
     deadline: typeof deadline === 'string' ? deadline : null,
+    ...contractOf(value),
   };
   return { task, lockToken: textOf(lockToken), lockExpiresAtMs };
+}
+
+function contractOf({
+  effect,
+  attemptDeadline,
+}: Readonly<Record<string, unknown>>): Pick<Task, 'effect' | 'attemptDeadline'> {
+  return {
+    ...(effect === 'unknown' || effect === 'idempotent' || effect === 'once' ? { effect } : {}),
+    ...(typeof attemptDeadline === 'string' ? { attemptDeadline } : {}),
+  };
 }
 
 export function readReference(value: unknown): LockReference | null {

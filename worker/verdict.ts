@@ -1,11 +1,13 @@
 /** What the engine's refusals mean for a task that is being worked on. */
-import { describe, type RefusedReply, type UnansweredReply } from './engine-client.ts';
+import { describe, REVOKED, type RefusedReply, type UnansweredReply } from './engine-client.ts';
 import { CallError, LockLostError, WithdrawnError, type AbortReason } from './errors.ts';
 
 const LOST: Readonly<Record<string, string>> = {
   'SUTRA.EXTERNAL_TASK.LOCK_LOST': 'the lock ran out or was released',
   'SUTRA.EXTERNAL_TASK.LOCK_HELD': 'another worker, or a later attempt of this one, holds the lock',
   'SUTRA.EXTERNAL_TASK.TERMINAL': 'the task has spent its failure budget, or an operator ended it',
+  'SUTRA.EXTERNAL_TASK.BLOCKED': 'an administrator has blocked the instance',
+  [REVOKED]: "the worker's registration was revoked",
   'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT':
     'this attempt was ended before with another result, which stands',
 };
@@ -24,7 +26,7 @@ export function lossOf({ code, attributes }: RefusedReply): LockLostError | With
 }
 
 export function callErrorOf(reply: RefusedReply | UnansweredReply): CallError {
-  return new CallError(describe(reply), reply.kind === 'refused' ? reply.code : null, reply.status);
+  return new CallError(describe(reply), reply.code ?? null, reply.status);
 }
 
 /** A run whose end the engine has not confirmed as its own. `code` null: no verdict, the reckoning here. */

@@ -2,24 +2,28 @@
  * A worker: fetches tasks of its channels, runs their handlers, and tells the engine how they ended.
  *
  * I1 It fetches while it has room, for ever: no fault of the network, the engine, a handler, a listener or the credentials ends
- *    that. `stop` does.
+ *    that. `stop` does; and the worker stops itself when its registration is revoked or its fixed token is about to expire.
  * I2 A slot is taken by a run and freed by the same run: by its result, or else its end.
  * I3 What is locked for this worker is run, or given back.
  * I4 A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
  * I5 `stop` always resolves, within the drain time, the grace and one call's time; then no timer and no call is left.
  */
+import { Authorizer } from './auth.ts';
 import { Emitter, type Listener } from './emitter.ts';
-import { EngineClient } from './engine-client.ts';
+import { EngineClient, REVOKED, type RefusedReply } from './engine-client.ts';
 import { DrainError, LockLostError, messageOf, type AbortReason } from './errors.ts';
 import { TaskFetcher, type FetchedTask } from './fetch-tasks.ts';
 import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';
 import { HttpCaller } from './http-call.ts';
 import { readOptions, type Settings, type WorkerOptions } from './options.ts';
 import { PollLoop, type Poll, type PollOutcome } from './poll-loop.ts';
+import { Registration } from './registration.ts';
+import type { Receipt, RunEnd } from './run-end.ts';
 import { Slots } from './slots.ts';
-import { TaskRun, type RunEnd } from './task-run.ts';
+import { TaskRun } from './task-run.ts';
 import type { LockReference, Task } from './task.ts';
 import { monotonicNow, sleep, startTimer } from './timing.ts';
+import { callErrorOf } from './verdict.ts';
 import { Watchdog } from './watchdog.ts';
 
 export interface WorkerEvents {
@@ -30,6 +34,7 @@ export interface WorkerEvents {
     readonly task: Task;
     readonly status: 'COMPLETED' | 'BPMN_ERROR';
     readonly outcome: 'ACCEPTED' | 'DUPLICATE';
+    readonly receipt?: Receipt;
   };
   /** A failure was reported. `UNKNOWN`: its answer was lost, and all that is known is that the attempt is over. */
   failed: {
@@ -37,24 +42,35 @@ export interface WorkerEvents {
     readonly error: unknown;
     readonly status: 'PENDING' | 'TERMINAL' | 'UNKNOWN';
     readonly retries: number | null;
+    readonly receipt?: Receipt;
   };
   /** The engine has not taken this attempt's outcome, as far as is known; another attempt will do the task, if it is wanted. */
-  'lock-lost': { readonly task: Task; readonly reason: AbortReason; readonly code: string | null };
+  'lock-lost': {
+    readonly task: Task;
+    readonly reason: AbortReason;
+    readonly code: string | null;
+    readonly receipt?: Receipt;
+  };
   /** A fetch begins. */
   polling: { readonly maxTasks: number; readonly channels: readonly string[] };
   /** A fetch had no usable answer. */
   'poll-failed': { readonly error: Error; readonly failures: number; readonly nextPollInMs: number };
   unhealthy: { readonly reason: string; readonly since: Date };
   healthy: Readonly<Record<string, never>>;
-  stopped: Readonly<Record<string, never>>;
+  /** `reason`: the worker stopped itself, because its registration was revoked or its token is about to expire. */
+  stopped: { readonly reason?: Error };
 }
 
 /** What a poll loop's answer that is on its way gets, when the worker stops. */
 const ANSWER_GRACE_MS = 1_000;
+/** The end of a fixed token's life is kept for giving tasks back. */
+const TOKEN_RESERVE_MS = 15_000;
 
 export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   readonly #settings: Settings;
   readonly #client: EngineClient;
+  readonly #authorizer: Authorizer | null;
+  readonly #registration: Registration;
   readonly #events: Emitter<WorkerEvents>;
   readonly #slots: Slots<TaskRun>;
   readonly #fetcher: TaskFetcher;
@@ -73,8 +89,11 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     const settings = readOptions(options);
     this.#settings = settings;
     const { baseUrl, workerId, parseJson, headers } = settings;
-    const http = new HttpCaller({ fetch: settings.fetch, headers });
-    this.#client = new EngineClient({ http, baseUrl, workerId, parseJson });
+    this.#authorizer = settings.auth === null ? null : new Authorizer(settings.auth, settings.fetch);
+    const http = new HttpCaller({ fetch: settings.fetch, headers, authorizer: this.#authorizer });
+    const onRevoked = (reply: RefusedReply): void => this.#onRevoked(reply);
+    this.#client = new EngineClient({ http, baseUrl, workerId, parseJson, onRevoked });
+    this.#registration = new Registration(settings, this.#client);
     this.#events = new Emitter((line) => this.#log(line));
     this.#slots = new Slots(settings.concurrency, [...settings.channels.values()]);
     this.#health = new HealthRecord({
@@ -103,8 +122,9 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     });
   }
 
+  /** With `release`: the id of its registration, once it has one. */
   get workerId(): string {
-    return this.#settings.workerId;
+    return this.#client.workerId;
   }
 
   get state(): WorkerState {
@@ -125,7 +145,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
    * what has not ended within `abortGrace` is given back. May be called at any time, and again.
    */
   stop(): Promise<void> {
-    this.#stopping ??= this.#stop();
+    this.#stopping ??= this.#stop(this.#settings.drainTimeoutMs, null);
     return this.#stopping;
   }
 
@@ -170,6 +190,12 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
 
   #poll(poll: Poll): Promise<PollOutcome> {
     const { wish } = poll;
+    const { tokenMarginMs, pollTimeoutMs } = this.#settings;
+    const authorizer = this.#authorizer;
+    if (authorizer !== null && authorizer.endsAt - monotonicNow() < tokenMarginMs + pollTimeoutMs) {
+      return this.#holdBack(authorizer);
+    }
+    if (this.#registration.isNeeded) return this.#registration.register(poll.signal);
     this.#isAnswerComing = false;
     this.#events.emit('polling', {
       maxTasks: wish.maxTasks,
@@ -182,6 +208,26 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
         poll.onHeaders();
       },
     });
+  }
+
+  /** A task fetched now might finish after the token has expired, and its outcome could not be reported. */
+  async #holdBack(authorizer: Authorizer): Promise<PollOutcome> {
+    const error = new Error('the access token expires within tokenMargin and could not be renewed');
+    if (authorizer.isFixed) {
+      this.#stopping ??= this.#stop(
+        Math.max(authorizer.endsAt - monotonicNow() - TOKEN_RESERVE_MS, 0),
+        error,
+      );
+      return { kind: 'given-up' };
+    }
+    await authorizer.header();
+    return { kind: 'failed', error, retryAfterMs: null };
+  }
+
+  #onRevoked(reply: RefusedReply): void {
+    const reason = new LockLostError("the worker's registration was revoked");
+    for (const run of this.#slots.runs) run.abort({ reason, code: REVOKED });
+    this.#stopping ??= this.#stop(0, callErrorOf(reply));
   }
 
   #overdueAt(): number {
@@ -257,20 +303,21 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   }
 
   #tellEnd(task: Task, end: RunEnd): void {
+    const kept = end.receipt === undefined ? {} : { receipt: end.receipt };
     if (end.kind === 'completed') {
-      this.#events.emit('completed', { task, status: end.status, outcome: end.outcome });
+      this.#events.emit('completed', { task, status: end.status, outcome: end.outcome, ...kept });
     } else if (end.kind === 'failed') {
       const { error, status, retries } = end;
-      this.#events.emit('failed', { task, error, status, retries });
+      this.#events.emit('failed', { task, error, status, retries, ...kept });
     } else {
-      this.#events.emit('lock-lost', { task, reason: end.reason, code: end.code });
+      this.#events.emit('lock-lost', { task, reason: end.reason, code: end.code, ...kept });
     }
   }
 
   #returnLocks(locks: readonly LockReference[]): void {
     for (const { id: taskId, lockToken } of locks) {
       const { callTimeoutMs: timeoutMs } = this.#settings;
-      this.#await(this.#client.about({ call: 'unlock', taskId, lockToken, fields: {}, timeoutMs }));
+      this.#await(this.#client.about({ call: 'unlock', taskId, lockToken, fields: {} })({ timeoutMs }));
     }
   }
 
@@ -279,8 +326,10 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     void call.finally(() => this.#givingBack.delete(call));
   }
 
-  async #stop(): Promise<void> {
-    const { drainTimeoutMs, abortGraceMs } = this.#settings;
+  /** @param cause null: the program asked for it */
+  async #stop(drainTimeoutMs: number, cause: Error | null): Promise<void> {
+    const { abortGraceMs } = this.#settings;
+    if (cause !== null) this.#log(`stopping: ${cause.message}`);
     const wasRunning = this.#state === 'running';
     this.#state = 'draining';
     if (wasRunning) {
@@ -294,11 +343,12 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
         this.#slots.release(run);
       }
       await Promise.all(this.#givingBack);
+      await this.#registration.end();
       this.#watchdog.stop();
     }
     this.#state = 'stopped';
-    this.#health.stopped();
-    this.#events.emit('stopped', {});
+    this.#health.stopped(cause);
+    this.#events.emit('stopped', cause === null ? {} : { reason: cause });
   }
 
   async #endLoop(): Promise<void> {

@@ -1,7 +1,7 @@
 /** What the answer of an endpoint means for its task. `docs/work-command.md` has the table. */
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
-import { failed, type Failed, type Outcome } from './outcome.ts';
+import { failed, isFailureOutcome, type Failed, type Outcome } from './outcome.ts';
 import type { EndpointAnswer } from './post-task.ts';
 import { isErrorCode, isObject } from './report.ts';
 
@@ -59,8 +59,10 @@ function refusal(
   const details = Buffer.from(body.subarray(0, MAX_DETAILS_BYTES)).toString('utf8');
   const reason = reasonOf(body);
   const message = `${endpoint} answered ${String(status)}${reason === null ? '' : `: ${reason}`}`;
+  const outcome = headers['sutra-outcome'];
   return failed(message, {
     details,
+    ...(isFailureOutcome(outcome) ? { outcome } : {}),
     isRetryable: status < 400 || status >= 500 || retryable4xx.has(status),
     retryAfterMs: parseRetryAfter(headers['retry-after'] ?? null, nowMs),
   });

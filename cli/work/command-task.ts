@@ -6,7 +6,7 @@ import { quoteText } from '../../base/quote-text.ts';
 import type { CliCode } from '../codes.ts';
 import { outcomeOf, type LastReports, type OutputKind } from './command-outcome.ts';
 import { LatestProgress } from './latest-progress.ts';
-import { failed, type Outcome } from './outcome.ts';
+import { failed, type Failed, type Outcome } from './outcome.ts';
 import { runCommand, SHELL } from './run-command.ts';
 import type { RunContext, RunTask } from './run-task.ts';
 import { MAX_HEADERS_BYTES, taskEnvironment } from './task-environment.ts';
@@ -43,12 +43,14 @@ async function runForTask(
     const limit = String(MAX_HEADERS_BYTES);
     return failed(`the task's headers are longer than ${limit} bytes, too long for the environment`, {
       isRetryable: false,
+      outcome: 'not_started',
     });
   }
   const reports: { -readonly [K in keyof LastReports]: LastReports[K] } = {
     bpmnError: null,
     retryAfterMs: null,
   };
+  let known: Pick<Failed, 'outcome'> = {};
   const progress = new LatestProgress({
     send: context.progress,
     onFault: (error) => options.note(`task ${task.id}: its progress was not taken: ${reasonOf(error)}`),
@@ -66,11 +68,15 @@ async function runForTask(
       onReport: (report) => {
         if (report.kind === 'progress') progress.offer(report.value);
         else if (report.kind === 'bpmnError') reports.bpmnError = report;
+        else if (report.kind === 'outcome') known = { outcome: report.outcome };
         else reports.retryAfterMs = report.ms;
       },
     });
     const timeout = options.timeoutMs === null ? null : formatDuration(options.timeoutMs);
-    return outcomeOf(end, reports, { ...options, timeout });
+    const outcome = outcomeOf(end, reports, { ...options, timeout });
+    // A command that was killed or ended well may have gone further than its last report says.
+    const isOwnFailure = outcome.kind === 'failed' && end.stopReason === null && (end.exitCode ?? 0) !== 0;
+    return isOwnFailure ? { ...outcome, ...known } : outcome;
   } catch (error) {
     return failed(`the command could not be started: ${reasonOf(error)}`);
   } finally {

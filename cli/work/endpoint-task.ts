@@ -12,6 +12,9 @@ export interface EndpointTaskOptions {
   readonly maxOutputBytes: number;
 }
 
+/** Errors that prove that the request was not sent. Each request has a new connection. */
+const NOT_CONNECTED: ReadonlySet<string> = new Set(['ECONNREFUSED', 'ENOTFOUND', 'EAI_AGAIN']);
+
 export function endpointTask({ url, timeoutMs, maxOutputBytes }: EndpointTaskOptions): RunTask {
   // What is between may hold a secret.
   const endpoint = `${url.origin}${url.pathname}`;
@@ -24,13 +27,17 @@ export function endpointTask({ url, timeoutMs, maxOutputBytes }: EndpointTaskOpt
       const limit = String(MAX_HEADERS_BYTES);
       return failed(`the task's headers are longer than ${limit} bytes, too long for a request`, {
         isRetryable: false,
+        outcome: 'not_started',
       });
     } catch (error) {
       if (timeoutMs !== null && timeout?.aborted === true && !signal.aborted) {
         return failed(`${endpoint} did not answer within ${formatDuration(timeoutMs)}`);
       }
       const reason = error instanceof Error && 'code' in error ? String(error.code) : String(error);
-      return failed(`${endpoint} did not answer: ${reason}`);
+      return failed(
+        `${endpoint} did not answer: ${reason}`,
+        NOT_CONNECTED.has(reason) ? { outcome: 'not_started' } : {},
+      );
     }
   };
 }

@@ -54,7 +54,7 @@ export class HandledTasks {
       if (signal.reason instanceof DrainError) this.#unfinishedCount += 1;
       throw signal.reason;
     }
-    return settled(outcome);
+    return settled(outcome, task);
   }
 }
 
@@ -70,7 +70,7 @@ function bytesOf(body: unknown): Uint8Array {
 }
 
 /** @throws what the client takes for a failure or a BPMN error. */
-function settled(outcome: Outcome): TaskResult | undefined {
+function settled(outcome: Outcome, { effect }: Task): TaskResult | undefined {
   switch (outcome.kind) {
     case 'completed': {
       const { result } = outcome;
@@ -80,9 +80,10 @@ function settled(outcome: Outcome): TaskResult | undefined {
       throw new BpmnError(outcome.code, outcome.variables, outcome.message ?? undefined);
     case 'failed': {
       const { message, details, isRetryable, retryAfterMs } = outcome;
-      if (!isRetryable) throw new NonRetryableError(message, { details });
+      const known = effect === undefined || outcome.outcome === undefined ? {} : { outcome: outcome.outcome };
+      if (!isRetryable) throw new NonRetryableError(message, { details, ...known });
       const retryAfter = retryAfterMs === null ? {} : { retryAfter: formatDuration(retryAfterMs) };
-      throw new RetryableError(message, { details, ...retryAfter });
+      throw new RetryableError(message, { details, ...known, ...retryAfter });
     }
   }
 }

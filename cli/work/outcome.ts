@@ -1,4 +1,5 @@
 /** What became of a task, whoever did the work: a command or an endpoint. */
+import type { FailureOutcome } from '../../worker/index.ts';
 
 export type Outcome = Completed | BpmnErrorRaised | Failed;
 
@@ -31,6 +32,12 @@ export interface Failed {
   readonly isRetryable: boolean;
   /** Null: the time that the channel has for it. */
   readonly retryAfterMs: number | null;
+  /** What is known about the work's effect. Absent: nothing. */
+  readonly outcome?: FailureOutcome;
+}
+
+export function isFailureOutcome(value: unknown): value is FailureOutcome {
+  return value === 'not_started' || value === 'failed' || value === 'unknown';
 }
 
 export function failed(message: string, more: Partial<Omit<Failed, 'kind' | 'message'>> = {}): Failed {

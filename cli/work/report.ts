@@ -4,6 +4,7 @@
  *     echo '{"progress": {"done": 40, "of": 100}}' >&3
  *     echo '{"bpmnError": {"code": "ORDER_REJECTED", "message": "…", "variables": {"reason": "stock"}}}' >&3
  *     echo '{"retryAfter": "PT5M"}' >&3
+ *     echo '{"outcome": "failed"}' >&3
  *
  * A descriptor of its own, because nothing but a report is ever written there: no line of standard output or of standard
  * error can be taken for one.
@@ -11,6 +12,8 @@
 import { parseDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { parseExactJsonText } from '../../definitions/values/exact-json.ts';
+import type { FailureOutcome } from '../../worker/index.ts';
+import { isFailureOutcome } from './outcome.ts';
 
 export type Report =
   | { readonly kind: 'progress'; readonly value: unknown }
@@ -20,7 +23,8 @@ export type Report =
       readonly message: string | null;
       readonly variables: Readonly<Record<string, unknown>> | null;
     }
-  | { readonly kind: 'retryAfter'; readonly ms: number };
+  | { readonly kind: 'retryAfter'; readonly ms: number }
+  | { readonly kind: 'outcome'; readonly outcome: FailureOutcome };
 
 export type ReportResult =
   | { readonly ok: true; readonly report: Report }
@@ -34,6 +38,7 @@ const readers = {
   progress: readProgress,
   bpmnError: readBpmnError,
   retryAfter: readRetryAfter,
+  outcome: readOutcome,
 } satisfies Record<Report['kind'], (value: unknown) => ReportResult>;
 
 /** `numbers: 'doubles'`: what cannot be kept is refused, never rounded. */
@@ -47,7 +52,7 @@ export function readReport(line: string): ReportResult {
   const [name = ''] = names;
   if (names.length !== 1 || !isKind(name)) {
     const found = names.length === 0 ? 'nothing' : names.map(quoteText).join(', ');
-    return refuse(`it has exactly one of progress, bpmnError and retryAfter, not ${found}`);
+    return refuse(`it has exactly one of progress, bpmnError, retryAfter and outcome, not ${found}`);
   }
   return readers[name](parsed.value[name]);
 }
@@ -89,6 +94,12 @@ function readRetryAfter(value: unknown): ReportResult {
   return duration.ok
     ? { ok: true, report: { kind: 'retryAfter', ms: duration.ms } }
     : refuse(`retryAfter: ${duration.message}`);
+}
+
+function readOutcome(outcome: unknown): ReportResult {
+  return isFailureOutcome(outcome)
+    ? { ok: true, report: { kind: 'outcome', outcome } }
+    : refuse('outcome is "not_started", "failed" or "unknown"');
 }
 
 export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {

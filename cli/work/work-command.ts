@@ -26,6 +26,7 @@ export interface WorkCommandOptions {
   readonly url: URL;
   readonly header?: readonly string[];
   readonly workerId?: string;
+  readonly release?: string;
   readonly lockDuration?: Duration;
   readonly drainTimeout: Duration;
 }
@@ -84,6 +85,7 @@ function engineOptions(command: Command): Command {
   return withEngineOptions(command)
     .helpGroup('Commands for a running engine:')
     .option('--worker-id <id>', 'as which tasks are locked (default: a random one)', workerId)
+    .option('--release <digest>', 'register under this admitted release', workerId)
     .option(
       '--lock-duration <duration>',
       "how long a lock lasts that is not extended (default: the channel's own)",
@@ -98,7 +100,7 @@ function engineOptions(command: Command): Command {
 
 const HELP = `
 A command gets the body on standard input, ids and headers as SUTRA_… in its environment, and gives the result on
-standard output. Exit code 0 completes, 75 fails with a retry, 65 fails for good, any other fails with a retry.
+standard output. Exit code 0 completes, 75 fails with a retry, 65 fails permanently, any other fails with a retry.
 On file descriptor 3 it may say, one JSON object a line:
 
   echo '{"progress": 0.4}' >&3
@@ -133,6 +135,7 @@ async function run(
       drainTimeout: options.drainTimeout.text,
       stopMs: options.http === undefined ? options.killGrace.ms : 0,
       workerId: options.workerId ?? null,
+      release: options.release ?? null,
       lockDuration: options.lockDuration?.text ?? null,
       note,
       ready: (line) => process.stdout.write(`${line}\n`),

@@ -29,6 +29,8 @@ export interface WorkOptions {
   readonly workerId: string | null;
   /** ISO-8601; null: the channel's own. */
   readonly lockDuration: string | null;
+  /** Null: the worker does not register. */
+  readonly release: string | null;
   /** Lines for people. */
   readonly note: (line: string) => void;
   /** Once the engine has answered the first fetch. */
@@ -41,13 +43,13 @@ const STOP_MARGIN_MS = 2_000;
 /** What a shell reports for a process that an interrupt has ended. */
 const EXIT_OF_SECOND_SIGNAL = 130;
 
-/** @returns the exit code, once a signal has stopped it. */
+/** @returns the exit code, once it has stopped. */
 export async function work(options: WorkOptions): Promise<number> {
   const { channels, url, note } = options;
   const handled = new HandledTasks(options.runTask);
   const worker = workerOf(options, handled);
   worker.on('failed', ({ task, error, status, retries }) => {
-    const left = status === 'TERMINAL' ? 'for good' : `${String(retries ?? 'some')} retries left`;
+    const left = status === 'TERMINAL' ? 'permanently' : `${String(retries ?? 'some')} retries left`;
     note(`task ${task.id} of ${task.channel} has failed (${left}): ${messageOf(error)}`);
   });
   worker.on('lock-lost', ({ task, reason }) => {
@@ -70,14 +72,18 @@ export async function work(options: WorkOptions): Promise<number> {
     () => options.ready(`sutra work is ready: ${channels.join(', ')} at ${url.origin}`),
     () => undefined,
   );
-  await stopAsked;
+  // It stops itself when its registration is revoked or its token is about to expire.
+  const stoppedItself = new Promise<boolean>((resolve) => {
+    worker.on('stopped', ({ reason }) => resolve(reason !== undefined));
+  });
+  await Promise.race([stopAsked, stoppedItself]);
   await worker.stop();
   await handled.allEnded();
-  return handled.unfinishedCount === 0 ? 0 : EXIT_UNFINISHED;
+  return handled.unfinishedCount === 0 && !(await stoppedItself) ? 0 : EXIT_UNFINISHED;
 }
 
 function workerOf(options: WorkOptions, { handler }: HandledTasks): Worker {
-  const { channels, url, workerId, lockDuration } = options;
+  const { channels, url, workerId, lockDuration, release } = options;
   return new Worker({
     baseUrl: url.href,
     concurrency: options.concurrency,
@@ -90,6 +96,7 @@ function workerOf(options: WorkOptions, { handler }: HandledTasks): Worker {
     log: options.note,
     channels: Object.fromEntries(channels.map((channel) => [channel, handler])),
     ...(workerId === null ? {} : { workerId }),
+    ...(release === null ? {} : { release }),
     ...(lockDuration === null ? {} : { lockDuration }),
   });
 }
