@@ -23,6 +23,8 @@ export interface Settings {
     readonly maxRetryTimeoutMs: number;
     /** Locks in a row that ran out without an outcome. Null: as many as there are. */
     readonly maxAttempts: number | null;
+    /** Absent: false. */
+    readonly requiresLockToken?: boolean;
   };
   readonly outbox: {
     readonly tickIntervalMs: number;

@@ -73,6 +73,7 @@ function taskSettings(values: SettingValues): Settings['externalTask'] {
     retryTimeoutMs: values['sutra.external-task.retry-timeout'],
     maxRetryTimeoutMs: values['sutra.external-task.max-retry-timeout'],
     maxAttempts: values['sutra.external-task.max-attempts'],
+    requiresLockToken: values['sutra.external-task.require-lock-token'],
   };
 }
 

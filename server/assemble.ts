@@ -242,7 +242,7 @@ function folderWatch({ settings, database, log }: EngineDeps, deployer: Deployer
 
 function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): Services['deployments'] {
   return {
-    deploy: (files, folderName, succession) => deployer.deploy(files, folderName, succession),
+    deploy: (files, folderName, succession, scope) => deployer.deploy(files, folderName, succession, scope),
     drain: (deploymentId) => deployer.drain(deploymentId),
     model: (deploymentId) => registry.model(deploymentId),
     catchUp: (liveIds) => registry.catchUp(liveIds),

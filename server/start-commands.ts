@@ -1,8 +1,11 @@
 /** Starts and signals from outside: what the request means among all that is deployed, then the work itself. */
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
+import type { LiveDeployment } from '../engine/deployments/routing.ts';
+import { requireTenant, requireWholeTenant } from '../engine/deployments/scope-checks.ts';
 import { conditionalStartsOf, processToStart, tenantOf } from '../engine/deployments/start-points.ts';
 import type { ProcessStarts } from '../engine/intake/process-starts.ts';
 import { throwSignal } from '../engine/intake/throw-signal.ts';
+import { isInScope, type Scope } from '../engine/ports/scope.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import type { StartCommands } from './api/services.ts';
 
@@ -20,19 +23,25 @@ export function startCommands({
   starts,
   wakeSignals,
 }: StartCommandOptions): StartCommands {
+  const live = (scope: Scope): readonly LiveDeployment[] =>
+    scope === null
+      ? registry.live()
+      : registry.live().filter(({ model }) => isInScope(scope, model.identity));
   return {
-    startProcess: async (request, variables, idempotencyKey) =>
-      starts.startProcess(processToStart(registry.live(), request), variables, idempotencyKey),
-    startByConditions: async (tenant, variables, idempotencyKey) => {
-      const deployments = registry.live();
+    startProcess: async (request, variables, idempotencyKey, scope) =>
+      starts.startProcess(processToStart(live(scope), request), variables, idempotencyKey),
+    startByConditions: async (tenant, variables, idempotencyKey, scope) => {
+      const deployments = live(scope);
       const whose = tenantOf(deployments, tenant);
       if (whose === null) return { started: [], failed: [], isDuplicate: false };
+      requireTenant(scope, whose);
       const conditional = conditionalStartsOf(deployments, whose);
       return starts.startByConditions(whose, conditional, variables, idempotencyKey);
     },
-    throwSignal: async (tenant, name, payload, idempotencyKey) => {
-      const whose = tenantOf(registry.live(), tenant);
+    throwSignal: async (tenant, name, payload, idempotencyKey, scope) => {
+      const whose = tenantOf(live(scope), tenant);
       if (whose === null) return { instances: 0, starts: 0, isDuplicate: false };
+      requireWholeTenant(scope, whose);
       const thrown = await throwSignal(database, { tenant: whose, name, payload, idempotencyKey });
       if (!thrown.isDuplicate && thrown.instances + thrown.starts > 0) wakeSignals();
       return thrown;

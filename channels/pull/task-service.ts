@@ -9,6 +9,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { Settings } from '../../config/settings.ts';
+import type { Scope } from '../../engine/ports/scope.ts';
 import type {
   TaskBpmnError,
   TaskCompleted,
@@ -243,8 +244,8 @@ export class TaskService {
     return discarded;
   }
 
-  topics(): Promise<TopicsAnswer> {
-    return readTopics(this.#options.database, this.#options.dispatcher);
+  topics(scope: Scope): Promise<TopicsAnswer> {
+    return readTopics(this.#options.database, this.#options.dispatcher, scope);
   }
 
   /** Null: the task is there. */

@@ -1,4 +1,5 @@
 /** What there is to do on each channel, and who waits for it. */
+import type { Scope } from '../../engine/ports/scope.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { countOpenTasks, countTerminalTasks } from '../../engine/store/tasks/topics.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
@@ -25,11 +26,12 @@ export interface TopicsAnswer {
 export async function readTopics(
   database: Database,
   dispatcher: Pick<TaskDispatcher, 'livePairs' | 'waitingByChannel'>,
+  scope: Scope,
 ): Promise<TopicsAnswer> {
-  const pairs = dispatcher.livePairs(null);
+  const pairs = dispatcher.livePairs(scope);
   const counts = new Map((await countOpenTasks(database, pairs)).map((row) => [row.channel, row]));
-  const terminal = await countTerminalTasks(database);
-  const waiting = dispatcher.waitingByChannel(null);
+  const terminal = await countTerminalTasks(database, scope);
+  const waiting = dispatcher.waitingByChannel(scope);
   const names = new Set([...pairs.map(({ channel }) => channel), ...terminal.keys()]);
   const topics = [...names].sort().map((channel): Topic => {
     const { open = 0, locked = 0, delayed = 0, oldestAgeSeconds = null } = counts.get(channel) ?? {};

@@ -59,6 +59,13 @@ export const taskRows = {
     maxMs: SPAN_MAX_MS,
     meaning: 'The longest wait after a failure that a worker may ask for.',
   },
+  'sutra.external-task.require-lock-token': {
+    kind: 'boolean',
+    default: 'false',
+    meaning:
+      'Every call on a lock must carry its token. Camunda 7 workers have no token and cannot fetch then; Camunda 8 ' +
+      'workers must activate jobs `withLease`.',
+  },
   'sutra.external-task.max-attempts': {
     kind: 'integer',
     default: null,

@@ -10,6 +10,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { instantText } from '../../base/instant-text.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { InboxKey, InboxRow } from '../store/instances/inbox.ts';
+import { workerIdOf } from '../store/tasks/lock-owner.ts';
 import type { Receipt, TaskForCompletion } from '../store/tasks/settle.ts';
 import { taskRefusal } from '../store/tasks/verdict.ts';
 import type { InstanceWork, JournalEntry } from '../turns/instance-work.ts';
@@ -327,7 +328,7 @@ function taskEntry(
   const detail: Record<string, unknown> = {
     taskId: task.id,
     channel: task.channel,
-    workerId: task.lockOwner,
+    workerId: task.lockOwner === null ? null : workerIdOf(task.lockOwner),
     attempts: task.generation,
     parkedAt: instantText(task.createdAt),
     lockedAt: task.lockedAt === null ? null : instantText(task.lockedAt),

@@ -64,6 +64,13 @@ export const deploymentCodes = {
     meaning: 'The process has no start event that its id could begin at; nothing was started.',
     remedy: 'Send its message or throw its signal, or give the process a start event without a trigger.',
   },
+  'SUTRA.TENANT.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'after-change',
+    meaning:
+      'The request is for a tenant in which the caller has no grant for it, whether that tenant exists or not.',
+    remedy: 'Nothing was changed. Name one of the tenants that GET /sutra/me shows.',
+  },
   'SUTRA.TENANT.AMBIGUOUS': {
     httpStatus: 409,
     retry: 'after-change',

@@ -13,6 +13,7 @@ import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { packageIdOf, packageSteps, type TaskCeilings } from '../../definitions/package/package.ts';
 import { savedPackageSteps, withStandardPaths } from '../../definitions/package/standard-names.ts';
+import { isInScope, type Scope } from '../ports/scope.ts';
 import {
   activateDeployment,
   drainDeployment,
@@ -24,6 +25,7 @@ import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { DeploymentRegistry } from './registry.ts';
+import { requirePlace } from './scope-checks.ts';
 import { startTriggersOf } from './start-points.ts';
 import { editionOf } from './stored-edition.ts';
 
@@ -67,6 +69,7 @@ export class Deployer {
     files: readonly PackageFile[],
     folderName: string | null,
     succession: Succession | null = null,
+    scope: Scope = null,
   ): Promise<Deployed> {
     const { database } = this.#options;
     const isStoredAsSaved = await this.#isStoredAsSaved(files, folderName);
@@ -81,8 +84,9 @@ export class Deployer {
       }),
     );
     if (model === null) throw invalid(findings);
+    requirePlace(scope, model.identity);
     this.#checkParts(model);
-    this.#checkBinds(model);
+    this.#checkBinds(model, scope);
     const triggersAt = startTriggersOf(model);
     const stored = { ...model.identity, id: model.deploymentId, files: model.files, edition };
     const isNew = await insertDeployment(database, stored, triggersAt, succession);
@@ -157,7 +161,7 @@ export class Deployer {
     });
   }
 
-  #checkBinds(model: PackageModel): void {
+  #checkBinds(model: PackageModel, scope: Scope): void {
     for (const channel of model.channels.values()) {
       if (!transportKindOf(channel)?.isRemote || channel.direction === 'outbound') continue;
       for (const live of this.#options.registry.live()) {
@@ -167,10 +171,11 @@ export class Deployer {
           (other) => other.direction !== 'outbound' && other.bind === channel.bind,
         );
         if (taken === undefined) continue;
+        const owner = isInScope(scope, { tenant, module }) ? { tenant, module } : null;
         throw new EngineError(
           'SUTRA.DEPLOYMENT.BIND_CONFLICT',
-          `Channel ${channel.name} binds ${channel.bind}, where ${tenant}/${module} already listens.`,
-          { attributes: { bind: channel.bind, tenant, module }, place: channel.place },
+          `Channel ${channel.name} binds ${channel.bind}, where ${owner === null ? 'another module' : `${tenant}/${module}`} already listens.`,
+          { attributes: { bind: channel.bind, ...owner }, place: channel.place },
         );
       }
     }

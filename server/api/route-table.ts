@@ -22,6 +22,7 @@ import { startRoutes } from './rest/routes/starts.ts';
 import { fetchRoute } from './rest/tasks/fetch-route.ts';
 import { lockRoutes } from './rest/tasks/lock-routes.ts';
 import { outcomeRoutes } from './rest/tasks/outcome-routes.ts';
+import { guardScope } from './scope-guard.ts';
 import type { Services } from './services.ts';
 
 export function routeTable(services: Services): readonly Route[] {
@@ -30,7 +31,7 @@ export function routeTable(services: Services): readonly Route[] {
     ...restRoutes(services),
     ...(camunda7 ? camunda7Routes(services) : []),
     ...(camunda8 ? camunda8Routes(services) : []),
-  ];
+  ].map((route) => guardScope(route, services.database));
 }
 
 /** Our own API, in the order of `/openapi.json`. */

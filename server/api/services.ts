@@ -14,6 +14,7 @@ import type { LetterCorrection, ReplayedLetter } from '../../engine/intake/dead-
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { StartedByConditions, StartedProcess } from '../../engine/intake/process-starts.ts';
 import type { ThrownFromOutside } from '../../engine/intake/throw-signal.ts';
+import type { Scope } from '../../engine/ports/scope.ts';
 import type { AddressedInboundPort, Transport } from '../../engine/ports/transport.ts';
 import type { Succession } from '../../engine/store/deployments.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
@@ -68,24 +69,27 @@ export interface InstanceCommands {
 
 /**
  * Starts that no channel brings, and signals. `idempotencyKey` null: the same again is done again. A null tenant
- * is the only one there is. @throws SUTRA.TENANT.AMBIGUOUS, SUTRA.PROCESS.*, refusals.
+ * is the only one in scope. @throws SUTRA.TENANT.AMBIGUOUS, SUTRA.PROCESS.*, refusals.
  */
 export interface StartCommands {
   startProcess(
     request: ProcessRequest,
     variables: Context,
     idempotencyKey: string | null,
+    scope: Scope,
   ): Promise<StartedProcess>;
   startByConditions(
     tenant: string | null,
     variables: Context,
     idempotencyKey: string | null,
+    scope: Scope,
   ): Promise<StartedByConditions>;
   throwSignal(
     tenant: string | null,
     name: string,
     payload: Value,
     idempotencyKey: string | null,
+    scope: Scope,
   ): Promise<ThrownFromOutside>;
 }
 
@@ -100,7 +104,8 @@ export interface DeploymentCommands {
   deploy(
     files: readonly PackageFile[],
     folderName: string | null,
-    succession?: Succession,
+    succession: Succession | null,
+    scope: Scope,
   ): Promise<Deployed>;
   /** It starts no more instances, and retires when nothing of it is left. @throws SUTRA.DEPLOYMENT.NOT_FOUND */
   drain(deploymentId: string): Promise<void>;

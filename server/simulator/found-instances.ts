@@ -38,6 +38,7 @@ const MAX_TURNS = 100_000;
 const MAX_PARTS = 10_000;
 
 const noFilter = {
+  scope: null,
   status: null,
   processId: null,
   deploymentId: null,

@@ -35,6 +35,7 @@ const protocol = [
   'server/api/views',
   'server/api/services.ts',
   'server/api/json-result.ts',
+  'server/api/caller-tasks.ts',
 ];
 const developmentOnly = ['test', 'bench', 'tools'];
 

@@ -34,16 +34,17 @@ export function refusedTarget(
   if (stimulus.kind !== 'migrate') return null;
   const { deploymentId } = stimulus;
   const attributes = { instanceId, deploymentId, retryable: false };
-  if (!migrationTargets.has(deploymentId)) {
-    const message = `There is no deployment ${deploymentId} that is active or drains.`;
+  const identity = models.get(deploymentId)?.identity;
+  // Another tenant's deployment is answered like one that does not exist.
+  if (!migrationTargets.has(deploymentId) || (identity?.tenant ?? tenant) !== tenant) {
+    const message = `Tenant ${tenant} has no deployment ${deploymentId} that is active or drains.`;
     return new EngineError('SUTRA.DEPLOYMENT.TARGET_INVALID', message, { attributes });
   }
-  const identity = models.get(deploymentId)?.identity;
   if (identity === undefined) {
     const message = `This server cannot read the package of deployment ${deploymentId}.`;
     return new EngineError('SUTRA.DEPLOYMENT.TARGET_INVALID', message, { attributes });
   }
-  if (identity.tenant === tenant && identity.module === module) return null;
+  if (identity.module === module) return null;
   const message = `Deployment ${deploymentId} is of ${identity.tenant}/${identity.module}, and the instance of ${tenant}/${module}.`;
   return new EngineError('SUTRA.DEPLOYMENT.TARGET_INVALID', message, { attributes });
 }

@@ -2,9 +2,10 @@
 import type { Database } from '../driver/database.ts';
 import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
 
 /** Null: not filtered by. */
-export interface BufferedMessageFilter {
+export interface BufferedMessageFilter extends Scoped {
   readonly tenant: string | null;
   readonly module: string | null;
   readonly channel: string | null;
@@ -38,8 +39,7 @@ export async function listBufferedMessages(
   filter: BufferedMessageFilter,
   page: PageRequest,
 ): Promise<Page<BufferedMessageSummary>> {
-  const builder = database
-    .knex('buffered_message')
+  const builder = rowsInScope(database, 'buffered_message', filter.scope)
     .select(database.knex.raw(SUMMARY_COLUMNS))
     .whereRaw('expires_at > now()')
     .orderBy('id', 'asc');

@@ -9,12 +9,13 @@ import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
 import { openInstanceRow, selectInstanceRow, type InstanceRow, type InstanceSummary } from './instances.ts';
 import { runComposed } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
 
 /** The alias under which an instance has its business key. */
 export const BUSINESS_KEY_ALIAS = 'businessKey';
 
 /** Null: not filtered by. An empty list is matched by nothing. */
-export interface LiveInstanceFilter {
+export interface LiveInstanceFilter extends Scoped {
   readonly ids: readonly string[] | null;
   readonly tenants: readonly string[] | null;
   readonly processIds: readonly string[] | null;
@@ -26,7 +27,7 @@ export interface LiveInstanceFilter {
   readonly hasIncident: boolean | null;
 }
 
-export const anyLiveInstance: LiveInstanceFilter = {
+export const anyLiveInstance: Omit<LiveInstanceFilter, 'scope'> = {
   ids: null,
   tenants: null,
   processIds: null,
@@ -90,8 +91,8 @@ export async function countLiveInstances(database: Database, filter: LiveInstanc
   return row?.count ?? 0;
 }
 
-function live({ knex }: Database, filter: LiveInstanceFilter): Knex.QueryBuilder {
-  const builder = knex('instance').whereNull('instance.ended_at');
+function live(database: Database, filter: LiveInstanceFilter): Knex.QueryBuilder {
+  const builder = rowsInScope(database, 'instance', filter.scope).whereNull('instance.ended_at');
   // One parameter for any number of values: the statement is the same.
   const any = (sql: string, values: readonly string[] | null): void => {
     if (values !== null) builder.whereRaw(sql, [[...values]]);

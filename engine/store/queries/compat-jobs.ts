@@ -1,10 +1,13 @@
 /** Who holds an external task: for facades whose clients report on a job without saying who they are. */
 import type { Database, Statement } from '../driver/database.ts';
+import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
 import { findReceipts } from '../tasks/settle.ts';
 
 export interface TaskHolder {
   /** The owner of the unexpired lock, or of the attempt that completed the task when it has gone; null: nobody. */
   readonly workerId: string | null;
+  /** Of that worker; null: it has none. */
+  readonly principalId: string | null;
   /** Its budget is spent. */
   readonly isTerminal: boolean;
 }
@@ -14,7 +17,7 @@ export const READ_TASK_HOLDER: Statement = {
   name: 'read_task_holder',
   text: `
 SELECT
-  CASE WHEN visible_at > now() THEN lock_owner END AS "workerId",
+  CASE WHEN visible_at > now() THEN lock_owner END AS "lockOwner",
   state = 'failed' AS "isTerminal"
 FROM external_task
 WHERE id = $1::uuid`,
@@ -22,11 +25,17 @@ WHERE id = $1::uuid`,
 
 /** True only for the moment of the read: what acts on it must check again under its own lock. */
 export async function readTaskHolder(database: Database, taskId: string): Promise<TaskHolder> {
-  const [holder] = await database.run<TaskHolder>(READ_TASK_HOLDER, [taskId]);
-  if (holder !== undefined) return holder;
-  const receipts = await findReceipts(database, [taskId]);
-  const completed = receipts.find(({ outcome }) => outcome === 'completed');
-  return { workerId: completed?.lockOwner ?? null, isTerminal: false };
+  const [task] = await database.run<{ lockOwner: string | null; isTerminal: boolean }>(READ_TASK_HOLDER, [
+    taskId,
+  ]);
+  const held =
+    task ?? (await findReceipts(database, [taskId])).find(({ outcome }) => outcome === 'completed');
+  const owner = held?.lockOwner ?? null;
+  return {
+    workerId: owner === null ? null : workerIdOf(owner),
+    principalId: owner === null ? null : principalIdOf(owner),
+    isTerminal: task?.isTerminal ?? false,
+  };
 }
 
 /** An instance without what it holds. */

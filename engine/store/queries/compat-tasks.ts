@@ -8,10 +8,12 @@
 import type { Knex } from 'knex';
 import type { Database, Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { runComposed } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
 
 /** Null: not filtered by. Of several fields a task must match each. An empty list is matched by nothing. */
-export interface CompatTaskFilter {
+export interface CompatTaskFilter extends Scoped {
   readonly ids: readonly string[] | null;
   readonly channel: string | null;
   /** The owner of the last lock, also when that has expired. */
@@ -30,7 +32,7 @@ export interface CompatTaskFilter {
   readonly maxPriority: number | null;
 }
 
-export const anyTask: CompatTaskFilter = {
+export const anyTask: Omit<CompatTaskFilter, 'scope'> = {
   ids: null,
   channel: null,
   lockOwner: null,
@@ -92,7 +94,7 @@ const HAS_CHOSEN_RETRIES = `(last_error IS NOT NULL OR policy ->> 'hasChosenRetr
 
 const COLUMNS = `id, deployment_id AS "deploymentId", tenant, version, process_id AS "processId", channel,
   instance_id AS "instanceId", element_id AS "elementId", retries, priority, created_at AS "createdAt",
-  lock_owner AS "lockOwner", ${LOCK_EXPIRY} AS "lockExpiresAt", held AS "isHeld", last_error AS "lastError",
+  ${WORKER_ID} AS "lockOwner", ${LOCK_EXPIRY} AS "lockExpiresAt", held AS "isHeld", last_error AS "lastError",
   ${HAS_CHOSEN_RETRIES}`;
 
 /**
@@ -133,8 +135,8 @@ export async function listCompatTopics(
   return rows.map(({ channel }) => channel);
 }
 
-function tasks({ knex }: Database, filter: CompatTaskFilter): Knex.QueryBuilder {
-  const builder = knex('external_task');
+function tasks(database: Database, filter: CompatTaskFilter): Knex.QueryBuilder {
+  const builder = rowsInScope(database, 'external_task', filter.scope);
   // One parameter for any number of values: the statement is the same.
   const any = (sql: string, values: readonly string[] | null): void => {
     if (values !== null) builder.whereRaw(sql, [[...values]]);
@@ -151,7 +153,7 @@ function tasks({ knex }: Database, filter: CompatTaskFilter): Knex.QueryBuilder 
   any('process_id = ANY (?::text[])', filter.processIds);
   any('tenant = ANY (?::text[])', filter.tenants);
   one('channel = ?::text COLLATE "C"', filter.channel);
-  one('lock_owner = ?::text', filter.lockOwner);
+  one(`${WORKER_ID} = ?::text`, filter.lockOwner);
   one('deployment_id = ?::text COLLATE "C"', filter.deploymentId);
   one('priority >= ?::integer', filter.minPriority);
   one('priority <= ?::integer', filter.maxPriority);

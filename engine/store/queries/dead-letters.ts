@@ -3,9 +3,10 @@ import type { DeadLetterKind } from '../dead-letters.ts';
 import type { Database } from '../driver/database.ts';
 import { headOf, opening, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
 
 /** Null: not filtered by. */
-export interface DeadLetterFilter {
+export interface DeadLetterFilter extends Scoped {
   readonly kind: string | null;
   readonly tenant: string | null;
   readonly module: string | null;
@@ -53,7 +54,9 @@ export async function listDeadLetters(
   page: PageRequest,
 ): Promise<Page<DeadLetterSummary>> {
   const { knex } = database;
-  const builder = knex('dead_letter').select(knex.raw(SUMMARY_COLUMNS)).orderBy('id', 'asc');
+  const builder = rowsInScope(database, 'dead_letter', filter.scope)
+    .select(knex.raw(SUMMARY_COLUMNS))
+    .orderBy('id', 'asc');
   for (const column of ['kind', 'tenant', 'module', 'channel', 'code'] as const) {
     const value = filter[column];
     if (value !== null) builder.where(column, value);

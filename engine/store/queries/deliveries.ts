@@ -2,11 +2,12 @@
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
 
 export const DELIVERY_STATES = ['open', 'poisoned'] as const;
 
 /** Null: not filtered by. */
-export interface DeliveryFilter {
+export interface DeliveryFilter extends Scoped {
   readonly state: string | null;
   readonly channel: string | null;
   readonly instanceId: string | null;
@@ -42,8 +43,7 @@ export function listDeliveries(
   filter: DeliveryFilter,
   page: PageRequest,
 ): Promise<Page<DeliveryRow>> {
-  const builder = database
-    .knex('outbox')
+  const builder = rowsInScope(database, 'outbox', filter.scope)
     .select('id', 'tenant', 'module', 'version', 'channel', 'transport', 'state', 'attempts', 'deadline')
     .select({
       deploymentId: 'deployment_id',

@@ -1,11 +1,12 @@
 /** What operators read of deployments, and the probe by which readiness asks the database. */
 import type { Database } from '../driver/database.ts';
 import { decodeCursor, DIGITS_PART, readPage, type Page, type PageRequest } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
 
 export const DEPLOYMENT_STATES = ['active', 'draining', 'retired'] as const;
 
 /** Null: not filtered by. */
-export interface DeploymentFilter {
+export interface DeploymentFilter extends Scoped {
   readonly state: string | null;
   readonly tenant: string | null;
   readonly module: string | null;
@@ -42,7 +43,7 @@ export async function listDeployments(
   page: PageRequest,
 ): Promise<Page<DeploymentRow>> {
   const { knex } = database;
-  const builder = knex('deployment')
+  const builder = rowsInScope(database, 'deployment', filter.scope)
     .select('id', 'tenant', 'module', 'version', 'state')
     .select({ deployedAt: 'deployed_at', drainedAt: 'drained_at', retiredAt: 'retired_at' })
     .select(knex.raw(`${DEPLOYED_AT_MICROSECONDS}::text AS "sortKey"`))

@@ -3,6 +3,7 @@ import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { decodeCursor, readPage, runComposed, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
 
 export const INCIDENT_KINDS = [
   'instance-failed',
@@ -12,7 +13,7 @@ export const INCIDENT_KINDS = [
 ] as const;
 
 /** Null: not filtered by. */
-export interface IncidentFilter {
+export interface IncidentFilter extends Scoped {
   readonly kind: string | null;
   readonly tenant: string | null;
   readonly module: string | null;
@@ -49,7 +50,7 @@ const openMessages = opening<IncidentRow>(
 
 /** `incident_open` is small whatever there was before, so that what it leads to is filtered, sorted and counted row by row. */
 function openIncidents(database: Database, filter: IncidentFilter): Knex.QueryBuilder {
-  const builder = database.knex('incident').whereNull('resolved_at');
+  const builder = rowsInScope(database, 'incident', filter.scope).whereNull('resolved_at');
   if (filter.kind !== null) builder.where('kind', filter.kind);
   if (filter.tenant !== null) builder.where('tenant', filter.tenant);
   if (filter.module !== null) builder.where('module', filter.module);

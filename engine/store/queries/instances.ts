@@ -3,12 +3,13 @@ import type { Database } from '../driver/database.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
 import { openValue } from '../instances/values.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
 
 export const INSTANCE_STATUSES = ['running', 'completed', 'terminated', 'failed'] as const;
 export type InstanceRowStatus = (typeof INSTANCE_STATUSES)[number];
 
 /** Null: not filtered by. */
-export interface InstanceFilter {
+export interface InstanceFilter extends Scoped {
   readonly status: string | null;
   readonly processId: string | null;
   readonly deploymentId: string | null;
@@ -87,7 +88,9 @@ export function listInstances(
   filter: InstanceFilter,
   page: PageRequest,
 ): Promise<Page<InstanceSummary>> {
-  const builder = database.knex('instance').select(SUMMARY_COLUMNS).orderBy('instance.id', 'desc');
+  const builder = rowsInScope(database, 'instance', filter.scope)
+    .select(SUMMARY_COLUMNS)
+    .orderBy('instance.id', 'desc');
   // As text of the statement, so that a plan for any values can use the partial index.
   const isOfFailed = filter.failureCode !== null || filter.failureElement !== null;
   if (filter.status === 'failed' || isOfFailed) builder.whereRaw(`instance.status = 'failed'`);

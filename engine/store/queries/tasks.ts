@@ -1,12 +1,14 @@
 /** What operators read of external tasks: never a lock token or its hash, and no body in a list. */
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
 
 export const TASK_STATES = ['open', 'failed'] as const;
 
 /** Null: not filtered by. */
-export interface TaskFilter {
+export interface TaskFilter extends Scoped {
   readonly channel: string | null;
   readonly state: string | null;
   readonly instanceId: string | null;
@@ -66,7 +68,7 @@ const openTasks = opening<TaskRow>(
 const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, version, process_id AS "processId",
   channel, instance_id AS "instanceId", element_id AS "elementId", idempotency_key AS "idempotencyKey",
   generation AS "attempts",
-  CASE WHEN visible_at > now() THEN lock_owner END AS "lockOwner",
+  CASE WHEN visible_at > now() THEN ${WORKER_ID} END AS "lockOwner",
   CASE WHEN visible_at > now() AND lock_owner IS NOT NULL THEN locked_at END AS "lockedAt",
   CASE WHEN visible_at > now() AND lock_owner IS NOT NULL THEN visible_at END AS "lockExpiresAt",
   visible_at AS "visibleAt", retries, held AS "isHeld", priority, deadline, state,
@@ -82,7 +84,9 @@ export function listExternalTasks(
   page: PageRequest,
 ): Promise<Page<TaskSummary>> {
   const { knex } = database;
-  const builder = knex('external_task').select(knex.raw(SUMMARY_COLUMNS)).orderBy('id', 'asc');
+  const builder = rowsInScope(database, 'external_task', filter.scope)
+    .select(knex.raw(SUMMARY_COLUMNS))
+    .orderBy('id', 'asc');
   if (filter.channel !== null) builder.where('channel', filter.channel);
   // As text of the statement, so that a plan for any values can use the partial index.
   if (filter.state === 'failed') builder.whereRaw(`state = 'failed'`);

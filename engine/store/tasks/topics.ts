@@ -8,7 +8,9 @@
  *    hidden ones hide no open one. Of the hidden ones, locked and delayed are told apart after that: where they are more
  *    than `MAX_COUNT` together, only those that come first are seen.
  */
+import type { Scope } from '../../ports/scope.ts';
 import type { Connection, Statement } from '../driver/database.ts';
+import { inScopeSql } from '../queries/scope.ts';
 import { isQueuedOn, LEVELS, maxLevels } from './claim.ts';
 import type { LivePair } from './fetch.ts';
 
@@ -100,9 +102,7 @@ export function countOpenTasks(
  * Uses `external_task_terminal`: a walk over its channels, whatever deployment they were of, because a terminal task does
  * not keep its deployment.
  */
-export const COUNT_TERMINAL_TASKS: Statement = {
-  name: 'count_terminal_tasks',
-  text: `
+const countingTerminal = (condition: string): string => `
 WITH RECURSIVE
 named (channel) AS (
   (
@@ -133,17 +133,27 @@ CROSS JOIN LATERAL (
     SELECT
     FROM external_task AS t
     WHERE t.failed_at IS NOT NULL
-      AND t.channel = named.channel
+      AND t.channel = named.channel${condition}
     LIMIT $1::integer
   ) AS bounded
-) AS counted`,
+) AS counted
+WHERE counted.terminal > 0`;
+
+export const COUNT_TERMINAL_TASKS: Statement = { name: 'count_terminal_tasks', text: countingTerminal('') };
+
+export const COUNT_TERMINAL_TASKS_IN_SCOPE: Statement = {
+  name: 'count_terminal_tasks_in_scope',
+  text: countingTerminal(` AND ${inScopeSql('$2', 't', true)}`),
 };
 
 /** By channel. */
-export async function countTerminalTasks(connection: Connection): Promise<ReadonlyMap<string, number>> {
+export async function countTerminalTasks(
+  connection: Connection,
+  scope: Scope,
+): Promise<ReadonlyMap<string, number>> {
   const rows = await connection.run<{ readonly channel: string; readonly terminal: number }>(
-    COUNT_TERMINAL_TASKS,
-    [MAX_COUNT],
+    scope === null ? COUNT_TERMINAL_TASKS : COUNT_TERMINAL_TASKS_IN_SCOPE,
+    scope === null ? [MAX_COUNT] : [MAX_COUNT, JSON.stringify(scope)],
   );
   return new Map(rows.map(({ channel, terminal }) => [channel, terminal]));
 }

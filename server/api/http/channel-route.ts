@@ -6,6 +6,8 @@ import type {
   HttpIntakeMatch,
   HttpIntakeRequest,
 } from '../../../channels/http/intake.ts';
+import { requirePlace } from '../../../engine/deployments/scope-checks.ts';
+import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import { makeProblem } from '../errors/problem.ts';
 import { bytesAnswer, jsonAnswer, type Answer } from './answer.ts';
 import { nativeProtocol } from './protocol.ts';
@@ -32,7 +34,8 @@ export function channelRoute(
     body: null,
     handle: async (call) => {
       const match = channels.match(call.params.path);
-      if (match === null) throw nativeProtocol.noRoute('POST', call.params.path, []);
+      if (match === null || !isVisible(match, call.scope))
+        throw nativeProtocol.noRoute('POST', call.params.path, []);
       // The other headers become part of the message, and this one may hold the principal's key.
       if (call.caller.principal !== null) return answerOf(await channels.handle(match, withoutKey(call)));
       return answerOf(await channels.handle(match, call));
@@ -45,6 +48,18 @@ function withoutKey(call: Call): HttpIntakeRequest {
   return key === undefined
     ? call
     : { headers, signal: call.signal, readBody: (maxBytes) => call.readBody(maxBytes) };
+}
+
+/** The path of another tenant or module is unknown to the caller. @throws EngineError SUTRA.AUTH.FORBIDDEN for a channel without a grant */
+function isVisible({ binding }: HttpIntakeMatch, scope: Scope): boolean {
+  if (scope === null) return true;
+  // Its refusal would name the modules that share the path.
+  if (binding.kind === 'ambiguous') return false;
+  const { tenant, module, name: channel } = binding.endpoint;
+  const ofAnyChannel = scope.map((entry) => ({ ...entry, channels: null }));
+  if (!isInScope(ofAnyChannel, { tenant, module })) return false;
+  requirePlace(scope, { tenant, module, channel });
+  return true;
 }
 
 function answerOf(answer: HttpIntakeAnswer): Answer {

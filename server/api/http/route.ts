@@ -40,6 +40,8 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
   readonly isHot?: true;
   /** Keeps a frequent call that changes nothing of note, such as a fetch, out of the audit log. */
   readonly isAudited?: false;
+  /** The handler applies the scope to the id in the path. Otherwise `scope-guard.ts` does, before the handler. */
+  readonly checksScope?: true;
   readonly protocol: Protocol;
   /** Gets the decoded path parameters by name. */
   readonly params: ZodType<Params>;

@@ -67,7 +67,7 @@ for (const target of testDatabases()) {
 
     for (const [filter, indexes] of filters) {
       test(`a list by ${Object.keys(filter).join(' and ')} uses ${indexes.join(' and ')}`, async () => {
-        const plan = await planOfList(database, { ...anyLiveInstance, ...filter });
+        const plan = await planOfList(database, { scope: null, ...anyLiveInstance, ...filter });
         for (const index of indexes) assert.ok(plan.includes(index), plan);
       });
     }
@@ -75,23 +75,30 @@ for (const target of testDatabases()) {
     test('what has ended is in no list, and is counted in none', async () => {
       const list = await listLiveInstances(
         database,
-        { ...anyLiveInstance, ids: [id(1), id(2), id(3), id(4)] },
+        { scope: null, ...anyLiveInstance, ids: [id(1), id(2), id(3), id(4)] },
         { orders: [{ by: 'instanceId', direction: 'desc' }], offset: 0, limit: 10 },
       );
       assert.deepEqual(
         list.map((instance) => instance.id),
         [id(4), id(2)],
       );
-      const found = await countLiveInstances(database, { ...anyLiveInstance, businessKey: 'k2' });
+      const found = await countLiveInstances(database, {
+        scope: null,
+        ...anyLiveInstance,
+        businessKey: 'k2',
+      });
       assert.equal(found, 1);
-      assert.equal(await countLiveInstances(database, { ...anyLiveInstance, businessKey: 'k1' }), 0);
-      assert.equal(await countLiveInstances(database, { ...anyLiveInstance, ids: [] }), 0);
+      assert.equal(
+        await countLiveInstances(database, { scope: null, ...anyLiveInstance, businessKey: 'k1' }),
+        0,
+      );
+      assert.equal(await countLiveInstances(database, { scope: null, ...anyLiveInstance, ids: [] }), 0);
     });
 
     test('instances that are involved are those of the deployment and those that have called it', async () => {
       const own = await listLiveInstances(
         database,
-        { ...anyLiveInstance, deploymentIds: ['dep-1'] },
+        { scope: null, ...anyLiveInstance, deploymentIds: ['dep-1'] },
         { orders: [], offset: 0, limit: 100_000 },
       );
       const { length } = await listInvolvedInstances(database, ['dep-1'], 100_000);

@@ -12,6 +12,7 @@ import { testDatabases } from '../../support/database.ts';
 import { seededRows } from '../plan-of.ts';
 
 const none: IncidentFilter = {
+  scope: null,
   kind: null,
   tenant: null,
   module: null,

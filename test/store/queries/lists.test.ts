@@ -49,6 +49,7 @@ import {
 } from './seed.ts';
 
 const anyInstance: InstanceFilter = {
+  scope: null,
   status: null,
   processId: null,
   deploymentId: null,
@@ -61,6 +62,7 @@ const anyInstance: InstanceFilter = {
   failureElement: null,
 };
 const anyTask: TaskFilter = {
+  scope: null,
   channel: null,
   state: null,
   instanceId: null,
@@ -277,7 +279,7 @@ for (const target of testDatabases()) {
     it('lists deliveries by state, channel and instance, oldest first, without what they carry', async () => {
       await seedOutbox(database, { number: 2, instance: 2, channel: 'mail' });
       await seedOutbox(database, { number: 3, instance: 2, state: 'poisoned' });
-      const none = { state: null, channel: null, instanceId: null, elementId: null };
+      const none = { scope: null, state: null, channel: null, instanceId: null, elementId: null };
       const list = async (filter: Partial<typeof none> | Record<string, string>): Promise<string[]> => {
         const { rows } = await listDeliveries(database, { ...none, ...filter }, first);
         return rows.map((row) => row.id);
@@ -303,7 +305,7 @@ for (const target of testDatabases()) {
 
     it('lists open incidents alone, and counts them by kind', async () => {
       const none = {
-        ...{ kind: null, tenant: null, module: null, instanceId: null, code: null },
+        ...{ scope: null, kind: null, tenant: null, module: null, instanceId: null, code: null },
         ...{ processId: null, elementId: null, createdAfter: null, createdBefore: null },
       };
       const all = await walk(1, (page) => listOpenIncidents(database, none, page));
@@ -324,7 +326,7 @@ for (const target of testDatabases()) {
     });
 
     it('pages deployments that differ by a microsecond or not at all', async () => {
-      const none = { state: null, tenant: null, module: null };
+      const none = { scope: null, state: null, tenant: null, module: null };
       for (const limit of [1, 2, 3]) {
         const pages = await walk(limit, (page) => listDeployments(database, none, page));
         assert.deepEqual(pages.flat(), [3, 2, 1, 4].map(deploymentId), `by ${String(limit)}`);

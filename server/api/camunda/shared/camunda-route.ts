@@ -10,7 +10,7 @@ export type PathParams = Readonly<Record<string, string>>;
 
 export type CamundaCall<Body = unknown, Query = unknown> = Call<PathParams, Query, Body>;
 
-interface RowOptions<Body, Query> extends Pick<Route, 'grant' | 'isHot' | 'isAudited'> {
+interface RowOptions<Body, Query> extends Pick<Route, 'grant' | 'checksScope' | 'isHot' | 'isAudited'> {
   /** Default: query parameters are passed over. */
   readonly query?: z.ZodType<Query>;
   readonly body?: BodyReader<Body>;

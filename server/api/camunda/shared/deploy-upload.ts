@@ -8,6 +8,8 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { dialectCodes } from '../../../../definitions/dialects/codes.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import type { Deployed } from '../../../../engine/deployments/deployer.ts';
+import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { Services } from '../../services.ts';
@@ -35,7 +37,10 @@ const lastUploads = new WeakMap<object, Promise<unknown>>();
 export async function deployUpload(
   services: DeployServices,
   request: PackageRequest,
+  scope: Scope,
 ): Promise<DeployedUpload> {
+  // An upload may replace any package of its tenant.
+  requireWholeTenant(scope, request.tenant);
   const {
     files,
     folderName,
@@ -44,11 +49,11 @@ export async function deployUpload(
   } = await packageOfFiles(request, services.settings.compat);
   if (upload === null) {
     // This throws, with the faults.
-    await services.deployments.deploy(files, folderName);
+    await services.deployments.deploy(files, folderName, null, scope);
     throw new Error('an upload that does not compile was deployed');
   }
   const before = lastUploads.get(services.database) ?? Promise.resolve();
-  const deploying = before.then(() => deployJoined(services, upload, 1));
+  const deploying = before.then(() => deployJoined(services, upload, scope, 1));
   lastUploads.set(services.database, Promise.allSettled([deploying]));
   const { deployed, warnings } = await deploying;
   const model = await afterCommit(services.deployments.model(deployed.deploymentId));
@@ -66,6 +71,7 @@ export async function deployUpload(
 async function deployJoined(
   services: DeployServices,
   upload: PackageModel,
+  scope: Scope,
   attempt: number,
 ): Promise<Pick<DeployedUpload, 'deployed' | 'warnings'>> {
   const { database, deployments, log } = services;
@@ -79,7 +85,7 @@ async function deployJoined(
   }
   const { files, supersededIds, warnings } = await jointPackage(upload, active);
   try {
-    const deployed = await deployments.deploy(files, null, { seenIds, supersededIds });
+    const deployed = await deployments.deploy(files, null, { seenIds, supersededIds }, scope);
     for (const deploymentId of supersededIds)
       log.info('compat.superseded', { deploymentId, supersededBy: deployed.deploymentId });
     for (const warning of [...warnings, ...differencesOf(deployed)])
@@ -88,7 +94,7 @@ async function deployJoined(
   } catch (error) {
     const isOvertaken = error instanceof EngineError && error.code === 'SUTRA.STORE.DEPLOYMENTS_CHANGED';
     if (!isOvertaken || attempt === MAX_ATTEMPTS) throw error;
-    return deployJoined(services, upload, attempt + 1);
+    return deployJoined(services, upload, scope, attempt + 1);
   }
 }
 

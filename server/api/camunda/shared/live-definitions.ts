@@ -9,6 +9,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments, type LiveDeploymentRow } from '../../../../engine/store/deployments.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import { listNumberedDeployments } from '../../../../engine/store/queries/compat-deployments.ts';
@@ -35,11 +36,11 @@ export type StartableDefinition = Pick<LiveDefinition, 'process' | 'model'> & {
 const MAX_DEPLOYMENTS = 5_000;
 
 /** All deployments, retired ones included, the newest first. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
-export async function allDeployments(database: Database): Promise<readonly DeploymentRow[]> {
+export async function allDeployments(database: Database, scope: Scope): Promise<readonly DeploymentRow[]> {
   const page = { limit: MAX_DEPLOYMENTS, cursor: null };
   const { rows, nextCursor } = await listDeployments(
     database,
-    { state: null, tenant: null, module: null },
+    { scope, state: null, tenant: null, module: null },
     page,
   );
   if (nextCursor === null) return rows;
@@ -50,10 +51,12 @@ export async function allDeployments(database: Database): Promise<readonly Deplo
 /** Of active and draining deployments; the newest first, and in each in the order of process ids. */
 export async function liveDefinitions(
   services: Pick<Services, 'database' | 'deployments'>,
+  scope: Scope,
 ): Promise<readonly LiveDefinition[]> {
   const seen = new Set<string>();
   const definitions: LiveDefinition[] = [];
   for (const { versionNumber, ...deployment } of await listNumberedDeployments(services.database)) {
+    if (!isInScope(scope, deployment)) continue;
     const model = await services.deployments.model(deployment.id);
     if (model === null) continue;
     for (const process of [...model.processes.values()].sort((one, other) => (one.id < other.id ? -1 : 1))) {
@@ -70,11 +73,12 @@ export async function liveDefinitions(
 export async function latestDefinitions(
   services: Pick<Services, 'database' | 'deployments'>,
   processId: string,
+  scope: Scope,
 ): Promise<readonly StartableDefinition[]> {
   const latest = new Map<string, StartableDefinition>();
   // The oldest first: a later one takes the place of those before.
   for (const deployment of await listLiveDeployments(services.database)) {
-    if (deployment.state !== 'active') continue;
+    if (deployment.state !== 'active' || !isInScope(scope, deployment)) continue;
     const model = await services.deployments.model(deployment.id);
     const process = model?.processes.get(processId);
     if (model !== null && process !== undefined)

@@ -1,5 +1,6 @@
 /** The `process-definition` routes: list deployed processes and start them. */
 import type { Context } from '../../../../definitions/values/value.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
@@ -31,7 +32,7 @@ import { route } from './protocol.ts';
 import { isLike, MAX_PATTERN_CHARACTERS } from './variable-conditions.ts';
 import { readVariables, writeVariables } from './variables.ts';
 
-type Finder<Found> = (services: Services, params: PathParams) => Promise<Found>;
+type Finder<Found> = (services: Services, params: PathParams, scope: Scope) => Promise<Found>;
 
 interface Finders {
   readonly show: Finder<LiveDefinition>;
@@ -49,48 +50,64 @@ const PATHS: Readonly<Record<string, Finders>> = {
 };
 
 export function definitionRoutes(services: Services): readonly Route[] {
-  const grant = 'deployments:read';
+  const [grant, checksScope] = ['deployments:read', true] as const;
   const found = Object.entries(PATHS).flatMap(([path, finders]) => [
-    route('GET', path, { grant }, async ({ params }) =>
-      jsonAnswer(200, definitionView(await finders.show(services, params))),
+    route('GET', path, { grant, checksScope }, async ({ params, scope }) =>
+      jsonAnswer(200, definitionView(await finders.show(services, params, scope))),
     ),
-    route('GET', `${path}/xml`, { grant }, async ({ params }) =>
-      jsonAnswer(200, xmlView(await finders.show(services, params))),
+    route('GET', `${path}/xml`, { grant, checksScope }, async ({ params, scope }) =>
+      jsonAnswer(200, xmlView(await finders.show(services, params, scope))),
     ),
-    route('POST', `${path}/start`, { grant: 'messages:send', body: bodyFields(START_FIELDS) }, async (call) =>
-      start(services, call, await finders.start(services, call.params)),
+    route(
+      'POST',
+      `${path}/start`,
+      { grant: 'messages:send', checksScope, body: bodyFields(START_FIELDS) },
+      async (call) => start(services, call, await finders.start(services, call.params, call.scope)),
     ),
   ]);
   const listQuery = queryFields([...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]);
   return [
-    route('GET', 'process-definition', { grant, query: listQuery }, ({ query }) => list(services, query)),
-    route('GET', 'process-definition/count', { grant, query: queryFields(FILTERS) }, async ({ query }) =>
-      jsonAnswer(200, { count: (await matching(services, query)).length }),
+    route('GET', 'process-definition', { grant, query: listQuery }, ({ query, scope }) =>
+      list(services, query, scope),
+    ),
+    route(
+      'GET',
+      'process-definition/count',
+      { grant, query: queryFields(FILTERS) },
+      async ({ query, scope }) => jsonAnswer(200, { count: (await matching(services, query, scope)).length }),
     ),
     ...found,
   ];
 }
 
-async function showById(services: Services, { id = '' }: PathParams): Promise<LiveDefinition> {
+async function showById(services: Services, { id = '' }: PathParams, scope: Scope): Promise<LiveDefinition> {
   const wanted = parseDefinitionId(id);
-  const found = (await liveDefinitions(services)).find((definition) => isOf(definition, wanted));
+  const found = (await liveDefinitions(services, scope)).find((definition) => isOf(definition, wanted));
   if (found !== undefined) return found;
   throw idUnknown(id);
 }
 
-async function showByKey(services: Services, { key = '', tenantId }: PathParams): Promise<LiveDefinition> {
-  const latest = (await liveDefinitions(services)).filter(
+async function showByKey(
+  services: Services,
+  { key = '', tenantId }: PathParams,
+  scope: Scope,
+): Promise<LiveDefinition> {
+  const latest = (await liveDefinitions(services, scope)).filter(
     ({ process, isLatest }) => isLatest && process.id === key,
   );
   return ofTenant(latest, key, tenantId);
 }
 
-async function startableById(services: Services, { id = '' }: PathParams): Promise<StartableDefinition> {
+async function startableById(
+  services: Services,
+  { id = '' }: PathParams,
+  scope: Scope,
+): Promise<StartableDefinition> {
   const wanted = parseDefinitionId(id);
-  const latest = wanted === null ? [] : await latestDefinitions(services, wanted.processId);
+  const latest = wanted === null ? [] : await latestDefinitions(services, wanted.processId, scope);
   const found = latest.find((definition) => isOf(definition, wanted));
   if (found !== undefined) return found;
-  const { process, deployment } = await showById(services, { id });
+  const { process, deployment } = await showById(services, { id }, scope);
   throw notFound(
     `The deployment ${deployment.id} starts no more instances of ${process.id}: a later version is active`,
   );
@@ -99,8 +116,9 @@ async function startableById(services: Services, { id = '' }: PathParams): Promi
 async function startableByKey(
   services: Services,
   { key = '', tenantId }: PathParams,
+  scope: Scope,
 ): Promise<StartableDefinition> {
-  return ofTenant(await latestDefinitions(services, key), key, tenantId);
+  return ofTenant(await latestDefinitions(services, key, scope), key, tenantId);
 }
 
 function isOf({ process, deployment }: StartableDefinition, wanted: DefinitionKey | null): boolean {
@@ -154,7 +172,11 @@ const FILTERS = [
   ...['latestVersion', 'active', 'suspended', ...TENANT_PARAMETERS],
 ];
 
-async function matching(services: Services, fields: CamundaFields): Promise<readonly LiveDefinition[]> {
+async function matching(
+  services: Services,
+  fields: CamundaFields,
+  scope: Scope,
+): Promise<readonly LiveDefinition[]> {
   const ids = fields.texts('processDefinitionIdIn');
   const keys = fields.texts('keysIn');
   const tenants = tenantsOf(fields);
@@ -167,7 +189,7 @@ async function matching(services: Services, fields: CamundaFields): Promise<read
     const pattern = fields.text(name, MAX_PATTERN_CHARACTERS);
     return pattern === null || (value !== null && isLike(value, pattern));
   };
-  return (await liveDefinitions(services)).filter((definition) => {
+  return (await liveDefinitions(services, scope)).filter((definition) => {
     const { process, deployment } = definition;
     const { id, key, name, deploymentId, versionTag } = definitionView(definition);
     return (
@@ -189,8 +211,8 @@ async function matching(services: Services, fields: CamundaFields): Promise<read
   });
 }
 
-async function list(services: Services, fields: CamundaFields): Promise<Answer> {
-  const definitions = sorted(fields, await matching(services, fields), {
+async function list(services: Services, fields: CamundaFields, scope: Scope): Promise<Answer> {
+  const definitions = sorted(fields, await matching(services, fields, scope), {
     id: (definition) => definitionView(definition).id,
     key: ({ process }) => process.id,
     name: ({ process }) => process.name ?? '',
@@ -232,6 +254,7 @@ async function start(
     wanted,
     variables,
     idempotencyHeaderOf(request.headers),
+    request.scope,
   );
   const view = await afterCommit(startedView(services, request, { definition, instanceId, variables }));
   return jsonAnswer(200, view);

@@ -1,4 +1,5 @@
 /** `deployment`: uploads, and what is deployed. */
+import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { listNumberedDeployments } from '../../../../engine/store/queries/compat-deployments.ts';
 import {
@@ -47,9 +48,11 @@ export function deploymentRoutes(services: Services): readonly Route[] {
     route('POST', 'deployment/create', { grant: 'deploy', body: formParts }, (call) =>
       create(services, call),
     ),
-    route('GET', 'deployment', { grant, query: listQuery }, ({ query }) => list(services, query)),
-    route('GET', 'deployment/count', { grant, query: queryFields(FILTERS) }, async ({ query }) =>
-      jsonAnswer(200, { count: (await matching(services, query)).length }),
+    route('GET', 'deployment', { grant, query: listQuery }, ({ query, scope }) =>
+      list(services, query, scope),
+    ),
+    route('GET', 'deployment/count', { grant, query: queryFields(FILTERS) }, async ({ query, scope }) =>
+      jsonAnswer(200, { count: (await matching(services, query, scope)).length }),
     ),
     route('GET', 'deployment/{id}', { grant }, (call) => get(services, call)),
   ];
@@ -66,11 +69,15 @@ async function create(services: Services, request: CamundaCall<readonly FormPart
       'is not supported: a deployment is active when it is stored',
     );
   }
-  const upload = await deployUpload(services, {
-    files: fields.files,
-    tenant: tenantOf(fields.text('tenant-id')),
-    deploymentName: name,
-  });
+  const upload = await deployUpload(
+    services,
+    {
+      files: fields.files,
+      tenant: tenantOf(fields.text('tenant-id')),
+      deploymentName: name,
+    },
+    request.scope,
+  );
   return jsonAnswer(
     200,
     await afterCommit(createdView(services, request, upload, { name, source, isFiltering })),
@@ -89,7 +96,7 @@ async function createdView(
 ): Promise<Record<string, unknown>> {
   const { deployed, model, paths } = upload;
   const row = await requireDeployment(services, deployed.deploymentId);
-  const definitions = (await liveDefinitions(services)).filter(
+  const definitions = (await liveDefinitions(services, request.scope)).filter(
     ({ deployment, process }) => deployment.id === row.id && paths.has(process.place.file ?? ''),
   );
   const number = (await listNumberedDeployments(services.database)).find(
@@ -131,9 +138,13 @@ function deploymentView({ id, module, deployedAt, tenant }: DeploymentRow): Reco
 
 const FILTERS = ['id', 'name', ...TENANT_PARAMETERS];
 
-async function matching({ database }: Services, fields: CamundaFields): Promise<readonly DeploymentRow[]> {
+async function matching(
+  { database }: Services,
+  fields: CamundaFields,
+  scope: Scope,
+): Promise<readonly DeploymentRow[]> {
   const [id, name, tenants] = [fields.text('id'), fields.text('name'), tenantsOf(fields)];
-  return (await allDeployments(database)).filter(
+  return (await allDeployments(database, scope)).filter(
     (row) =>
       (id === null || row.id === id) &&
       (name === null || row.module === name) &&
@@ -141,8 +152,8 @@ async function matching({ database }: Services, fields: CamundaFields): Promise<
   );
 }
 
-async function list(services: Services, fields: CamundaFields): Promise<Answer> {
-  const rows = sorted(fields, await matching(services, fields), {
+async function list(services: Services, fields: CamundaFields, scope: Scope): Promise<Answer> {
+  const rows = sorted(fields, await matching(services, fields, scope), {
     id: (row) => row.id,
     name: (row) => row.module,
     deploymentTime: (row) => row.deployedAt.getTime(),

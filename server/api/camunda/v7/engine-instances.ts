@@ -2,6 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import {
   anyLiveInstance,
   businessKeysOf,
@@ -32,43 +33,45 @@ export const MAX_COMPARED = 500;
 export function instanceRoutes(services: Services): readonly Route[] {
   const [grant, path] = ['read', 'process-instance'] as const;
   return [
-    route('GET', path, { grant, query: queryFields([...LIST, ...PAGE_PARAMETERS]) }, ({ query }) =>
-      list(services, { fields: query, page: query }),
+    route('GET', path, { grant, query: queryFields([...LIST, ...PAGE_PARAMETERS]) }, ({ query, scope }) =>
+      list(services, { fields: query, page: query, scope }),
     ),
     // The filter is in the body, the page in the query.
     route(
       'POST',
       path,
       { grant, query: queryFields(PAGE_PARAMETERS), body: bodyFields(LIST) },
-      ({ query, body }) => list(services, { fields: body, page: query }),
+      ({ query, body, scope }) => list(services, { fields: body, page: query, scope }),
     ),
-    route('GET', `${path}/count`, { grant, query: queryFields(FILTERS) }, ({ query }) =>
-      count(services, { fields: query, page: query }),
+    route('GET', `${path}/count`, { grant, query: queryFields(FILTERS) }, ({ query, scope }) =>
+      count(services, { fields: query, page: query, scope }),
     ),
     route(
       'POST',
       `${path}/count`,
       { grant, query: queryFields([]), body: bodyFields(FILTERS) },
-      ({ query, body }) => count(services, { fields: body, page: query }),
+      ({ query, body, scope }) => count(services, { fields: body, page: query, scope }),
     ),
     route('GET', `${path}/{id}`, { grant }, ({ params }) => get(services, params)),
     route(
       'DELETE',
       `${path}/{id}`,
-      { grant: 'instances:write', query: queryFields(REMOVE) },
-      ({ params, query }) => remove(services, params, query),
+      { grant: 'instances:write', checksScope: true, query: queryFields(REMOVE) },
+      ({ params, query, scope }) => remove(services, params, query, scope),
     ),
   ];
 }
 
-/** The live instance. @throws EngineError SUTRA.COMPAT.NOT_FOUND */
+/** The live instance. `scope` is for a route that checks it itself. @throws EngineError SUTRA.COMPAT.NOT_FOUND */
 export async function requireLive(
   services: Services,
   id: string,
   what = 'Process instance',
+  scope: Scope = null,
 ): Promise<InstanceReading> {
   const [reading] = isUuid(id) ? await readInstanceStates(services, [id.toLowerCase()]) : [];
-  if (reading !== undefined && reading.summary.endedAt === null) return reading;
+  if (reading !== undefined && reading.summary.endedAt === null && isInScope(scope, reading.summary))
+    return reading;
   throw notFound(`${what} with id ${id.slice(0, 100)} does not exist`);
 }
 
@@ -121,6 +124,7 @@ const LIST = [...FILTERS, 'sorting', 'sortBy', 'sortOrder'];
 interface Query {
   readonly fields: CamundaFields;
   readonly page: CamundaFields;
+  readonly scope: Scope;
 }
 
 interface Search {
@@ -129,7 +133,7 @@ interface Search {
   readonly conditions: readonly VariableCondition[];
 }
 
-function readSearch(fields: CamundaFields): Search {
+function readSearch(fields: CamundaFields, scope: Scope): Search {
   const definition = fields.text('processDefinitionId');
   const wanted = definition === null ? null : parseDefinitionId(definition);
   const key = fields.text('processDefinitionKey');
@@ -150,6 +154,7 @@ function readSearch(fields: CamundaFields): Search {
   fields.flag('active');
   const isImpossible = fields.flag('suspended') === true || (definition !== null && wanted === null);
   const filter: LiveInstanceFilter = {
+    scope,
     ...anyLiveInstance,
     ids: ids === null ? null : ids.filter((id) => isUuid(id)).map((id) => id.toLowerCase()),
     tenants: tenantsOf(fields),
@@ -170,9 +175,9 @@ function inAll(lists: readonly (readonly string[] | null)[]): readonly string[] 
   }, null);
 }
 
-async function list(services: Services, { fields, page: pageFields }: Query): Promise<Answer> {
+async function list(services: Services, { fields, page: pageFields, scope }: Query): Promise<Answer> {
   const { offset, limit } = readPage(pageFields);
-  const { filter, conditions } = readSearch(fields);
+  const { filter, conditions } = readSearch(fields, scope);
   const orders = readOrders(fields);
   if (filter === null) return jsonAnswer(200, []);
   if (conditions.length > 0) {
@@ -190,8 +195,8 @@ async function list(services: Services, { fields, page: pageFields }: Query): Pr
   return jsonAnswer(200, await instanceViews(services, found));
 }
 
-async function count(services: Services, { fields }: Query): Promise<Answer> {
-  const { filter, conditions } = readSearch(fields);
+async function count(services: Services, { fields, scope }: Query): Promise<Answer> {
+  const { filter, conditions } = readSearch(fields, scope);
   const number =
     filter === null
       ? 0
@@ -264,9 +269,14 @@ async function get(services: Services, { id = '' }: PathParams): Promise<Answer>
 
 const REMOVE = ['skipCustomListeners', 'skipIoMappings', 'skipSubprocesses', 'failIfNotExists'];
 
-async function remove(services: Services, { id = '' }: PathParams, fields: CamundaFields): Promise<Answer> {
+async function remove(
+  services: Services,
+  { id = '' }: PathParams,
+  fields: CamundaFields,
+  scope: Scope,
+): Promise<Answer> {
   try {
-    const { summary } = await requireLive(services, id);
+    const { summary } = await requireLive(services, id, 'Process instance', scope);
     await services.instances.cancel(summary.id, 'deleted by a client of Camunda 7');
   } catch (error) {
     const isGone = error instanceof EngineError && GONE.has(error.code);

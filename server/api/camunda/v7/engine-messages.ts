@@ -12,6 +12,8 @@ import { heapLimits } from '../../../../base/heap-limits.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
+import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
+import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
@@ -64,23 +66,26 @@ export function messageRoutes(services: Services): readonly Route[] {
 
 async function correlate(
   services: Services,
-  { body: fields, headers }: CamundaCall<CamundaFields>,
+  { body: fields, headers, caller, scope }: CamundaCall<CamundaFields>,
 ): Promise<Answer> {
-  const wanted = readCorrelation(fields, idempotencyHeaderOf(headers));
+  const wanted = { scope, ...readCorrelation(fields, idempotencyHeaderOf(headers)) };
+  requireChannel(scope, wanted.channel);
   const isResultWanted = fields.flag('resultEnabled') === true;
   const { areVariablesWanted } = wanted;
   if (areVariablesWanted && !isResultWanted) {
     throw fields.refuse('variablesInResultEnabled', 'needs resultEnabled');
   }
+  // The receivers' variables are not the sender's own.
+  if (areVariablesWanted) caller.authorize('read');
+  const shownIn = areVariablesWanted ? { scope: caller.scope('read') } : null;
   const results = await deliverAll(services, wanted);
   if (!isResultWanted) return noContent;
   const views = [];
-  for (const result of results)
-    views.push(await afterCommit(resultView(services, result, areVariablesWanted)));
+  for (const result of results) views.push(await afterCommit(resultView(services, result, shownIn)));
   return jsonAnswer(200, views);
 }
 
-function readCorrelation(fields: CamundaFields, idempotencyKey: string | null): Correlation {
+function readCorrelation(fields: CamundaFields, idempotencyKey: string | null): Omit<Correlation, 'scope'> {
   const messageName = fields.text('messageName');
   if (messageName === null) throw requestInvalid('messageName', 'is required');
   for (const name of ['localCorrelationKeys', 'processVariablesLocal', 'processVariablesToTriggeredScope']) {
@@ -223,10 +228,11 @@ function mismatch({ messageName }: Correlation, found: number, what: string, cau
 async function resultView(
   services: Services,
   { kind, instanceId, tenant }: Result,
-  areVariablesWanted: boolean,
+  shownIn: { readonly scope: Scope } | null,
 ): Promise<Record<string, unknown>> {
   const [reading] = await readInstanceStates(services, [instanceId]);
   const isEnded = reading === undefined || reading.summary.endedAt !== null;
+  const isShown = reading !== undefined && shownIn !== null && isInScope(shownIn.scope, reading.summary);
   const [instance = null] =
     kind === 'Execution' || reading === undefined ? [] : await instanceViews(services, [reading.summary]);
   return {
@@ -236,6 +242,6 @@ async function resultView(
         ? null
         : { id: instanceId, processInstanceId: instanceId, ended: isEnded, tenantId: tenantIdOf(tenant) },
     processInstance: instance === null ? null : { ...instance, ended: isEnded },
-    ...(areVariablesWanted ? { variables: writeVariables(reading?.variables ?? {}) } : {}),
+    ...(shownIn === null ? {} : { variables: writeVariables((isShown ? reading.variables : null) ?? {}) }),
   };
 }

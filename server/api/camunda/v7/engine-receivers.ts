@@ -3,6 +3,7 @@ import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
+import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments, type LiveDeploymentRow } from '../../../../engine/store/deployments.ts';
 import {
   anyLiveInstance,
@@ -27,6 +28,7 @@ export interface Correlation {
   readonly isForAll: boolean;
   readonly areVariablesWanted: boolean;
   readonly idempotencyKey: string | null;
+  readonly scope: Scope;
 }
 
 export interface LiveModel {
@@ -46,11 +48,12 @@ export interface FoundWait {
 /** The live deployments that have the message's channel. */
 export async function modelsOf(
   services: Services,
-  { tenant, channel }: Correlation,
+  { tenant, channel, scope }: Correlation,
 ): Promise<readonly LiveModel[]> {
   const models: LiveModel[] = [];
   for (const row of await listLiveDeployments(services.database)) {
     if (tenant !== null && row.tenant !== tenant) continue;
+    if (!isInScope(scope, { tenant: row.tenant, module: row.module, channel })) continue;
     const model = await services.deployments.model(row.id);
     if (model?.channels.has(channel) === true) models.push({ row, model });
   }
@@ -84,14 +87,14 @@ function waitsOn({ model }: LiveModel, channel: string): boolean {
 export async function findWaits(
   services: Services,
   models: readonly LiveModel[],
-  { channel, processInstanceId, businessKey, tenant, keys, isForAll, areVariablesWanted }: Correlation,
+  { channel, processInstanceId, businessKey, keys, isForAll, areVariablesWanted }: Correlation,
 ): Promise<readonly FoundWait[]> {
   const waiting = models.filter((live) => waitsOn(live, channel));
   if (waiting.length === 0 || (processInstanceId !== null && !isUuid(processInstanceId))) return [];
   const ids = await candidatesOf(
     services,
-    waiting.map(({ row }) => row.id),
-    { processInstanceId, businessKey, tenant },
+    waiting.map(({ row }) => row),
+    { processInstanceId, businessKey },
   );
   const moduleOf = new Map(waiting.map(({ row }) => [row.id, row.module]));
   const found: FoundWait[] = [];
@@ -103,24 +106,26 @@ export async function findWaits(
 /** Who may wait. @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE */
 async function candidatesOf(
   { database }: Services,
-  deploymentIds: readonly string[],
-  {
-    processInstanceId,
-    businessKey,
-    tenant,
-  }: Pick<Correlation, 'processInstanceId' | 'businessKey' | 'tenant'>,
+  deployments: readonly LiveDeploymentRow[],
+  { processInstanceId, businessKey }: Pick<Correlation, 'processInstanceId' | 'businessKey'>,
 ): Promise<readonly string[]> {
   const limit = MAX_COMPARED + 1;
   const ids =
     processInstanceId === null && businessKey === null
-      ? await listInvolvedInstances(database, deploymentIds, limit)
+      ? await listInvolvedInstances(
+          database,
+          deployments.map(({ id }) => id),
+          limit,
+        )
       : (
           await listLiveInstances(
             database,
             {
+              // The waits are matched with the deployments, which are in scope.
+              scope: null,
               ...anyLiveInstance,
               ids: processInstanceId === null ? null : [processInstanceId],
-              tenants: tenant === null ? null : [tenant],
+              tenants: deployments.map(({ tenant }) => tenant),
               businessKey,
             },
             { orders: [], offset: 0, limit },

@@ -8,9 +8,11 @@ import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../../../../definitions/values/value.ts';
+import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
 import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
 import { readTaskErrors } from '../../../../engine/store/queries/compat-tasks.ts';
 import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
+import { tasksFor, tokenRequired, type CallerTasks } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import type { Call, Route } from '../../http/route.ts';
@@ -29,9 +31,6 @@ import {
 import { taskView } from './task-view.ts';
 import { writeVariables } from './variables.ts';
 
-/** A channel that no package can declare: names do not begin with white space. */
-const NO_CHANNEL = ' nothing';
-
 export function fetchRoute(services: Services): Route {
   const options = {
     grant: 'tasks:work',
@@ -44,34 +43,38 @@ export function fetchRoute(services: Services): Route {
   );
 }
 
-async function fetchAndLock(
-  services: Services,
-  request: TopicFetchRequest,
-  { scope, signal }: Call,
-): Promise<Answer> {
+/** A lock that this API takes could never be used. */
+export function refuseIfTokenRequired({ settings }: Services): void {
+  if (settings.externalTask.requiresLockToken !== true) return;
+  throw tokenRequired('the Camunda 7 API has no lock tokens, so its workers cannot take tasks');
+}
+
+async function fetchAndLock(services: Services, request: TopicFetchRequest, call: Call): Promise<Answer> {
+  refuseIfTokenRequired(services);
   const { workerId, maxTasks, waitMs, topics } = request;
+  for (const { topicName } of topics) requireChannel(call.scope, topicName);
   const barren = await findBarren(
     services,
     topics.flatMap(({ topicName, fields, filter }) =>
       filter === null ? [] : [{ topicName, fields, filter }],
     ),
+    call.scope,
   );
   const terms = new Map<string, ChannelTerms | null>();
   for (const { topicName, lockDurationMs } of topics) {
     if (!barren.has(topicName)) terms.set(topicName, { lockDurationMs, maxTasks: null });
   }
-  if (terms.size === 0) terms.set(NO_CHANNEL, null);
   const demand = {
     workerId,
     waitMs,
-    access: { scope },
     channels: [...terms.keys()],
     ...simplifyTerms(terms, { maxTasks, lockDurationMs: null }),
   };
-  const { tasks, release } = await services.tasks.fetch(demand, signal);
+  const own = tasksFor(services, call);
+  const { tasks, release } = await own.fetch(demand, call.signal);
   try {
     const modelOf = await taskModels(services, tasks);
-    const matching = await unlockOthers(services, request, tasks, modelOf);
+    const matching = await unlockOthers(own, request, tasks, modelOf);
     return {
       undelivered: release,
       ...jsonAnswer(200, await lockedViews(services, request, matching, modelOf)),
@@ -84,7 +87,7 @@ async function fetchAndLock(
 
 /** Without those that match no filter: their definition became live while the poll waited. */
 async function unlockOthers(
-  services: Services,
+  own: CallerTasks,
   { workerId, topics }: TopicFetchRequest,
   tasks: readonly LockedTask[],
   modelOf: (task: LockedTask) => TaskModel,
@@ -94,9 +97,7 @@ async function unlockOthers(
     (task) => !isMatch(filters.get(task.channel) ?? null, task, modelOf(task).process),
   );
   if (others.length === 0) return tasks;
-  await Promise.all(
-    others.map(({ id, lockToken }) => services.tasks.unlock({ taskId: id, workerId, lockToken })),
-  );
+  await Promise.all(others.map(({ id, lockToken }) => own.unlock({ taskId: id, workerId, lockToken })));
   return tasks.filter((task) => !others.includes(task));
 }
 

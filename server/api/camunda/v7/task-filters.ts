@@ -15,6 +15,7 @@
 import { quoteText } from '../../../../base/quote-text.ts';
 import { TurnBudget } from '../../../../definitions/feel.ts';
 import type { FlowNode, ProcessDefinition, SendDefinition } from '../../../../definitions/model/model.ts';
+import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { Services } from '../../services.ts';
 import { liveDefinitions } from '../shared/live-definitions.ts';
 import type { CamundaFields } from './camunda-request.ts';
@@ -90,12 +91,16 @@ export interface FilteredTopic {
 export async function findBarren(
   services: Services,
   topics: readonly FilteredTopic[],
+  scope: Scope,
 ): Promise<ReadonlySet<string>> {
   const barren = new Set<string>();
   if (topics.length === 0) return barren;
-  const definitions = await liveDefinitions(services);
+  const definitions = await liveDefinitions(services, null);
   for (const { topicName, fields, filter } of topics) {
     const origins = definitions
+      .filter(({ deployment: { tenant, module } }) =>
+        isInScope(scope, { tenant, module, channel: topicName }),
+      )
       .filter(({ process }) => canSendTo(process, topicName))
       .map(({ process, deployment: { id, tenant, version } }) => ({
         process,

@@ -2,6 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import type { PullCode } from '../../../../channels/pull/codes.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
 import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
 import {
   anyTask,
@@ -66,41 +67,45 @@ export function taskQueryRoutes(services: Services): readonly Route[] {
     route('GET', 'external-task/{id}/errorDetails', { grant }, ({ params }) =>
       getErrorDetails(services, taskIdOf(params)),
     ),
-    route('GET', 'external-task/{id}', { grant }, ({ params }) => getTask(services, taskIdOf(params))),
-    route('GET', 'external-task', { grant, query: listQuery }, ({ query }) =>
-      answerList(services, query, query, ordersOfQuery(query)),
+    route('GET', 'external-task/{id}', { grant }, ({ params, scope }) =>
+      getTask(services, taskIdOf(params), scope),
+    ),
+    route('GET', 'external-task', { grant, query: listQuery }, ({ query, scope }) =>
+      answerList(services, query, query, ordersOfQuery(query), scope),
     ),
     // The filter is in the body, the page in the query.
     route(
       'POST',
       'external-task',
       { grant, query: queryFields(PAGE_PARAMETERS), body: filter },
-      ({ query, body }) => answerList(services, body, query, ordersOfBody(body)),
+      ({ query, body, scope }) => answerList(services, body, query, ordersOfBody(body), scope),
     ),
     route(
       'GET',
       'external-task/count',
       { grant, query: queryFields([...FILTERS, ...QUERY_ORDER]) },
-      ({ query }) => answerCount(services, query),
+      ({ query, scope }) => answerCount(services, query, scope),
     ),
-    route('POST', 'external-task/count', { grant, body: filter }, ({ body }) => answerCount(services, body)),
-    route('GET', 'external-task/topic-names', { grant, query: topicQuery }, ({ query }) =>
-      listTopicNames(services, query),
+    route('POST', 'external-task/count', { grant, body: filter }, ({ body, scope }) =>
+      answerCount(services, body, scope),
+    ),
+    route('GET', 'external-task/topic-names', { grant, query: topicQuery }, ({ query, scope }) =>
+      listTopicNames(services, query, scope),
     ),
   ];
 }
 
-async function getTask(services: Services, id: string): Promise<Answer> {
-  const task = await readTask(services, id);
+async function getTask(services: Services, id: string, scope: Scope): Promise<Answer> {
+  const task = await readTask(services, id, scope);
   const [view] = await views(services, [task]);
   return jsonAnswer(200, view);
 }
 
 /** @throws EngineError SUTRA.EXTERNAL_TASK.NOT_FOUND */
-export async function readTask({ database }: Services, id: string): Promise<CompatTask> {
+export async function readTask({ database }: Services, id: string, scope: Scope): Promise<CompatTask> {
   const [task] = await listCompatTasks(
     database,
-    { ...anyTask, ids: [id] },
+    { scope, ...anyTask, ids: [id] },
     { orders: [], offset: 0, limit: 1 },
   );
   if (task !== undefined) return task;
@@ -119,7 +124,7 @@ async function getErrorDetails({ database }: Services, id: string): Promise<Answ
   return bytesAnswer(200, 'text/plain; charset=utf-8', Buffer.from(lastErrorDetails));
 }
 
-async function listTopicNames({ database }: Services, fields: CamundaFields): Promise<Answer> {
+async function listTopicNames({ database }: Services, fields: CamundaFields, scope: Scope): Promise<Answer> {
   const [isLocked, isUnlocked] = [
     fields.flag('withLockedTasks') === true,
     fields.flag('withUnlockedTasks') === true,
@@ -127,6 +132,7 @@ async function listTopicNames({ database }: Services, fields: CamundaFields): Pr
   // A task is never both.
   if (isLocked && isUnlocked) return jsonAnswer(200, []);
   const topics = await listCompatTopics(database, {
+    scope,
     ...anyTask,
     isLocked: isLocked ? true : isUnlocked ? false : null,
     hasRetries: fields.flag('withRetriesLeft') === true ? true : null,
@@ -140,9 +146,10 @@ async function answerList(
   fields: CamundaFields,
   pageFields: CamundaFields,
   orders: readonly CompatTaskOrder[],
+  scope: Scope,
 ): Promise<Answer> {
   const { offset, limit } = readPage(pageFields);
-  const filter = readFilter(fields);
+  const filter = readFilter(fields, scope);
   if (filter === null || limit === 0) return jsonAnswer(200, []);
   const tasks = await listCompatTasks(services.database, filter, {
     orders,
@@ -157,8 +164,8 @@ async function answerList(
   return jsonAnswer(200, await views(services, tasks));
 }
 
-async function answerCount({ database }: Services, fields: CamundaFields): Promise<Answer> {
-  const filter = readFilter(fields);
+async function answerCount({ database }: Services, fields: CamundaFields, scope: Scope): Promise<Answer> {
+  const filter = readFilter(fields, scope);
   return jsonAnswer(200, { count: filter === null ? 0 : await countCompatTasks(database, filter) });
 }
 
@@ -181,12 +188,13 @@ async function views(services: Services, tasks: readonly CompatTask[]): Promise<
 }
 
 /** Null: nothing can match. */
-function readFilter(fields: CamundaFields): CompatTaskFilter | null {
+function readFilter(fields: CamundaFields, scope: Scope): CompatTaskFilter | null {
   const definition = definitionOf(fields);
   const ids = both(fields, 'externalTaskId', 'externalTaskIdIn');
   const instances = both(fields, 'processInstanceId', 'processInstanceIdIn', 'executionId');
   const processIds = both(fields, 'processDefinitionKey', 'processDefinitionKeyIn');
   const filter: CompatTaskFilter = {
+    scope,
     ids: uuids(ids),
     instanceIds: uuids(instances),
     elementIds: both(fields, 'activityId', 'activityIdIn'),

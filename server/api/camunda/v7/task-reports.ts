@@ -9,9 +9,11 @@ import type { PullCode } from '../../../../channels/pull/codes.ts';
 import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import type { Failure, LockProof } from '../../../../channels/pull/task-service.ts';
 import { mergeContext, type Context } from '../../../../definitions/values/value.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { TaskBpmnError, TaskCompletion } from '../../../../engine/ports/task-completion.ts';
 import { readTaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
 import { readTaskErrors } from '../../../../engine/store/queries/compat-tasks.ts';
+import { authorizeRepair, requireTask, tasksFor, type CallerTasks } from '../../caller-tasks.ts';
 import { noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import { jsonResult } from '../../json-result.ts';
@@ -20,54 +22,62 @@ import type { CamundaCall } from '../shared/camunda-route.ts';
 import type { CamundaFields } from './camunda-request.ts';
 import { bodyFields, requiredFields } from './camunda-request.ts';
 import { route } from './protocol.ts';
+import { refuseIfTokenRequired } from './task-fetch.ts';
 import { hasLoopCounter, shiftLoopCounter, taskModels } from './task-model.ts';
 import { readTask } from './task-queries.ts';
 import { optionalInteger, requiredInteger, requiredText, taskIdOf } from './task-request.ts';
 import { readVariables } from './variables.ts';
 
+interface ScopedLock extends LockProof {
+  readonly scope: Scope;
+}
+
 export function workerRoutes(services: Services): readonly Route[] {
-  const { tasks } = services;
+  const { limits } = services.tasks;
   const report = (
     name: string,
     fields: readonly string[],
-    act: (lock: LockProof, body: CamundaFields) => Promise<unknown>,
+    act: (tasks: CallerTasks, lock: ScopedLock, body: CamundaFields) => Promise<unknown>,
   ): Route => {
     const body = requiredFields(['workerId', ...fields], name === 'failure');
     return route(
       'POST',
       `external-task/{id}/${name}`,
-      { grant: 'tasks:work', isHot: true, body },
+      // All but `lock` are calls on a lock, to which `tasksFor` applies the scope.
+      { grant: 'tasks:work', isHot: true, body, ...(name === 'lock' ? {} : { checksScope: true }) },
       async (call) => {
         const workerId = requiredText(call.body, 'workerId').trim();
-        await act({ taskId: taskIdOf(call.params), workerId, lockToken: null }, call.body);
+        const lock = { taskId: taskIdOf(call.params), workerId, lockToken: null, scope: call.scope };
+        await act(tasksFor(services, call), lock, call.body);
         return noContent;
       },
     );
   };
   return [
-    report('complete', ['variables', 'localVariables'], async (lock, body) =>
+    report('complete', ['variables', 'localVariables'], async (tasks, lock, body) =>
       tasks.complete(await completionOf(services, lock, body)),
     ),
     report(
       'failure',
       ['errorMessage', 'errorDetails', 'retries', 'retryTimeout', 'variables', 'localVariables'],
-      (lock, body) => tasks.fail(failureOf(lock, body, tasks.limits)),
+      (tasks, lock, body) => tasks.fail(failureOf(lock, body, limits)),
     ),
-    report('bpmnError', ['errorCode', 'errorMessage', 'variables'], async (lock, body) =>
+    report('bpmnError', ['errorCode', 'errorMessage', 'variables'], async (tasks, lock, body) =>
       tasks.raiseError(bpmnErrorOf(lock, body, await reported(services, lock, body, 'variables'))),
     ),
-    report('lock', ['lockDuration'], ({ taskId, workerId }, body) =>
-      tasks.lock(taskId, workerId, requiredInteger(body, 'lockDuration', tasks.limits.lockDuration)),
-    ),
-    report('extendLock', ['newDuration'], (lock, body) =>
-      tasks.extend(lock, requiredInteger(body, 'newDuration', tasks.limits.lockDuration)),
+    report('lock', ['lockDuration'], (tasks, { taskId, workerId }, body) => {
+      refuseIfTokenRequired(services);
+      return tasks.lock(taskId, workerId, requiredInteger(body, 'lockDuration', limits.lockDuration));
+    }),
+    report('extendLock', ['newDuration'], (tasks, lock, body) =>
+      tasks.extend(lock, requiredInteger(body, 'newDuration', limits.lockDuration)),
     ),
     // Clients send nothing, or the text `null`.
     route(
       'POST',
       'external-task/{id}/unlock',
       { grant: 'tasks:work', isHot: true, body: bodyFields([]) },
-      ({ params }) => unlock(services, taskIdOf(params)),
+      (call) => unlock(services, call),
     ),
   ];
 }
@@ -75,7 +85,7 @@ export function workerRoutes(services: Services): readonly Route[] {
 /** The result is the variables and nothing else: an empty one is `{}`, not the request again. */
 async function completionOf(
   services: Services,
-  lock: LockProof,
+  lock: ScopedLock,
   fields: CamundaFields,
 ): Promise<TaskCompletion> {
   const variables = await reported(services, lock, fields, 'variables');
@@ -89,14 +99,14 @@ async function completionOf(
 /** Some workers send back all that they got, `loopCounter` too. */
 async function reported(
   services: Services,
-  { taskId }: LockProof,
+  { taskId, scope }: ScopedLock,
   fields: CamundaFields,
   name: string,
 ): Promise<Context> {
   const variables = readVariables(fields.raw(name), name);
   if (!Object.hasOwn(variables, 'loopCounter')) return variables;
   const [task, reports] = await Promise.all([
-    readTask(services, taskId),
+    readTask(services, taskId, scope),
     readTaskErrors(services.database, [taskId]),
   ]);
   const modelOf = await taskModels(services, [task]);
@@ -131,12 +141,13 @@ function bpmnErrorOf(lock: LockProof, fields: CamundaFields, variables: Context)
   };
 }
 
-/** Names no worker: whoever holds the task loses it. */
-async function unlock(services: Services, taskId: string): Promise<Answer> {
+/** Names no worker: whichever worker of this principal holds the task loses it. */
+async function unlock(services: Services, call: CamundaCall): Promise<Answer> {
+  const taskId = taskIdOf(call.params);
   const { workerId } = await readTaskHolder(services.database, taskId);
   // A task that nobody holds only has to exist.
-  if (workerId === null) await readTask(services, taskId);
-  else await services.tasks.unlock({ taskId, workerId, lockToken: null }).catch(ignoreLostLock);
+  if (workerId === null) await readTask(services, taskId, call.scope);
+  else await tasksFor(services, call).unlock({ taskId, workerId, lockToken: null }).catch(ignoreLostLock);
   return noContent;
 }
 
@@ -157,20 +168,23 @@ export function operatorRoutes({ tasks, database }: Services): readonly Route[] 
   const grant = 'instances:write';
   /** One after the other: those before a task that cannot be changed are changed. */
   const setRetries = async (
-    { body, caller }: CamundaCall<CamundaFields>,
+    { body, caller, scope }: CamundaCall<CamundaFields>,
     ids: readonly string[],
   ): Promise<Answer> => {
     const retries = requiredInteger(body, 'retries', tasks.limits.retries);
     for (const id of ids) {
-      // Reopening a terminal task needs the admin key in our own API too.
-      if ((await readTaskHolder(database, id)).isTerminal) caller.authorize('operate');
+      await requireTask(database, scope, id);
+      if ((await readTaskHolder(database, id)).isTerminal) await authorizeRepair(database, caller, id);
       await tasks.adjust(id, { retries, priority: null, lockDurationMs: null });
     }
     return noContent;
   };
   return [
-    route('PUT', 'external-task/{id}/retries', { grant, body: requiredFields(['retries']) }, (call) =>
-      setRetries(call, [taskIdOf(call.params)]),
+    route(
+      'PUT',
+      'external-task/{id}/retries',
+      { grant, checksScope: true, body: requiredFields(['retries']) },
+      (call) => setRetries(call, [taskIdOf(call.params)]),
     ),
     route(
       'PUT',

@@ -2,7 +2,7 @@
  * `POST /v2/jobs/activation`: Camunda 8's fetch-and-lock.
  *
  * A1 The ceilings of our own API apply. A value over one is refused, never lowered.
- * A2 Without `tenantIds`, jobs of all tenants are handed out, as in our own API. With `tenantIds`, the request is refused
+ * A2 Without `tenantIds`, jobs of all tenants in scope are handed out, as in our own API. With `tenantIds`, the request is refused
  *    if a live package of another tenant has the channel, and nothing stays locked.
  */
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
@@ -14,7 +14,9 @@ import {
   nameViolation,
   type TaskLimits,
 } from '../../../../channels/pull/task-limits.ts';
+import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
+import { tasksFor, tokenRequired } from '../../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -51,18 +53,22 @@ export function activateJobsRoute(services: Services, definitions: Definitions):
 async function activateJobs(
   services: Services,
   definitions: Definitions,
-  { body, scope, signal }: CamundaCall<RequestBody>,
+  call: CamundaCall<RequestBody>,
 ): Promise<Answer> {
+  const { body, scope, signal } = call;
   const type = body.text('type');
-  const demand = { access: { scope }, ...demandOf(body, type, services.tasks.limits) };
+  const demand = demandOf(body, type, services.tasks.limits);
   const wording = {
     worker: demand.workerId,
     fetchVariables: namesOrAll(body.optionalTexts('fetchVariable', MAX_NAMES)),
     withLease: body.optionalBoolean('withLease') ?? false,
   };
+  if (!wording.withLease && services.settings.externalTask.requiresLockToken === true) {
+    throw tokenRequired('activate jobs withLease, and report with their leaseToken');
+  }
   const tenants = tenantsOf(body);
-  if (tenants !== null) await checkTenants(services, type, tenants);
-  const { tasks, release } = await services.tasks.fetch(demand, signal);
+  if (tenants !== null) await checkTenants(services, type, tenants, scope);
+  const { tasks, release } = await tasksFor(services, call).fetch(demand, signal);
   try {
     if (tenants !== null && tasks.some(({ tenant }) => !tenants.includes(tenant))) throw otherTenants(type);
     const jobs = await Promise.all(tasks.map((task) => worded(definitions, task, wording)));
@@ -121,10 +127,15 @@ function tenantsOf(body: RequestBody): readonly string[] | null {
   return tenantIds.map((tenantId, index) => tenantOf(`tenantIds[${index}]`, tenantId));
 }
 
-async function checkTenants(services: Services, type: string, tenants: readonly string[]): Promise<void> {
+async function checkTenants(
+  services: Services,
+  type: string,
+  tenants: readonly string[],
+  scope: Scope,
+): Promise<void> {
   const live = await listLiveDeployments(services.database);
-  for (const { id, tenant } of live) {
-    if (tenants.includes(tenant)) continue;
+  for (const { id, tenant, module } of live) {
+    if (tenants.includes(tenant) || !isInScope(scope, { tenant, module, channel: type })) continue;
     const model = await services.deployments.model(id);
     if (model?.channels.has(type) === true) throw otherTenants(type);
   }

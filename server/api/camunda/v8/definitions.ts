@@ -6,6 +6,7 @@
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import type { Services } from '../../services.ts';
 import { allDeployments, versionNumbers } from '../shared/live-definitions.ts';
@@ -46,11 +47,15 @@ export class Definitions {
   }
 
   /** The deployment and the process that a key is of. @throws SUTRA.COMPAT.NOT_FOUND */
-  async ofKey(key: string): Promise<{ readonly model: PackageModel; readonly processId: string }> {
+  async ofKey(
+    key: string,
+    scope: Scope,
+  ): Promise<{ readonly model: PackageModel; readonly processId: string }> {
     const place = definitionPlaceOf(key);
     const model = place === null ? null : await this.#services.deployments.model(place.deploymentId);
     const processId = model === null || place === null ? undefined : processIdsOf(model)[place.index - 1];
-    if (model !== null && processId !== undefined) return { model, processId };
+    if (model !== null && processId !== undefined && isInScope(scope, model.identity))
+      return { model, processId };
     throw notFound(`Expected to find a process definition with key ${key.slice(0, 50)}, but none was found.`);
   }
 
@@ -58,7 +63,7 @@ export class Definitions {
   async numberOf(deploymentId: string): Promise<number> {
     const isOld = performance.now() - this.#readAtMs > NUMBERS_KEPT_MS;
     if (isOld || !this.#numbers.has(deploymentId)) {
-      this.#numbers = versionNumbers(await allDeployments(this.#services.database));
+      this.#numbers = versionNumbers(await allDeployments(this.#services.database, null));
       this.#readAtMs = performance.now();
     }
     // What has a model and no row was deployed by nobody: only a deployment that is being removed.

@@ -3,6 +3,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
@@ -19,8 +20,8 @@ import { invalidRequest } from './request-body.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
 
 export function deploymentsRoute(services: Services, definitions: Definitions): Route {
-  return route('POST', 'deployments', { grant: 'deploy', body: formParts }, ({ body }) =>
-    deploy(services, definitions, readUpload(body)),
+  return route('POST', 'deployments', { grant: 'deploy', body: formParts }, ({ body, scope }) =>
+    deploy(services, definitions, readUpload(body), scope),
   );
 }
 
@@ -33,12 +34,13 @@ async function deploy(
   services: Services,
   definitions: Definitions,
   { files, tenant }: Upload,
+  scope: Scope,
 ): Promise<Answer> {
   const {
     deployed,
     model,
     warnings: notes,
-  } = await deployUpload(services, { files, tenant, deploymentName: null });
+  } = await deployUpload(services, { files, tenant, deploymentName: null }, scope);
   const byPath = new Map(files.map(({ fileName }) => [packagePathOf(fileName), fileName]));
   const processes = (await afterCommit(definitions.in(model))).flatMap((definition) => {
     const resourceName = byPath.get(model.processes.get(definition.processDefinitionId)?.place.file ?? '');

@@ -14,6 +14,8 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { channelNameFault } from '../../../../definitions/bpmn/q-values.ts';
 import { LABEL } from '../../../../definitions/package/identity.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
@@ -52,19 +54,20 @@ export function messageRoutes(services: Services): readonly Route[] {
       'POST',
       'messages/publication',
       { grant, body: requiredBody([...fields, 'timeToLive', 'messageId']) },
-      ({ body }) => publish(services, body),
+      ({ body, scope }) => publish(services, body, scope),
     ),
-    route('POST', 'messages/correlation', { grant, body: requiredBody(fields) }, ({ body }) =>
-      correlate(services, body),
+    route('POST', 'messages/correlation', { grant, body: requiredBody(fields) }, ({ body, scope }) =>
+      correlate(services, body, scope),
     ),
   ];
 }
 
-async function publish(services: Services, body: RequestBody): Promise<Answer> {
+async function publish(services: Services, body: RequestBody, scope: Scope): Promise<Answer> {
   const timeToLiveMs = body.optionalInteger('timeToLive') ?? 0;
   if (timeToLiveMs < 0) throw body.refusal('timeToLive', `is ${timeToLiveMs}, but must not be negative`);
   const messageId = body.optionalText('messageId') ?? '';
   const message = messageOf(body, messageId);
+  requireWholeTenant(scope, message.tenant, message.channel);
   const { maxDurationMs } = services.settings.buffer;
   // Too long a time is no reason to refuse a message that an instance can take now.
   const isTooLong = timeToLiveMs > maxDurationMs;
@@ -82,8 +85,9 @@ async function publish(services: Services, body: RequestBody): Promise<Answer> {
   return answer(message, {});
 }
 
-async function correlate(services: Services, body: RequestBody): Promise<Answer> {
+async function correlate(services: Services, body: RequestBody, scope: Scope): Promise<Answer> {
   const message = messageOf(body, '');
+  requireWholeTenant(scope, message.tenant, message.channel);
   const [first] = await deliver(services, message, 0, 'deliverNow');
   const instanceId = first?.instanceId ?? null;
   if (instanceId === null) throw unclaimed(message, 'so nothing was correlated');

@@ -2,7 +2,8 @@
  * Workers' reports on activated jobs (completion, failure, BPMN error), and job updates.
  *
  * P1 A report does not name its worker. With a `leaseToken` it applies only to the attempt that got that token. Without
- *    one it applies to the current lock, so a worker whose lock expired can report for the worker that took over the job.
+ *    one it applies to the current lock, so a worker whose lock expired can report for the worker that took over the job,
+ *    if both are of the same principal.
  * P2 The outcomes are those of our own API: a job that is not locked accepts no report.
  * P3 A repeated completion gets the same response as the first, as long as its receipt is kept.
  */
@@ -14,6 +15,8 @@ import {
 } from '../../../../channels/pull/task-limits.ts';
 import type { LockProof } from '../../../../channels/pull/task-service.ts';
 import { readTaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
+import { taskRefusal } from '../../../../engine/store/tasks/verdict.ts';
+import { authorizeRepair, requireTask, tasksFor } from '../../caller-tasks.ts';
 import { noContent } from '../../http/answer.ts';
 import type { BodyReader, Method, Route } from '../../http/route.ts';
 import { jsonResult } from '../../json-result.ts';
@@ -34,10 +37,15 @@ type Report = (services: Services, call: CamundaCall<RequestBody>) => Promise<un
 
 export function reportJobsRoutes(services: Services): readonly Route[] {
   const report = (method: Method, below: string, body: BodyReader<RequestBody>, act: Report): Route =>
-    route(method, `jobs/{jobKey}${below}`, { grant: 'tasks:work', isHot: true, body }, async (call) => {
-      await act(services, call);
-      return noContent;
-    });
+    route(
+      method,
+      `jobs/{jobKey}${below}`,
+      { grant: 'tasks:work', isHot: true, checksScope: true, body },
+      async (call) => {
+        await act(services, call);
+        return noContent;
+      },
+    );
   return [
     report('POST', '/completion', optionalBody(['variables', 'result', 'leaseToken']), completeJob),
     report(
@@ -56,7 +64,8 @@ export function reportJobsRoutes(services: Services): readonly Route[] {
   ];
 }
 
-const completeJob: Report = async (services, { params, body }) => {
+const completeJob: Report = async (services, call) => {
+  const { params, body } = call;
   if (body.has('result')) {
     throw body.refusal(
       'result',
@@ -65,14 +74,15 @@ const completeJob: Report = async (services, { params, body }) => {
   }
   const lock = await lockOf(services, taskIdOf(params), body);
   // Always a result: without one the request's own variables would be written back over newer ones.
-  return services.tasks.complete({
+  return tasksFor(services, call).complete({
     completionId: COMPLETION_ID,
     result: jsonResult(body.variables()),
     ...lock,
   });
 };
 
-const failJob: Report = async (services, { params, body }) => {
+const failJob: Report = async (services, call) => {
+  const { params, body } = call;
   const { tasks } = services;
   body.refuseUnlessEmpty('variables', 'cannot be set by a failure here: send them with the completion');
   const lock = await lockOf(services, taskIdOf(params), body);
@@ -80,12 +90,13 @@ const failJob: Report = async (services, { params, body }) => {
   const [retries, retryTimeoutMs] = [notNegative(body, 'retries'), notNegative(body, 'retryBackOff')];
   checkField('retries', countViolation(retries, tasks.limits.retries));
   checkField('retryBackOff', durationViolation(retryTimeoutMs, tasks.limits.retryTimeout));
-  return tasks.fail({ message, details: null, retries, retryTimeoutMs, ...lock });
+  return tasksFor(services, call).fail({ message, details: null, retries, retryTimeoutMs, ...lock });
 };
 
-const throwError: Report = async (services, { params, body }) => {
+const throwError: Report = async (services, call) => {
+  const { params, body } = call;
   const taskId = taskIdOf(params);
-  return services.tasks.raiseError({
+  return tasksFor(services, call).raiseError({
     completionId: COMPLETION_ID,
     code: body.text('errorCode'),
     message: body.optionalLongText('errorMessage'),
@@ -94,7 +105,8 @@ const throwError: Report = async (services, { params, body }) => {
   });
 };
 
-const updateJob: Report = async (services, { params, body, caller }) => {
+const updateJob: Report = async (services, call) => {
+  const { params, body, caller } = call;
   const { tasks, database } = services;
   body.optionalReference('operationReference');
   if (!body.has('changeset')) throw body.refusal('changeset', 'is required');
@@ -112,13 +124,22 @@ const updateJob: Report = async (services, { params, body, caller }) => {
   if (body.has('leaseToken') && (retries !== null || priority !== null)) {
     throw body.refusal('leaseToken', 'is taken with a timeout alone: retries and priority are the job’s');
   }
-  // Reopening a terminal task needs the admin key in our own API too. If it turns terminal just now, the change came first.
-  if (retries !== null && (await readTaskHolder(database, id)).isTerminal) caller.authorize('operate');
+  await requireTask(database, call.scope, id);
+  if (retries !== null || caller.principal !== null) {
+    const { workerId, principalId, isTerminal } = await readTaskHolder(database, id);
+    if (workerId !== null && principalId !== (caller.principal?.id ?? null))
+      throw taskRefusal('LOCK_HELD', id);
+    // If it turns terminal just now, the change came first.
+    if (retries !== null && isTerminal) await authorizeRepair(database, caller, id);
+  }
   if (retries !== null) checkField('retries', countViolation(retries, tasks.limits.retries));
   if (priority !== null) checkField('priority', countViolation(priority, tasks.limits.priority));
   if (timeoutMs !== null) checkField('timeout', durationViolation(timeoutMs, tasks.limits.lockDuration));
-  if (timeoutMs !== null && body.has('leaseToken'))
-    return tasks.extend(await lockOf(services, id, body), timeoutMs);
+  if (
+    timeoutMs !== null &&
+    (body.has('leaseToken') || services.settings.externalTask.requiresLockToken === true)
+  )
+    return tasksFor(services, call).extend(await lockOf(services, id, body), timeoutMs);
   return tasks.adjust(id, { retries, priority, lockDurationMs: timeoutMs });
 };
 

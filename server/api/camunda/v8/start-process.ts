@@ -6,6 +6,7 @@
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { readInstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
 import { readDeployment } from '../../../../engine/store/queries/deployments.ts';
@@ -46,6 +47,7 @@ interface Wanted {
   readonly tenant: string;
   /** Null: whichever has it. */
   readonly module: string | null;
+  readonly scope: Scope;
 }
 
 export function startProcessRoute(services: Services, definitions: Definitions): Route {
@@ -57,15 +59,15 @@ export function startProcessRoute(services: Services, definitions: Definitions):
 async function start(
   services: Services,
   definitions: Definitions,
-  { body, signal }: CamundaCall<RequestBody>,
+  { body, scope, signal }: CamundaCall<RequestBody>,
 ): Promise<Answer> {
   refuseWhatIsNotDone(body);
   const variables = body.variables();
   const waitMs = waitOf(services, body);
   const fetchVariables = body.optionalTexts('fetchVariables', MAX_VARIABLES) ?? [];
   const wanted = body.has('processDefinitionKey')
-    ? await byKey(services, definitions, body)
-    : await byId(services, body);
+    ? await byKey(services, definitions, body, scope)
+    : await byId(services, body, scope);
   const instanceId = await startWanted(services, wanted, variables);
   const definition = await afterCommit(definitionStarted(services, definitions, wanted, instanceId));
   if (waitMs === null) return started(instanceId, definition, {});
@@ -94,11 +96,11 @@ function waitOf({ settings }: Services, body: RequestBody): number | null {
   return requestTimeoutMs === 0 ? maxAsyncResponseTimeoutMs : requestTimeoutMs;
 }
 
-async function byId(services: Services, body: RequestBody): Promise<Wanted> {
+async function byId(services: Services, body: RequestBody, scope: Scope): Promise<Wanted> {
   const processId = body.text('processDefinitionId');
   const version = body.optionalInteger('processDefinitionVersion') ?? LATEST;
   const tenant = tenantOfRequest(body.optionalText('tenantId'));
-  const wanted = { processId, tenant, module: null };
+  const wanted = { processId, tenant, module: null, scope };
   if (version === LATEST) return wanted;
   const latest = await latestOf(services, wanted);
   // Without one the engine says what there is.
@@ -107,18 +109,23 @@ async function byId(services: Services, body: RequestBody): Promise<Wanted> {
   throw notLatest('processDefinitionVersion', `version ${version}`, latest.versionNumber);
 }
 
-async function byKey(services: Services, definitions: Definitions, body: RequestBody): Promise<Wanted> {
+async function byKey(
+  services: Services,
+  definitions: Definitions,
+  body: RequestBody,
+  scope: Scope,
+): Promise<Wanted> {
   for (const other of ['processDefinitionId', 'processDefinitionVersion']) {
     if (body.has(other)) throw body.refusal(other, 'and processDefinitionKey exclude each other');
   }
   const key = body.text('processDefinitionKey');
-  const { model, processId } = await definitions.ofKey(key);
+  const { model, processId } = await definitions.ofKey(key, scope);
   const { tenant, module } = model.identity;
   const tenantId = body.optionalText('tenantId');
   if (tenantId !== null && tenantOf('tenantId', tenantId) !== tenant) {
     throw body.refusal('tenantId', `is not that of process definition ${key}`);
   }
-  const wanted = { processId, tenant, module };
+  const wanted = { processId, tenant, module, scope };
   const deployment = await readDeployment(services.database, model.deploymentId);
   if (deployment?.state === 'active') return wanted;
   throw notLatest('processDefinitionKey', key, (await latestOf(services, wanted))?.versionNumber ?? null);
@@ -126,9 +133,9 @@ async function byKey(services: Services, definitions: Definitions, body: Request
 
 async function latestOf(
   services: Services,
-  { processId, tenant }: Wanted,
+  { processId, tenant, scope }: Wanted,
 ): Promise<LiveDefinition | undefined> {
-  return (await liveDefinitions(services)).find(
+  return (await liveDefinitions(services, scope)).find(
     ({ process, deployment, isLatest }) =>
       isLatest && process.id === processId && deployment.tenant === tenant,
   );
@@ -137,11 +144,12 @@ async function latestOf(
 /** In several modules: in that whose package became active last, as there the latest version has the id alone. */
 async function startWanted(services: Services, wanted: Wanted, variables: Context): Promise<string> {
   try {
-    return (await services.starts.startProcess(wanted, variables, null)).instanceId;
+    return (await services.starts.startProcess(wanted, variables, null, wanted.scope)).instanceId;
   } catch (error) {
     if (!(error instanceof EngineError) || error.code !== 'SUTRA.PROCESS.AMBIGUOUS') throw error;
     const module = (await latestOf(services, wanted))?.model.identity.module ?? null;
-    return (await services.starts.startProcess({ ...wanted, module }, variables, null)).instanceId;
+    return (await services.starts.startProcess({ ...wanted, module }, variables, null, wanted.scope))
+      .instanceId;
   }
 }
 

@@ -52,9 +52,14 @@ function deployRoute({ deployments }: AdminDeps): RestRoute {
       'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
       'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN',
     ],
-    handle: async ({ query, body }) => {
+    handle: async ({ query, body, scope }) => {
       const uploaded = packageOf(body, query.folderName);
-      const { isNew, ...outcome } = await deployments.deploy(uploaded.files, uploaded.folderName);
+      const { isNew, ...outcome } = await deployments.deploy(
+        uploaded.files,
+        uploaded.folderName,
+        null,
+        scope,
+      );
       return jsonAnswer(isNew ? 201 : 200, { ...outcome, isNew });
     },
   });

@@ -27,8 +27,12 @@ export function bufferedMessageRoutes({
     },
     answers: { 200: jsonDoc('A page of buffered messages.', 'BufferedMessagePage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query: { limit, cursor, ...filter } }) => {
-      const { rows, nextCursor } = await listBufferedMessages(database, filter, { limit, cursor });
+    handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
+      const { rows, nextCursor } = await listBufferedMessages(
+        database,
+        { scope, ...filter },
+        { limit, cursor },
+      );
       return jsonAnswer(200, { messages: rows, nextCursor });
     },
   });

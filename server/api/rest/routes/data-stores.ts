@@ -4,6 +4,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { encodeValue, parseWithValues } from '../../../../definitions/values/value-codec.ts';
 import type { Value } from '../../../../definitions/values/value.ts';
 import { MAX_ALIAS_LENGTH } from '../../../../engine/core/data/aliases.ts';
+import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { RecordName } from '../../../../engine/store/instances/data-records.ts';
 import {
   listDataRecords,
@@ -48,12 +49,14 @@ function listRoute({ database }: DataStoreDeps): RestRoute {
     grant: 'operate',
     operationId: 'listRecords',
     tag: 'data stores',
+    checksScope: true,
     summary: 'The records of a data store by key, without what they hold.',
     params: storeParams,
     query: { ...tenantParameter, ...q.paging() },
     answers: { 200: jsonDoc('A page of records.', 'RecordPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params: { store }, query: { tenant, limit, cursor } }) => {
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
+    handle: async ({ params: { store }, query: { tenant, limit, cursor }, scope }) => {
+      requireWholeTenant(scope, tenant);
       const page = await listDataRecords(database, { tenant, store }, { limit, cursor });
       return jsonAnswer(200, { records: page.rows, nextCursor: page.nextCursor });
     },
@@ -67,12 +70,14 @@ function readRoute({ database }: DataStoreDeps): RestRoute {
     grant: 'operate',
     operationId: 'getRecord',
     tag: 'data stores',
+    checksScope: true,
     summary: 'One record of a data store.',
     params: recordParams,
     query: tenantParameter,
     answers: { 200: jsonDoc('The record.', 'DataRecord') },
-    codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params, query }) => {
+    codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
+    handle: async ({ params, query, scope }) => {
+      requireWholeTenant(scope, query.tenant);
       const name = { ...query, ...params };
       const record = await readDataRecord(database, name);
       if (record === null) throw recordNotFound(name);
@@ -88,14 +93,17 @@ function putRoute({ database }: DataStoreDeps): RestRoute {
     grant: 'operate',
     operationId: 'putRecord',
     tag: 'data stores',
+    checksScope: true,
     summary: 'Writes a record of a data store, whether there was one or not.',
     params: recordParams,
     query: tenantParameter,
     body: jsonBody('PutRecordRequest', object({ value: recordValue })),
     answers: { 200: jsonDoc('As it is now.', 'DataRecord') },
-    codes: ['SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params, query, body }) =>
-      recordAnswer(await putDataRecord(database, { ...query, ...params }, encodeValue(body.value))),
+    codes: ['SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
+    handle: async ({ params, query, body, scope }) => {
+      requireWholeTenant(scope, query.tenant);
+      return recordAnswer(await putDataRecord(database, { ...query, ...params }, encodeValue(body.value)));
+    },
   });
 }
 
@@ -106,12 +114,14 @@ function removeRoute({ database }: DataStoreDeps): RestRoute {
     grant: 'operate',
     operationId: 'removeRecord',
     tag: 'data stores',
+    checksScope: true,
     summary: 'Removes a record of a data store: to processes it is null then.',
     params: recordParams,
     query: tenantParameter,
     answers: { 200: jsonDoc('Removed.', 'RemovedRecord') },
-    codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params, query }) => {
+    codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
+    handle: async ({ params, query, scope }) => {
+      requireWholeTenant(scope, query.tenant);
       const name = { ...query, ...params };
       if (!(await removeDataRecord(database, name))) throw recordNotFound(name);
       return jsonAnswer(200, name);

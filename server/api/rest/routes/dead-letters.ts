@@ -67,8 +67,8 @@ function listRoute({ database }: DeadLetterDeps): RestRoute {
     },
     answers: { 200: jsonDoc('A page of dead letters.', 'DeadLetterPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query: { limit, cursor, ...filter } }) => {
-      const page = await listDeadLetters(database, filter, { limit, cursor });
+    handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
+      const page = await listDeadLetters(database, { scope, ...filter }, { limit, cursor });
       return jsonAnswer(200, { deadLetters: page.rows, nextCursor: page.nextCursor });
     },
   });

@@ -23,8 +23,8 @@ export function deliveryRoutes({ database }: Pick<Services, 'database'>): readon
       },
       answers: { 200: jsonDoc('A page of deliveries.', 'DeliveryPage') },
       codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ query: { limit, cursor, ...filter } }) => {
-        const page = await listDeliveries(database, filter, { limit, cursor });
+      handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
+        const page = await listDeliveries(database, { scope, ...filter }, { limit, cursor });
         return jsonAnswer(200, { deliveries: page.rows, nextCursor: page.nextCursor });
       },
     }),

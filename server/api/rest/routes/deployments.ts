@@ -34,8 +34,8 @@ export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'
       },
       answers: { 200: jsonDoc('A page of deployments.', 'DeploymentPage') },
       codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ query: { limit, cursor, ...filter } }) => {
-        const page = await listDeployments(database, filter, { limit, cursor });
+      handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
+        const page = await listDeployments(database, { scope, ...filter }, { limit, cursor });
         return jsonAnswer(200, { deployments: page.rows, nextCursor: page.nextCursor });
       },
     }),

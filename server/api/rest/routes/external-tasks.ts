@@ -21,7 +21,7 @@ export function externalTaskRoutes({
       tag: 'external tasks',
       summary: 'How many tasks each channel has, and how many fetches wait for them. Counts end at 10,000.',
       answers: { 200: jsonDoc('The channels, by name.', 'Topics') },
-      handle: async () => jsonAnswer(200, await tasks.topics()),
+      handle: async ({ scope }) => jsonAnswer(200, await tasks.topics(scope)),
     }),
     ...taskRoutes(database),
   ];
@@ -48,8 +48,8 @@ function taskRoutes(database: Services['database']): readonly RestRoute[] {
       },
       answers: { 200: jsonDoc('A page of tasks.', 'TaskPage') },
       codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ query: { limit, cursor, ...filter } }) => {
-        const page = await listExternalTasks(database, filter, { limit, cursor });
+      handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
+        const page = await listExternalTasks(database, { scope, ...filter }, { limit, cursor });
         return jsonAnswer(200, { tasks: page.rows.map(taskSummaryView), nextCursor: page.nextCursor });
       },
     }),

@@ -34,8 +34,8 @@ export function incidentRoutes({ database }: Pick<Services, 'database'>): readon
       query: { ...filters, ...q.paging() },
       answers: { 200: jsonDoc('A page of incidents.', 'IncidentPage') },
       codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ query: { limit, cursor, ...filter } }) => {
-        const page = await listOpenIncidents(database, filter, { limit, cursor });
+      handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
+        const page = await listOpenIncidents(database, { scope, ...filter }, { limit, cursor });
         return jsonAnswer(200, { incidents: page.rows, nextCursor: page.nextCursor });
       },
     }),
@@ -49,7 +49,8 @@ export function incidentRoutes({ database }: Pick<Services, 'database'>): readon
         'How many open incidents there are by kind, code, process and element, most first; 200 groups at most.',
       query: filters,
       answers: { 200: jsonDoc('The groups.', 'IncidentSummary') },
-      handle: async ({ query: filter }) => jsonAnswer(200, await summarizeOpenIncidents(database, filter)),
+      handle: async ({ query, scope }) =>
+        jsonAnswer(200, await summarizeOpenIncidents(database, { scope, ...query })),
     }),
   ];
 }

@@ -70,11 +70,11 @@ function listRoute({ database }: InstanceDeps): RestRoute {
     query: listParameters,
     answers: { 200: jsonDoc('A page of instances.', 'InstancePage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query }) => {
+    handle: async ({ query, scope }) => {
       const { limit, cursor, aliasName, aliasValue, ...filter } = query;
       const page = await listInstances(
         database,
-        { ...filter, alias: aliasOf(aliasName, aliasValue) },
+        { scope, ...filter, alias: aliasOf(aliasName, aliasValue) },
         { limit, cursor },
       );
       return jsonAnswer(200, { instances: page.rows.map(summaryView), nextCursor: page.nextCursor });

@@ -43,6 +43,7 @@ function startProcessRoute({ starts }: StartDeps): RestRoute {
     method: 'POST',
     path: '/sutra/processes/{processId}/start',
     grant: 'messages:send',
+    checksScope: true,
     operationId: 'startProcess',
     tag: 'starts',
     summary: 'Starts an instance of an active process by its id, at its start event without a trigger.',
@@ -65,11 +66,12 @@ function startProcessRoute({ starts }: StartDeps): RestRoute {
       'SUTRA.CORE.ALIAS_VALUE_INVALID',
       ...TURN_CODES,
     ],
-    handle: async ({ params, query, body, headers }) => {
+    handle: async ({ params, query, body, headers, scope }) => {
       const { instanceId, isDuplicate } = await starts.startProcess(
         { ...params, ...query },
         body,
         keyOf(headers),
+        scope,
       );
       return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
     },
@@ -81,6 +83,7 @@ function throwSignalRoute({ starts }: StartDeps): RestRoute {
     method: 'POST',
     path: '/sutra/signals/{name}',
     grant: 'messages:send',
+    checksScope: true,
     operationId: 'throwSignal',
     tag: 'starts',
     summary:
@@ -93,13 +96,19 @@ function throwSignalRoute({ starts }: StartDeps): RestRoute {
       { whenEmpty: null },
     ),
     answers: { 202: jsonDoc('It is on its way to so many.', 'SignalAnswer') },
-    codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.INBOUND.DEDUP_KEY_INVALID'],
-    handle: async ({ params, query, body, headers }) => {
+    codes: [
+      'SUTRA.TENANT.AMBIGUOUS',
+      'SUTRA.TENANT.NOT_FOUND',
+      'SUTRA.OPERATE.ID_INVALID',
+      'SUTRA.INBOUND.DEDUP_KEY_INVALID',
+    ],
+    handle: async ({ params, query, body, headers, scope }) => {
       const { isDuplicate, ...reach } = await starts.throwSignal(
         query.tenant,
         params.name,
         body,
         keyOf(headers),
+        scope,
       );
       return jsonAnswer(202, { ...reach, duplicate: isDuplicate });
     },
@@ -117,12 +126,13 @@ function conditionsRoute({ starts }: StartDeps): RestRoute {
     query: tenantParameter,
     body: jsonBody('ConditionsRequest', object({ variables })),
     answers: { 200: jsonDoc('What was started; all in one commit.', 'ConditionsAnswer') },
-    codes: ['SUTRA.TENANT.AMBIGUOUS', ...TURN_CODES],
-    handle: async ({ query, body, headers }) => {
+    codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.NOT_FOUND', ...TURN_CODES],
+    handle: async ({ query, body, headers, scope }) => {
       const { isDuplicate, ...found } = await starts.startByConditions(
         query.tenant,
         body.variables,
         keyOf(headers),
+        scope,
       );
       return jsonAnswer(200, { ...found, duplicate: isDuplicate });
     },

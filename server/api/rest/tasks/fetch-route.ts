@@ -4,8 +4,8 @@ import { simplifyTerms, type FetchTerms } from '../../../../channels/pull/dispat
 import type { FetchDemand } from '../../../../channels/pull/dispatch/open-fetch.ts';
 import { invalidField } from '../../../../channels/pull/task-limits.ts';
 import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
+import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { bytesAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import { list, object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { encodeFetchAnswer } from './task-json.ts';
@@ -17,8 +17,8 @@ type Entry =
   | string
   | { readonly name: string; readonly lockDuration: number | null; readonly maxTasks: number | null };
 
-export function fetchRoute({ tasks }: Pick<Services, 'tasks'>): RestRoute {
-  const { limits } = tasks;
+export function fetchRoute(deps: TaskDeps): RestRoute {
+  const { limits } = deps.tasks;
   const terms = {
     lockDuration: orNull(duration(limits.lockDuration)),
     maxTasks: orNull(count(limits.maxTasks)),
@@ -45,15 +45,16 @@ export function fetchRoute({ tasks }: Pick<Services, 'tasks'>): RestRoute {
     body: taskBody('FetchAndLockRequest', request),
     answers: { 200: jsonDoc('The locked tasks; none when the wait elapsed.', 'FetchedTasks') },
     codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID', 'SUTRA.EXTERNAL_TASK.CAPACITY'],
-    handle: async ({ body, scope, signal }) => {
+    handle: async (call) => {
+      const { body, signal } = call;
       const forAll = { maxTasks: body.maxTasks ?? limits.maxTasks.max, lockDurationMs: body.lockDuration };
       const waitMs = body.asyncResponseTimeout ?? limits.wait.max;
       const { channels } = body;
       const wanted = channels.every((channel) => typeof channel === 'string')
         ? { channels, ...forAll }
         : withTerms(channels, forAll);
-      const fetched = await tasks.fetch(
-        { workerId: body.workerId, access: { scope }, waitMs, ...wanted },
+      const fetched = await tasksFor(deps, call).fetch(
+        { workerId: body.workerId, waitMs, ...wanted },
         signal,
       );
       return {

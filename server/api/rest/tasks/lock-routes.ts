@@ -3,8 +3,8 @@ import { z } from 'zod';
 import { invalidField } from '../../../../channels/pull/task-limits.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { HeldLock } from '../../../../engine/store/tasks/lock.ts';
+import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { duration, lockToken, taskBody, taskId, workerId } from './task-requests.ts';
@@ -21,16 +21,24 @@ export const LOCK_CODES = [
   'SUTRA.EXTERNAL_TASK.WITHDRAWN',
 ] as const;
 
-/** What the rows of workers' calls have in common. */
+/** What the rows of workers' calls have in common. Their handlers use `tasksFor`, which applies the scope. */
 export function workerCall(
   below: string,
   operationId: string,
-): Pick<RestRoute, 'method' | 'path' | 'isHot' | 'grant' | 'tag' | 'operationId'> {
+): Pick<RestRoute, 'method' | 'path' | 'isHot' | 'grant' | 'checksScope' | 'tag' | 'operationId'> {
   const path = `/sutra/external-tasks/${below}`;
-  return { method: 'POST', path, isHot: true, grant: 'tasks:work', tag: 'external tasks', operationId };
+  return {
+    method: 'POST',
+    path,
+    isHot: true,
+    grant: 'tasks:work',
+    checksScope: true,
+    tag: 'external tasks',
+    operationId,
+  };
 }
 
-export function lockRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRoute[] {
+export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
   const common = { params: { id: taskId }, codes: LOCK_CODES };
   const note = z.unknown().describe('Any JSON value, of at most 4,096 bytes.');
   return [
@@ -40,11 +48,14 @@ export function lockRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRou
       summary: 'Lets the lock last for the given duration from now, at most until the deadline of the task.',
       body: taskBody(
         'ExtendLockRequest',
-        object({ workerId, lockToken, lockDuration: duration(tasks.limits.lockDuration) }),
+        object({ workerId, lockToken, lockDuration: duration(deps.tasks.limits.lockDuration) }),
       ),
       answers: { 200: jsonDoc('Extended.', 'LockAnswer') },
-      handle: async ({ params: { id }, body: { lockDuration, ...proof } }) =>
-        lockAnswer(id, await tasks.extend({ taskId: id, ...proof }, lockDuration)),
+      handle: async ({ params: { id }, body: { lockDuration, ...proof }, caller, scope }) =>
+        lockAnswer(
+          id,
+          await tasksFor(deps, { caller, scope }).extend({ taskId: id, ...proof }, lockDuration),
+        ),
     }),
     defineRoute({
       ...workerCall('{id}/unlock', 'unlockTask'),
@@ -52,8 +63,12 @@ export function lockRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRou
       summary: 'Gives the task back to its place in the queue; no retry is spent.',
       body: taskBody('UnlockRequest', object({ workerId, lockToken })),
       answers: { 200: jsonDoc('Fetchable again.', 'UnlockAnswer') },
-      handle: async ({ params: { id }, body }) =>
-        jsonAnswer(200, { taskId: id, ...(await tasks.unlock({ taskId: id, ...body })), status: 'PENDING' }),
+      handle: async ({ params: { id }, body, caller, scope }) =>
+        jsonAnswer(200, {
+          taskId: id,
+          ...(await tasksFor(deps, { caller, scope }).unlock({ taskId: id, ...body })),
+          status: 'PENDING',
+        }),
     }),
     defineRoute({
       ...workerCall('{id}/progress', 'noteProgress'),
@@ -61,8 +76,11 @@ export function lockRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRou
       summary: 'Keeps a small note of how far the work is, for operators; the lock stays as it was.',
       body: taskBody('ProgressRequest', object({ workerId, lockToken, progress: note })),
       answers: { 200: jsonDoc('Noted.', 'LockAnswer') },
-      handle: async ({ params: { id }, body: { progress, ...proof } }) =>
-        lockAnswer(id, await tasks.progress({ taskId: id, ...proof }, noteOf(progress))),
+      handle: async ({ params: { id }, body: { progress, ...proof }, caller, scope }) =>
+        lockAnswer(
+          id,
+          await tasksFor(deps, { caller, scope }).progress({ taskId: id, ...proof }, noteOf(progress)),
+        ),
     }),
   ];
 }

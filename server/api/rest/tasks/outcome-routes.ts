@@ -7,6 +7,7 @@ import {
 } from '../../../../channels/pull/task-service.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { TaskCompleted, TaskCompletion } from '../../../../engine/ports/task-completion.ts';
+import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { object, orNull, variables } from '../request-fields.ts';
@@ -25,7 +26,7 @@ import {
 } from './task-requests.ts';
 import { resultFields, resultOf } from './task-result.ts';
 
-type Deps = Pick<Services, 'tasks' | 'log'>;
+type Deps = TaskDeps & Pick<Services, 'log'>;
 
 /** Of a call that ends a task in a turn of its instance. */
 const TURN_CODES = [
@@ -44,7 +45,8 @@ export function outcomeRoutes(deps: Deps): readonly RestRoute[] {
   return [...completionRoutes(deps), ...failureRoutes(deps), bpmnErrorRoute(deps)];
 }
 
-function completionRoutes({ tasks, log }: Deps): readonly RestRoute[] {
+function completionRoutes(deps: Deps): readonly RestRoute[] {
+  const { tasks, log } = deps;
   const fields = { lockToken, completionId: orNull(name), ...resultFields };
   const entry = object({ id: listedTaskId, ...fields });
   const completionOf = (
@@ -67,8 +69,13 @@ function completionRoutes({ tasks, log }: Deps): readonly RestRoute[] {
       body: taskBody('CompleteRequest', object({ workerId, ...fields })),
       answers: { 200: jsonDoc('Accepted, or accepted before.', 'CompleteAnswer') },
       codes: TURN_CODES,
-      handle: async ({ params, body }) =>
-        jsonAnswer(200, viewOf(await tasks.complete(completionOf(params.id, body.workerId, body)))),
+      handle: async ({ params, body, caller, scope }) =>
+        jsonAnswer(
+          200,
+          viewOf(
+            await tasksFor(deps, { caller, scope }).complete(completionOf(params.id, body.workerId, body)),
+          ),
+        ),
     }),
     defineRoute({
       ...workerCall('complete', 'completeTasks'),
@@ -76,13 +83,13 @@ function completionRoutes({ tasks, log }: Deps): readonly RestRoute[] {
       body: taskListBody('CompleteTasksRequest', entry, tasks.limits.maxTasks),
       answers: { 200: jsonDoc('An answer or a problem for each task.', 'CompleteTasksAnswer') },
       codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID'],
-      handle: ({ body }) =>
+      handle: ({ body, caller, scope }) =>
         answerEach(
           body.tasks,
           {
             entry,
             requestOf: (given) => completionOf(given.id, body.workerId, given),
-            act: (all) => tasks.completeMany(all),
+            act: (all) => tasksFor(deps, { caller, scope }).completeMany(all),
             viewOf,
           },
           log,
@@ -95,7 +102,8 @@ function outcomeView({ taskId: id, channel, instanceId, outcome }: TaskCompleted
   return { taskId: id, channel, instanceId, status, outcome };
 }
 
-function failureRoutes({ tasks, log }: Deps): readonly RestRoute[] {
+function failureRoutes(deps: Deps): readonly RestRoute[] {
+  const { tasks, log } = deps;
   const fields = {
     lockToken,
     errorMessage: z.string(),
@@ -121,8 +129,13 @@ function failureRoutes({ tasks, log }: Deps): readonly RestRoute[] {
       body: taskBody('FailureRequest', object({ workerId, ...fields }), FAILURE_REPORT),
       answers: { 200: jsonDoc('Recorded.', 'FailureAnswer') },
       codes: LOCK_CODES,
-      handle: async ({ params, body }) =>
-        jsonAnswer(200, failureView(await tasks.fail(failureOf(params.id, body.workerId, body)))),
+      handle: async ({ params, body, caller, scope }) =>
+        jsonAnswer(
+          200,
+          failureView(
+            await tasksFor(deps, { caller, scope }).fail(failureOf(params.id, body.workerId, body)),
+          ),
+        ),
     }),
     defineRoute({
       ...workerCall('failure', 'failTasks'),
@@ -130,13 +143,13 @@ function failureRoutes({ tasks, log }: Deps): readonly RestRoute[] {
       body: taskListBody('FailTasksRequest', entry, tasks.limits.maxTasks, FAILURE_REPORT),
       answers: { 200: jsonDoc('An answer or a problem for each task.', 'FailTasksAnswer') },
       codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID'],
-      handle: ({ body }) =>
+      handle: ({ body, caller, scope }) =>
         answerEach(
           body.tasks,
           {
             entry,
             requestOf: (given) => failureOf(given.id, body.workerId, given),
-            act: (all) => tasks.failMany(all),
+            act: (all) => tasksFor(deps, { caller, scope }).failMany(all),
             viewOf: failureView,
           },
           log,
@@ -157,7 +170,7 @@ function failureView({
   return { taskId: id, channel, instanceId, retries, status, ...(isTruncated ? { truncated: true } : {}) };
 }
 
-function bpmnErrorRoute({ tasks }: Deps): RestRoute {
+function bpmnErrorRoute(deps: Deps): RestRoute {
   const request = object({
     workerId,
     lockToken,
@@ -176,7 +189,12 @@ function bpmnErrorRoute({ tasks }: Deps): RestRoute {
       200: jsonDoc('Accepted, or accepted before; also where nothing catches it.', 'BpmnErrorAnswer'),
     },
     codes: TURN_CODES,
-    handle: async ({ params, body: { errorCode, errorMessage, variables: given, ...proof } }) => {
+    handle: async ({
+      params,
+      body: { errorCode, errorMessage, variables: given, ...proof },
+      caller,
+      scope,
+    }) => {
       const written = given === null ? null : Buffer.from(toPlainJson(given));
       const error = {
         taskId: params.id,
@@ -185,7 +203,10 @@ function bpmnErrorRoute({ tasks }: Deps): RestRoute {
         variables: written,
         ...proof,
       };
-      return jsonAnswer(200, outcomeView(await tasks.raiseError(error), 'BPMN_ERROR'));
+      return jsonAnswer(
+        200,
+        outcomeView(await tasksFor(deps, { caller, scope }).raiseError(error), 'BPMN_ERROR'),
+      );
     },
   });
 }

@@ -1,0 +1,83 @@
+/** A caller's scope in SQL: the condition that lists add, and where the row with an id belongs. */
+import type { Knex } from 'knex';
+import type { Place, Scope } from '../../ports/scope.ts';
+import type { Database, Statement } from '../driver/database.ts';
+import { runComposed } from './list.ts';
+
+/** A list's filter has the scope as a required field, so that no caller of a list can leave it out. */
+export interface Scoped {
+  readonly scope: Scope;
+}
+
+const HAS_CHANNEL = {
+  instance: false,
+  deployment: false,
+  incident: false,
+  external_task: true,
+  outbox: true,
+  dead_letter: true,
+  buffered_message: true,
+} as const;
+
+export type ScopedTable = keyof typeof HAS_CHANNEL;
+
+/**
+ * The condition of `isInScope`. The scope is one parameter, so all scopes share one prepared statement.
+ * @param parameter is bound to the JSON of a scope that is not null
+ * @param row the name or alias of a table with the columns `tenant` and `module`
+ */
+export function inScopeSql(parameter: string, row: string, hasChannel: boolean): string {
+  return `EXISTS (
+    SELECT FROM jsonb_to_recordset(${parameter}::jsonb) AS allowed (tenant text, module text, channels text[])
+    WHERE (allowed.tenant IS NULL OR allowed.tenant = ${row}.tenant)
+      AND (allowed.module IS NULL OR allowed.module = ${row}.module)
+      AND (allowed.channels IS NULL${hasChannel ? ` OR ${row}.channel = ANY (allowed.channels)` : ''}))`;
+}
+
+/** The rows of a table that are in scope. Every list begins with this. */
+export function rowsInScope({ knex }: Database, table: ScopedTable, scope: Scope): Knex.QueryBuilder {
+  const builder = knex(table);
+  if (scope === null) return builder;
+  const tenants = scope.flatMap(({ tenant }) => tenant ?? []);
+  // Implied by the condition below, but the planner can estimate this one and use an index for it.
+  if (tenants.length === scope.length) builder.whereRaw(`${table}.tenant = ANY (?::text[])`, [tenants]);
+  return builder.whereRaw(inScopeSql('?', table, HAS_CHANNEL[table]), [JSON.stringify(scope)]);
+}
+
+/** IS_ROW_IN_SCOPE. Uses the primary key. False also if there is no such row. */
+export async function isRowInScope(
+  database: Database,
+  table: ScopedTable,
+  id: string,
+  scope: Scope,
+): Promise<boolean> {
+  const builder = rowsInScope(database, table, scope).select('id').where('id', id);
+  return (await runComposed(database, 'is_row_in_scope', builder)).length > 0;
+}
+
+/**
+ * Uses the primary keys. A task that has ended is placed by the instance that its receipts name. If that is gone too,
+ * tenant and module are empty, and only the owner of the receipt may know of it.
+ */
+export const READ_TASK_PLACES: Statement = {
+  name: 'read_task_places',
+  text: `
+SELECT t.id, t.tenant, t.module, t.channel, t.lock_owner AS "lockOwner"
+FROM external_task AS t
+WHERE t.id = ANY ($1::uuid[])
+UNION ALL
+SELECT r.task_id, COALESCE(i.tenant, ''), COALESCE(i.module, ''), r.channel, r.lock_owner
+FROM receipt AS r
+LEFT JOIN LATERAL (SELECT tenant, module FROM instance WHERE id = r.instance_id LIMIT 1) AS i ON true
+WHERE r.task_id = ANY ($1::uuid[])`,
+};
+
+export interface TaskPlaceRow extends Place {
+  readonly id: string;
+  readonly lockOwner: string | null;
+}
+
+/** A task can have several rows: its own, and one for each receipt. */
+export function readTaskPlaces(database: Database, ids: readonly string[]): Promise<readonly TaskPlaceRow[]> {
+  return database.run<TaskPlaceRow>(READ_TASK_PLACES, [ids]);
+}

@@ -1,0 +1,185 @@
+/**
+ * The workers' side of the task service, as one caller may use it. Every worker API goes through this.
+ *
+ * K1 A fetch takes only tasks that are in the caller's scope. A channel that no grant covers is refused.
+ * K2 A lock belongs to the principal that took it (`lock-owner.ts`). Its holder is therefore in scope, and a call that
+ *    succeeds needs no further check.
+ * K3 A refusal for a task that is out of scope becomes "not found". Only refusals pay for that look-up.
+ */
+import { EngineError } from '../../base/engine-error.ts';
+import type { FetchDemand } from '../../channels/pull/dispatch/open-fetch.ts';
+import type { LockProof, TaskService } from '../../channels/pull/task-service.ts';
+import { requireChannel } from '../../engine/deployments/scope-checks.ts';
+import { isInScope, type Scope } from '../../engine/ports/scope.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { readTaskPlaces } from '../../engine/store/queries/scope.ts';
+import { lockOwnerOf, principalIdOf } from '../../engine/store/tasks/lock-owner.ts';
+import { taskRefusal } from '../../engine/store/tasks/verdict.ts';
+import type { Call } from './http/route.ts';
+import type { Services } from './services.ts';
+
+export type TaskDeps = Pick<Services, 'tasks' | 'database' | 'settings'>;
+
+type Method = 'complete' | 'completeMany' | 'raiseError' | 'fail' | 'failMany';
+type Given<Name extends Method> = Parameters<TaskService[Name]>[0];
+
+export function tasksFor(deps: TaskDeps, call: Pick<Call, 'caller' | 'scope'>): CallerTasks {
+  return new CallerTasks(deps, call.caller.principal?.id ?? null, call.scope);
+}
+
+export class CallerTasks {
+  readonly #deps: TaskDeps;
+  readonly #principalId: string | null;
+  readonly #scope: Scope;
+
+  constructor(deps: TaskDeps, principalId: string | null, scope: Scope) {
+    this.#deps = deps;
+    this.#principalId = principalId;
+    this.#scope = scope;
+  }
+
+  /** @throws EngineError SUTRA.AUTH.FORBIDDEN for a channel without a grant */
+  fetch(demand: Omit<FetchDemand, 'access'>, signal: AbortSignal): ReturnType<TaskService['fetch']> {
+    const scope = this.#scope;
+    if (scope !== null) for (const channel of demand.channels) requireChannel(scope, channel);
+    return this.#deps.tasks.fetch(
+      { access: { scope }, ...demand, workerId: this.#ownerOf(demand.workerId) },
+      signal,
+    );
+  }
+
+  /** The route's guard has checked the scope. */
+  lock(taskId: string, workerId: string, lockDurationMs: number): ReturnType<TaskService['lock']> {
+    return this.#deps.tasks.lock(taskId, this.#ownerOf(workerId), lockDurationMs);
+  }
+
+  complete(completion: Given<'complete'>): ReturnType<TaskService['complete']> {
+    return this.#one(completion, (owned) => this.#deps.tasks.complete(owned));
+  }
+
+  completeMany(completions: Given<'completeMany'>): ReturnType<TaskService['completeMany']> {
+    return this.#many(completions, (owned) => this.#deps.tasks.completeMany(owned));
+  }
+
+  raiseError(error: Given<'raiseError'>): ReturnType<TaskService['raiseError']> {
+    return this.#one(error, (owned) => this.#deps.tasks.raiseError(owned));
+  }
+
+  fail(failure: Given<'fail'>): ReturnType<TaskService['fail']> {
+    return this.#one(failure, (owned) => this.#deps.tasks.fail(owned));
+  }
+
+  failMany(failures: Given<'failMany'>): ReturnType<TaskService['failMany']> {
+    return this.#many(failures, (owned) => this.#deps.tasks.failMany(owned));
+  }
+
+  extend(lock: LockProof, lockDurationMs: number): ReturnType<TaskService['extend']> {
+    return this.#one(lock, (owned) => this.#deps.tasks.extend(owned, lockDurationMs));
+  }
+
+  progress(lock: LockProof, note: string): ReturnType<TaskService['progress']> {
+    return this.#one(lock, (owned) => this.#deps.tasks.progress(owned, note));
+  }
+
+  unlock(lock: LockProof): ReturnType<TaskService['unlock']> {
+    return this.#one(lock, (owned) => this.#deps.tasks.unlock(owned));
+  }
+
+  #ownerOf(workerId: string): string {
+    return lockOwnerOf(workerId, this.#principalId);
+  }
+
+  #owned<Proof extends LockProof>(proof: Proof): Proof {
+    return this.#principalId === null ? proof : { ...proof, workerId: this.#ownerOf(proof.workerId) };
+  }
+
+  #lacksToken({ lockToken }: LockProof): boolean {
+    return lockToken === null && this.#deps.settings.externalTask.requiresLockToken === true;
+  }
+
+  #one<Proof extends LockProof, Done>(proof: Proof, act: (owned: Proof) => Promise<Done>): Promise<Done> {
+    if (this.#lacksToken(proof))
+      return Promise.reject(tokenRequired('send the lock token that came with the task'));
+    const done = act(this.#owned(proof));
+    if (this.#scope === null) return done;
+    return done.catch(async (error: unknown) => {
+      const isHidden = tellsOfTask(error) && (await this.#hidden([proof.taskId])).size > 0;
+      throw isHidden ? taskRefusal('NOT_FOUND', proof.taskId) : error;
+    });
+  }
+
+  /** In the order of `proofs`. */
+  async #many<Proof extends LockProof, Done>(
+    proofs: readonly Proof[],
+    act: (owned: readonly Proof[]) => Promise<readonly PromiseSettledResult<Done>[]>,
+  ): Promise<readonly PromiseSettledResult<Done>[]> {
+    if (proofs.some((proof) => this.#lacksToken(proof)))
+      throw tokenRequired('send the lock token of every task');
+    const outcomes = await act(proofs.map((proof) => this.#owned(proof)));
+    if (this.#scope === null) return outcomes;
+    const refused = proofs.filter((_, index) => {
+      const outcome = outcomes[index];
+      return outcome?.status === 'rejected' && tellsOfTask(outcome.reason);
+    });
+    if (refused.length === 0) return outcomes;
+    // The other tasks are committed, so a failed look-up must not fail the whole request.
+    const ids = refused.map(({ taskId }) => taskId);
+    const [hidden] = await Promise.allSettled([this.#hidden(ids)]);
+    return outcomes.map((outcome, index) => {
+      const taskId = proofs[index]?.taskId ?? '';
+      if (hidden.status === 'rejected') return ids.includes(taskId) ? hidden : outcome;
+      return hidden.value.has(taskId)
+        ? { status: 'rejected', reason: taskRefusal('NOT_FOUND', taskId) }
+        : outcome;
+    });
+  }
+
+  /** Those of the tasks that are out of scope, and that the caller has not held either. */
+  async #hidden(ids: readonly string[]): Promise<ReadonlySet<string>> {
+    const hidden = new Set(ids);
+    for (const place of await readTaskPlaces(this.#deps.database, ids)) {
+      const isOwn = place.lockOwner !== null && principalIdOf(place.lockOwner) === this.#principalId;
+      if (isOwn || isInScope(this.#scope, place)) hidden.delete(place.id);
+    }
+    return hidden;
+  }
+}
+
+/** Whether the error shows that the task exists, or existed. */
+function tellsOfTask(error: unknown): boolean {
+  if (!(error instanceof EngineError)) return false;
+  if (error.code === 'SUTRA.INTAKE.INSTANCE_BUSY') return true;
+  return /^SUTRA\.EXTERNAL_TASK\.(?!NOT_FOUND$|REQUEST_INVALID$)/.test(error.code);
+}
+
+/** @throws EngineError SUTRA.EXTERNAL_TASK.NOT_FOUND if there is a scope, and it has no such task */
+export async function requireTask(database: Database, scope: Scope, taskId: string): Promise<void> {
+  if (!(await isTaskInScope(database, scope, taskId))) throw taskRefusal('NOT_FOUND', taskId);
+}
+
+/** Reopening a terminal task is a repair. @throws EngineError with status 401 or 403 unless the caller may repair this one */
+export async function authorizeRepair(
+  database: Database,
+  caller: Call['caller'],
+  taskId: string,
+): Promise<void> {
+  caller.authorize('operate');
+  if (await isTaskInScope(database, caller.scope('operate'), taskId)) return;
+  throw new EngineError(
+    'SUTRA.AUTH.FORBIDDEN',
+    `the caller's grants do not allow it to repair task ${taskId}`,
+  );
+}
+
+async function isTaskInScope(database: Database, scope: Scope, taskId: string): Promise<boolean> {
+  return (
+    scope === null || (await readTaskPlaces(database, [taskId])).some((place) => isInScope(scope, place))
+  );
+}
+
+export function tokenRequired(remedy: string): EngineError {
+  const message = `sutra.external-task.require-lock-token is on: ${remedy}`;
+  return new EngineError('SUTRA.EXTERNAL_TASK.REQUEST_INVALID', message, {
+    attributes: { field: 'lockToken' },
+  });
+}

@@ -1,0 +1,107 @@
+/**
+ * Applies the caller's scope to the id in a route's path, before the handler runs. It goes by the path, so a new route
+ * below a known id is guarded without a line of its own.
+ *
+ * G1 An id that is out of scope gets the same answer as an id that does not exist.
+ * G2 A caller without a scope costs no statement.
+ * G3 A row never changes its tenant or module, so the check still holds when the handler acts.
+ */
+import { EngineError } from '../../base/engine-error.ts';
+import { isUuid } from '../../base/new-id.ts';
+import type { Scope } from '../../engine/ports/scope.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { isDeploymentId } from '../../engine/store/queries/deployments.ts';
+import { isRowInScope, type ScopedTable } from '../../engine/store/queries/scope.ts';
+import { requireTask } from './caller-tasks.ts';
+import { idOf } from './camunda/v8/keys.ts';
+import type { Route } from './http/route.ts';
+
+/** @param given the path's parameter. One that is no id passes, and the handler refuses it. */
+type Check = (database: Database, scope: Scope, given: string) => Promise<void>;
+
+/** Null: the text is no id. */
+type ReadId = (given: string) => string | null;
+
+const uuid: ReadId = (given) => (isUuid(given) ? given.toLowerCase() : null);
+const deploymentId: ReadId = (given) => (isDeploymentId(given) ? given : null);
+
+function row(table: ScopedTable, read: ReadId, code: string, what: string, attribute: string): Check {
+  return async (database, scope, given) => {
+    const id = read(given);
+    if (id === null || (await isRowInScope(database, table, id, scope))) return;
+    throw new EngineError(code, `there is no ${what} ${given}`, { attributes: { [attribute]: given } });
+  };
+}
+
+function task(read: ReadId): Check {
+  return async (database, scope, given) => {
+    const id = read(given);
+    if (id !== null) await requireTask(database, scope, id);
+  };
+}
+
+const camundaInstance = row('instance', uuid, 'SUTRA.COMPAT.NOT_FOUND', 'process instance', 'instanceId');
+
+/** By what stands before the first parameter of a path. `/admin` counts as `/sutra`. */
+const CHECKS: Readonly<Record<string, Check>> = {
+  '/sutra/instances': row('instance', uuid, 'SUTRA.INSTANCE.NOT_FOUND', 'instance', 'instanceId'),
+  '/sutra/external-tasks': task(uuid),
+  '/sutra/deployments': row(
+    'deployment',
+    deploymentId,
+    'SUTRA.DEPLOYMENT.NOT_FOUND',
+    'deployment',
+    'deploymentId',
+  ),
+  '/sutra/deliveries': row('outbox', uuid, 'SUTRA.DELIVERY.NOT_FOUND', 'delivery', 'deliveryId'),
+  '/sutra/dead-letters': row(
+    'dead_letter',
+    uuid,
+    'SUTRA.DEAD_LETTER.NOT_FOUND',
+    'dead letter',
+    'deadLetterId',
+  ),
+  '/sutra/buffered-messages': row(
+    'buffered_message',
+    uuid,
+    'SUTRA.BUFFER.NOT_FOUND',
+    'buffered message',
+    'messageId',
+  ),
+  '/engine-rest/process-instance': camundaInstance,
+  '/engine-rest/execution': camundaInstance,
+  '/engine-rest/external-task': task(uuid),
+  '/engine-rest/deployment': row(
+    'deployment',
+    deploymentId,
+    'SUTRA.COMPAT.NOT_FOUND',
+    'deployment',
+    'deploymentId',
+  ),
+  '/v2/process-instances': row(
+    'instance',
+    idOf,
+    'SUTRA.COMPAT.NOT_FOUND',
+    'process instance',
+    'processInstanceKey',
+  ),
+  '/v2/jobs': task(idOf),
+};
+
+const FIRST_PARAMETER = /^([^{]*)\/\{([A-Za-z]+)\}/;
+
+/** The same route if its path has no id that is known here, or if its handler checks the scope. */
+export function guardScope(route: Route, database: Database): Route {
+  const [, before = '', parameter = ''] =
+    FIRST_PARAMETER.exec(route.path.replace(/^\/admin\//, '/sutra/')) ?? [];
+  const check = CHECKS[before];
+  if (check === undefined || route.checksScope === true) return route;
+  return {
+    ...route,
+    handle: (call) => {
+      if (call.scope === null) return route.handle(call);
+      const given = String(Reflect.get(Object(call.params), parameter));
+      return check(database, call.scope, given).then(() => route.handle(call));
+    },
+  };
+}
