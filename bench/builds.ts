@@ -2,6 +2,7 @@
  * `npm run bench:builds`: whether a change made the engine faster. Several builds run at once and are loaded in turn, in
  * slices so short that a machine which changes its pace does so for all of them. The load is that of `bench:peers`.
  */
+import { randomBytes } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -25,6 +26,7 @@ const usage = `npm run bench:builds -- [options] <build> <build>...
 A build is a checkout that is installed and built. The others are compared with the first. In the same argument may follow
 options of Node, and numbers of peers/settings.ts: ". --max-semi-space-size=64 maxTasks=20". With "channels=1000"
 the orders go to so many processes in turn, each with a pull channel that one worker serves.
+With "encrypted=1" the engine encrypts its payloads.
 In the place of a build may stand a peer: ${QUEUES.join(', ')}.
 
   --workers N   1 sends one order at a time (64)
@@ -57,6 +59,7 @@ class Side {
   /** Arguments of Node. */
   readonly #command: readonly string[];
   readonly #workers: number;
+  readonly #keysEnv: Readonly<Record<string, string>>;
   readonly #settings: SettingsOf;
   readonly #postmaster: number | null;
   /** The peer that stands in the place of a build. */
@@ -72,12 +75,14 @@ class Side {
     this.#queue = QUEUES.includes(checkout) ? checkout : null;
     this.#command = [...words.filter((word) => word.startsWith('-')), resolve(checkout, 'dist/bin/sutra.js')];
     this.#workers = workers;
-    const { channels, ...ofPeer } = Object.fromEntries(overrides);
+    const { channels, encrypted, ...ofPeer } = Object.fromEntries(overrides);
     this.#settings = {
       ...settingsOf(this.#queue ?? peer, workers, ofPeer),
       ...(channels === undefined ? {} : { channels }),
     };
     this.#postmaster = postmaster;
+    const keys = `bench:${randomBytes(32).toString('base64')}`;
+    this.#keysEnv = encrypted === 1 ? { SUTRA_ENCRYPTION_KEYS: 'env:KEYS', KEYS: keys } : {};
   }
 
   async start(database: PeerDatabase, cleanup: Cleanup): Promise<void> {
@@ -133,6 +138,7 @@ class Side {
       SUTRA_HTTP_PORT: '0',
       SUTRA_ADMIN_OPEN: 'true',
       SUTRA_DATASOURCE_URL: database.url,
+      ...this.#keysEnv,
     });
     cleanup.addProcess(engine.process);
     this.#engine = engine;

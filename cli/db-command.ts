@@ -1,12 +1,14 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { parseDuration } from '../base/iso8601.ts';
 import { loadSettings } from '../config/load.ts';
-import type { DatabaseReport } from '../server/database-admin.ts';
+import type { Settings } from '../config/settings.ts';
+import type { DatabaseReport, RekeyProgress, RekeyReport } from '../server/database-admin.ts';
 
 interface DbOptions {
   readonly config?: string;
   readonly json?: boolean;
   readonly maxWait?: number;
+  readonly decrypt?: boolean;
 }
 
 export function dbCommand(): Command {
@@ -21,10 +23,17 @@ export function dbCommand(): Command {
       duration,
     )
     .action((options: DbOptions) => run(options, { lockWaitMs: options.maxWait ?? Infinity }));
+  const rekey = subcommand('rekey')
+    .description(
+      'Encrypt all stored payloads with the first key of sutra.encryption.keys. Replicas may keep running.',
+    )
+    .option('--decrypt', 'store them without encryption instead; the first entry must be none')
+    .action(runRekey);
   return new Command('db')
-    .description("Check or migrate the engine's database, without starting the engine.")
+    .description("Check, migrate or encrypt the engine's database, without starting the engine.")
     .addCommand(status)
-    .addCommand(migrate);
+    .addCommand(migrate)
+    .addCommand(rekey);
 }
 
 function subcommand(name: string): Command {
@@ -37,12 +46,55 @@ function subcommand(name: string): Command {
 }
 
 async function run(options: DbOptions, migration: { readonly lockWaitMs: number } | null): Promise<void> {
-  const { settings } = loadSettings(options.config === undefined ? {} : { configFile: options.config });
+  const settings = settingsOf(options);
   // Only here: the help need not wait for the database drivers to load.
   const { administerDatabase } = await import('../server/database-admin.ts');
   const report = await administerDatabase(settings, migration);
   process.stdout.write(`${options.json === true ? JSON.stringify(report, null, 2) : format(report)}\n`);
   if (report.pending.length > 0) process.exitCode = 1;
+}
+
+async function runRekey(options: DbOptions): Promise<void> {
+  const settings = settingsOf(options);
+  const { rekeyDatabase } = await import('../server/database-admin.ts');
+  const report = await rekeyDatabase(settings, {
+    isDecrypting: options.decrypt === true,
+    onProgress: progressPrinter(),
+  });
+  process.stdout.write(`${options.json === true ? JSON.stringify(report, null, 2) : formatRekey(report)}\n`);
+}
+
+function settingsOf({ config }: DbOptions): Settings {
+  return loadSettings(config === undefined ? {} : { configFile: config }).settings;
+}
+
+/** A line on standard error for each table, and every two seconds. */
+function progressPrinter(): (progress: RekeyProgress) => void {
+  let last = { table: '', at: 0 };
+  return ({ table, doneCount, totalCount }) => {
+    if (table === last.table && performance.now() - last.at < 2_000) return;
+    last = { table, at: performance.now() };
+    const percent = Math.floor((100 * doneCount) / totalCount);
+    process.stderr.write(
+      `${String(percent).padStart(3)}%  ${doneCount} of ${totalCount} rows, at ${table}\n`,
+    );
+  };
+}
+
+function formatRekey({ key, rowCount, removableKeys }: RekeyReport): string {
+  const outcome = key === 'none' ? 'No payload is encrypted.' : `Every payload is encrypted with ${key}.`;
+  const next =
+    removableKeys.length === 0
+      ? ''
+      : ` You can remove ${removableKeys.join(', ')} from sutra.encryption.keys.`;
+  return `Rewrote ${rowCount} ${rowCount === 1 ? 'row' : 'rows'}. ${outcome}${next}`;
+}
+
+function formatKeys({ encryptionKeys: keys, hasPlainPayloads }: DatabaseReport): string[] {
+  if (keys === null || keys.length === 0) return [];
+  const plain =
+    hasPlainPayloads === true ? " (older payloads may be readable until 'sutra db rekey' has run)" : '';
+  return [`keys      ${keys.join(', ')}${plain}`];
 }
 
 function format(report: DatabaseReport): string {
@@ -55,6 +107,7 @@ function format(report: DatabaseReport): string {
     ...applied.map((name) => `applied   ${name}`),
     `version   ${report.version}${pending.length === 0 ? ' (up to date)' : ''}`,
     ...pending.map((name) => `pending   ${name}`),
+    ...formatKeys(report),
   ].join('\n');
 }
 

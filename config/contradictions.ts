@@ -1,15 +1,23 @@
 /** Rules over two settings. A start with values that contradict each other is refused. */
+import { parseEncryptionKeys } from '../base/encryption-keys.ts';
 import { isLoopback } from '../base/http/loopback.ts';
 import { formatDuration } from '../base/iso8601.ts';
 import type { SettingKey, SettingValues } from './schema.ts';
 
-/** A rule over two keys. `fault` says what is wrong with the values, or null when they agree. */
+/** A rule over two keys, or over the content of a secret. `fault` says what is wrong with the values, or null when they agree. */
 export interface Contradiction {
-  readonly keys: readonly [SettingKey, SettingKey];
+  readonly keys: readonly [SettingKey, ...SettingKey[]];
   readonly fault: (values: SettingValues) => string | null;
 }
 
 export const contradictions: readonly Contradiction[] = [
+  {
+    keys: ['sutra.encryption.keys'],
+    fault: (values) => {
+      const parsed = parseEncryptionKeys(values['sutra.encryption.keys']);
+      return parsed.ok ? null : parsed.message;
+    },
+  },
   atMost(
     'sutra.external-task.default-lock-duration',
     'sutra.external-task.max-lock-duration',

@@ -8,6 +8,7 @@
  */
 import { apiRows } from './rows/apis.ts';
 import { authRows } from './rows/auth.ts';
+import { encryptionRows } from './rows/encryption.ts';
 import { limitRows } from './rows/limits.ts';
 import { outboxRows } from './rows/outbox.ts';
 import { retentionRows } from './rows/retention.ts';
@@ -23,6 +24,7 @@ export const settingRows = {
   ...limitRows,
   ...apiRows,
   ...authRows,
+  ...encryptionRows,
 };
 
 type Rows = typeof settingRows;

@@ -9,6 +9,8 @@ export interface Settings {
     /** Absent or null: the URL's `search_path`, else `public`. */
     readonly schema?: string | null;
   };
+  /** `keys` is the resolved list. Never printed. Absent or null: no encryption. */
+  readonly encryption?: { readonly keys: string | null };
   /** The embedded database's directory, or `memory:`. */
   readonly dataDir: string;
   readonly deployments: { readonly dir: string | null; readonly pollIntervalMs: number };

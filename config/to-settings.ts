@@ -15,6 +15,7 @@ export function toSettings(values: SettingValues): Settings {
       poolMax: values['sutra.datasource.pool-max'],
       schema: values['sutra.datasource.schema'],
     },
+    encryption: { keys: values['sutra.encryption.keys'] },
     dataDir: values['sutra.data-dir'],
     deployments: {
       dir: values['sutra.deployments.dir'],

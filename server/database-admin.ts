@@ -1,6 +1,10 @@
 /** What `sutra db` does: it opens the database of the settings without starting an engine on it. */
+import { keyIdOf } from '../base/encryption-keys.ts';
+import { EngineError } from '../base/engine-error.ts';
 import type { Settings } from '../config/settings.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
+import { readKeyState } from '../engine/store/encryption/key-state.ts';
+import { rekey, type RekeyOptions, type RekeyReport } from '../engine/store/encryption/rekey.ts';
 import { migrate, readMigrationStatus } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog } from '../engine/telemetry/log.ts';
@@ -20,6 +24,10 @@ export interface DatabaseReport {
   /** The names of the migrations that this call applied. */
   readonly applied: readonly string[];
   readonly pending: readonly string[];
+  /** The ids of the encryption keys that every replica needs. Null: migrations are pending. */
+  readonly encryptionKeys: readonly string[] | null;
+  /** Replicas may still write, or may have written, payloads that are not encrypted. */
+  readonly hasPlainPayloads: boolean | null;
 }
 
 /**
@@ -35,6 +43,7 @@ export async function administerDatabase(
   try {
     const applied = migration === null ? [] : await migrate(database, { log, ...migration });
     const status = await readMigrationStatus(database);
+    const keys = status.pending.length === 0 ? await readKeyState(database) : null;
     return {
       kind: database.kind,
       database: database.kind === 'embedded' ? dataDir : status.database,
@@ -46,7 +55,37 @@ export async function administerDatabase(
       version: status.applied.at(-1)?.version ?? 0,
       applied: applied.map(({ name }) => name),
       pending: status.pending.map(({ name }) => name),
+      encryptionKeys: keys?.needed.map(keyIdOf) ?? null,
+      hasPlainPayloads: keys?.hasPlain ?? null,
     };
+  } catch (error) {
+    throw withServerReason(error);
+  } finally {
+    await database.close();
+  }
+}
+
+export type { RekeyProgress, RekeyReport } from '../engine/store/encryption/rekey.ts';
+
+/**
+ * Brings every stored payload under the first encryption key of the settings.
+ * @throws EngineError with the server's own reason
+ */
+export async function rekeyDatabase(
+  { datasource, dataDir, encryption }: Settings,
+  options: Pick<RekeyOptions, 'isDecrypting' | 'onProgress'>,
+): Promise<RekeyReport> {
+  const log = createLog();
+  const database = await openDatabase({ dataDir, log, ...datasource });
+  try {
+    // A mistyped URL or directory must not pass for a database that is done.
+    if ((await readMigrationStatus(database)).applied.length === 0)
+      throw new EngineError(
+        'SUTRA.STORE.DATABASE_UNSUITABLE',
+        'no engine has used this database, so it has nothing to encrypt',
+      );
+    await migrate(database, { log });
+    return await rekey(database, { keys: encryption?.keys ?? null, log, ...options });
   } catch (error) {
     throw withServerReason(error);
   } finally {

@@ -1,5 +1,5 @@
 /**
- * A whole engine in this process. Start order: database, migrations, deployments, transports, intake, relay and timers,
+ * A whole engine in this process. Start order: database, migrations, encryption keys, deployments, transports, intake, relay and timers,
  * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
  */
 import type { SecretSource } from '../config/secrets.ts';
@@ -9,6 +9,7 @@ import type { Transport } from '../engine/ports/transport.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
+import { Keyring } from '../engine/store/encryption/keyring.ts';
 import { migrate } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog } from '../engine/telemetry/log.ts';
@@ -49,9 +50,10 @@ export async function startEngine(options: EngineOptions): Promise<RunningEngine
   if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
   try {
     await migrate(database, { log });
+    await new Keyring(database, options.settings.encryption?.keys ?? null, log).load();
   } catch (error) {
     await database.close();
-    throw error;
+    throw withServerReason(error);
   }
   return startParts(options, database, log);
 }

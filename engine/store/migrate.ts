@@ -20,6 +20,7 @@ import { silentLog, type Log } from '../telemetry/observe.ts';
 import type { StoreCode } from './driver/codes.ts';
 import { causeOf, codeOf, withServerReason } from './driver/connection-errors.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
+import { KEYS_SETTING } from './driver/session-settings.ts';
 import { checkPrivileges, checkSuitable, readInstallation, type Installation } from './installation.ts';
 import * as initial from './migrations/0001-initial.ts';
 import * as partsRecordsCalls from './migrations/0002-parts-records-calls.ts';
@@ -33,6 +34,7 @@ import * as historyAsText from './migrations/0009-history-as-text.ts';
 import * as fetchByBytes from './migrations/0010-fetch-by-bytes.ts';
 import * as messageBuffer from './migrations/0011-message-buffer.ts';
 import * as identity from './migrations/0012-identity.ts';
+import * as encryption from './migrations/0013-encryption.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -55,6 +57,7 @@ export const migrations: readonly Migration[] = [
   fetchByBytes,
   messageBuffer,
   identity,
+  encryption,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */
@@ -203,6 +206,8 @@ class MigrationRun {
       transaction.run({ name: '', text }, values);
     await run(`SET LOCAL lock_timeout = ${Math.max(1, lockMs)}`);
     await run('SET LOCAL statement_timeout = 0');
+    // A migration may change rows without having the encryption keys.
+    await run(`SET LOCAL ${KEYS_SETTING} = 'any'`);
     if (this.#database.kind === 'postgresql') await run(WATCH_CLIENT);
     await transaction.run(TAKE_LOCK, []);
     const { pending, schema, hasSchema, hasLedger } = await readMigrationStatus(transaction, this.#known);

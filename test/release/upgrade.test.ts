@@ -7,7 +7,8 @@ import { after, before, describe, it } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
 import * as today from '../../server/index.ts';
-import { allDatabases, type TestDatabase, type TestTarget } from '../support/database.ts';
+import { allDatabases, testDatabases, type TestDatabase, type TestTarget } from '../support/database.ts';
+import { keysEnv, rekey } from '../support/encryption.ts';
 import { eventually } from '../support/eventually.ts';
 import { FIXTURES_DIR, readCompressed, unpackDirectory } from './fixture-files.ts';
 import { startStage, type Stage } from './stage.ts';
@@ -48,8 +49,11 @@ function cutTo(recorded: Json, actual: Json): Json {
 const turnsOf = (entries: Json[]): Json[] => entries.filter(({ turn }) => turn !== null);
 
 for (const version of readdirSync(FIXTURES_DIR)) {
-  for (const target of allDatabases()) {
-    describe(`the ${target.name} database of release ${version}`, { timeout: 600_000 }, () => {
+  const plain = allDatabases().map((target) => ({ target, isEncrypted: false }));
+  const encrypted = testDatabases().map((target) => ({ target, isEncrypted: true }));
+  for (const { target, isEncrypted } of otherBuild ? plain : [...plain, ...encrypted]) {
+    const title = `the ${target.name} database of release ${version}${isEncrypted ? ', encrypted and rotated' : ''}`;
+    describe(title, { timeout: 600_000 }, () => {
       const folder = join(FIXTURES_DIR, version);
       const notes: Record<string, Json> = JSON.parse(
         readCompressed(join(folder, `${target.name}.json`)).toString(),
@@ -58,7 +62,10 @@ for (const version of readdirSync(FIXTURES_DIR)) {
       let stage: Stage;
       before(async () => {
         database = await restore(folder, target);
-        stage = await startStage(library, database.env, { double: ({ n }: Json) => ({ doubled: 2 * n }) });
+        if (isEncrypted) await rekey(database.env, 'k1');
+        if (isEncrypted) await rekey(database.env, 'k2', 'k1');
+        const env = { ...database.env, ...(isEncrypted ? keysEnv('k2') : {}) };
+        stage = await startStage(library, env, { double: ({ n }: Json) => ({ doubled: 2 * n }) });
       });
       after(async () => {
         await stage?.stop();

@@ -5,8 +5,10 @@ import { after, before, describe, it } from 'node:test';
 import { migrations } from '../../engine/store/migrate.ts';
 import { sutra } from '../e2e/command.ts';
 import { postgresqlOnly } from '../support/database.ts';
+import { keysEnv, rekey } from '../support/encryption.ts';
 import { freePort } from '../support/engine-process.ts';
 import { hasServerPrograms, OwnPostgres, sql } from '../support/own-servers.ts';
+import { CANARY } from './encryption/canary.ts';
 import { beginOrder, finishOrder, runOrder, withEngine } from './on-url.ts';
 
 const page = readFileSync(new URL('../../docs/production.md', import.meta.url), 'utf8');
@@ -82,6 +84,33 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
       await sql(server.url(), 'CREATE DATABASE restored OWNER sutra_owner');
       await server.run('pg_restore', ...argumentsOf('pg_restore', owner('restored')));
       assert.equal(await withEngine(app('restored'), finishOrder, SCHEMA), instanceId);
+    });
+
+    it('is encrypted by that role, so that a dump shows no payload and is of use only with the key', async () => {
+      const keyed = { ...SCHEMA, ...keysEnv('k1') };
+      const dumpHasCanary = async () => {
+        await server.run('pg_dump', '--file=plain.sql', app());
+        return readFileSync(server.file('plain.sql'), 'utf8').includes(CANARY);
+      };
+      const record = '/admin/data-stores/cards/records/one?tenant=acme';
+      await withEngine(app(), (engine) => engine.call('PUT', record, { value: CANARY }), SCHEMA);
+      assert.equal(await dumpHasCanary(), true);
+      await rekey({ SUTRA_DATASOURCE_URL: app(), ...SCHEMA }, 'k1');
+      assert.equal(await dumpHasCanary(), false);
+
+      await server.run('pg_dump', ...argumentsOf('pg_dump', app()));
+      await sql(server.url(), 'CREATE DATABASE encrypted OWNER sutra_owner');
+      await server.run('pg_restore', ...argumentsOf('pg_restore', owner('encrypted')));
+      const readiness = await withEngine(
+        app('encrypted'),
+        (engine) => engine.get('/sutra/health/ready'),
+        SCHEMA,
+      );
+      assert.match(readiness.body.detail, /lacks the encryption key k1/);
+      assert.equal(
+        (await withEngine(app('encrypted'), (engine) => engine.get(record), keyed)).body.value,
+        CANARY,
+      );
     });
 
     it('names a grant that is missing', async () => {

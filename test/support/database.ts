@@ -234,13 +234,17 @@ async function makeTemplate(serverUrl: string): Promise<string> {
   return name;
 }
 
-/** Databases of test processes that were killed, and templates of other schemas. */
+/** Other checkouts may be running their tests on the same server. */
+const KEPT_TEMPLATES = 12;
+
+/** Databases of test processes that were killed, and old templates of other schemas. */
 async function dropLeftOvers(admin: pg.Client, template: string): Promise<void> {
   const { rows } = await admin.query<{ datname: string }>(
-    `SELECT datname FROM pg_database WHERE datname LIKE 'sutra\\_test\\_%' AND datname <> $1`,
+    `SELECT datname FROM pg_database WHERE datname LIKE 'sutra\\_test\\_%' AND datname <> $1 ORDER BY oid DESC`,
     [template],
   );
-  for (const { datname } of rows) {
+  const kept = rows.filter(({ datname }) => datname.includes('_template_')).slice(0, KEPT_TEMPLATES);
+  for (const { datname } of rows.filter((row) => !kept.includes(row))) {
     const pid = /^sutra_test_p(\d+)_/.exec(datname)?.[1];
     if (pid !== undefined && isRunning(Number(pid))) continue;
     // Not by force: what somebody is connected to is in use.

@@ -16,6 +16,20 @@ export const storeCodes = {
     remedy:
       'Work resumes by itself when the database answers; at a start, correct what the message names. A call that failed while its commit was under way (attributes.outcome is "unknown") may have taken effect: repeat it under the same idempotency key.',
   },
+  'SUTRA.ENCRYPTION.KEYS_INVALID': {
+    httpStatus: 500,
+    retry: 'after-change',
+    meaning: 'The keys of sutra.encryption.keys are malformed, or are not those that `sutra db rekey` needs.',
+    remedy:
+      'Nothing was changed. List every key that `sutra db status` shows, as id:base64 with 32 bytes each, and the one to write with first.',
+  },
+  'SUTRA.ENCRYPTION.REKEY_INTERRUPTED': {
+    httpStatus: 503,
+    retry: 'safe',
+    meaning:
+      '`sutra db rekey` could not finish: a row stayed locked, or a replica began to write with another key.',
+    remedy: 'All data is readable. Keep the old keys, and run it again: it skips what is done.',
+  },
   'SUTRA.ENCRYPTION.DATA_DAMAGED': {
     httpStatus: 500,
     retry: 'never',

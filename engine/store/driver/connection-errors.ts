@@ -76,6 +76,11 @@ export function isStalePlan(error: unknown): boolean {
   );
 }
 
+/** The guard of the payload tables has refused the session's encryption keys. Its message names no more than their ids. */
+export function isKeyRefusal(error: unknown): error is pg.DatabaseError {
+  return error instanceof pg.DatabaseError && error.constraint === 'encryption_keys';
+}
+
 /** The work was rolled back because of a migration or a pooler, and will most likely succeed if it is run again at once. */
 export function isRepeatable(error: unknown): boolean {
   const cause = causeOf(error);
@@ -105,6 +110,7 @@ export function asStoreError(error: unknown, outcome: UnavailableOutcome = 'not-
   // The server refused these before it did anything, and it runs no commit after a refusal.
   if (codeOf(error) === READ_ONLY) return persistenceUnavailable('it is read-only', error);
   if (codeOf(error) === STATEMENT_LOST) return persistenceUnavailable('a pooler changed the session', error);
+  if (isKeyRefusal(error)) return persistenceUnavailable(error.message, error);
   if (codeOf(error) === DEADLOCK) return persistenceUnavailable('it ended a deadlock', error);
   if (isStalePlan(error)) return persistenceUnavailable('a migration has just changed a table', error);
   if (isConnectionLost(error)) return persistenceUnavailable('the connection failed', error, outcome);

@@ -45,8 +45,11 @@ export interface Database extends StatementRunner {
   /** Runs one statement on any free connection, outside a transaction. */
   run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]>;
   transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result>;
-  /** For statements and transactions that begin from now on. */
-  useCipher(cipher: PayloadCipher): void;
+  /**
+   * For statements and transactions that begin from now on.
+   * @param onRefused called when the database refuses a write because of the cipher's keys
+   */
+  useCipher(cipher: PayloadCipher, onRefused?: () => void): void;
   /** Sends a notification. A hint only: polling alone must be correct. Payload at most 7,900 bytes. */
   notify(channel: string, payload: string): Promise<void>;
   /** Calls `onNotification` for each notification until the returned function is called. Reconnects by itself. */

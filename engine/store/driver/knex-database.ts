@@ -9,6 +9,7 @@
  * K3 After `transaction` has settled, its connection refuses further statements.
  * K4 A wait for a connection is bounded in time by the pool, and in number here.
  * K5 A write outside a transaction commits by itself, so its outcome is unknown when its answer is lost.
+ * K6 A session names the keys of the cipher that sealed the values which it is sent, even if the cipher has changed since.
  */
 import type { Knex } from 'knex';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -20,6 +21,7 @@ import {
   causeOf,
   codeOf,
   isConnectionLost,
+  isKeyRefusal,
   isRepeatable,
   persistenceUnavailable,
   READ_ONLY,
@@ -28,7 +30,7 @@ import {
 import type { Database, Statement, Transaction } from './database.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { Pipeline } from './pipeline.ts';
-import { dispose, type PooledClient } from './pooled-client.ts';
+import { declareKeys, dispose, type PooledClient } from './pooled-client.ts';
 
 /** PostgreSQL refuses payloads of 8,000 bytes and more. */
 const MAX_NOTIFY_BYTES = 7_900;
@@ -79,6 +81,7 @@ export class KnexDatabase implements Database {
   #commitCount = 0;
   #waitingCount = 0;
   #isReachable = true;
+  #onKeysRefused: (() => void) | undefined;
   #readOnlyLoggedAt = -Infinity;
   #closing: Promise<void> | null = null;
 
@@ -91,11 +94,16 @@ export class KnexDatabase implements Database {
     this.#pool = parts.knex.client as KnexClient;
   }
 
-  async run<Row>(statement: Statement, values: readonly unknown[], isRepeat = false): Promise<Row[]> {
-    const client = await this.#acquire();
+  async run<Row>(
+    statement: Statement,
+    values: readonly unknown[],
+    cipher = this.cipher,
+    isRepeat = false,
+  ): Promise<Row[]> {
+    const client = await this.#acquire(cipher);
     try {
       if (client.transactionSettings !== undefined && statement.isOutsideTransaction !== true) {
-        return await this.#transactionOn(client, (transaction) => {
+        return await this.#transactionOn(client, cipher, (transaction) => {
           const rows = transaction.run<Row>(statement, values);
           transaction.commitBehind();
           return rows;
@@ -113,13 +121,14 @@ export class KnexDatabase implements Database {
     } finally {
       void this.#pool.releaseConnection(client);
     }
-    return this.run(statement, values, true);
+    return this.run(statement, values, cipher, true);
   }
 
   async transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result> {
-    const client = await this.#acquire();
+    const { cipher } = this;
+    const client = await this.#acquire(cipher);
     try {
-      return await this.#transactionOn(client, work);
+      return await this.#transactionOn(client, cipher, work);
     } catch (error) {
       this.#noteFailure(causeOf(error));
       throw error;
@@ -130,11 +139,12 @@ export class KnexDatabase implements Database {
 
   async #transactionOn<Result>(
     client: PooledClient,
+    cipher: PayloadCipher,
     work: (transaction: Transaction) => Promise<Result>,
   ): Promise<Result> {
     const open = new OpenTransaction({
       client,
-      cipher: this.cipher,
+      cipher,
       count: () => (this.#statementCount += 1),
       dispose: (why) => dispose(client, why),
     });
@@ -153,8 +163,9 @@ export class KnexDatabase implements Database {
     }
   }
 
-  useCipher(cipher: PayloadCipher): void {
+  useCipher(cipher: PayloadCipher, onRefused?: () => void): void {
     this.cipher = cipher;
+    this.#onKeysRefused = onRefused;
   }
 
   async notify(channel: string, payload: string): Promise<void> {
@@ -181,7 +192,7 @@ export class KnexDatabase implements Database {
     return this.#closing;
   }
 
-  async #acquire(): Promise<PooledClient> {
+  async #acquire({ keyLabels }: PayloadCipher): Promise<PooledClient> {
     if (this.#closing !== null) throw persistenceUnavailable('it was closed', undefined);
     if (this.#waitingCount >= MAX_WAITING_COUNT) {
       throw persistenceUnavailable(`${MAX_WAITING_COUNT} callers wait for a connection`, undefined);
@@ -189,6 +200,7 @@ export class KnexDatabase implements Database {
     this.#waitingCount += 1;
     try {
       const client = await this.#pool.acquireConnection();
+      if ((client.keyLabels ?? null) !== keyLabels) await this.#declareKeys(client, keyLabels);
       this.#noteReachable(true, undefined);
       return client;
     } catch (error) {
@@ -199,7 +211,18 @@ export class KnexDatabase implements Database {
     }
   }
 
+  async #declareKeys(client: PooledClient, keyLabels: string | null): Promise<void> {
+    try {
+      await declareKeys(client, keyLabels);
+    } catch (error) {
+      dispose(client, error);
+      void this.#pool.releaseConnection(client);
+      throw error;
+    }
+  }
+
   #noteFailure(cause: unknown): void {
+    if (isKeyRefusal(cause)) this.#onKeysRefused?.();
     if (codeOf(cause) === STATEMENT_LOST) this.#parts.onLostSession?.();
     if (codeOf(cause) !== READ_ONLY || performance.now() - this.#readOnlyLoggedAt < READ_ONLY_LOG_MS) return;
     this.#readOnlyLoggedAt = performance.now();

@@ -1,11 +1,30 @@
 import type pg from 'pg';
+import { KEYS_SETTING, SET_SETTINGS } from './session-settings.ts';
 
 /** A pooled connection, with the mark by which knex throws it away at its next use. */
 export type PooledClient = pg.Client & {
   __knex__disposed?: unknown;
   /** Behind a pooler in transaction mode: the values of `SET_SETTINGS`, which each transaction begins with. */
   transactionSettings?: readonly unknown[];
+  /** The encryption keys that its session names. */
+  keyLabels?: string | null;
 };
+
+/** Has the session name these encryption keys from now on. */
+export async function declareKeys(client: PooledClient, keyLabels: string | null): Promise<void> {
+  if (client.transactionSettings === undefined) {
+    await client.query(SET_SETTINGS.text, [[KEYS_SETTING], [keyLabels ?? ''], false]);
+  } else {
+    const [names, values] = client.transactionSettings as readonly [string[], string[]];
+    const count = names.at(-1) === KEYS_SETTING ? -1 : names.length;
+    const settings = [
+      [...names.slice(0, count), KEYS_SETTING],
+      [...values.slice(0, count), keyLabels ?? ''],
+    ];
+    client.transactionSettings = [...settings, true];
+  }
+  client.keyLabels = keyLabels;
+}
 
 /** Has the pool throw the connection away instead of lending it again. */
 export function dispose(client: PooledClient, why: unknown): void {

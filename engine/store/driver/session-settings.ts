@@ -30,6 +30,9 @@ export const plannerSettings: Readonly<Record<string, string>> = {
   jit: 'off',
 };
 
+/** The session's encryption keys, which the guard of the payload tables checks. */
+export const KEYS_SETTING = 'sutra.encryption_keys';
+
 /** Takes names, values, and whether they end with the transaction. */
 export const SET_SETTINGS: Statement = {
   name: 'set_settings',

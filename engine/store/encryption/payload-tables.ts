@@ -16,6 +16,8 @@ export interface PayloadTable {
   readonly columns: Readonly<Record<string, PayloadType>>;
   /** Its rows have no locks of their own: they may be changed only under the lock of their instance. */
   readonly isLockedByInstance?: true;
+  /** The column that holds the keyed hash of `data`. */
+  readonly hashColumn?: string;
 }
 
 /** A table stands before those into which SQL copies its values, so that one pass in this order misses none. */
@@ -39,6 +41,7 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     owner: 'instance_id',
     columns: { data: 'text' },
     isLockedByInstance: true,
+    hashColumn: 'id',
   },
   {
     name: 'outbox',

@@ -109,10 +109,13 @@ export async function readDeploymentLoad(database: Database, id: string): Promis
   return row ?? { liveInstances: 0, callingInstances: 0, openTasks: 0, outboxRows: 0 };
 }
 
-/** A read-only session refuses FOR UPDATE, even of no row, and the pool then replaces that connection. */
+/**
+ * A read-only session refuses an update, even of no row, and the pool then replaces that connection. The table is one with
+ * payloads, so a replica that lacks an encryption key is refused too.
+ */
 export const PROBE_DATABASE = {
   name: 'probe_database',
-  text: 'SELECT 1 AS "one" FROM deployment WHERE false FOR UPDATE',
+  text: 'UPDATE data_record SET value = value WHERE false',
 };
 
 /** Resolves when the database answers and takes writes. Bounded by the pool; the caller has a shorter limit of its own. */

@@ -1,0 +1,145 @@
+/**
+ * The statements that bring one table's payloads under the cipher's first key, beside running replicas.
+ *
+ * W1 Nothing here waits for a row, so it cannot deadlock. A row that is locked elsewhere is left for another try.
+ * W2 Only payload columns change: no time, lock or counter.
+ */
+import { NO_KEY } from '../../../base/encryption-keys.ts';
+import { InvariantError } from '../../../base/invariant-error.ts';
+import { HEAD_LENGTH, type Payload } from '../../ports/payload-cipher.ts';
+import type { Connection, Statement } from '../driver/database.ts';
+import { valueIdOf } from '../instances/values.ts';
+import type { AesCipher } from './aes-cipher.ts';
+import type { PayloadTable, PayloadType } from './payload-tables.ts';
+
+/** A row's primary key, as text. */
+export type RowKey = readonly string[];
+
+export interface ScannedRow {
+  readonly key: RowKey;
+  /** Null: it needs no rewriting. */
+  readonly bytes: number | null;
+}
+
+type StoredRow = Readonly<Record<string, unknown>> & { key: RowKey; address: string; owner: string };
+
+const statement = (text: string): Statement => ({ name: '', text });
+
+export class TableRewriter {
+  readonly #table: PayloadTable;
+  readonly #cipher: AesCipher;
+  readonly #columns: readonly (readonly [string, PayloadType])[];
+  readonly #keyNames: readonly string[];
+  readonly #keyText: string;
+
+  constructor(table: PayloadTable, cipher: AesCipher) {
+    this.#table = table;
+    this.#cipher = cipher;
+    this.#columns = Object.entries(table.columns);
+    this.#keyNames = Object.keys(table.key);
+    this.#keyText = `ARRAY[${this.#keyNames.map((name) => `t.${name}::text`).join(', ')}]`;
+  }
+
+  /** A query of the table's name, its rows to rewrite, and those among them that have another key. */
+  get counting(): string {
+    return `
+SELECT '${this.#table.name}' AS name, count(*) AS "pendingCount", count(*) FILTER (WHERE ${this.#isPending(false)}) AS "oldKeyCount"
+FROM ${this.#table.name} AS t
+WHERE ${this.#isPending()}`;
+  }
+
+  /** The next `limit` rows in the order of the primary key. */
+  scan(connection: Connection, after: RowKey | null, limit: number): Promise<ScannedRow[]> {
+    const key = this.#keyNames.map((name) => `t.${name}`).join(', ');
+    const given = Object.values(this.#table.key).map((type, index) => `$${index + 1}::${type}`);
+    const sizes = this.#columns.map(
+      ([name, type]) => `COALESCE(octet_length(t.${name}${type === 'jsonb' ? '::text' : ''}), 0)::bigint`,
+    );
+    const text = `
+SELECT ${this.#keyText} AS key, CASE WHEN ${this.#isPending()} THEN ${sizes.join(' + ')} END AS bytes
+FROM ${this.#table.name} AS t
+${after === null ? '' : `WHERE (${key}) > (${given.join(', ')})`}
+ORDER BY ${key}
+LIMIT ${limit}`;
+    return connection.run<ScannedRow>(statement(text), after ?? []);
+  }
+
+  /** Rewrites those of the rows that it can lock. Returns how many, and the keys of those that still need it. */
+  async rewrite(
+    transaction: Connection,
+    keys: readonly RowKey[],
+  ): Promise<{ count: number; left: RowKey[] }> {
+    const keyColumns = this.#keyNames.map((_, index) => keys.map((key) => key[index]));
+    const columns = this.#columns.map(([name]) => `t.${name}`).join(', ');
+    const locking = `t.ctid::text AS address, (${this.#table.owner})::text AS owner, ${columns}`;
+    const rows = await transaction.run<StoredRow>(this.#finding(locking, true), keyColumns);
+    if (rows.length > 0) await this.#write(transaction, rows);
+    const left = await transaction.run<{ key: RowKey }>(this.#finding('true', false), keyColumns);
+    return { count: rows.length, left: left.map(({ key }) => key) };
+  }
+
+  /** The rows with the given keys that need rewriting. */
+  #finding(columns: string, isLocking: boolean): Statement {
+    const { name, key, isLockedByInstance } = this.#table;
+    const arrays = Object.values(key).map((type, index) => `$${index + 1}::${type}[]`);
+    const ofInstance = `AND (EXISTS (SELECT FROM instance WHERE id = k.instance_id FOR UPDATE SKIP LOCKED)
+    OR NOT EXISTS (SELECT FROM instance WHERE id = k.instance_id))`;
+    return statement(`
+SELECT found.*
+FROM unnest(${arrays.join(', ')}) AS k (${this.#keyNames.join(', ')})
+CROSS JOIN LATERAL (
+  SELECT ${this.#keyText} AS key, ${columns}
+  FROM ${name} AS t
+  WHERE ${this.#keyNames.map((column) => `t.${column} = k.${column}`).join(' AND ')}
+    AND (${this.#isPending()})
+    ${isLocking && isLockedByInstance === true ? ofInstance : ''}
+  OFFSET 0
+  ${isLocking ? 'FOR UPDATE OF t SKIP LOCKED' : ''}
+) AS found`);
+  }
+
+  async #write(transaction: Connection, rows: readonly StoredRow[]): Promise<void> {
+    const cipher = this.#cipher;
+    const { name: table, hashColumn } = this.#table;
+    const columns = [...this.#columns];
+    const values = columns.map(([name, type]) =>
+      rows.map((row) => this.#resealed(row[name], type, row.owner)),
+    );
+    if (hashColumn !== undefined) {
+      const hashOf = ({ data, owner }: StoredRow): string => valueIdOf(cipher.open(String(data), owner));
+      columns.push([hashColumn, 'text']);
+      values.push(rows.map((row) => cipher.keyedHashes(hashOf(row), row.owner)[0]));
+    }
+    const text = `
+UPDATE ${table} AS t
+SET ${columns.map(([name]) => `${name} = w.${name}`).join(', ')}
+FROM unnest($1::tid[], ${columns.map(([, type], index) => `$${index + 2}::${type}[]`).join(', ')})
+  AS w (address, ${columns.map(([name]) => name).join(', ')})
+WHERE t.ctid = ANY ($1::tid[]) AND t.ctid = w.address
+RETURNING 1`;
+    const written = await transaction.run(statement(text), [rows.map(({ address }) => address), ...values]);
+    if (written.length !== rows.length) throw new InvariantError(`a locked row of ${table} has moved`);
+  }
+
+  #resealed(stored: unknown, type: PayloadType, owner: string): Payload {
+    const cipher = this.#cipher;
+    if (stored === null) return null;
+    if (type === 'jsonb') return cipher.sealJson(JSON.stringify(cipher.openJson(stored, owner)), owner);
+    return cipher.seal(cipher.open(stored as Payload, owner), owner);
+  }
+
+  /** SQL: the row `t` has a value under another key, or with `isPlainPending` one that is not encrypted. */
+  #isPending(isPlainPending = this.#cipher.writer !== NO_KEY): string {
+    const { marker, prefix } = this.#cipher;
+    const conditions = this.#columns.map(([name, type]) => {
+      const value = type === 'jsonb' ? `t.${name} #>> '{}'` : `t.${name}`;
+      const begins = (bytes: Buffer): string =>
+        type === 'bytea'
+          ? `substr(${value}, 1, ${bytes.length}) = '\\x${bytes.toString('hex')}'`
+          : `starts_with(substr(${value}, 1, ${HEAD_LENGTH}), '${bytes.toString('base64')}')`;
+      const hasContent = type === 'jsonb' ? `t.${name} <> '{}'` : `octet_length(t.${name}) > 0`;
+      return `(${isPlainPending ? hasContent : begins(marker)} AND NOT ${begins(prefix)})`;
+    });
+    return conditions.join(' OR ');
+  }
+}

@@ -1,0 +1,64 @@
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { PAYLOAD_TABLES } from '../../../engine/store/encryption/payload-tables.ts';
+import { anyDatabase } from '../../support/database.ts';
+
+/** Names and ids, which are readable in every table. */
+const READABLE_NAMES = `id tenant module version channel name kind state status code transport effect outcome content_type
+  deployment_id process_id element_id start_event_id idempotency_key dedup_key lock_owner`;
+
+/** The other columns that stay readable. Keep "What stays readable" in docs/security.md true when you add one. */
+const READABLE = {
+  alias: 'value',
+  audit_entry: 'actor_name action target detail',
+  buffer_check: 'lookup_key',
+  buffered_message: 'lookup_keys correlation_keys may_start received_by',
+  data_record: 'store key',
+  dead_letter: 'message_key signal_name',
+  deployment_file: 'path content',
+  encryption: 'needed writable retired',
+  encryption_guard: 'table_name',
+  external_task: 'task_type task_version lock_token_hash policy',
+  instance: 'failure_code failure_element',
+  outbox: 'policy',
+  principal: 'subject grants groups',
+  principal_key: 'hash',
+  receipt: 'completion_id',
+  schema_migration: 'checksum',
+};
+
+for (const target of anyDatabase()) {
+  describe(`the table of payload columns on ${target.name}`, () => {
+    let database: Database;
+    const query = (text: string) => database.run({ name: '', text }, []);
+    before(async () => {
+      database = await target.open();
+    });
+    after(() => database.close());
+
+    it('has every column that can hold a payload, unless it is stated to stay readable', async () => {
+      const columns = await query(`
+        SELECT table_name AS "table", column_name AS name, data_type AS type FROM information_schema.columns
+        WHERE table_schema = 'public' AND udt_name ~ '^_?(text|varchar|bytea|jsonb?|xml)$' ORDER BY 1, 2`);
+      const isReadable = ({ table, name }) =>
+        `${READABLE_NAMES} ${READABLE[table]}`.split(/\s+/).includes(name);
+      const sealed = PAYLOAD_TABLES.flatMap((table) =>
+        Object.entries(table.columns).map(([name, type]) => `${table.name}.${name} ${type}`),
+      );
+      const found = columns
+        .filter((column) => !isReadable(column))
+        .map(({ table, name, type }) => `${table}.${name} ${type}`);
+      assert.deepEqual(found.sort(), sealed.sort());
+    });
+
+    it('has the primary key of each table', async () => {
+      for (const { name, key } of PAYLOAD_TABLES) {
+        const [found] = await query(
+          `SELECT pg_get_constraintdef(oid) AS text FROM pg_constraint WHERE conrelid = '${name}'::regclass AND contype = 'p'`,
+        );
+        assert.equal(found.text, `PRIMARY KEY (${Object.keys(key).join(', ')})`, name);
+      }
+    });
+  });
+}
