@@ -17,7 +17,7 @@ export const cliCodes = {
   'SUTRA.CLI.KEY_MISSING': {
     httpStatus: 401,
     retry: 'after-change',
-    meaning: 'The variable that --api-key-env names holds no admin key; nothing was sent.',
+    meaning: 'The variable that --api-key-env names holds no key; nothing was sent.',
     remedy: 'Set the variable to the key of the engine, or name the one that has it.',
   },
   'SUTRA.CLI.FILE_UNREADABLE': {
@@ -102,8 +102,15 @@ export const cliCodes = {
   'SUTRA.CLI.CREDENTIAL_MISSING': {
     httpStatus: 401,
     retry: 'after-change',
-    meaning: 'What a --header refers to is not there; nothing was sent.',
-    remedy: 'Set the variable, or the secret, that the reference names.',
+    meaning:
+      'What a --header refers to, or a part of the client credentials, is not there; nothing was sent.',
+    remedy: 'Set the option, variable or secret that the message names.',
+  },
+  'SUTRA.CLI.TOKEN_UNAVAILABLE': {
+    httpStatus: 401,
+    retry: 'after-change',
+    meaning: 'The token endpoint did not answer, or gave no token for the client credentials.',
+    remedy: 'Check --token-url, --client-id and the secret. The message has the error code of the provider.',
   },
 } as const satisfies CodeTable;
 

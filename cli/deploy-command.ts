@@ -4,24 +4,24 @@ import { EngineError, type Finding } from '../base/engine-error.ts';
 import { formatFindings } from '../definitions/lint/format.ts';
 import { readPackageFolder } from '../definitions/package/folder.ts';
 import { Refusal } from './client/engine-client.ts';
-import { clientOf, withAdminOptions, type AdminOptions } from './client/engine-options.ts';
+import { clientOf, withEngineOptions, type EngineOptions } from './client/engine-options.ts';
 import { textOf, type Row } from './client/row.ts';
 
 /** A large package takes long to send and to compile. */
 const TIMEOUT_MS = 300_000;
 
 export function deployCommand(): Command {
-  return withAdminOptions(new Command('deploy'))
+  return withEngineOptions(new Command('deploy'))
     .description('Send a package to a running engine.')
     .argument('<package>', 'the package folder')
-    .action(async (folder: string, options: AdminOptions) => {
+    .action(async (folder: string, options: EngineOptions) => {
       const answer = await send(folder, options);
       process.stderr.write(findingLines(answer['warnings']));
       process.stdout.write(`deployed ${textOf(answer, 'deploymentId') ?? ''}\n`);
     });
 }
 
-async function send(folder: string, options: AdminOptions): Promise<Row> {
+async function send(folder: string, options: EngineOptions): Promise<Row> {
   const files = await readPackageFolder(folder);
   const body = {
     folderName: basename(resolve(folder)),

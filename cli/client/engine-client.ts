@@ -1,16 +1,18 @@
 /**
  * Speaks to a running engine over HTTP.
  *
- * C1 The admin key goes to /admin routes alone, and is in no message.
+ * C1 A key goes only to /admin routes until the engine asks for it elsewhere. No credential is in a message.
  * C2 Each answer is one of: a JSON object; a `Refusal` with the engine's own code and detail; or an error that says that
  *    no engine answered. Nothing else leaves here.
- * C3 Only a request that the engine has certainly not taken is sent again by itself: one it had no capacity for.
+ * C3 Only a request that the engine has certainly not taken is sent again by itself: one it had no capacity for, or
+ *    refused for want of the key.
  * C4 No redirect is followed: it would carry the command, and the key, to an address that nobody named.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import { Authorizer, type ClientCredentials } from '../../worker/auth.ts';
 import type { CliCode } from '../codes.ts';
 import { isRow, rowOf, textOf, type Row } from './row.ts';
 
@@ -19,8 +21,8 @@ export type Query = Readonly<Record<string, string | undefined>>;
 export interface EngineClientOptions {
   /** Its path is a prefix: the engine may stand behind a proxy. */
   readonly url: URL;
-  /** Undefined: an engine whose admin routes are open is meant. */
-  readonly key: string | undefined;
+  /** Undefined: the engine is expected to need none. */
+  readonly key: string | ClientCredentials | undefined;
   /** Of every call. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly fetch: typeof fetch;
@@ -60,15 +62,17 @@ const MAX_ANSWER_DEPTH = 400;
 
 export class EngineClient {
   readonly #url: URL;
-  readonly #key: string | undefined;
+  readonly #key: string | Authorizer | undefined;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #fetch: typeof fetch;
   readonly #sleep: (ms: number) => Promise<void>;
   #nowMs = Date.now();
+  #isAuthRequired: boolean;
 
   constructor({ url, key, headers = {}, fetch, sleep = pause }: EngineClientOptions) {
     this.#url = url;
-    this.#key = key;
+    this.#key = typeof key === 'object' ? new Authorizer(key, fetch) : key;
+    this.#isAuthRequired = typeof key === 'object';
     this.#headers = headers;
     this.#fetch = fetch;
     this.#sleep = sleep;
@@ -91,15 +95,24 @@ export class EngineClient {
     return this.#request({ method: 'POST', path, body, timeoutMs });
   }
 
+  patch(path: string, body: Row): Promise<Row> {
+    return this.#request({ method: 'PATCH', path, body });
+  }
+
   delete(path: string): Promise<Row> {
     return this.#request({ method: 'DELETE', path });
   }
 
   async #request(request: Request): Promise<Row> {
     for (let sends = 1; ; sends += 1) {
-      const response = await this.#send(request);
+      const isSignedIn = this.#isAuthRequired || request.path.startsWith('/admin/');
+      const response = await this.#send(request, isSignedIn ? await this.#credential() : undefined);
       const answer = await this.#read(response);
       if (response.ok) return answer;
+      if (!isSignedIn && this.#key !== undefined && answer['code'] === 'SUTRA.AUTH.UNAUTHENTICATED') {
+        this.#isAuthRequired = true;
+        return this.#request(request);
+      }
       if (response.status !== 429 || sends === MAX_SENDS) throw this.#refusal(response.status, answer);
       await this.#sleep(
         Math.min(parseRetryAfter(response.headers.get('retry-after'), this.#nowMs) ?? 1000, MAX_WAIT_MS),
@@ -107,13 +120,27 @@ export class EngineClient {
     }
   }
 
-  async #send({ method, path, body, timeoutMs = TIMEOUT_MS }: Request): Promise<Response> {
+  /** @throws EngineError SUTRA.CLI.TOKEN_UNAVAILABLE */
+  async #credential(): Promise<string | undefined> {
+    if (typeof this.#key !== 'object') return this.#key;
+    try {
+      return (await this.#key.header()).slice('Bearer '.length);
+    } catch (cause) {
+      const code: CliCode = 'SUTRA.CLI.TOKEN_UNAVAILABLE';
+      throw new EngineError(code, cause instanceof Error ? cause.message : 'no access token', { cause });
+    }
+  }
+
+  async #send(
+    { method, path, body, timeoutMs = TIMEOUT_MS }: Request,
+    key: string | undefined,
+  ): Promise<Response> {
     const headers: Record<string, string> = { ...this.#headers };
     if (body !== undefined) headers['content-type'] = 'application/json';
-    if (this.#key !== undefined && path.startsWith('/admin/')) {
+    if (key !== undefined) {
       // A proxy in front may need `Authorization` for itself.
-      if ('authorization' in headers) headers['x-api-key'] ??= this.#key;
-      else headers['authorization'] = `Bearer ${this.#key}`;
+      if ('authorization' in headers) headers['x-api-key'] ??= key;
+      else headers['authorization'] = `Bearer ${key}`;
     }
     try {
       const response = await this.#fetch(

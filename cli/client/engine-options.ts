@@ -1,26 +1,20 @@
 /** How every command that speaks to a running engine finds it: the same flags, variables, credentials and proxy. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { EngineError } from '../../base/engine-error.ts';
 import { nodeFetch } from '../../base/http/node-fetch.ts';
 import { processEnvironment, processSecrets } from '../../config/load.ts';
-import type { CliCode } from '../codes.ts';
 import { readHeader, resolveHeaders, type HeaderOption } from './credentials.ts';
 import { EngineClient } from './engine-client.ts';
+import { adminKey, credentialOf, withSignInOptions, type SignInOptions } from './sign-in.ts';
 
-export interface EngineOptions {
+export interface EngineOptions extends SignInOptions {
   readonly url: URL;
   readonly header?: readonly string[];
 }
 
-export interface AdminOptions extends EngineOptions {
-  readonly apiKeyEnv: string;
-}
-
 const DEFAULT_URL = 'http://127.0.0.1:8080';
-const DEFAULT_KEY_VARIABLE = 'ADMIN_API_KEY';
 
 export function withEngineOptions(command: Command): Command {
-  return command
+  command
     .addOption(
       new Option('--url <url>', 'the engine')
         .env('ENGINE_URL')
@@ -41,15 +35,7 @@ export function withEngineOptions(command: Command): Command {
         command.error(`error: option '--header <header>' is invalid. ${error.message}`);
       }
     });
-}
-
-/** For a command that may call admin routes. */
-export function withAdminOptions(command: Command): Command {
-  return withEngineOptions(command).option(
-    '--api-key-env <name>',
-    'environment variable that holds the admin key',
-    DEFAULT_KEY_VARIABLE,
-  );
+  return withSignInOptions(command, httpUrl);
 }
 
 export function httpUrl(text: string): URL {
@@ -66,23 +52,13 @@ export function engineFetch(): typeof fetch {
   return nodeFetch((name) => environment[name]);
 }
 
-/** @throws EngineError SUTRA.CLI.CREDENTIAL_MISSING */
-export function clientOf(options: AdminOptions): EngineClient {
+/** @throws EngineError SUTRA.CLI.CREDENTIAL_MISSING, SUTRA.CLI.KEY_MISSING */
+export function clientOf(options: EngineOptions): EngineClient {
   const secrets = processSecrets();
-  const key = secrets.resolve(`env:${options.apiKeyEnv}`);
-  const headers = resolveHeaders(headersOf(options), secrets);
   return new EngineClient({
     url: options.url,
-    key: key.ok ? key.secret : undefined,
-    headers,
+    key: credentialOf(options, secrets) ?? adminKey(secrets),
+    headers: resolveHeaders(headersOf(options), secrets),
     fetch: engineFetch(),
   });
-}
-
-/** An engine with open admin routes needs no key, so the usual variable may be missing; one that was named may not. */
-export function checkNamedKey({ apiKeyEnv }: AdminOptions): void {
-  const found = processSecrets().resolve(`env:${apiKeyEnv}`);
-  if (found.ok || apiKeyEnv === DEFAULT_KEY_VARIABLE) return;
-  const code: CliCode = 'SUTRA.CLI.KEY_MISSING';
-  throw new EngineError(code, `the admin key is missing: ${found.message}`);
 }

@@ -1,5 +1,6 @@
 /** The columns of the lists that people see. Programs get what the routes give: `--json`. */
-import { numberOf, rowOf, shown, textOf, type Row } from '../client/row.ts';
+import { formatGrant, ROLES } from '../../config/roles.ts';
+import { numberOf, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import type { Column } from './table.ts';
 import { ageOf } from './time.ts';
 
@@ -104,4 +105,38 @@ export const deliveryColumns: Columns = (nowMs) => [
   field('ELEMENT', 'elementId'),
   { title: 'TRIED', value: (row) => String(numberOf(row, 'attempts') ?? ''), isWhole: true },
   field('LAST ERROR', 'lastError'),
+];
+
+export const principalColumns: Columns = () => [
+  id,
+  field('NAME', 'name'),
+  { title: 'STATE', value: (row) => (row['isDisabled'] === true ? 'disabled' : 'enabled'), isWhole: true },
+  { title: 'GRANTS', value: (row) => grantsOf(row).join(' ') },
+  { title: 'GROUPS', value: (row) => groupsOf(row).join(', ') },
+  field('SUBJECT', 'subject'),
+];
+
+/** Each as `--grant` takes it. */
+export function grantsOf(principal: Row): readonly string[] {
+  return rowsOf(principal, 'grants').map((grant) => {
+    const role = ROLES.find((known) => known === grant['role']);
+    if (role === undefined) return shown(grant, 'role');
+    const channels = Array.isArray(grant['channels']) ? grant['channels'].map(String) : null;
+    return formatGrant({ role, tenant: textOf(grant, 'tenant'), module: textOf(grant, 'module'), channels });
+  });
+}
+
+export function groupsOf({ groups }: Row): readonly string[] {
+  return Array.isArray(groups) ? groups.map(String) : [];
+}
+
+export const auditColumns: Columns = () => [
+  { ...field('AT', 'at'), isWhole: true },
+  { title: 'ACTOR', value: (row) => shown(rowOf(row, 'actor') ?? {}, 'name') },
+  { ...field('STATUS', 'status'), isWhole: true },
+  { title: 'REQUEST', value: (row) => `${shown(row, 'action').split(' ')[0] ?? ''} ${shown(row, 'target')}` },
+  {
+    title: 'DETAIL',
+    value: (row) => textOf(row, 'code') ?? JSON.stringify(row['detail']).replace(/^\{\}$/, ''),
+  },
 ];

@@ -9,12 +9,12 @@ import { Command, InvalidArgumentError } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { isUuid } from '../../base/new-id.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
-import { checkNamedKey, clientOf, withAdminOptions, type AdminOptions } from '../client/engine-options.ts';
+import { clientOf, withEngineOptions, type EngineOptions } from '../client/engine-options.ts';
 import { cliCodes, type CliCode } from '../codes.ts';
 import { formatJson } from '../decision-output.ts';
 import { reportFailure } from '../failure.ts';
 
-export interface OperateOptions extends AdminOptions {
+export interface OperateOptions extends EngineOptions {
   readonly json?: true;
 }
 
@@ -28,7 +28,7 @@ const unreachable: ReadonlySet<string> = new Set<CliCode>([
 
 /** A command with the common options. Of a wrong command line it says so with exit code 2. */
 export function operateCommand(name: string): Command {
-  return withAdminOptions(new Command(name))
+  return withEngineOptions(new Command(name))
     .helpGroup('Commands for a running engine:')
     .option('--json', "one JSON document with the names of the engine's routes")
     .showHelpAfterError(`(see sutra ${name} --help)`)
@@ -41,7 +41,6 @@ export async function runAgainstEngine(
   run: (client: EngineClient) => Promise<void>,
 ): Promise<void> {
   try {
-    checkNamedKey(options);
     await run(clientOf(options));
   } catch (error) {
     reportFailure(error);

@@ -4,6 +4,7 @@ import { changeCommands } from './change-commands.ts';
 import { listCommands } from './list-commands.ts';
 import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
+import { principalCommands } from './principal-commands.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
 
 export function operateCommands(): readonly Command[] {
@@ -15,5 +16,6 @@ export function operateCommands(): readonly Command[] {
     moveCommand(),
     migrateCommand(),
     ...changeCommands(),
+    ...principalCommands(),
   ];
 }

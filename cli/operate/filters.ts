@@ -153,3 +153,10 @@ function splitAlias(text: string): readonly [name: string, value: string] {
   const at = text.indexOf('=');
   return at < 0 ? [text, ''] : [text.slice(0, at), text.slice(at + 1)];
 }
+
+export const auditFilters: readonly Filter[] = [
+  asked('--actor <principal>', 'only by this principal', 'actor'),
+  asked('--target <text>', 'only those that mention this text, such as an id', 'target'),
+  asked('--after <instant>', 'only after it, such as 2026-03-01T10:00:00Z', 'after'),
+  asked('--before <instant>', 'only before it', 'before'),
+];

@@ -2,12 +2,14 @@
 import { Option, type Command } from 'commander';
 import { numberOf, rowsOf } from '../client/row.ts';
 import {
+  auditColumns,
   deadLetterColumns,
   deliveryColumns,
   incidentColumns,
   incidentGroupColumns,
   instanceColumns,
   messageColumns,
+  principalColumns,
   taskColumns,
   type Columns,
 } from './columns.ts';
@@ -23,6 +25,7 @@ import {
 } from './command.ts';
 import {
   addFilters,
+  auditFilters,
   deadLetterFilters,
   deliveryFilters,
   incidentFilters,
@@ -33,12 +36,14 @@ import {
   type Filter,
 } from './filters.ts';
 import {
+  auditList,
   deadLetterList,
   deliveryList,
   incidentList,
   incidentSummary,
   instanceList,
   messageList,
+  principalList,
   readRows,
   taskList,
   type ListRoute,
@@ -108,6 +113,20 @@ const lists: readonly ListCommand[] = [
     filters: messageFilters,
     columns: messageColumns,
   },
+  {
+    name: 'principals',
+    description: 'List principals by name.',
+    route: principalList,
+    filters: [],
+    columns: principalColumns,
+  },
+  {
+    name: 'audit',
+    description: 'List who changed what, newest first.',
+    route: auditList,
+    filters: auditFilters,
+    columns: auditColumns,
+  },
 ];
 
 const DEFAULT_LIMIT = 50;
@@ -164,7 +183,7 @@ function runList(list: ListCommand, options: ListOptions): Promise<void> {
       return;
     }
     if (rows.length === 0) {
-      note(`no ${list.name.replace('-', ' ')}`);
+      note(`no ${list.route.field.replace(/[A-Z]/g, (capital) => ` ${capital.toLowerCase()}`)}`);
       return;
     }
     print(formatTable(rows, list.columns(client.nowMs), terminalWidth()));

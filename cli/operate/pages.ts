@@ -16,6 +16,8 @@ export const deliveryList: ListRoute = { path: '/sutra/deliveries', field: 'deli
 
 export const deadLetterList: ListRoute = { path: '/admin/dead-letters', field: 'deadLetters' };
 export const messageList: ListRoute = { path: '/admin/buffered-messages', field: 'messages' };
+export const principalList: ListRoute = { path: '/admin/principals', field: 'principals' };
+export const auditList: ListRoute = { path: '/admin/audit', field: 'entries' };
 
 export interface ListPage {
   readonly rows: readonly Row[];

@@ -6,6 +6,7 @@ import { parseDuration } from '../../base/iso8601.ts';
 import { processEnvironment, processSecrets } from '../../config/load.ts';
 import { credentialVariables, resolveHeaders, type HeaderOption } from '../client/credentials.ts';
 import { headersOf, httpUrl, withEngineOptions } from '../client/engine-options.ts';
+import { credentialOf, signInVariables, type SignInOptions } from '../client/sign-in.ts';
 import { reportFailure } from '../failure.ts';
 import { count } from '../operate/command.ts';
 import { outputKinds, type OutputKind } from './command-outcome.ts';
@@ -14,7 +15,7 @@ import { endpointTask } from './endpoint-task.ts';
 import type { RunTask } from './run-task.ts';
 import { inheritedEnvironment } from './task-environment.ts';
 
-export interface WorkCommandOptions {
+export interface WorkCommandOptions extends SignInOptions {
   readonly exec?: string;
   readonly http?: URL;
   readonly concurrency: number;
@@ -123,6 +124,11 @@ async function run(
     const secrets = processSecrets();
     // Now as well: a worker without its credential had better not begin.
     resolveHeaders(headers, secrets);
+    const auth = credentialOf(options, secrets) ?? null;
+    if (auth !== null && headers.some(({ name }) => name === 'authorization'))
+      command.error(
+        "error: --header sets Authorization, which the engine's credential needs; send a key as --header 'X-Api-Key: env:NAME'",
+      );
     const runTask = await taskRunner(options, headers, command);
     // Only here: the other commands, and the help, need no worker.
     const { work } = await import('./work.ts');
@@ -131,6 +137,7 @@ async function run(
       runTask,
       url: options.url,
       headers: async () => resolveHeaders(headers, secrets),
+      auth,
       concurrency: options.concurrency,
       drainTimeout: options.drainTimeout.text,
       stopMs: options.http === undefined ? options.killGrace.ms : 0,
@@ -154,7 +161,8 @@ async function taskRunner(
   const maxOutputBytes = options.maxOutput;
   if (options.http !== undefined) return endpointTask({ url: options.http, timeoutMs, maxOutputBytes });
   if (process.platform === 'win32') command.error('error: --exec needs a POSIX system; use --http');
-  const environment = inheritedEnvironment(processEnvironment(), credentialVariables(headers));
+  const withheld = [...signInVariables(options), ...credentialVariables(headers)];
+  const environment = inheritedEnvironment(processEnvironment(), withheld);
   const line = options.exec ?? '';
   await checkCommand(line, environment);
   return commandTask({

@@ -5,7 +5,7 @@
  * W2 After the first signal nothing is fetched; the promise resolves when nothing is left running.
  */
 import { formatDuration } from '../../base/iso8601.ts';
-import { Worker } from '../../worker/index.ts';
+import { Worker, type Auth } from '../../worker/index.ts';
 import { engineFetch } from '../client/engine-options.ts';
 import { parseWithBodyBytes } from './body-bytes.ts';
 import { HandledTasks } from './handled-tasks.ts';
@@ -20,6 +20,8 @@ export interface WorkOptions {
   readonly url: URL;
   /** Of each call to it. */
   readonly headers: () => Promise<Record<string, string>>;
+  /** Null: the engine is expected to need no credential, or `headers` has it. */
+  readonly auth: Auth | null;
   readonly concurrency: number;
   /** ISO-8601. */
   readonly drainTimeout: string;
@@ -83,7 +85,7 @@ export async function work(options: WorkOptions): Promise<number> {
 }
 
 function workerOf(options: WorkOptions, { handler }: HandledTasks): Worker {
-  const { channels, url, workerId, lockDuration, release } = options;
+  const { channels, url, auth, workerId, lockDuration, release } = options;
   return new Worker({
     baseUrl: url.href,
     concurrency: options.concurrency,
@@ -95,6 +97,7 @@ function workerOf(options: WorkOptions, { handler }: HandledTasks): Worker {
     parseJson: parseWithBodyBytes,
     log: options.note,
     channels: Object.fromEntries(channels.map((channel) => [channel, handler])),
+    ...(auth === null ? {} : { auth }),
     ...(workerId === null ? {} : { workerId }),
     ...(release === null ? {} : { release }),
     ...(lockDuration === null ? {} : { lockDuration }),

@@ -11,6 +11,9 @@ const commands = operateCommands();
 /** Explained in words, not in the table of filters. */
 const otherOptions: ReadonlySet<string> = new Set([
   ...['--url', '--api-key-env', '--header', '--json'],
+  ...['--token-url', '--client-id', '--client-secret-env', '--token-scope', '--token-audience'],
+  ...['--grant', '--group', '--no-groups', '--subject', '--no-subject', '--name', '--disable', '--enable'],
+  ...['--expires', '--actor', '--target', '--after', '--before'],
   ...['--all', '--limit', '--cursor', '--dry-run', '--concurrency', '--reason', '--retries'],
   ...['--from', '--to', '--token', '--variables', '--summary', '--map', '--newest'],
 ]);

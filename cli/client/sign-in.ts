@@ -1,0 +1,84 @@
+/** How a command proves who it is: with a key, or with OAuth client credentials. Secrets come only from the environment. */
+import { Option, type Command } from 'commander';
+import { EngineError } from '../../base/engine-error.ts';
+import type { SecretSource } from '../../config/secrets.ts';
+import type { ClientCredentials } from '../../worker/auth.ts';
+import type { CliCode } from '../codes.ts';
+
+export interface SignInOptions {
+  readonly apiKeyEnv?: string;
+  readonly tokenUrl?: URL;
+  readonly clientId?: string;
+  readonly clientSecretEnv?: string;
+  readonly tokenScope?: string;
+  readonly tokenAudience?: string;
+}
+
+const KEY_VARIABLE = 'ENGINE_API_KEY';
+const ADMIN_KEY_VARIABLE = 'ADMIN_API_KEY';
+const SECRET_VARIABLE = 'ENGINE_CLIENT_SECRET';
+
+export function withSignInOptions(command: Command, parseUrl: (text: string) => URL): Command {
+  const tokenUrl = new Option(
+    '--token-url <url>',
+    'get tokens from this OAuth endpoint instead of sending a key',
+  );
+  return command
+    .option('--api-key-env <name>', `environment variable that holds the key (default: ${KEY_VARIABLE})`)
+    .addOption(tokenUrl.env('ENGINE_TOKEN_URL').argParser(parseUrl))
+    .addOption(new Option('--client-id <id>', 'the OAuth client').env('ENGINE_CLIENT_ID'))
+    .option(
+      '--client-secret-env <name>',
+      `environment variable that holds its secret (default: ${SECRET_VARIABLE})`,
+    )
+    .addOption(new Option('--token-scope <scope>', 'the scope to ask for').env('ENGINE_TOKEN_SCOPE'))
+    .addOption(
+      new Option('--token-audience <audience>', 'the audience to ask for').env('ENGINE_TOKEN_AUDIENCE'),
+    );
+}
+
+/**
+ * A key that the command line names comes first, then client credentials, then the key in the usual variable.
+ * Undefined: there is none, which is enough while the engine's authentication is off.
+ * @throws EngineError SUTRA.CLI.KEY_MISSING, SUTRA.CLI.CREDENTIAL_MISSING
+ */
+export function credentialOf(
+  options: SignInOptions,
+  secrets: SecretSource,
+): string | ClientCredentials | undefined {
+  const { apiKeyEnv, tokenUrl, clientId } = options;
+  if (apiKeyEnv === undefined && (tokenUrl ?? clientId) !== undefined)
+    return clientCredentials(options, secrets);
+  const found = secrets.resolve(`env:${apiKeyEnv ?? KEY_VARIABLE}`);
+  if (found.ok) return found.secret;
+  if (apiKeyEnv === undefined || apiKeyEnv === ADMIN_KEY_VARIABLE) return undefined;
+  const code: CliCode = 'SUTRA.CLI.KEY_MISSING';
+  throw new EngineError(code, `the key is missing: ${found.message}`);
+}
+
+/** For the commands of operators. A worker never falls back on it. */
+export function adminKey(secrets: SecretSource): string | undefined {
+  const found = secrets.resolve(`env:${ADMIN_KEY_VARIABLE}`);
+  return found.ok ? found.secret : undefined;
+}
+
+/** The variables that may hold a principal's credential, whether this command uses it or not. */
+export function signInVariables({ apiKeyEnv, clientSecretEnv }: SignInOptions): readonly string[] {
+  return [KEY_VARIABLE, SECRET_VARIABLE, apiKeyEnv, clientSecretEnv].filter((name) => name !== undefined);
+}
+
+function clientCredentials(options: SignInOptions, secrets: SecretSource): ClientCredentials {
+  const { tokenUrl, clientId, clientSecretEnv = SECRET_VARIABLE, tokenScope, tokenAudience } = options;
+  const code: CliCode = 'SUTRA.CLI.CREDENTIAL_MISSING';
+  if (tokenUrl === undefined || clientId === undefined)
+    throw new EngineError(code, 'client credentials need both --token-url and --client-id');
+  const found = secrets.resolve(`env:${clientSecretEnv}`);
+  if (!found.ok) throw new EngineError(code, `the client secret is missing: ${found.message}`);
+  return {
+    tokenUrl: tokenUrl.href,
+    clientId,
+    clientSecret: found.secret,
+    ...(tokenScope === undefined ? {} : { scope: tokenScope }),
+    ...(tokenAudience === undefined ? {} : { audience: tokenAudience }),
+  };
+}

@@ -1,0 +1,222 @@
+/** `sutra whoami`, and the commands that create, change and delete principals and keys. */
+import { InvalidArgumentError, Option, type Command } from 'commander';
+import { parseDuration } from '../../base/iso8601.ts';
+import { isUuid } from '../../base/new-id.ts';
+import { parseGrant } from '../../config/roles.ts';
+import { Refusal, type EngineClient } from '../client/engine-client.ts';
+import { rowsOf, shown, type Row } from '../client/row.ts';
+import { grantsOf, groupsOf } from './columns.ts';
+import {
+  note,
+  operateCommand,
+  print,
+  printJson,
+  runAgainstEngine,
+  terminalWidth,
+  uuid,
+  type OperateOptions,
+} from './command.ts';
+import { principalList } from './pages.ts';
+import { formatSheet, onOneLine, type Fact } from './table.ts';
+
+interface FieldOptions extends OperateOptions {
+  readonly grant?: readonly Row[];
+  readonly group?: readonly string[];
+  /** False: `--no-subject`, as for the groups. */
+  readonly subject?: string | false;
+  readonly groups?: boolean;
+  readonly name?: string;
+  readonly disable?: true;
+  readonly enable?: true;
+}
+
+const WHO = ['<principal>', 'its name or id'] as const;
+
+export function principalCommands(): readonly Command[] {
+  const whoami = operateCommand('whoami')
+    .description('Show the principal that the engine takes you for.')
+    .action((options: OperateOptions) =>
+      run(
+        options,
+        (client) => client.get('/sutra/me'),
+        (me) => (me['id'] === null ? 'anonymous: authentication is off' : sheetOf(me)),
+      ),
+    );
+  const show = operateCommand('principal')
+    .description('Show a principal with its grants and keys.')
+    .argument(...WHO)
+    .action((who: string, options: OperateOptions) =>
+      runOn(
+        who,
+        options,
+        async (client, path) => ({ ...(await client.get(path)), ...(await client.get(`${path}/keys`)) }),
+        sheetOf,
+      ),
+    );
+  const remove = operateCommand('delete-principal')
+    .description('Delete a principal and its keys.')
+    .argument(...WHO)
+    .action((who: string, options: OperateOptions) =>
+      runOn(
+        who,
+        options,
+        (client, path) => client.delete(path),
+        (row) => `deleted ${onOneLine(shown(row, 'name'))}`,
+      ),
+    );
+  return [whoami, show, createCommand(), updateCommand(), remove, ...keyCommands()];
+}
+
+function withFields(command: Command): Command {
+  return command
+    .option(
+      '--grant <grant>',
+      'role[:tenant[/module[/channel+channel]]], where * is any; may be repeated',
+      grants,
+    )
+    .option(
+      '--group <name>',
+      'a group for user tasks; may be repeated',
+      (name, before: string[] | undefined) => [...(before ?? []), name],
+    )
+    .option('--subject <sub>', 'link the OIDC tokens with this subject');
+}
+
+function createCommand(): Command {
+  return withFields(operateCommand('create-principal'))
+    .description('Create a principal: a person or a program, with its roles.')
+    .argument('<name>', 'unique; the audit log shows it')
+    .action((name: string, options: FieldOptions) =>
+      run(
+        options,
+        (client) => client.post(principalList.path, { name, grants: [], ...fieldsOf(options) }),
+        sheetOf,
+      ),
+    );
+}
+
+function updateCommand(): Command {
+  const command = withFields(operateCommand('update-principal'))
+    .description('Change a principal. --grant and --group replace the whole list.')
+    .argument(...WHO)
+    .option('--no-subject', 'remove the link')
+    .addOption(new Option('--no-groups', 'remove all groups').conflicts('group'))
+    .option('--name <name>', 'rename it')
+    .addOption(new Option('--disable', 'refuse its keys and tokens').conflicts('enable'))
+    .option('--enable', 'accept them again');
+  return command.action((who: string, options: FieldOptions) => {
+    const fields = fieldsOf(options);
+    if (Object.keys(fields).length === 0) command.error('error: name something to change');
+    return runOn(who, options, (client, path) => client.patch(path, fields), sheetOf);
+  });
+}
+
+function keyCommands(): readonly Command[] {
+  const create = operateCommand('create-key')
+    .description('Create a key for a principal, and print it. It is never shown again.')
+    .argument(...WHO)
+    .option('--expires <when>', 'an instant, or a duration from now such as P90D (default: never)', expiry)
+    .action((who: string, options: OperateOptions & { readonly expires?: string }) => {
+      const body = options.expires === undefined ? {} : { expiresAt: options.expires };
+      return runOn(
+        who,
+        options,
+        (client, path) => client.post(`${path}/keys`, body),
+        (row) => {
+          note(`created key ${keyLine(row)}`);
+          return shown(row, 'key');
+        },
+      );
+    });
+  const revoke = operateCommand('revoke-key')
+    .description('Revoke a key. Every replica refuses it within 2 seconds.')
+    .argument(...WHO)
+    .argument('<key-id>', 'as `sutra principal` shows it', uuid)
+    .action((who: string, keyId: string, options: OperateOptions) =>
+      runOn(
+        who,
+        options,
+        (client, path) => client.delete(`${path}/keys/${keyId}`),
+        () => `revoked ${keyId}`,
+      ),
+    );
+  return [create, revoke];
+}
+
+function run(
+  options: OperateOptions,
+  call: (client: EngineClient) => Promise<Row>,
+  format: (answer: Row) => string,
+): Promise<void> {
+  return runAgainstEngine(options, async (client) => {
+    const answer = await call(client);
+    if (options.json === true) printJson(answer);
+    else print(format(answer));
+  });
+}
+
+/** `call` gets the path of the principal. */
+function runOn(
+  who: string,
+  options: OperateOptions,
+  call: (client: EngineClient, path: string) => Promise<Row>,
+  format: (answer: Row) => string,
+): Promise<void> {
+  return run(
+    options,
+    async (client) => call(client, `${principalList.path}/${await idOf(client, who)}`),
+    format,
+  );
+}
+
+async function idOf(client: EngineClient, who: string): Promise<string> {
+  if (isUuid(who)) return who;
+  const [found] = rowsOf(await client.get(principalList.path, { name: who }), principalList.field);
+  if (found !== undefined) return shown(found, 'id');
+  throw new Refusal(404, 'SUTRA.PRINCIPAL.NOT_FOUND', `there is no principal ${JSON.stringify(who)}`);
+}
+
+function fieldsOf({ name, grant, group, groups, subject, disable, enable }: FieldOptions): Row {
+  const fields = {
+    name,
+    grants: grant,
+    groups: groups === false ? [] : group,
+    subject: subject === false ? null : subject,
+    isDisabled: disable ?? (enable === true ? false : undefined),
+  };
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+}
+
+function grants(text: string, before: readonly Row[] | undefined): readonly Row[] {
+  const grant = parseGrant(text);
+  if (typeof grant === 'string') throw new InvalidArgumentError(`${grant}.`);
+  return [...(before ?? []), Object.fromEntries(Object.entries(grant).filter(([, value]) => value !== null))];
+}
+
+/** The engine checks an instant. */
+function expiry(text: string): string {
+  if (!text.startsWith('P')) return text;
+  const duration = parseDuration(text);
+  if (!duration.ok) throw new InvalidArgumentError(`${duration.message}.`);
+  const instant = new Date(Date.now() + duration.ms);
+  if (Number.isNaN(instant.getTime())) throw new InvalidArgumentError('It is too long.');
+  return instant.toISOString();
+}
+
+function keyLine(key: Row): string {
+  return `${shown(key, 'id')}, ${key['expiresAt'] === null ? 'never expires' : `expires ${shown(key, 'expiresAt')}`}`;
+}
+
+function sheetOf(row: Row): string {
+  const text = (name: string): Fact => [name, shown(row, name) === '' ? [] : [shown(row, name)]];
+  const facts: Fact[] = [
+    text('name'),
+    text('id'),
+    text('subject'),
+    ['state', row['isDisabled'] === true ? ['disabled'] : []],
+    ['grants', grantsOf(row)],
+    ['groups', groupsOf(row)],
+    ['keys', rowsOf(row, 'keys').map(keyLine)],
+  ];
+  return formatSheet(facts, terminalWidth());
+}
