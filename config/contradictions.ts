@@ -56,6 +56,13 @@ export const contradictions: readonly Contradiction[] = [
           `${formatDuration(instance)}: an instance would be shown without what happened to it`
         : null,
   },
+  needs('sutra.http.tls.cert-file', 'sutra.http.tls.key-file', 'a certificate needs its key'),
+  needs('sutra.http.tls.key-file', 'sutra.http.tls.cert-file', 'a key needs its certificate'),
+  needs(
+    'sutra.http.tls.client-ca-file',
+    'sutra.http.tls.cert-file',
+    'clients can present a certificate only over TLS',
+  ),
   {
     keys: ['sutra.admin.open', 'sutra.http.host'],
     fault: (values) =>

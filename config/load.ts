@@ -115,8 +115,9 @@ class Loader {
   readonly #faults: Finding[] = [];
   readonly #warnings: string[] = [];
   readonly #written = new Map<SettingKey, Written>();
-  readonly #values = new Map<SettingKey, string | number | boolean | null>();
+  readonly #values = new Map<SettingKey, SettingValues[SettingKey]>();
   readonly #entries: SettingEntry[] = [];
+  readonly #references: string[] = [];
 
   constructor(options: LoadOptions) {
     this.#options = options;
@@ -136,7 +137,7 @@ class Loader {
       throw new ConfigError(this.#faults);
     }
     return {
-      settings: toSettings(Object.fromEntries(this.#values) as SettingValues),
+      settings: toSettings(Object.fromEntries(this.#values) as SettingValues, this.#references),
       entries: Object.freeze(this.#entries),
       file,
       secrets: this.#secrets,
@@ -257,6 +258,7 @@ class Loader {
     }
     this.#entries.push({ key, value: parsed.shown, source: written.source });
     if (row.kind === 'secret-reference') {
+      this.#references.push(String(parsed.value));
       const resolved = this.#secrets.resolve(String(parsed.value));
       if (resolved.ok) {
         this.#values.set(key, resolved.secret);

@@ -7,7 +7,11 @@ import { LINE_END } from './secrets.ts';
 
 /** `shown` is the canonical text, with any password hidden. */
 export type ParsedValue =
-  | { readonly ok: true; readonly value: string | number | boolean; readonly shown: string }
+  | {
+      readonly ok: true;
+      readonly value: string | number | boolean | readonly string[];
+      readonly shown: string;
+    }
   | { readonly ok: false; readonly message: string };
 
 /** Parses and checks bounds. A message never quotes what may hold a secret. */
@@ -51,6 +55,8 @@ export function parseValue(row: SettingRow, written: string): ParsedValue {
         : refuse(
             `must be the name of one schema, of at most 63 bytes, without quotes and not beginning with pg_, not ${quoteText(text)}`,
           );
+    case 'list':
+      return parseList(row, text);
     case 'secret-reference':
       return /^(?:env|secret):/.test(text)
         ? { ok: true, value: text, shown: text }
@@ -82,6 +88,15 @@ function parseBoundedDuration(row: SettingRow & { readonly kind: 'duration' }, t
   return duration.ms <= row.maxMs
     ? { ok: true, value: duration.ms, shown: formatDuration(duration.ms) }
     : refuse(`must be at most ${formatDuration(row.maxMs)}, not ${text}`);
+}
+
+function parseList(row: SettingRow & { readonly kind: 'list' }, text: string): ParsedValue {
+  const entries = text === 'none' ? [] : text.split(',').map((entry) => entry.trim());
+  // Not quoted: a wrong entry may be a secret in place of its reference, or a URL with a password.
+  const wrong = entries.findIndex((entry) => !row.isEntry(entry));
+  return wrong === -1
+    ? { ok: true, value: entries, shown: entries.join(',') || 'none' }
+    : refuse(`has a wrong entry at position ${wrong + 1}: each must be ${row.entry}`);
 }
 
 function parseUrl(text: string): ParsedValue {

@@ -11,6 +11,7 @@ import { authRows } from './rows/auth.ts';
 import { encryptionRows } from './rows/encryption.ts';
 import { limitRows } from './rows/limits.ts';
 import { outboxRows } from './rows/outbox.ts';
+import { perimeterRows } from './rows/perimeter.ts';
 import { retentionRows } from './rows/retention.ts';
 import type { SettingRow } from './rows/row.ts';
 import { serverRows } from './rows/server.ts';
@@ -18,6 +19,7 @@ import { taskRows } from './rows/tasks.ts';
 
 export const settingRows = {
   ...serverRows,
+  ...perimeterRows,
   ...taskRows,
   ...outboxRows,
   ...retentionRows,
@@ -35,7 +37,9 @@ type ParsedOf<Row extends SettingRow> = Row['kind'] extends 'integer' | 'duratio
   ? number
   : Row['kind'] extends 'boolean'
     ? boolean
-    : string;
+    : Row['kind'] extends 'list'
+      ? readonly string[]
+      : string;
 
 /** The parsed value of every key: durations in milliseconds, secrets resolved, paths absolute. */
 export type SettingValues = {

@@ -2,7 +2,26 @@ import type { GroupGrant } from './roles.ts';
 
 /** The checked, frozen settings. One field a key of `schema.ts`; durations are milliseconds. */
 export interface Settings {
-  readonly http: { readonly port: number; readonly host: string; readonly maxHoldMs: number };
+  readonly http: {
+    readonly port: number;
+    readonly host: string;
+    readonly maxHoldMs: number;
+    /** Absent or null: plain HTTP. */
+    readonly tls?: {
+      readonly certFile: string;
+      readonly keyFile: string;
+      readonly clientCaFile: string | null;
+    } | null;
+    readonly corsOrigins?: readonly string[] | null;
+    readonly allowedHosts?: readonly string[] | null;
+  };
+  /** What packages may use. A list that is null allows everything, or nothing if authentication is required. */
+  readonly packages?: {
+    readonly secrets: readonly string[] | null;
+    readonly outbound: readonly string[] | null;
+    /** The references in these settings. No package may use them. */
+    readonly ownReferences?: readonly string[];
+  };
   readonly datasource: {
     readonly url: string | null;
     readonly poolMax: number;

@@ -3,12 +3,13 @@ import { parseGroupGrant } from './roles.ts';
 import type { SettingValues } from './schema.ts';
 import type { OidcSettings, Settings } from './settings.ts';
 
-export function toSettings(values: SettingValues): Settings {
+export function toSettings(values: SettingValues, ownReferences: readonly string[]): Settings {
   return deepFreeze({
-    http: {
-      port: values['sutra.http.port'],
-      host: values['sutra.http.host'],
-      maxHoldMs: values['sutra.http.max-hold'],
+    http: httpSettings(values),
+    packages: {
+      secrets: values['sutra.secrets.allow'],
+      outbound: values['sutra.outbound.allow'],
+      ownReferences,
     },
     datasource: {
       url: values['sutra.datasource.url'],
@@ -61,6 +62,19 @@ export function toSettings(values: SettingValues): Settings {
     auth: { mode: values['sutra.auth.mode'] === 'off' ? 'off' : 'required', oidc: oidcSettings(values) },
     audit: { retentionMs: values['sutra.audit.retention'] },
   });
+}
+
+function httpSettings(values: SettingValues): Settings['http'] {
+  const { 'sutra.http.tls.cert-file': certFile, 'sutra.http.tls.key-file': keyFile } = values;
+  const clientCaFile = values['sutra.http.tls.client-ca-file'];
+  return {
+    port: values['sutra.http.port'],
+    host: values['sutra.http.host'],
+    maxHoldMs: values['sutra.http.max-hold'],
+    tls: certFile === null || keyFile === null ? null : { certFile, keyFile, clientCaFile },
+    corsOrigins: values['sutra.http.cors.origins'],
+    allowedHosts: values['sutra.http.allowed-hosts'],
+  };
 }
 
 function taskSettings(values: SettingValues): Settings['externalTask'] {

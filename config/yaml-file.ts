@@ -8,11 +8,12 @@
  *    and some tens of thousands of brackets do not throw there, they end the process.
  * Y4 Aliases are refused: settings need none, and they are how a small file becomes a large one.
  */
-import { Composer, isAlias, isMap, isScalar, LineCounter, Parser } from 'yaml';
+import { Composer, isAlias, isMap, isScalar, isSeq, LineCounter, Parser } from 'yaml';
 import type { CST, Document, ParsedNode, YAMLError } from 'yaml';
 import type { Finding, Place } from '../base/engine-error.ts';
 import { decodeFileText, findYamlMishap } from '../base/file-text.ts';
 import { quoteText } from '../base/quote-text.ts';
+import { isSettingKey, settingRows } from './schema.ts';
 
 /** One value of the file. `text` is null where the key has nothing after its colon. */
 export interface FileSetting {
@@ -138,6 +139,10 @@ class Reader implements FileReading {
     if (isScalar(node)) {
       const text = typeof node.value === 'string' ? node.value : node.source;
       this.settings.push({ key, kind: 'scalar', text, place: this.#place(node.range[0]) });
+    } else if (isSeq(node) && isSettingKey(key) && settingRows[key].kind === 'list') {
+      const text = node.items.map((item) => (isScalar(item) ? item.source : '')).join(',');
+      const place = this.#place(node.range[0]);
+      this.settings.push({ key, kind: 'scalar', text: node.items.length === 0 ? 'none' : text, place });
     } else if (isAlias(node)) {
       this.#fault(node.range[0], `${quoteText(key)} is a YAML alias: write the value itself`);
     } else {

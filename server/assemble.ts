@@ -7,6 +7,7 @@ import { nodeFetch } from '../base/http/node-fetch.ts';
 import { createHttpTransport, type HttpTransport } from '../channels/http/http-transport.ts';
 import { createLocalTransport } from '../channels/local/local-transport.ts';
 import { createPullTransport, type PullTransport } from '../channels/pull/pull-transport.ts';
+import { packageAccess, type PackageAccess } from '../config/package-access.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
 import type { DirectSinks } from '../engine/commit/write/outgoing.ts';
@@ -82,14 +83,16 @@ export function assemble(deps: EngineDeps): Components {
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
   const intake = new Intake({ ...intakeParts, sinks: () => sinks });
   const pull = createPullTransport({ database, settings, completions: intake, meter, log, replicaId });
-  const http = httpTransport(deps, meter);
+  const access = packageAccess(settings, deps.secrets);
+  const http = httpTransport(deps, access, meter);
   const transports: readonly Transport[] = [http.transport, pull.transport, createLocalTransport()];
   const sinks = directSinks(transports);
   const loops = createLoops(deps, { intake, registry, transports }, meter);
   const { relay, startTimerLoop, signals } = loops;
-  const deployer = createDeployer(deps, registry, transports, () => startTimerLoop.wake());
+  const deployer = createDeployer(deps, access, registry, transports, () => startTimerLoop.wake());
   const services: Services = {
     settings,
+    packageAccess: access,
     database,
     identity: createIdentity(deps),
     tasks: pull.tasks,
@@ -195,6 +198,7 @@ function createRegistry(
 
 function createDeployer(
   { settings, functions, database, log }: EngineDeps,
+  access: PackageAccess,
   registry: DeploymentRegistry,
   transports: readonly Transport[],
   activated: () => void,
@@ -203,6 +207,7 @@ function createDeployer(
     database,
     registry,
     ceilings: { maxBufferMs: settings.buffer.maxDurationMs, ...settings.externalTask },
+    access,
     transportNames: transports.map((transport) => transport.name),
     registeredNames: new Set(Object.keys(functions)),
     activated,
@@ -212,19 +217,20 @@ function createDeployer(
 
 function httpTransport(
   { settings, secrets, log }: EngineDeps,
+  access: PackageAccess,
   meter: Services['metrics']['meter'],
 ): HttpTransport {
-  const resolveSecret = (reference: string): string | null => {
-    const found = secrets.resolve(reference);
-    return found.ok ? found.secret : null;
+  const readVariable = (name: string): string | undefined => {
+    const found = secrets.resolve(`env:${name}`);
+    return found.ok ? found.secret : undefined;
   };
   return createHttpTransport({
     maxHoldMs: settings.http.maxHoldMs,
     maxPayloadBytes: settings.codec.maxPayloadBytes,
     log,
     meter,
-    resolveSecret,
-    fetch: nodeFetch((name) => resolveSecret(`env:${name}`) ?? undefined),
+    access,
+    fetch: nodeFetch(readVariable),
   });
 }
 
@@ -245,6 +251,7 @@ function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): S
     deploy: (files, folderName, succession, scope) => deployer.deploy(files, folderName, succession, scope),
     drain: (deploymentId) => deployer.drain(deploymentId),
     model: (deploymentId) => registry.model(deploymentId),
+    live: () => registry.live(),
     catchUp: (liveIds) => registry.catchUp(liveIds),
   };
 }

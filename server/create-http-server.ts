@@ -1,6 +1,8 @@
 /** The HTTP server of an engine, from its services. */
 import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';
+import { Origins } from './api/http/origins.ts';
 import { Router } from './api/http/router.ts';
+import { TlsFiles } from './api/http/tls-files.ts';
 import { routeTable } from './api/route-table.ts';
 import type { Services } from './api/services.ts';
 
@@ -15,5 +17,15 @@ export function createHttpServer(services: Services, timeouts: Partial<HttpTimeo
     maxPayloadBytes: settings.codec.maxPayloadBytes,
   });
   const { host, port } = settings.http;
-  return new HttpServer({ host, port, router, log, meter: metrics.meter, timeouts });
+  const tls = settings.http.tls ? new TlsFiles(settings.http.tls, log) : null;
+  return new HttpServer({
+    host,
+    port,
+    router,
+    origins: new Origins(settings),
+    tls,
+    log,
+    meter: metrics.meter,
+    timeouts,
+  });
 }

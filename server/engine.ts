@@ -62,12 +62,18 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
   const { settings, secrets, registered: functions = {} } = options;
   let isStarted = false;
   const isReady = (): boolean => isStarted && !lifecycle.isStopping;
-  const components = assemble({ settings, secrets, functions, database, log, isReady });
+  let components: Components;
+  try {
+    components = assemble({ settings, secrets, functions, database, log, isReady });
+  } catch (error) {
+    await database.close();
+    throw error;
+  }
   const lifecycle = new Lifecycle({ log, steps: stopSteps(components, database) });
   try {
     const port = await start(components, database);
     isStarted = true;
-    const url = `http://${urlHost(settings.http.host)}:${String(port)}`;
+    const url = `${settings.http.tls ? 'https' : 'http'}://${urlHost(settings.http.host)}:${String(port)}`;
     log.info('ready', { url, database: database.kind });
     return { port, url, database, lifecycle, stop: (reason = 'stop') => lifecycle.shutdown(reason) };
   } catch (error) {

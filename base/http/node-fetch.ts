@@ -13,6 +13,7 @@ import {
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
 import { pipeline, type Readable, type Transform } from 'node:stream';
+import type { SecureContextOptions } from 'node:tls';
 import { createBrotliDecompress, createUnzip } from 'node:zlib';
 import { getOrAdd } from '../get-or-add.ts';
 import { hostOf, portOf, proxyCredentials, proxyFor, type ReadVariable } from './proxy.ts';
@@ -28,14 +29,19 @@ const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Tra
   ['br', createBrotliDecompress],
 ]);
 
-export function nodeFetch(readVariable: ReadVariable): typeof fetch {
-  const [plain, secure] = [new HttpAgent(POOL), new HttpsAgent(POOL)];
+/** @param client a certificate and its key, for servers that ask for one */
+export function nodeFetch(
+  readVariable: ReadVariable,
+  client: Pick<SecureContextOptions, 'cert' | 'key'> = {},
+): typeof fetch {
+  const securePool = { ...POOL, ...client };
+  const [plain, secure] = [new HttpAgent(POOL), new HttpsAgent(securePool)];
   const tunnels = new Map<string, TunnelAgent>();
   const open = (url: URL, method: string, headers: Record<string, string>): ClientRequest => {
     const proxy = proxyFor(url, readVariable);
     if (url.protocol === 'https:') {
       const agent =
-        proxy === null ? secure : getOrAdd(tunnels, proxy.href, () => new TunnelAgent(proxy, POOL));
+        proxy === null ? secure : getOrAdd(tunnels, proxy.href, () => new TunnelAgent(proxy, securePool));
       return httpsRequest(url, { method, headers, agent });
     }
     if (proxy === null) return httpRequest(url, { method, headers, agent: plain });

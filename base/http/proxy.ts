@@ -32,7 +32,7 @@ function isCoveredBy(entry: string, target: URL): boolean {
   return host === name || (isIP(host) === 0 && host.endsWith(`.${name}`));
 }
 
-function isInRange(host: string, network: string, bits: number): boolean {
+export function isInRange(host: string, network: string, bits: number): boolean {
   const version = isIP(network);
   if (version === 0 || isIP(host) !== version || bits > (version === 4 ? 32 : 128)) return false;
   const family = version === 4 ? 'ipv4' : 'ipv6';

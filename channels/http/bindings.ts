@@ -1,6 +1,8 @@
 /** Which channel a path or a delivery belongs to, computed once for each set of live deployments. */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
-import { resolveCredentials, type Credentials, type ResolveSecret } from './credentials.ts';
+import { resolveCredentials, type Credentials } from './credentials.ts';
 
 export type PathBinding =
   | {
@@ -21,11 +23,12 @@ export function inboundPathOf(bind: string): string | null {
 
 /**
  * Inbound endpoints by path. `endpoints` come in order of preference (active before draining, newer before
- * older), so that the first of a module on a path decides its auth, cap and acknowledgement.
+ * older), so that the first of a module on a path decides its cap and acknowledgement.
  */
 export function bindPaths(
   endpoints: readonly ChannelEndpoint[],
-  resolveSecret: ResolveSecret,
+  guards: ReadonlyMap<string, Credentials>,
+  access: PackageAccess,
 ): ReadonlyMap<string, PathBinding> {
   const byPath = new Map<string, ChannelEndpoint[]>();
   for (const endpoint of endpoints) {
@@ -40,40 +43,49 @@ export function bindPaths(
   const bindings = new Map<string, PathBinding>();
   for (const [path, [endpoint, ...others]] of byPath) {
     if (endpoint === undefined) continue;
+    // A draining version's path leads to the same channel, so it must not be a way around the channel's auth.
+    const guard = guards.get(qualifiedName(endpoint));
+    const credentials =
+      guard === undefined || guard.kind === 'none' ? resolveCredentials(endpoint, access) : guard;
     bindings.set(
       path,
       others.length === 0
-        ? { kind: 'channel', path, endpoint, credentials: resolveCredentials(endpoint.auth, resolveSecret) }
+        ? { kind: 'channel', path, endpoint, credentials }
         : { kind: 'ambiguous', path, channels: [endpoint, ...others].map(qualifiedName) },
     );
   }
   return bindings;
 }
 
-function qualifiedName(endpoint: ChannelEndpoint): string {
+/** The credentials that a message needs, by qualified name. A channel's preferred version decides. */
+export function bindGuards(
+  endpoints: readonly ChannelEndpoint[],
+  access: PackageAccess,
+): ReadonlyMap<string, Credentials> {
+  const guards = new Map<string, Credentials>();
+  for (const endpoint of endpoints)
+    getOrAdd(guards, qualifiedName(endpoint), () => resolveCredentials(endpoint, access));
+  return guards;
+}
+
+export function qualifiedName(endpoint: Pick<ChannelEndpoint, 'tenant' | 'module' | 'name'>): string {
   return `${endpoint.tenant}/${endpoint.module}/${endpoint.name}`;
 }
 
 /** Where an outbound channel's deliveries go. */
 export interface Peer {
   readonly url: URL;
-  readonly credentials: Credentials;
+  readonly endpoint: ChannelEndpoint;
 }
 
 /** By deployment and channel: two versions of a module may dial different peers. */
-export function bindPeers(
-  endpoints: readonly ChannelEndpoint[],
-  resolveSecret: ResolveSecret,
-): ReadonlyMap<string, Peer> {
+export function bindPeers(endpoints: readonly ChannelEndpoint[]): ReadonlyMap<string, Peer> {
   const peers = new Map<string, Peer>();
   for (const endpoint of endpoints) {
     if (endpoint.direction === 'inbound' || !URL.canParse(endpoint.bind)) continue;
     const url = new URL(endpoint.bind);
     if (url.protocol !== 'http:' && url.protocol !== 'https:') continue;
-    peers.set(peerKey(endpoint.deploymentId, endpoint.name), {
-      url,
-      credentials: resolveCredentials(endpoint.auth, resolveSecret),
-    });
+    peers.set(peerKey(endpoint.deploymentId, endpoint.name), { url, endpoint });
   }
   return peers;
 }

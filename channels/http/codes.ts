@@ -17,8 +17,10 @@ export const httpChannelCodes = {
   'SUTRA.HTTP_CHANNEL.AUTH_UNRESOLVED': {
     httpStatus: 503,
     retry: 'after-change',
-    meaning: 'The secret behind the auth reference of the channel is not set, so nobody can be let in.',
-    remedy: 'Set the variable or secret that the reference names and restart or redeploy.',
+    meaning:
+      'The secret behind the auth reference of the channel is not set or not allowed, so nobody can be let in.',
+    remedy:
+      'Set the variable or secret that the reference names, list it in sutra.secrets.allow, and restart or redeploy.',
   },
   'SUTRA.HTTP_CHANNEL.PATH_AMBIGUOUS': {
     httpStatus: 409,

@@ -2,18 +2,24 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
+import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
 
-/** The secret behind `env:NAME` or `secret:NAME`. Null, or a throw: there is none. */
-export type ResolveSecret = (reference: string) => string | null;
+/** Carries a channel's credentials when their usual header is taken by the caller's own key. */
+export const CHANNEL_AUTHORIZATION = 'sutra-channel-authorization';
 
 /** The header of an `api-key` channel that names none. */
 const DEFAULT_KEY_HEADER = 'x-api-key';
 
 export type Credentials =
   | { readonly kind: 'none'; readonly headerName: null }
-  /** Its secret is not set: nobody is let in, nothing is dialled. */
-  | { readonly kind: 'unresolved'; readonly headerName: string }
+  /** Its secret is not set or not allowed: nobody is let in, nothing is sent. `reason` is for the operator. */
+  | {
+      readonly kind: 'unresolved';
+      readonly headerName: string;
+      readonly isForbidden: boolean;
+      readonly reason: string;
+    }
   | {
       readonly kind: 'bearer' | 'basic' | 'api-key';
       /** In lower case. */
@@ -22,12 +28,19 @@ export type Credentials =
       readonly headerValue: string;
     };
 
-export function resolveCredentials(auth: ChannelEndpoint['auth'], resolveSecret: ResolveSecret): Credentials {
+export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAccess): Credentials {
+  const { auth } = endpoint;
   if (auth === null) return { kind: 'none', headerName: null };
   const headerName =
     auth.kind === 'api-key' ? (auth.name ?? DEFAULT_KEY_HEADER).toLowerCase() : 'authorization';
-  const secret = secretOf(auth.reference, resolveSecret);
-  if (secret === null) return { kind: 'unresolved', headerName };
+  const found = access.secret(endpoint, auth.reference);
+  if (!found.ok)
+    return { kind: 'unresolved', headerName, isForbidden: found.isForbidden, reason: found.message };
+  const { secret } = found;
+  if (secret === '' || /\p{Cc}/u.test(secret)) {
+    const reason = `${auth.reference} is empty or has a control character`;
+    return { kind: 'unresolved', headerName, isForbidden: false, reason };
+  }
   switch (auth.kind) {
     case 'bearer':
       return { kind: 'bearer', headerName, headerValue: wireText(`Bearer ${secret}`) };
@@ -37,16 +50,6 @@ export function resolveCredentials(auth: ChannelEndpoint['auth'], resolveSecret:
     }
     case 'api-key':
       return { kind: 'api-key', headerName, headerValue: wireText(secret) };
-  }
-}
-
-function secretOf(reference: string, resolveSecret: ResolveSecret): string | null {
-  try {
-    const secret = resolveSecret(reference);
-    // Empty, or nothing that a header can carry: as good as not set.
-    return secret === null || secret === '' || /\p{Cc}/u.test(secret) ? null : secret;
-  } catch {
-    return null;
   }
 }
 
@@ -61,11 +64,11 @@ export function checkCredentials(credentials: Credentials, headers: IncomingHttp
   if (credentials.kind === 'unresolved') {
     throw new EngineError(
       'SUTRA.HTTP_CHANNEL.AUTH_UNRESOLVED',
-      'the channel declares auth, but the secret that it refers to is not set',
+      'the channel declares auth, but the secret that it refers to is not set or not allowed',
     );
   }
   const attributes = { scheme: credentials.kind };
-  const given = headers[credentials.headerName];
+  const given = headers[CHANNEL_AUTHORIZATION] ?? headers[credentials.headerName];
   if (typeof given !== 'string' || given === '') {
     throw new EngineError(
       'SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED',

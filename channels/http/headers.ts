@@ -1,5 +1,6 @@
 /** Which headers cross the boundary between HTTP and a message, in each direction. */
 import type { IncomingHttpHeaders } from 'node:http';
+import { CHANNEL_AUTHORIZATION } from './credentials.ts';
 
 /** Of the connection, not of the message. RFC 9110 §7.6.1. */
 const HOP_BY_HOP: ReadonlySet<string> = new Set([
@@ -18,7 +19,12 @@ const HOP_BY_HOP: ReadonlySet<string> = new Set([
 const FRAMING: ReadonlySet<string> = new Set(['host', 'content-length', 'expect', 'content-encoding']);
 
 /** Proof of who the sender is; it must not become data that a process stores and sends on. */
-const CREDENTIALS: ReadonlySet<string> = new Set(['authorization', 'cookie', 'set-cookie']);
+const CREDENTIALS: ReadonlySet<string> = new Set([
+  'authorization',
+  CHANNEL_AUTHORIZATION,
+  'cookie',
+  'set-cookie',
+]);
 
 /** Stamped by the engine alone; from outside they have no effect. */
 const RESERVED_PREFIX = 'sutra-park-';
@@ -99,6 +105,10 @@ const SET_BY_SERVER: ReadonlySet<string> = new Set([
   'sutra-instance-id',
 ]);
 
+/** These tell a browser what to trust, for the answer or for our whole origin. They are the operator's to decide. */
+const BROWSER_POLICY =
+  /^(?:(?:content-security-policy|access-control-|cross-origin-).*|x-frame-options|strict-transport-security|clear-site-data|alt-svc|nel|report-to|refresh)$/;
+
 /** The type of a reply, or plain bytes when it has characters that a header cannot carry. */
 export function replyContentType(contentType: string): string {
   return contentType !== '' && VALUE.test(contentType) ? contentType : 'application/octet-stream';
@@ -111,7 +121,7 @@ export function replyHeaders(headers: Readonly<Record<string, string>>): Record<
     const name = given.toLowerCase();
     if (!TOKEN.test(name) || !VALUE.test(value)) continue;
     if (HOP_BY_HOP.has(name) || FRAMING.has(name) || SET_BY_SERVER.has(name)) continue;
-    if (name.startsWith(RESERVED_PREFIX)) continue;
+    if (name.startsWith(RESERVED_PREFIX) || BROWSER_POLICY.test(name)) continue;
     kept.push([name, value]);
   }
   return Object.fromEntries(kept);

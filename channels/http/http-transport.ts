@@ -1,7 +1,7 @@
 /** The HTTP transport: requests on bound paths come in, deliveries to bound URLs go out. */
+import type { PackageAccess } from '../../config/package-access.ts';
 import { connectionless, type ChannelEndpoint, type Transport } from '../../engine/ports/transport.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
-import type { ResolveSecret } from './credentials.ts';
 import { resolveCredentials } from './credentials.ts';
 import { BoundHttpIntake, type HttpIntake } from './intake.ts';
 import { HttpSink } from './sink.ts';
@@ -11,7 +11,7 @@ export interface HttpTransportOptions {
   readonly maxPayloadBytes: number;
   readonly log: Log;
   readonly meter: Meter;
-  readonly resolveSecret: ResolveSecret;
+  readonly access: PackageAccess;
   /** Sends the deliveries. */
   readonly fetch: typeof fetch;
 }
@@ -35,10 +35,12 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
 }
 
 function reportUnresolved(endpoint: ChannelEndpoint, options: HttpTransportOptions): void {
-  if (resolveCredentials(endpoint.auth, options.resolveSecret).kind !== 'unresolved') return;
+  const credentials = resolveCredentials(endpoint, options.access);
+  if (credentials.kind !== 'unresolved') return;
   options.log.error('http-channel.secret-unresolved', {
     deploymentId: endpoint.deploymentId,
     channel: endpoint.name,
     reference: endpoint.auth?.reference,
+    reason: credentials.reason,
   });
 }

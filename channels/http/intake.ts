@@ -9,17 +9,19 @@
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
+import type { PackageAccess } from '../../config/package-access.ts';
 import type {
   AdmittingInboundPort,
   BufferedOutcome,
   ChannelEndpoint,
+  InboundDelivery,
   InboundOutcome,
   InstanceOutcome,
   Source,
 } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
-import { bindPaths, type PathBinding } from './bindings.ts';
-import { checkCredentials, type ResolveSecret } from './credentials.ts';
+import { bindGuards, bindPaths, qualifiedName, type PathBinding } from './bindings.ts';
+import { checkCredentials, type Credentials } from './credentials.ts';
 import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';
 
 /** What the server found under a path: hand it back to `handle`. */
@@ -63,7 +65,14 @@ export interface HttpIntake {
   match(path: string): HttpIntakeMatch | null;
   /** @throws EngineError with the code of the refusal; nothing was kept then. */
   handle(match: HttpIntakeMatch, request: HttpIntakeRequest): Promise<HttpIntakeAnswer>;
+  /**
+   * For a route that delivers to a channel by its name: checks the request against the channel's `auth`, if it has one.
+   * @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED, CREDENTIALS_INVALID, AUTH_UNRESOLVED
+   */
+  checkSender(address: ChannelAddress, headers: IncomingHttpHeaders): void;
 }
+
+type ChannelAddress = Pick<InboundDelivery, 'tenant' | 'module' | 'channel'>;
 
 export interface HttpIntakeOptions {
   /** How long an on-complete request is held: `sutra.http.max-hold`. */
@@ -71,7 +80,7 @@ export interface HttpIntakeOptions {
   /** The cap of every channel; one may declare a smaller one. */
   readonly maxPayloadBytes: number;
   readonly meter: Meter;
-  readonly resolveSecret: ResolveSecret;
+  readonly access: PackageAccess;
 }
 
 /** Labels of `sutra_http_channel_messages_total`. */
@@ -81,6 +90,7 @@ const DUPLICATE = Object.freeze({ result: 'duplicate' });
 export class BoundHttpIntake implements HttpIntake, Source {
   readonly #options: HttpIntakeOptions;
   #bindings: ReadonlyMap<string, PathBinding> = new Map();
+  #guards: ReadonlyMap<string, Credentials> = new Map();
   #inbound: AdmittingInboundPort | null = null;
 
   constructor(options: HttpIntakeOptions) {
@@ -99,7 +109,14 @@ export class BoundHttpIntake implements HttpIntake, Source {
 
   /** Replaces all bindings at once: a request sees the old set or the new one. */
   bind(endpoints: readonly ChannelEndpoint[]): void {
-    this.#bindings = bindPaths(endpoints, this.#options.resolveSecret);
+    const { access } = this.#options;
+    this.#guards = bindGuards(endpoints, access);
+    this.#bindings = bindPaths(endpoints, this.#guards, access);
+  }
+
+  checkSender({ tenant, module, channel: name }: ChannelAddress, headers: IncomingHttpHeaders): void {
+    const guard = this.#guards.get(qualifiedName({ tenant, module, name }));
+    if (guard !== undefined) checkCredentials(guard, headers);
   }
 
   match(path: string): HttpIntakeMatch | null {

@@ -4,19 +4,21 @@
  * K1 `deliver` never throws for what a peer does, and is bounded by the relay's signal in time and by
  *    `maxPayloadBytes` in memory.
  * K2 No redirect is followed: a peer cannot send the engine, with its credentials, elsewhere.
- * K3 No text that leaves here (errors, log lines) holds a URL, a header value or a body.
+ * K3 No text that leaves here (errors, log lines) holds a URL's path or query, a header value or a body.
+ * K4 The destination and the secret are checked for each request: the settings may have changed since the deployment.
  */
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
+import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindPeers, peerKey, type Peer } from './bindings.ts';
-import type { ResolveSecret } from './credentials.ts';
+import { resolveCredentials, type Credentials } from './credentials.ts';
 import { answerHeaders, HeaderUnsendableError, outboundHeaders } from './headers.ts';
 
 export interface HttpSinkOptions {
   readonly maxPayloadBytes: number;
   readonly meter: Meter;
-  readonly resolveSecret: ResolveSecret;
+  readonly access: PackageAccess;
   /** `nodeFetch`, or a scenario's scripted answers. It follows no redirect. */
   readonly fetch: typeof fetch;
 }
@@ -34,7 +36,7 @@ export class HttpSink implements NetworkSink {
   }
 
   bind(endpoints: readonly ChannelEndpoint[]): void {
-    this.#peers = bindPeers(endpoints, this.#options.resolveSecret);
+    this.#peers = bindPeers(endpoints);
   }
 
   async deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
@@ -48,14 +50,20 @@ export class HttpSink implements NetworkSink {
     if (peer === undefined) {
       return retry(`channel ${delivery.channel} has no URL bound by a live deployment here`);
     }
-    if (peer.credentials.kind === 'unresolved') {
+    const { access } = this.#options;
+    const refusal = access.destinationRefusal(peer.endpoint, peer.url);
+    if (refusal !== null) return refused(refusal);
+    const credentials = resolveCredentials(peer.endpoint, access);
+    if (credentials.kind === 'unresolved') {
+      if (credentials.isForbidden)
+        return refused(`the secret behind the auth of channel ${delivery.channel} is not allowed`);
       return retry(`the secret behind the auth of channel ${delivery.channel} is not set`);
     }
     if (peer.url.username !== '' || peer.url.password !== '') {
       return refused('the URL of the channel carries credentials; declare them as auth');
     }
     try {
-      const response = await dial(peer, delivery, signal, this.#options.fetch);
+      const response = await this.#options.fetch(peer.url, { signal, ...requestOf(delivery, credentials) });
       return await this.#read(response, delivery);
     } catch (error) {
       if (error instanceof HeaderUnsendableError) return refused(error.message);
@@ -97,8 +105,7 @@ function refused(error: string): DeliveryResult {
   return { kind: 'refused', error };
 }
 
-function dial(peer: Peer, delivery: Delivery, signal: AbortSignal, request: typeof fetch): Promise<Response> {
-  const { credentials } = peer;
+function requestOf(delivery: Delivery, credentials: Credentials): RequestInit {
   const headers = new Headers();
   for (const [name, value] of outboundHeaders(delivery.headers, credentials.headerName))
     headers.set(name, value);
@@ -108,13 +115,12 @@ function dial(peer: Peer, delivery: Delivery, signal: AbortSignal, request: type
   if (credentials.kind !== 'none' && credentials.kind !== 'unresolved') {
     headers.set(credentials.headerName, credentials.headerValue);
   }
-  return request(peer.url, {
+  return {
     method: 'POST',
     headers,
     // The bytes of a delivery are never shared memory; a view on a pooled buffer is fine.
     body: new Uint8Array(delivery.body),
-    signal,
-  });
+  };
 }
 
 /** Null when the body is longer than `maxBytes`; what was read of it is dropped. */

@@ -1,7 +1,10 @@
 /** How every command that speaks to a running engine finds it: the same flags, variables, credentials and proxy. */
+import { readFileSync } from 'node:fs';
 import { InvalidArgumentError, Option, type Command } from 'commander';
+import { EngineError } from '../../base/engine-error.ts';
 import { nodeFetch } from '../../base/http/node-fetch.ts';
 import { processEnvironment, processSecrets } from '../../config/load.ts';
+import type { CliCode } from '../codes.ts';
 import { readHeader, resolveHeaders, type HeaderOption } from './credentials.ts';
 import { EngineClient } from './engine-client.ts';
 import { adminKey, credentialOf, withSignInOptions, type SignInOptions } from './sign-in.ts';
@@ -47,9 +50,20 @@ export function headersOf({ header = [] }: Pick<EngineOptions, 'header'>): reado
   return header.reduce<readonly HeaderOption[]>((before, text) => readHeader(text, before), []);
 }
 
+/** @throws EngineError SUTRA.CLI.CREDENTIAL_MISSING */
 export function engineFetch(): typeof fetch {
   const environment = processEnvironment();
-  return nodeFetch((name) => environment[name]);
+  const read = (name: string): Buffer => {
+    try {
+      return readFileSync(environment[name] ?? '');
+    } catch (cause) {
+      const code: CliCode = 'SUTRA.CLI.CREDENTIAL_MISSING';
+      throw new EngineError(code, `${name} names no file that can be read`, { cause });
+    }
+  };
+  const [cert, key] = ['ENGINE_TLS_CERT_FILE', 'ENGINE_TLS_KEY_FILE'] as const;
+  const hasCertificate = environment[cert] !== undefined || environment[key] !== undefined;
+  return nodeFetch((name) => environment[name], hasCertificate ? { cert: read(cert), key: read(key) } : {});
 }
 
 /** @throws EngineError SUTRA.CLI.CREDENTIAL_MISSING, SUTRA.CLI.KEY_MISSING */

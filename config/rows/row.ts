@@ -21,6 +21,8 @@ export type SettingRow =
   | (RowBase & { readonly kind: 'path' })
   | (RowBase & { readonly kind: 'database-url' })
   | (RowBase & { readonly kind: 'schema-name' })
+  /** Entries separated by commas, or a YAML list; `none` is the empty list. `entry` describes one for messages. */
+  | (RowBase & { readonly kind: 'list'; readonly entry: string; readonly isEntry: (text: string) => boolean })
   /** `env:NAME` or `secret:NAME`, never the secret itself. */
   | (RowBase & { readonly kind: 'secret-reference' });
 

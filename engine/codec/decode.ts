@@ -9,7 +9,11 @@ import type { InboundDelivery } from '../ports/transport.ts';
 import { decodeBody, mediaType, type DecodedChannel } from './codec.ts';
 
 /** Never given to a process, whoever sends them. */
-const reservedHeaders: ReadonlySet<string> = new Set(['sutra-park-deployment', 'sutra-park-instance']);
+const reservedHeaders: ReadonlySet<string> = new Set([
+  'sutra-park-deployment',
+  'sutra-park-instance',
+  'sutra-park-checked',
+]);
 
 const cloudEventType = 'application/cloudevents+json';
 

@@ -27,6 +27,19 @@ export const deploymentCodes = {
     meaning: 'Another module already listens on the same address; nothing was deployed.',
     remedy: 'Change the bind of the channel, or drain the other module first.',
   },
+  'SUTRA.DEPLOYMENT.SECRET_FORBIDDEN': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      "The package refers to a secret that is not allowed, or is one of the engine's own. Nothing was deployed.",
+    remedy: 'Give the package a secret of its own, and list its reference in sutra.secrets.allow.',
+  },
+  'SUTRA.DEPLOYMENT.DESTINATION_FORBIDDEN': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'A channel sends to a destination that is not allowed. Nothing was deployed.',
+    remedy: 'Correct the bind, or list the destination in sutra.outbound.allow.',
+  },
   'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN': {
     httpStatus: 422,
     retry: 'after-change',

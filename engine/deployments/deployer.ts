@@ -8,6 +8,7 @@
  */
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { runInSlices } from '../../base/steps.ts';
+import type { PackageAccess } from '../../config/package-access.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
@@ -24,6 +25,7 @@ import {
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { Log } from '../telemetry/observe.ts';
+import { checkAccess } from './check-access.ts';
 import type { DeploymentRegistry } from './registry.ts';
 import { requirePlace } from './scope-checks.ts';
 import { startTriggersOf } from './start-points.ts';
@@ -36,6 +38,7 @@ export interface DeployerOptions {
   readonly database: Database;
   readonly registry: DeploymentRegistry;
   readonly ceilings: TaskCeilings;
+  readonly access: PackageAccess;
   readonly transportNames: readonly string[];
   /** Names of the embedding program's `registered:` functions. */
   readonly registeredNames: ReadonlySet<string>;
@@ -86,6 +89,7 @@ export class Deployer {
     if (model === null) throw invalid(findings);
     requirePlace(scope, model.identity);
     this.#checkParts(model);
+    checkAccess(model, this.#options.access);
     this.#checkBinds(model, scope);
     const triggersAt = startTriggersOf(model);
     const stored = { ...model.identity, id: model.deploymentId, files: model.files, edition };

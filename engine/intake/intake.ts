@@ -67,7 +67,7 @@ import { InstanceCommands } from './instance-commands.ts';
 import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watch.ts';
 import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
-import { publicationRequest, type PublicationDeps } from './publications.ts';
+import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
 
 export interface IntakeOptions {
   readonly database: Database;
@@ -236,10 +236,14 @@ export class Intake
     }
   }
 
-  async publish(delivery: PublishedDelivery, keepMs: number): Promise<InboundOutcome | BufferedOutcome> {
+  async publish(
+    delivery: PublishedDelivery,
+    keepMs: number,
+    checked: readonly string[],
+  ): Promise<InboundOutcome | BufferedOutcome> {
     this.admit();
     const answer = await this.#queue.submit(
-      publicationRequest(this.#publicationDeps(), delivery, keepMs, null),
+      publicationRequest(this.#publicationDeps(), withChecked(delivery, checked), keepMs, null),
     );
     return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, 'on-persist');
   }

@@ -20,6 +20,13 @@ export interface PublicationDeps {
   readonly budget: () => TurnBudget;
 }
 
+/** A publication may wait for a module that is deployed later, whose credentials its sender was never asked for. */
+const CHECKED_HEADER = 'sutra-park-checked';
+
+export function withChecked(delivery: PublishedDelivery, modules: readonly string[]): PublishedDelivery {
+  return { ...delivery, headers: { [CHECKED_HEADER]: modules.join(), ...delivery.headers } };
+}
+
 /**
  * @param stored the publication as it is in the buffer; null when it has just arrived
  * @throws EngineError when a channel refuses a publication that has just arrived
@@ -34,9 +41,14 @@ export function publicationRequest(
   const correlationKey = headers['correlation-key'] ?? '';
   const targets: Target[] = [];
   const inboxKeys: InboxKey[] = [];
+  let isUnchecked = false;
   for (const module of bufferingOf(deployments.live()).get(tenant)?.channels.get(channel)?.published ?? []) {
     const route = deployments.route(tenant, module, channel);
     if (route === undefined) continue;
+    if (route.channel.auth !== null && headers[CHECKED_HEADER]?.split(',').includes(module) === false) {
+      isUnchecked = true;
+      continue;
+    }
     try {
       const message = decode(route, { ...delivery, module });
       const start = startsOf(route, message)[0]?.source ?? null;
@@ -48,6 +60,11 @@ export function publicationRequest(
       // A module deployed after the message arrived may refuse it. The others still get it.
       if (stored === null || !(error instanceof EngineError)) throw error;
     }
+  }
+  if (isUnchecked && targets.length === 0) {
+    // Kept, it would hold up the messages behind it.
+    const text = `The message was sent before channel ${channel} was deployed, so without its credentials.`;
+    throw new EngineError('SUTRA.BUFFER.SENDER_UNCHECKED', text, { attributes: { retryable: false } });
   }
   const message =
     stored ??

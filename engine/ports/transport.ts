@@ -180,9 +180,14 @@ export interface AddressedInboundPort extends InboundPort {
   deliverTo(instanceId: string, delivery: InboundDelivery): Promise<InboundOutcome>;
   /**
    * Correlates a message by Camunda 8's rules with the tenant's Camunda 8 models, and keeps it for `keepMs`.
+   * @param checked the modules whose channel has admitted the sender; a channel with `auth` of any other never gets it
    * @throws EngineError as `deliver`; SUTRA.INBOUND.NOT_CORRELATED when nobody receives it and `keepMs` is zero.
    */
-  publish(delivery: PublishedDelivery, keepMs: number): Promise<InboundOutcome | BufferedOutcome>;
+  publish(
+    delivery: PublishedDelivery,
+    keepMs: number,
+    checked: readonly string[],
+  ): Promise<InboundOutcome | BufferedOutcome>;
 }
 
 /**

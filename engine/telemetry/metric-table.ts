@@ -29,6 +29,10 @@ export const metricTable = {
   },
   sutra_http_requests_open: { kind: 'gauge', help: 'HTTP requests in progress.' },
   sutra_http_connections_open: { kind: 'gauge', help: 'Open client connections, idle ones included.' },
+  sutra_http_tls_expiry_seconds: {
+    kind: 'gauge',
+    help: 'Time until the certificate in use expires. Only with TLS.',
+  },
   sutra_http_channel_messages_total: {
     kind: 'counter',
     help: 'Messages received on HTTP channels, by result: accepted or duplicate.',

@@ -52,6 +52,13 @@ export const intakeCodes = {
       'No instance waits for the message yet, and the buffer is at the ceiling in attributes.ceiling. The message was not kept.',
     remedy: 'Send it again later. Find out with `sutra messages` why messages pile up, or raise the ceiling.',
   },
+  'SUTRA.BUFFER.SENDER_UNCHECKED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'A Camunda 8 message was buffered before its channel was deployed, and the channel has auth. It was dropped.',
+    remedy: "Publish the message again, with the channel's credentials.",
+  },
   'SUTRA.BUFFER.EXPIRED': {
     httpStatus: 410,
     retry: 'after-change',

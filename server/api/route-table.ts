@@ -1,6 +1,7 @@
 /** Every route of every API. The paths of HTTP channels come and go with deployments: see `http/channel-route.ts`. */
 import { camunda7Routes } from './camunda/v7/index.ts';
 import { camunda8Routes } from './camunda/v8/index.ts';
+import { hideSensitive } from './hide-sensitive.ts';
 import type { Route } from './http/route.ts';
 import type { RestRoute } from './rest/rest-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
@@ -31,7 +32,7 @@ export function routeTable(services: Services): readonly Route[] {
     ...restRoutes(services),
     ...(camunda7 ? camunda7Routes(services) : []),
     ...(camunda8 ? camunda8Routes(services) : []),
-  ].map((route) => guardScope(route, services.database));
+  ].map((route) => guardScope(hideSensitive(services, route), services.database));
 }
 
 /** Our own API, in the order of `/openapi.json`. */

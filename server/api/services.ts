@@ -4,11 +4,13 @@
  */
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
+import type { PackageAccess } from '../../config/package-access.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { Context, Value } from '../../definitions/values/value.ts';
 import type { Move } from '../../engine/core/state/stimulus.ts';
 import type { Deployed } from '../../engine/deployments/deployer.ts';
+import type { LiveDeployment } from '../../engine/deployments/routing.ts';
 import type { ProcessRequest } from '../../engine/deployments/start-points.ts';
 import type { LetterCorrection, ReplayedLetter } from '../../engine/intake/dead-letters.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
@@ -111,6 +113,8 @@ export interface DeploymentCommands {
   drain(deploymentId: string): Promise<void>;
   /** The compiled model of a deployment that this replica can read, retired ones included; else null. */
   model(deploymentId: string): Promise<PackageModel | null>;
+  /** The active and draining deployments, as this replica knows them. */
+  live(): readonly LiveDeployment[];
   /** Resolves when this replica routes messages to all of these live deployments. */
   catchUp(liveIds: readonly string[]): Promise<void>;
 }
@@ -139,6 +143,7 @@ export interface DeadLetterCommands {
 
 export interface Services {
   readonly settings: Settings;
+  readonly packageAccess: PackageAccess;
   readonly database: Database;
   readonly identity: Identity;
   readonly tasks: Pick<TaskService, keyof TaskService>;
@@ -149,7 +154,7 @@ export interface Services {
   readonly deadLetters: DeadLetterCommands;
   readonly buffer: Pick<MessageBuffer, 'discard'>;
   readonly httpChannel: HttpIntake;
-  /** Messages that no HTTP channel brings: those of the Camunda APIs. */
+  /** Messages that no HTTP channel brings: those of the Camunda APIs. Call `httpChannel.checkSender` first. */
   readonly inbound: AddressedInboundPort;
   readonly transports: readonly Pick<Transport, 'name' | 'health'>[];
   readonly metrics: Metrics;

@@ -8,6 +8,7 @@
 import { createHttpTransport, type HttpTransport } from '../../channels/http/http-transport.ts';
 import { createLocalTransport } from '../../channels/local/local-transport.ts';
 import { createPullTransport, type PullTransport } from '../../channels/pull/pull-transport.ts';
+import type { PackageAccess } from '../../config/package-access.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { registeredNamesOf } from '../../definitions/scenarios/check-names.ts';
@@ -31,6 +32,12 @@ export interface ScenarioEngineOptions {
 
 /** What a channel's secret is in a scenario: any reference has one, so that auth is passed and no secret is needed. */
 export const SCENARIO_SECRET = 'scenario';
+
+/** Nothing leaves a scenario, so every secret and destination is allowed. */
+const access: PackageAccess = {
+  secret: () => ({ ok: true, secret: SCENARIO_SECRET }),
+  destinationRefusal: () => null,
+};
 
 /** Held requests are let go by the scenario's own clock; this one is real, and beyond any run. */
 const HOLD_MS = 86_400_000;
@@ -68,7 +75,7 @@ export class ScenarioEngine {
     this.http = createHttpTransport({
       maxHoldMs: HOLD_MS,
       maxPayloadBytes: settings.codec.maxPayloadBytes,
-      resolveSecret: () => SCENARIO_SECRET,
+      access,
       fetch: options.fetch,
       ...observed,
     });
@@ -95,6 +102,7 @@ export class ScenarioEngine {
       database,
       registry: this.registry,
       ceilings: { maxBufferMs: settings.buffer.maxDurationMs, ...settings.externalTask },
+      access,
       transportNames: this.transports.map(({ name }) => name),
       registeredNames: new Set(this.#registeredNames),
       activated: () => {},

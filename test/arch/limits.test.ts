@@ -36,6 +36,7 @@ import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
 import * as fetchRoute from '../../server/api/rest/tasks/fetch-route.ts';
 import { MAX_PROGRESS_BYTES } from '../../server/api/rest/tasks/lock-routes.ts';
+import { MAX_SEARCHED } from '../../server/api/views/sensitive-values.ts';
 
 const page = readFileSync(new URL('../../docs/limits.md', import.meta.url), 'utf8');
 
@@ -49,6 +50,8 @@ const size = (bytes: number) =>
 const values: Record<string, string> = {
   'Request line': size(maxHeaderSize),
   'Time for the headers': `${DEFAULT_TIMEOUTS.headersMs / 1000} s, ${DEFAULT_TIMEOUTS.requestMs / 1000} s`,
+  'Time for a TLS handshake': `${DEFAULT_TIMEOUTS.headersMs / 1000} s`,
+  'Sensitive values of an instance': count(MAX_SEARCHED),
   'Idle connection': `${DEFAULT_TIMEOUTS.keepAliveMs / 1000} s`,
   'Requests under way': count(MAX_PIPELINED),
   'Bodies over 1 KiB': size(heap.requestBytes),

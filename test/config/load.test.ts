@@ -47,7 +47,15 @@ describe('settings from their sources', () => {
     const { settings, entries, file } = loadSettings({ cwd, env: { HOME: '/', PATH: '/bin' } });
     assert.equal(file, null);
     assert.deepEqual(settings, {
-      http: { port: 8080, host: '127.0.0.1', maxHoldMs: 30_000 },
+      http: {
+        port: 8080,
+        host: '127.0.0.1',
+        maxHoldMs: 30_000,
+        tls: null,
+        corsOrigins: null,
+        allowedHosts: null,
+      },
+      packages: { secrets: null, outbound: null, ownReferences: [] },
       datasource: { url: null, poolMax: 10, schema: null },
       dataDir: join(cwd, '.sutra/data'),
       deployments: { dir: null, pollIntervalMs: 2_000 },
@@ -94,7 +102,14 @@ describe('settings from their sources', () => {
   test('the environment wins over the file, and the file over the default', () => {
     const yaml = 'sutra:\n  http: {port: 1001, host: localhost}\n';
     const { settings, entries } = load(yaml, { SUTRA_HTTP_PORT: '1002' });
-    assert.deepEqual(settings.http, { port: 1002, host: 'localhost', maxHoldMs: 30_000 });
+    assert.deepEqual(settings.http, {
+      port: 1002,
+      host: 'localhost',
+      maxHoldMs: 30_000,
+      tls: null,
+      corsOrigins: null,
+      allowedHosts: null,
+    });
     assert.deepEqual(
       entries.slice(0, 3).map((entry) => entry.source),
       ['environment', 'file', 'default'],

@@ -57,6 +57,7 @@ export const adminHeaders = { authorization: 'Bearer the-admin-key' } as const;
 /** Nothing bound, and every operation says that it was not expected. */
 export const noChannels: HttpIntake = {
   match: () => null,
+  checkSender: () => {},
   handle: () => Promise.reject(unexpected('a channel')),
 };
 
@@ -138,6 +139,7 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       deploy: () => Promise.reject(unexpected('deploy')),
       drain: () => Promise.reject(unexpected('drain')),
       model: () => Promise.resolve(null),
+      live: () => [],
     },
     deliveries: {
       requeue: () => Promise.reject(unexpected('requeue')),

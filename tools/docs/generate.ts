@@ -45,7 +45,7 @@ function configPage(): string {
       row.meaning,
     ),
   );
-  const rules = contradictions.map(({ keys: [one, other] }) => `- \`${one}\` and \`${other}\``);
+  const rules = contradictions.map(({ keys }) => `- ${keys.map((key) => `\`${key}\``).join(' and ')}`);
   return (
     [
       '# Configuration',
@@ -99,6 +99,8 @@ function bounds(row: SettingRow): string {
       return 'host name or address';
     case 'path':
       return 'path';
+    case 'list':
+      return 'entries separated by commas, a YAML list, or `none`';
     case 'schema-name':
       return 'name of a schema';
     case 'database-url':

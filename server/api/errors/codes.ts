@@ -21,6 +21,25 @@ export const serverCodes = {
     remedy:
       'EADDRINUSE: another process has the port. Otherwise correct sutra.http.host and sutra.http.port.',
   },
+  'SUTRA.HTTP.TLS_INVALID': {
+    httpStatus: 500,
+    retry: 'after-change',
+    meaning: 'A file of sutra.http.tls cannot be read or used. The engine did not start.',
+    remedy: 'Use PEM files: the certificate followed by its chain, and its private key without a passphrase.',
+  },
+  'SUTRA.HTTP.ORIGIN_REFUSED': {
+    httpStatus: 403,
+    retry: 'after-change',
+    meaning: 'A web page of another origin made the request. Nothing was done.',
+    remedy:
+      'If the page is yours, list its origin in sutra.http.cors.origins. A program must not send an Origin header.',
+  },
+  'SUTRA.HTTP.HOST_REFUSED': {
+    httpStatus: 403,
+    retry: 'after-change',
+    meaning: 'The request names a host that the engine does not know as its own. Nothing was done.',
+    remedy: 'List every name under which the engine is reached in sutra.http.allowed-hosts.',
+  },
   'SUTRA.HTTP.ROUTE_UNKNOWN': {
     httpStatus: 404,
     retry: 'after-change',

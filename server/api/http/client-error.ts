@@ -3,6 +3,7 @@ import { STATUS_CODES } from 'node:http';
 import type { Socket } from 'node:net';
 import type { ServerCode } from '../errors/codes.ts';
 import { encodeProblem, makeProblem, PROBLEM_CONTENT_TYPE } from '../errors/problem.ts';
+import { securityHeaders } from './security-headers.ts';
 
 interface RawAnswer {
   readonly status: number;
@@ -51,8 +52,7 @@ export function answerRaw(
   const headers: Readonly<Record<string, string>> = {
     'content-type': PROBLEM_CONTENT_TYPE,
     'content-length': String(body.byteLength),
-    'cache-control': 'no-store',
-    'x-content-type-options': 'nosniff',
+    ...Object.fromEntries(securityHeaders(false)),
     connection: 'close',
     ...extra,
   };

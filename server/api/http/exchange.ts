@@ -17,20 +17,19 @@ import { admitBody, UNCOUNTED_BODY_BYTES } from './body-gate.ts';
 import type { Connection } from './connection.ts';
 import type { Protocol } from './protocol.ts';
 import { ClientGoneError, discardBody, readBody } from './read-body.ts';
-
-/** Nothing here may be cached or sniffed: every answer is the state of a moment, for a program. */
-const COMMON_HEADERS: Readonly<Record<string, string>> = {
-  'cache-control': 'no-store',
-  'x-content-type-options': 'nosniff',
-};
-const COMMON_NAMES = Object.keys(COMMON_HEADERS);
+import type { HeaderList } from './security-headers.ts';
 
 /** A flat list, which Node does not take apart. An answer's own headers come before the common ones. */
-function headersOf(own: Answer['headers'], contentType: string | null, length: string): string[] {
+function headersOf(
+  own: Answer['headers'],
+  common: HeaderList,
+  contentType: string | null,
+  length: string,
+): string[] {
   const headers = contentType === null ? [] : ['content-type', contentType, 'content-length', length];
   for (const name in own) headers.push(name, own[name] ?? '');
-  for (const name of COMMON_NAMES) {
-    if (own?.[name] === undefined) headers.push(name, COMMON_HEADERS[name] ?? '');
+  for (const [name, value] of common) {
+    if (own?.[name] === undefined) headers.push(name, value);
   }
   return headers;
 }
@@ -64,6 +63,7 @@ export interface ExchangeOptions {
   readonly protocolOf: (path: string) => Protocol;
   /** The `Keep-Alive` header of an answer whose connection stays open. */
   readonly keepAlive: string;
+  readonly commonHeaders: HeaderList;
 }
 
 export class Exchange {
@@ -73,6 +73,8 @@ export class Exchange {
   readonly query: string;
   /** The route's template, for metrics. */
   route: string;
+  /** Sent with the answer, unless it has its own of that name. */
+  commonHeaders: HeaderList;
   /** Words the refusals. */
   readonly protocol: Protocol;
   /** By the monotonic clock. */
@@ -96,6 +98,7 @@ export class Exchange {
     this.query = target.query;
     this.protocol = options.protocolOf(target.path);
     this.route = this.protocol.prefix || 'unknown';
+    this.commonHeaders = options.commonHeaders;
     this.#connection = connection;
     this.#options = options;
   }
@@ -176,7 +179,7 @@ export class Exchange {
   #write({ status, headers, body }: Answer, content: string | Uint8Array, isLast: boolean): void {
     if (this.#state === 'gone') return;
     const length = String(Buffer.byteLength(content));
-    const all = headersOf(headers, contentTypeOf(body), length);
+    const all = headersOf(headers, this.commonHeaders, contentTypeOf(body), length);
     if (isLast) all.push('connection', 'close');
     else if (this.response.shouldKeepAlive) all.push('keep-alive', this.#options.keepAlive);
     try {

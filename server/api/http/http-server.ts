@@ -1,12 +1,19 @@
 /**
- * The HTTP server: sockets, timeouts and request metrics. It hands each request to the router.
+ * The HTTP server: sockets, TLS, timeouts and request metrics. It hands each request to the router.
  *
  * N1 Every request gets a documented response, or its socket is closed. None is left hanging.
  * N2 There are limits on a sender's time, a body's size, and the number of pipelined requests on one socket.
  * N3 After `stopAccepting`, no new work is accepted. Requests in progress are answered, and their connections closed.
  * N4 An idle connection is closed, but not before `keepAliveMs`, which its responses announce.
  */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  type IncomingMessage,
+  type Server,
+  type ServerOptions,
+  type ServerResponse,
+} from 'node:http';
+import { Server as TlsServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import { EngineError } from '../../../base/engine-error.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -15,14 +22,20 @@ import type { ServerCode } from '../errors/codes.ts';
 import { answerClientError, answerRaw } from './client-error.ts';
 import { Connection } from './connection.ts';
 import { Exchange, type ExchangeOptions } from './exchange.ts';
+import { preflightAnswer, type Origins } from './origins.ts';
 import { RequestBatch } from './request-batch.ts';
 import type { Router } from './router.ts';
+import { securityHeaders } from './security-headers.ts';
+import type { TlsFiles } from './tls-files.ts';
 
 export interface HttpServerOptions {
   readonly host: string;
   /** 0: any free port. */
   readonly port: number;
   readonly router: Router;
+  readonly origins: Origins;
+  /** Null: plain HTTP. */
+  readonly tls: TlsFiles | null;
   readonly log: Log;
   readonly meter: Meter;
   readonly timeouts?: Partial<HttpTimeouts>;
@@ -60,6 +73,8 @@ export class HttpServer {
   readonly #connections = new Map<Socket, Connection<Exchange>>();
   /** Constants for the meter, by route: as many as there are routes, methods and statuses. */
   readonly #labels = new Map<string, readonly RequestLabels[]>();
+  /** The connections under the TLS ones, from before their handshake. */
+  readonly #tcpSockets = new Set<Socket>();
   readonly #batch = new RequestBatch();
   readonly #keepAliveMs: number;
   readonly #exchangeOptions: ExchangeOptions;
@@ -77,8 +92,9 @@ export class HttpServer {
       isClosing: () => this.#isClosing,
       protocolOf: (path) => options.router.protocolOf(path),
       keepAlive: `timeout=${Math.floor(timeouts.keepAliveMs / 1000)}`,
+      commonHeaders: securityHeaders(options.tls !== null),
     };
-    this.#server = createServer({
+    const serverOptions = {
       connectionsCheckingInterval: Math.min(TIMEOUT_CHECK_MS, timeouts.headersMs),
       headersTimeout: timeouts.headersMs,
       requestTimeout: timeouts.requestMs,
@@ -87,10 +103,29 @@ export class HttpServer {
       noDelay: true,
       // Node would answer a request without Host in its own words.
       requireHostHeader: false,
-    });
+    };
+    const { tls } = options;
+    this.#server = tls === null ? createServer(serverOptions) : this.#createTlsServer(tls, serverOptions);
     this.#listenForEvents();
     options.meter.gauge('sutra_http_requests_open', () => this.#openCount);
     options.meter.gauge('sutra_http_connections_open', () => this.#connections.size);
+  }
+
+  #createTlsServer(tls: TlsFiles, options: ServerOptions): TlsServer {
+    const server = new TlsServer({
+      ...options,
+      ...tls.options,
+      requestCert: tls.options.ca !== undefined,
+      handshakeTimeout: options.headersTimeout,
+    });
+    server.on('connection', (socket: Socket) => {
+      this.#tcpSockets.add(socket.once('close', () => this.#tcpSockets.delete(socket)));
+    });
+    // Node passes this on as a `clientError`, but without a handshake no answer can be written.
+    server.prependListener('tlsClientError', (_error, socket) => socket.destroy());
+    server.once('listening', () => tls.watch(() => server.setSecureContext(tls.options)));
+    this.#options.meter.gauge('sutra_http_tls_expiry_seconds', () => (tls.expiresAtMs - Date.now()) / 1000);
+    return server;
   }
 
   /** Resolves with the port once connections are taken. */
@@ -116,6 +151,7 @@ export class HttpServer {
     if (this.#isClosing) return;
     this.#isClosing = true;
     clearInterval(this.#idleTimer);
+    this.#options.tls?.stop();
     if (this.#server.listening) this.#server.close();
     this.#server.closeIdleConnections();
   }
@@ -130,7 +166,7 @@ export class HttpServer {
   async close(): Promise<void> {
     this.stopAccepting();
     this.#server.closeAllConnections();
-    for (const socket of this.#connections.keys()) socket.destroy();
+    for (const socket of [...this.#connections.keys(), ...this.#tcpSockets]) socket.destroy();
     await this.drained();
   }
 
@@ -139,7 +175,7 @@ export class HttpServer {
     const take = (request: IncomingMessage, response: ServerResponse): void => {
       this.#take(request, response);
     };
-    server.on('connection', (socket: Socket) => {
+    server.on(this.#options.tls === null ? 'connection' : 'secureConnection', (socket: Socket) => {
       this.#trackSocket(socket);
     });
     server.on('request', take);
@@ -237,9 +273,13 @@ export class HttpServer {
 
   #take(request: IncomingMessage, response: ServerResponse): void {
     const exchange = this.#open(request, response);
+    const cors = this.#options.origins.corsHeaders(request.headers);
+    if (cors !== null) exchange.commonHeaders = [...exchange.commonHeaders, ...cors];
+    const preflight = cors === null ? null : preflightAnswer(request);
     const refusal = this.#refusalOf(exchange);
-    if (refusal === null) this.#batch.add(() => this.#options.router.serve(exchange));
-    else this.#batch.add(() => void exchange.fail(refusal));
+    if (refusal !== null) this.#batch.add(() => void exchange.fail(refusal));
+    else if (preflight !== null) this.#batch.add(() => void exchange.answer(preflight));
+    else this.#batch.add(() => this.#options.router.serve(exchange));
   }
 
   #refusalOf(exchange: Exchange): EngineError | null {
@@ -259,7 +299,7 @@ export class HttpServer {
         `more than ${String(MAX_PIPELINED)} requests of this connection wait for their answers`,
       );
     }
-    return null;
+    return this.#options.origins.refusalOf(request);
   }
 }
 

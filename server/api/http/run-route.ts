@@ -6,6 +6,7 @@ import type { Answer } from './answer.ts';
 import type { Exchange } from './exchange.ts';
 import { parseWith, type FieldError } from './parse-request.ts';
 import type { Call, Route } from './route.ts';
+import { WORKER_HEADERS } from './security-headers.ts';
 
 export interface Pipeline {
   readonly authenticate: Authenticate;
@@ -22,6 +23,9 @@ export async function runRoute(
   exchange: Exchange,
 ): Promise<void> {
   exchange.route = route.path;
+  const isWorkerCall =
+    route.isHot === true && route.method === 'POST' && exchange.request.headers.origin === undefined;
+  if (isWorkerCall) exchange.commonHeaders = WORKER_HEADERS;
   try {
     const found = authenticate(exchange.request, route);
     const call = new ExchangeCall(

@@ -5,11 +5,13 @@
  *    sub-processes, and for variables of the same name in the processes that it calls.
  * S2 Without the model the sensitive variables are unknown, so none is shown. For a called process this needs its own
  *    model and those of all its callers.
+ * S3 Its value is not shown in another variable either: a copy is hidden, and a part of a larger value is replaced.
  */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import type { Context } from '../../../definitions/values/value.ts';
+import { isContext, type Context, type Value } from '../../../definitions/values/value.ts';
 import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
+import { SensitiveValues } from './sensitive-values.ts';
 
 export function summaryView(row: InstanceSummary): Record<string, unknown> {
   const { failureCode, failureMessage, failureElement, ...rest } = row;
@@ -31,12 +33,17 @@ export interface SnapshotView {
   readonly waits: readonly Record<string, unknown>[];
 }
 
-/** `snapshot` with the parts that are to be shown. */
-export function snapshotView(snapshot: Snapshot, processOf: ProcessOf): SnapshotView {
+/** `snapshot` with the parts that are to be shown. `copies` is `kept` where S3 does not apply. */
+export function snapshotView(
+  snapshot: Snapshot,
+  processOf: ProcessOf,
+  copies: 'masked' | 'kept' = 'masked',
+): SnapshotView {
   const parts = snapshot.parts ?? [];
-  const allScopes = [...snapshot.scopes, ...parts.flatMap((part) => part.scopes)];
-  const sensitive = new SensitiveNames(snapshot, allScopes, processOf);
-  const viewOf = (partId: number | null) => (scope: Scope) => scopeView(scope, partId, sensitive.of(scope));
+  const sensitive = new SensitiveNames(snapshot, scopesOf(snapshot), processOf);
+  const values = copies === 'masked' ? sensitiveValuesOf(snapshot, processOf) : null;
+  const viewOf = (partId: number | null) => (scope: Scope) =>
+    scopeView(scope, partId, sensitive.of(scope), values);
   const root = snapshot.scopes.filter((scope) => scope.parentId === null).map(viewOf(null))[0];
   const inner = snapshot.scopes.filter((scope) => scope.parentId !== null).map(viewOf(null));
   return {
@@ -57,9 +64,34 @@ export function snapshotView(snapshot: Snapshot, processOf: ProcessOf): Snapshot
 
 /** The deployments whose processes run in the instance, called ones included. */
 export function deploymentsIn(snapshot: Snapshot): readonly string[] {
-  const scopes = [...snapshot.scopes, ...(snapshot.parts ?? []).flatMap((part) => part.scopes)];
-  const called = scopes.flatMap((scope) => (scope.called === undefined ? [] : [scope.called.deploymentId]));
+  const called = scopesOf(snapshot).flatMap((scope) =>
+    scope.called === undefined ? [] : [scope.called.deploymentId],
+  );
   return [...new Set([snapshot.deploymentId, ...called])];
+}
+
+function scopesOf({ scopes, parts = [] }: Snapshot): readonly Scope[] {
+  return [...scopes, ...parts.flatMap((part) => part.scopes)];
+}
+
+/** What stands under a sensitive name anywhere in the instance. */
+export function sensitiveValuesOf(snapshot: Snapshot, processOf: ProcessOf): SensitiveValues {
+  const scopes = scopesOf(snapshot);
+  const sensitive = new SensitiveNames(snapshot, scopes, processOf);
+  const values = new SensitiveValues();
+  for (const scope of scopes) {
+    const names = sensitive.of(scope) ?? new Set(Object.keys(scope.variables));
+    if (names.size > 0) values.collect(scope.variables, names);
+  }
+  return values;
+}
+
+/** S3 for an API whose values have types, so that no part of one can be replaced. */
+export function copyFilter(snapshot: Snapshot, processOf: ProcessOf): (variables: Context) => Context {
+  const values = sensitiveValuesOf(snapshot, processOf);
+  const names = sensitiveNames(processOf(snapshot.deploymentId, snapshot.processId)) ?? new Set();
+  return (variables) =>
+    Object.fromEntries(Object.entries(variables).filter(([, value]) => values.mask(value, names) === value));
 }
 
 /** Which names are sensitive in which scope. */
@@ -131,16 +163,24 @@ export interface ScopeView {
   readonly hiddenVariables: readonly string[];
 }
 
-function scopeView(scope: Scope, partId: number | null, sensitive: ReadonlySet<string> | null): ScopeView {
+function scopeView(
+  scope: Scope,
+  partId: number | null,
+  sensitive: ReadonlySet<string> | null,
+  values: SensitiveValues | null,
+): ScopeView {
   const { id, parentId, elementId, kind = null, index = null, called = null } = scope;
   const view = { id, parentId, elementId, kind, index, called, partId };
   if (sensitive === null) return { ...view, variables: null, hiddenVariables: [] };
-  const entries = Object.entries(scope.variables);
-  return {
-    ...view,
-    variables: Object.fromEntries(entries.filter(([name]) => !sensitive.has(name))),
-    hiddenVariables: entries.map(([name]) => name).filter((name) => sensitive.has(name)),
-  };
+  const shown: [string, Value][] = [];
+  const hiddenVariables: string[] = [];
+  for (const [name, value] of Object.entries(scope.variables)) {
+    const masked = values === null || sensitive.has(name) ? value : values.mask(value, sensitive);
+    const isCopy = masked !== value && !isContext(value) && !Array.isArray(value);
+    if (isCopy || sensitive.has(name)) hiddenVariables.push(name);
+    else shown.push([name, masked]);
+  }
+  return { ...view, variables: Object.fromEntries(shown), hiddenVariables };
 }
 
 function waitView(wait: Wait, partId: number | null): Record<string, unknown> {

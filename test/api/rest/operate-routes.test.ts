@@ -89,6 +89,7 @@ for (const target of testDatabases()) {
           deploy: () => Promise.reject(new Error('not asked')),
           drain: () => Promise.reject(new Error('not asked')),
           model: (id) => Promise.resolve(id === deploymentId(1) ? model : null),
+          live: () => [],
         },
         instances: {
           ...noInstanceCommands,

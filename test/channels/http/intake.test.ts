@@ -19,6 +19,7 @@ import {
   type CallAnswer,
   type TestServer,
 } from '../../server/fixture.ts';
+import { accessWith } from './access.ts';
 
 const INSTANCE = '018f0000-0000-7000-8000-000000000001';
 
@@ -76,7 +77,7 @@ async function withServer(
     maxPayloadBytes: 1_000,
     log: silentLog,
     meter: silentMeter,
-    resolveSecret: (reference) => secrets[reference] ?? null,
+    access: accessWith(secrets),
   });
   transport.source?.open({ deliver: (delivery) => port.deliver(delivery), admit });
   transport.bind(endpoints);
@@ -332,7 +333,7 @@ describe('an HTTP channel takes messages in', () => {
       maxPayloadBytes: 1,
       log: silentLog,
       meter: silentMeter,
-      resolveSecret: () => null,
+      access: accessWith({}),
     });
     transport.bind([endpoint()]);
     assert.notEqual(intake.match('/channels/orders'), null);

@@ -8,6 +8,7 @@ import { parseRetryAfter } from '../../../base/http/retry-after.ts';
 import { HttpSink } from '../../../channels/http/sink.ts';
 import type { ChannelEndpoint, Delivery, DeliveryResult } from '../../../engine/ports/transport.ts';
 import { silentMeter } from '../../../engine/telemetry/observe.ts';
+import { accessWith } from './access.ts';
 
 interface Received {
   readonly method: string | undefined;
@@ -51,7 +52,7 @@ function sinkTo(bind: string, auth: ChannelEndpoint['auth'] = null): HttpSink {
     fetch: nodeFetch(() => undefined),
     maxPayloadBytes: 1_000,
     meter: silentMeter,
-    resolveSecret: (reference) => (reference === 'env:TOKEN' ? 'the-secret' : null),
+    access: accessWith({ 'env:TOKEN': 'the-secret' }),
   });
   sink.bind([
     {

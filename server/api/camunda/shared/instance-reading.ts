@@ -1,13 +1,12 @@
 /** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
 import type { Context } from '../../../../definitions/values/value.ts';
-import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot, Token } from '../../../../engine/core/state/snapshot.ts';
 import { readInstances } from '../../../../engine/store/queries/compat-instances.ts';
-import { listInstanceParts, type InstanceSummary } from '../../../../engine/store/queries/instances.ts';
+import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
 import { wholeInstance, type WholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
-import { hasParts } from '../../../../engine/turns/instance-parts.ts';
 import type { Services } from '../../services.ts';
-import { deploymentsIn, snapshotView, type ProcessOf } from '../../views/instance-view.ts';
+import { copyFilter, snapshotView } from '../../views/instance-view.ts';
+import { processesOf, withParts } from '../../views/sensitive-data.ts';
 
 /** One instance at its last commit. */
 export interface InstanceReading {
@@ -15,6 +14,8 @@ export interface InstanceReading {
   /** Of the process itself, without those that the model calls sensitive. Null: withheld, the model cannot be read. */
   readonly variables: Context | null;
   readonly hiddenVariables: readonly string[];
+  /** For a view: drops the variables that hold a sensitive value. Correlation and a starter's result need them. */
+  readonly withoutCopies: (variables: Context) => Context;
   /** In sub-processes, loops and called processes, those of parts that are shown included. */
   readonly scopes: readonly ScopeReading[];
   readonly tokens: readonly TokenReading[];
@@ -48,9 +49,6 @@ export interface MessageWaitReading {
 
 type ReadingDeps = Pick<Services, 'database' | 'deployments'>;
 
-/** As many of an instance's open parts as operators are shown at once. */
-const MAX_PARTS_READ = 100;
-
 /** Bounds the text that one statement reads. */
 const INSTANCES_PER_READ = 25;
 
@@ -82,29 +80,18 @@ async function readingOf(
   { summary, snapshot: main }: WholeInstance,
 ): Promise<InstanceReading> {
   const snapshot = await withParts(deps, main);
-  const { variables, hiddenVariables, scopes } = snapshotView(snapshot, await processesOf(deps, snapshot));
+  const processOf = await processesOf(deps, snapshot);
+  const { variables, hiddenVariables, scopes } = snapshotView(snapshot, processOf, 'kept');
   const tokens = allTokens(snapshot);
   return {
     summary,
     variables,
     hiddenVariables,
+    withoutCopies: (shown) => copyFilter(snapshot, processOf)(shown),
     scopes,
     tokens: tokens.map(({ id, scopeId, elementId }) => ({ id, scopeId, elementId })),
     messageWaits: messageWaits(snapshot, tokens),
   };
-}
-
-async function withParts({ database }: ReadingDeps, snapshot: Snapshot): Promise<Snapshot> {
-  if (!hasParts(snapshot)) return snapshot;
-  const rows = await listInstanceParts(database, snapshot.instanceId, 0, MAX_PARTS_READ);
-  return { ...snapshot, parts: rows.map((row) => decodePart(row.data)) };
-}
-
-async function processesOf({ deployments }: ReadingDeps, snapshot: Snapshot): Promise<ProcessOf> {
-  const ids = deploymentsIn(snapshot);
-  const models = await Promise.all(ids.map((id) => deployments.model(id)));
-  const byId = new Map(ids.map((id, index) => [id, models[index]]));
-  return (deploymentId, processId) => byId.get(deploymentId)?.processes.get(processId) ?? null;
 }
 
 function allTokens({ tokens, parts = [] }: Snapshot): readonly Token[] {

@@ -6,6 +6,7 @@
  *    are considered only if no wait matches.
  * M2 Without `all`, exactly one must match. Two waits in one instance count as two.
  * M3 The match is addressed by its id. If it has moved on since, the message is refused and goes nowhere else.
+ * M4 The request needs the credentials of every receiver's channel that has `auth`, before anything is delivered.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
@@ -78,7 +79,7 @@ async function correlate(
   // The receivers' variables are not the sender's own.
   if (areVariablesWanted) caller.authorize('read');
   const shownIn = areVariablesWanted ? { scope: caller.scope('read') } : null;
-  const results = await deliverAll(services, wanted);
+  const results = await deliverAll(services, wanted, headers);
   if (!isResultWanted) return noContent;
   const views = [];
   for (const result of results) views.push(await afterCommit(resultView(services, result, shownIn)));
@@ -112,11 +113,21 @@ function readCorrelation(fields: CamundaFields, idempotencyKey: string | null): 
   };
 }
 
-async function deliverAll(services: Services, wanted: Correlation): Promise<readonly Result[]> {
+async function deliverAll(
+  services: Services,
+  wanted: Correlation,
+  headers: CamundaCall['headers'],
+): Promise<readonly Result[]> {
   const models = await modelsOf(services, wanted);
   const waits = await findWaits(services, models, wanted);
   const starts =
     wanted.processInstanceId !== null ? [] : models.filter((live) => startsOn(live, wanted.channel));
+  const receivers = [
+    ...waits,
+    ...(wanted.isForAll || waits.length === 0 ? starts.map(({ row }) => row) : []),
+  ];
+  for (const { tenant, module } of receivers)
+    services.httpChannel.checkSender({ tenant, module, channel: wanted.channel }, headers);
   if (wanted.isForAll) {
     if (wanted.areVariablesWanted) checkAnswerSize(waits, starts.length, wanted.variables);
     const results: Result[] = [];

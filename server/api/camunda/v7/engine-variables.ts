@@ -43,13 +43,16 @@ export function variableRoutes(services: Services): readonly Route[] {
     ),
     route('PUT', `${path}/{name}`, { grant, body: anyJson }, (call) => putOne(services, call)),
     route('DELETE', `${path}/{name}`, { grant }, ({ params }) => deleteOne(services, params)),
-    route('GET', `${path}/{name}/data`, { grant: read }, ({ params }) => getData(services, params)),
+    route('GET', `${path}/{name}/data`, { grant: read }, ({ params, headers }) =>
+      getData(services, params, headers['sec-fetch-dest']),
+    ),
     route('POST', `${path}/{name}/data`, { grant, body: formParts }, (call) => postData(services, call)),
   ]);
 }
 
 async function getAll(services: Services, { id = '' }: PathParams, deserialises: boolean): Promise<Answer> {
-  const variables = ofProcess(await requireLive(services, id, 'Execution'));
+  const reading = await requireLive(services, id, 'Execution');
+  const variables = reading.withoutCopies(ofProcess(reading));
   return jsonAnswer(200, writeVariables(variables, null, deserialises));
 }
 
@@ -58,14 +61,17 @@ async function getOne(services: Services, params: PathParams, deserialises: bool
   return jsonAnswer(200, writeVariableOf(variables, name, deserialises));
 }
 
-async function getData(services: Services, params: PathParams): Promise<Answer> {
+/** @param destination what a browser wants the answer for: its `Sec-Fetch-Dest` */
+async function getData(services: Services, params: PathParams, destination: unknown): Promise<Answer> {
   const { name, variables } = await requireVariable(services, params);
   const file = fileOf(ownProperty(variables, name));
   if (file === null) throw requestInvalid(name, 'is neither a file nor bytes: its value is in its JSON');
   const { bytes, mimetype, encoding, filename } = file;
   const type = `${mimetype ?? 'application/octet-stream'}${encoding === null ? '' : `; charset=${encoding}`}`;
-  const headers = filename === null ? {} : { 'content-disposition': dispositionOf(filename) };
-  return bytesAnswer(200, headerText(type) ?? 'application/octet-stream', bytes, headers);
+  const headers = { 'content-disposition': filename === null ? 'attachment' : dispositionOf(filename) };
+  // Whoever stored the file chose its type. No browser is to run it as a script or a style sheet of our origin.
+  const isActive = /script|css/i.test(type) && destination !== undefined && destination !== 'empty';
+  return bytesAnswer(200, (isActive ? null : headerText(type)) ?? 'application/octet-stream', bytes, headers);
 }
 
 /** Null: it cannot be a header's value. */
@@ -164,12 +170,12 @@ async function requireVariable(
   { id = '', name = '' }: PathParams,
 ): Promise<FoundVariable> {
   const reading = await requireLive(services, id, 'Execution');
-  const own = ofProcess(reading);
+  const own = reading.withoutCopies(ofProcess(reading));
   if (isNote(name)) throw variableNotFound(name);
   if (Object.hasOwn(own, name)) return { name, variables: own };
   // The latest scope that has it: that of an activity which is at work.
   const holder = reading.scopes.findLast(
-    ({ variables }) => variables !== null && Object.hasOwn(variables, name),
+    ({ variables }) => variables !== null && Object.hasOwn(reading.withoutCopies(variables), name),
   );
   if (holder?.variables === undefined || holder.variables === null) throw variableNotFound(name);
   const { deploymentId, processId } = reading.summary;

@@ -19,6 +19,7 @@ import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
+import { readSensitiveData } from '../../views/sensitive-data.ts';
 import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { NO_TENANT, parseDefinitionId } from './engine-ids.ts';
 import { MAX_RESULTS, PAGE_PARAMETERS, readPage } from './engine-queries.ts';
@@ -113,7 +114,8 @@ export async function readTask({ database }: Services, id: string, scope: Scope)
   throw new EngineError(code, `External task with id ${id} does not exist`);
 }
 
-async function getErrorDetails({ database }: Services, id: string): Promise<Answer> {
+async function getErrorDetails(services: Services, id: string): Promise<Answer> {
+  const { database } = services;
   const errors = (await readTaskErrors(database, [id])).get(id);
   if (errors === undefined) {
     const code: PullCode = 'SUTRA.EXTERNAL_TASK.NOT_FOUND';
@@ -121,7 +123,9 @@ async function getErrorDetails({ database }: Services, id: string): Promise<Answ
   }
   const { lastErrorDetails } = errors;
   if (lastErrorDetails === null) return noContent;
-  return bytesAnswer(200, 'text/plain; charset=utf-8', Buffer.from(lastErrorDetails));
+  const { instanceId, deploymentId } = await readTask(services, id, null);
+  const sensitive = await readSensitiveData(services, instanceId, deploymentId);
+  return bytesAnswer(200, 'text/plain; charset=utf-8', Buffer.from(sensitive.text(lastErrorDetails)));
 }
 
 async function listTopicNames({ database }: Services, fields: CamundaFields, scope: Scope): Promise<Answer> {

@@ -6,6 +6,7 @@
  * M2 A publication with a `timeToLive` is delivered, kept or refused. One without is dropped if nobody waits, as in Camunda.
  * M3 `messageId` is the dedup key: while the message is buffered, and for `sutra.inbox.retention` once it is received.
  * M4 The correlation key travels as a header beside the variables (definitions/dialects/messages.ts).
+ * M5 The request needs the credentials of every receiver's channel that has `auth`, before anything is delivered.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { formatDuration } from '../../../../base/iso8601.ts';
@@ -15,7 +16,6 @@ import { channelNameFault } from '../../../../definitions/bpmn/q-values.ts';
 import { LABEL } from '../../../../definitions/package/identity.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
-import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
@@ -23,6 +23,7 @@ import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
+import type { CamundaCall } from '../shared/camunda-route.ts';
 import { keyOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { requiredBody, type RequestBody } from './request-body.ts';
@@ -44,6 +45,8 @@ interface Message {
   readonly tenant: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
+  /** Of the request, with its credentials. They are no part of the message. */
+  readonly requestHeaders: CamundaCall['headers'];
 }
 
 export function messageRoutes(services: Services): readonly Route[] {
@@ -54,20 +57,21 @@ export function messageRoutes(services: Services): readonly Route[] {
       'POST',
       'messages/publication',
       { grant, body: requiredBody([...fields, 'timeToLive', 'messageId']) },
-      ({ body, scope }) => publish(services, body, scope),
+      (call) => publish(services, call),
     ),
-    route('POST', 'messages/correlation', { grant, body: requiredBody(fields) }, ({ body, scope }) =>
-      correlate(services, body, scope),
+    route('POST', 'messages/correlation', { grant, body: requiredBody(fields) }, (call) =>
+      correlate(services, call),
     ),
   ];
 }
 
-async function publish(services: Services, body: RequestBody, scope: Scope): Promise<Answer> {
+async function publish(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
+  const { body } = call;
   const timeToLiveMs = body.optionalInteger('timeToLive') ?? 0;
   if (timeToLiveMs < 0) throw body.refusal('timeToLive', `is ${timeToLiveMs}, but must not be negative`);
   const messageId = body.optionalText('messageId') ?? '';
-  const message = messageOf(body, messageId);
-  requireWholeTenant(scope, message.tenant, message.channel);
+  const message = messageOf(call, messageId);
+  requireWholeTenant(call.scope, message.tenant, message.channel);
   const { maxDurationMs } = services.settings.buffer;
   // Too long a time is no reason to refuse a message that an instance can take now.
   const isTooLong = timeToLiveMs > maxDurationMs;
@@ -85,16 +89,16 @@ async function publish(services: Services, body: RequestBody, scope: Scope): Pro
   return answer(message, {});
 }
 
-async function correlate(services: Services, body: RequestBody, scope: Scope): Promise<Answer> {
-  const message = messageOf(body, '');
-  requireWholeTenant(scope, message.tenant, message.channel);
+async function correlate(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
+  const message = messageOf(call, '');
+  requireWholeTenant(call.scope, message.tenant, message.channel);
   const [first] = await deliver(services, message, 0, 'deliverNow');
   const instanceId = first?.instanceId ?? null;
   if (instanceId === null) throw unclaimed(message, 'so nothing was correlated');
   return answer(message, { processInstanceKey: keyOf(instanceId) });
 }
 
-function messageOf(body: RequestBody, messageId: string): Message {
+function messageOf({ body, headers }: CamundaCall<RequestBody>, messageId: string): Message {
   const correlationKey = body.optionalText('correlationKey') ?? '';
   const name = body.text('name');
   return {
@@ -109,6 +113,7 @@ function messageOf(body: RequestBody, messageId: string): Message {
       ...(messageId === '' ? {} : { 'idempotency-key': messageId }),
     },
     body: Buffer.from(toPlainJson(body.variables())),
+    requestHeaders: headers,
   };
 }
 
@@ -117,12 +122,13 @@ type Outcome = InboundOutcome | BufferedOutcome;
 /** The outcomes of those that took the message or kept it. @param toChannel how to deliver to a module that is not Camunda 8's */
 async function deliver(
   services: Services,
-  { tenant, channel, headers, body }: Message,
+  { tenant, channel, headers, body, requestHeaders }: Message,
   keepMs: number,
   toChannel: 'deliver' | 'deliverNow',
 ): Promise<readonly Outcome[]> {
   const delivery = { tenant, channel, headers, body, contentType: 'application/json' };
-  const { others, isCaught } = await receiversOf(services, tenant, channel);
+  const { modules, others, isCaught } = await receiversOf(services, tenant, channel);
+  for (const module of modules) services.httpChannel.checkSender({ tenant, module, channel }, requestHeaders);
   const results: (Outcome | string)[] = [];
   const isTaken = (): boolean => results.some((result) => typeof result !== 'string');
   for (const module of others)
@@ -133,7 +139,9 @@ async function deliver(
   const isUnknown = results.every((result) => typeof result === 'string' && result !== NOT_CORRELATED);
   const isPossible = LABEL.test(tenant) && channel.isWellFormed() && channelNameFault(channel) === null;
   if (isCaught || (keepMs > 0 && isUnknown && isPossible)) {
-    results.push(await afterCommit(orUnclaimed(services.inbound.publish(delivery, keepMs)), isTaken()));
+    results.push(
+      await afterCommit(orUnclaimed(services.inbound.publish(delivery, keepMs, modules)), isTaken()),
+    );
   }
   return results.filter((result) => typeof result !== 'string');
 }
@@ -148,12 +156,16 @@ async function orUnclaimed(outcome: Promise<Outcome>): Promise<Outcome | string>
   }
 }
 
-/** Whether a Camunda 8 model catches the message, and the other modules that have its channel. */
+/** Whether a Camunda 8 model catches the message, all modules that have its channel, and the other ones among them. */
 async function receiversOf(
   services: Services,
   tenant: string,
   channel: string,
-): Promise<{ readonly isCaught: boolean; readonly others: readonly string[] }> {
+): Promise<{
+  readonly isCaught: boolean;
+  readonly modules: readonly string[];
+  readonly others: readonly string[];
+}> {
   const live = (await listLiveDeployments(services.database)).filter((row) => row.tenant === tenant);
   await services.deployments.catchUp(live.map(({ id }) => id));
   const modules = new Map<string, boolean>();
@@ -163,7 +175,7 @@ async function receiversOf(
       modules.set(module, found.takesPublications === true);
   }
   const others = [...modules].flatMap(([module, isCamunda8]) => (isCamunda8 ? [] : [module]));
-  return { isCaught: others.length < modules.size, others };
+  return { isCaught: others.length < modules.size, modules: [...modules.keys()], others };
 }
 
 function unclaimed({ name, correlationKey }: Message, so: string): EngineError {

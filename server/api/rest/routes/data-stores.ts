@@ -15,12 +15,13 @@ import {
 } from '../../../../engine/store/queries/records.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
 
-type DataStoreDeps = Pick<Services, 'database'>;
+type DataStoreDeps = Pick<Services, 'database' | 'deployments'>;
 
 const RECORD_PATH = '/admin/data-stores/{store}/records/{key}';
 
@@ -63,7 +64,7 @@ function listRoute({ database }: DataStoreDeps): RestRoute {
   });
 }
 
-function readRoute({ database }: DataStoreDeps): RestRoute {
+function readRoute(deps: DataStoreDeps): RestRoute {
   return defineRoute({
     method: 'GET',
     path: RECORD_PATH,
@@ -76,12 +77,14 @@ function readRoute({ database }: DataStoreDeps): RestRoute {
     query: tenantParameter,
     answers: { 200: jsonDoc('The record.', 'DataRecord') },
     codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
-    handle: async ({ params, query, scope }) => {
+    handle: async ({ params, query, scope, caller }) => {
       requireWholeTenant(scope, query.tenant);
       const name = { ...query, ...params };
-      const record = await readDataRecord(database, name);
+      const record = await readDataRecord(deps.database, name);
       if (record === null) throw recordNotFound(name);
-      return recordAnswer(record);
+      const sensitive = sensitiveDataOfModule(deps, caller.scope('admin'), name.tenant, null);
+      const value = sensitive.payload(parseWithValues(record.value) as Value, [`store:${name.store}`]);
+      return jsonAnswer(200, { ...record, value });
     },
   });
 }

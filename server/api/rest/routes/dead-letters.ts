@@ -15,12 +15,13 @@ import {
 import { jsonAnswer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import type { Services } from '../../services.ts';
+import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { base64, object, refuse, text } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 
-type DeadLetterDeps = Pick<Services, 'database' | 'deadLetters'>;
+type DeadLetterDeps = Pick<Services, 'database' | 'deployments' | 'deadLetters'>;
 
 const letterParams = { id: uuidOf("a dead letter's id") };
 
@@ -74,7 +75,7 @@ function listRoute({ database }: DeadLetterDeps): RestRoute {
   });
 }
 
-function getRoute({ database }: DeadLetterDeps): RestRoute {
+function getRoute({ database, deployments }: DeadLetterDeps): RestRoute {
   return defineRoute({
     method: 'GET',
     path: '/admin/dead-letters/{id}',
@@ -85,9 +86,17 @@ function getRoute({ database }: DeadLetterDeps): RestRoute {
     params: letterParams,
     answers: { 200: jsonDoc('The dead letter.', 'DeadLetterDetail') },
     codes: ['SUTRA.DEAD_LETTER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params: { id: deadLetterId } }) => {
+    handle: async ({ params: { id: deadLetterId }, caller }) => {
       const letter = await readDeadLetter(database, deadLetterId);
-      if (letter !== null) return jsonAnswer(200, letterView(letter));
+      if (letter !== null) {
+        const sensitive = sensitiveDataOfModule(
+          { database, deployments },
+          caller.scope('admin'),
+          letter.tenant,
+          letter.module,
+        );
+        return jsonAnswer(200, sensitive.isEmpty ? letterView(letter) : withheldLetterView(letter));
+      }
       throw new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', `there is no dead letter ${deadLetterId}`, {
         attributes: { deadLetterId },
       });
@@ -161,6 +170,11 @@ function discardRoute({ deadLetters }: DeadLetterDeps): RestRoute {
       return jsonAnswer(200, { deadLetterId, status: 'DISCARDED' });
     },
   });
+}
+
+/** A refused message may have any shape, so no name can tell which parts of it are sensitive. */
+function withheldLetterView({ trigger: _trigger, ...letter }: DeadLetterRow): Record<string, unknown> {
+  return { ...letter, headers: {}, body: { withheld: '*' } };
 }
 
 /** The body as a JSON value, a text, or base64; of a signal the payload. Without the index of the trigger, which is ours. */

@@ -3,6 +3,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { listExternalTasks, readExternalTask, TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
+import { readSensitiveData } from '../../views/sensitive-data.ts';
 import { taskSummaryView, taskView } from '../../views/task-view.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -11,7 +12,8 @@ import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 export function externalTaskRoutes({
   database,
   tasks,
-}: Pick<Services, 'database' | 'tasks'>): readonly RestRoute[] {
+  deployments,
+}: Pick<Services, 'database' | 'tasks' | 'deployments'>): readonly RestRoute[] {
   return [
     defineRoute({
       method: 'GET',
@@ -23,11 +25,14 @@ export function externalTaskRoutes({
       answers: { 200: jsonDoc('The channels, by name.', 'Topics') },
       handle: async ({ scope }) => jsonAnswer(200, await tasks.topics(scope)),
     }),
-    ...taskRoutes(database),
+    ...taskRoutes(database, deployments),
   ];
 }
 
-function taskRoutes(database: Services['database']): readonly RestRoute[] {
+function taskRoutes(
+  database: Services['database'],
+  deployments: Services['deployments'],
+): readonly RestRoute[] {
   return [
     defineRoute({
       method: 'GET',
@@ -65,7 +70,14 @@ function taskRoutes(database: Services['database']): readonly RestRoute[] {
       params: { id: uuidOf('a task id') },
       handle: async ({ params: { id } }) => {
         const task = await readExternalTask(database, id);
-        if (task !== null) return jsonAnswer(200, taskView(task));
+        if (task !== null)
+          return jsonAnswer(
+            200,
+            taskView(
+              task,
+              await readSensitiveData({ database, deployments }, task.instanceId, task.deploymentId),
+            ),
+          );
         throw new EngineError('SUTRA.EXTERNAL_TASK.NOT_FOUND', `there is no task ${id}`, {
           attributes: { taskId: id },
         });

@@ -17,7 +17,8 @@ import { wholeInstance } from '../../../../engine/store/queries/whole-instance.t
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { CommandOutcome, Services } from '../../services.ts';
-import { deploymentsIn, snapshotView, summaryView, type ProcessOf } from '../../views/instance-view.ts';
+import { snapshotView, summaryView } from '../../views/instance-view.ts';
+import { processesOf } from '../../views/sensitive-data.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -158,13 +159,6 @@ async function withParts(
   const next = rows.length > listed.length && last !== undefined ? last.partId : null;
   const parts = listed.map((row) => decodePart(row.data));
   return { snapshot: { ...snapshot, parts }, parts: { open, listed: listed.length, next } };
-}
-
-async function processesOf({ deployments }: InstanceDeps, snapshot: Snapshot): Promise<ProcessOf> {
-  const ids = deploymentsIn(snapshot);
-  const models = await Promise.all(ids.map((id) => deployments.model(id)));
-  const byId = new Map(ids.map((id, index) => [id, models[index]]));
-  return (deploymentId, processId) => byId.get(deploymentId)?.processes.get(processId) ?? null;
 }
 
 function cancelRoute(deps: InstanceDeps): RestRoute {

@@ -1,0 +1,45 @@
+/** The entries of `sutra.secrets.allow` and `sutra.outbound.allow`: a pattern, for all packages or those of one owner. */
+import { parseDestinationPattern } from '../base/destination-pattern.ts';
+
+/** Whose package it is. */
+export interface Owner {
+  readonly tenant: string;
+  readonly module: string;
+}
+
+/** Null: the text is no pattern. */
+export type ParsePattern<Subject> = (text: string) => ((subject: Subject) => boolean) | null;
+
+export type AllowList<Subject> = (owner: Owner, subject: Subject) => boolean;
+
+const ENTRY = /^(?:([A-Za-z0-9._-]+)(?:\/([A-Za-z0-9._-]+))?=)?(.*)$/s;
+
+/** An entry is `pattern`, `tenant=pattern` or `tenant/module=pattern`. Null: it is none of these. */
+export function parseEntry<Subject>(entry: string, parse: ParsePattern<Subject>): AllowList<Subject> | null {
+  const [, tenant, module, pattern = ''] = ENTRY.exec(entry) ?? [];
+  const matches = parse(pattern);
+  if (matches === null) return null;
+  return (owner, subject) =>
+    (tenant ?? owner.tenant) === owner.tenant &&
+    (module ?? owner.module) === owner.module &&
+    matches(subject);
+}
+
+/** An entry that cannot be read allows nothing. The settings loader has refused it already. */
+export function allowList<Subject>(
+  entries: readonly string[],
+  parse: ParsePattern<Subject>,
+): AllowList<Subject> {
+  const lists = entries.flatMap((entry) => parseEntry(entry, parse) ?? []);
+  return (owner, subject) => lists.some((allows) => allows(owner, subject));
+}
+
+/** `*`, a reference, or the beginning of one followed by `*`. */
+export const parseReferencePattern: ParsePattern<string> = (text) => {
+  if (!/^(?:\*|(?:env|secret):(?:[\w.-]+\*?|\*))$/.test(text)) return null;
+  return (reference) => (text.endsWith('*') ? reference.startsWith(text.slice(0, -1)) : reference === text);
+};
+
+export const isReferenceEntry = (entry: string): boolean => parseEntry(entry, parseReferencePattern) !== null;
+export const isDestinationEntry = (entry: string): boolean =>
+  parseEntry(entry, parseDestinationPattern) !== null;

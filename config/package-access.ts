@@ -1,0 +1,114 @@
+/**
+ * The secrets that a package may use, and the destinations that it may reach. A deployment is checked against this, and
+ * so is each use, because a package outlives the settings under which it was deployed.
+ *
+ * P1 No setting gives a package one of the engine's own secrets. They are recognised by reference and by value, so a
+ *    second variable, a link or another spelling of the name does not help.
+ * P2 Without a list, everything else is allowed when authentication is off, and nothing when it is required.
+ * P3 No message has a secret, or the path or query of a URL.
+ */
+import { readFileSync } from 'node:fs';
+import { parseDatabaseUrl } from '../base/database-url.ts';
+import { parseDestinationPattern } from '../base/destination-pattern.ts';
+import { allowList, parseReferencePattern, type Owner } from './allow-list.ts';
+import type { SecretResult, SecretSource } from './secrets.ts';
+import type { Settings } from './settings.ts';
+
+export type PackageSecret =
+  | { readonly ok: true; readonly secret: string }
+  /** `isForbidden` is false for a secret that the package may use, but that is not set. */
+  | { readonly ok: false; readonly isForbidden: boolean; readonly message: string };
+
+export interface PackageAccess {
+  /** Reads the secret at each call. */
+  secret(owner: Owner, reference: string): PackageSecret;
+  /** Why the package must not connect or write there. Null: it may. */
+  destinationRefusal(owner: Owner, url: URL): string | null;
+}
+
+/** The database driver and the HTTP client read these by themselves. */
+const OWN_VARIABLES = ['PGPASSWORD', 'HTTPS_PROXY', 'HTTP_PROXY', 'https_proxy', 'http_proxy'];
+
+/** A shorter secret, such as the password `postgres`, is a part of too many unrelated values. A guess. */
+const MIN_PART_LENGTH = 12;
+
+export function packageAccess(settings: Settings, source: SecretSource): PackageAccess {
+  const unlisted = settings.auth?.mode === 'required' ? [] : ['*'];
+  const isListed = allowList(settings.packages?.secrets ?? unlisted, parseReferencePattern);
+  const isReachable = allowList(settings.packages?.outbound ?? unlisted, parseDestinationPattern);
+  const ownReferences = [
+    ...(settings.packages?.ownReferences ?? []),
+    ...OWN_VARIABLES.map((name) => `env:${name}`),
+  ];
+  const atStart = ownSecrets(settings, source, ownReferences);
+  const forbid = (message: string): PackageSecret => ({ ok: false, isForbidden: true, message });
+  return {
+    secret: (owner, reference) => {
+      const own = `${reference} is or holds one of the engine's own secrets; give the package a secret of its own`;
+      if (ownReferences.includes(reference)) return forbid(own);
+      if (!isListed(owner, reference)) return forbid(`${reference} is not listed in sutra.secrets.allow`);
+      const found = resolve(source, reference);
+      if (!found.ok) return { isForbidden: false, ...found };
+      // A file may have been replaced since the start; its content is the key of the next start.
+      const secrets = [...atStart, ...ownSecrets(settings, source, ownReferences)];
+      const parts = [found.secret.trim(), ...databasePasswords(found.secret)];
+      return secrets.some((secret) => parts.some((part) => overlap(secret, part))) ? forbid(own) : found;
+    },
+    destinationRefusal: (owner, url) =>
+      isReachable(owner, url)
+        ? null
+        : `this URL of ${url.protocol}//${url.host} is not listed in sutra.outbound.allow`,
+  };
+}
+
+function ownSecrets(settings: Settings, source: SecretSource, references: readonly string[]): string[] {
+  const url = settings.datasource.url ?? '';
+  const database = parseDatabaseUrl(url);
+  const keyFiles = [
+    settings.http.tls?.keyFile,
+    database.ok ? database.url.parameters.get('sslkey') : undefined,
+  ];
+  const referred = references.map((reference) => {
+    const found = resolve(source, reference);
+    return found.ok ? found.secret : '';
+  });
+  return [
+    settings.admin.apiKey ?? '',
+    url,
+    ...databasePasswords(url),
+    ...referred,
+    ...keyFiles.map(contentOf),
+  ]
+    .map((secret) => secret.trim())
+    .filter((secret) => secret !== '');
+}
+
+/** The source of an embedding program may throw. */
+function resolve(source: SecretSource, reference: string): SecretResult {
+  try {
+    return source.resolve(reference);
+  } catch {
+    return { ok: false, message: `${reference} cannot be read` };
+  }
+}
+
+function databasePasswords(text: string): string[] {
+  const parsed = parseDatabaseUrl(text);
+  if (!parsed.ok) return [];
+  const { password, parameters } = parsed.url;
+  return [password, parameters.get('password'), parameters.get('sslpassword')].flatMap((each) => each ?? []);
+}
+
+function contentOf(file: string | undefined): string {
+  try {
+    return file === undefined ? '' : readFileSync(file, 'utf8');
+  } catch {
+    // A package cannot read it either.
+    return '';
+  }
+}
+
+function overlap(one: string, other: string): boolean {
+  const [short, long] = one.length < other.length ? [one, other] : [other, one];
+  return short.length < MIN_PART_LENGTH ? short === long : long.includes(short);
+}

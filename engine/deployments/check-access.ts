@@ -1,0 +1,35 @@
+/** Refuses a package that names a secret or a destination which the operator has not allowed. */
+import { EngineError, type Finding } from '../../base/engine-error.ts';
+import type { PackageAccess } from '../../config/package-access.ts';
+import { transportKindOf } from '../../definitions/channels/transports.ts';
+import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
+import type { DeploymentCode } from './codes.ts';
+
+/** @throws EngineError SUTRA.DEPLOYMENT.SECRET_FORBIDDEN or DESTINATION_FORBIDDEN, with all refusals as findings */
+export function checkAccess({ identity, channels }: PackageModel, access: PackageAccess): void {
+  const findings: Finding[] = [];
+  for (const channel of channels.values()) {
+    const refuse = (code: DeploymentCode, reason: string): void => {
+      findings.push({
+        code,
+        severity: 'error',
+        message: `Channel ${channel.name}: ${reason}.`,
+        place: channel.place,
+      });
+    };
+    for (const reference of referencesOf(channel)) {
+      const found = access.secret(identity, reference);
+      if (!found.ok && found.isForbidden) refuse('SUTRA.DEPLOYMENT.SECRET_FORBIDDEN', found.message);
+    }
+    const isElsewhere = transportKindOf(channel)?.isRemote === true && URL.canParse(channel.bind);
+    const reason = isElsewhere ? access.destinationRefusal(identity, new URL(channel.bind)) : null;
+    if (reason !== null) refuse('SUTRA.DEPLOYMENT.DESTINATION_FORBIDDEN', reason);
+  }
+  const [first] = findings;
+  if (first === undefined) return;
+  throw new EngineError(first.code, first.message, { attributes: { findings }, place: first.place });
+}
+
+function referencesOf({ auth }: ChannelDefinition): readonly string[] {
+  return auth === null ? [] : [auth.reference];
+}

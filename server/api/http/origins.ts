@@ -1,0 +1,101 @@
+/**
+ * Keeps web pages of other origins out. A browser lets any page post to any address, `localhost` included.
+ *
+ * O1 A request that a page of another origin has made is refused before it reaches a route, unless the origin is listed
+ *    in `sutra.http.cors.origins`. Following a link is not such a request.
+ * O2 A page can also point its own host name at the engine's address (DNS rebinding), and is then of the same origin. So
+ *    a browser must use a name that nobody else controls: `localhost`, an IP address, or a listed name. With TLS or
+ *    required authentication the attack gains nothing, and any name will do.
+ * O3 A program sends none of a browser's headers. It is refused only by `sutra.http.allowed-hosts`.
+ */
+import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
+import { EngineError } from '../../../base/engine-error.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import type { Settings } from '../../../config/settings.ts';
+import type { Answer } from './answer.ts';
+import type { HeaderList } from './security-headers.ts';
+
+const UNSPOOFABLE_HOST = /^(?:(?:[^:]+\.)?localhost|\d+\.\d+\.\d+\.\d+|\[[0-9a-f:.]+\])(?::\d+)?$/;
+/** Many programs begin their name with `Mozilla/` too, but name no rendering engine. */
+const BROWSER = /^Mozilla\/.*(?:AppleWebKit|Gecko|Trident)\//;
+const PREFLIGHT_SECONDS = '600';
+
+export class Origins {
+  readonly #origins: readonly string[];
+  readonly #hosts: readonly string[] | null;
+  readonly #isRebindingUseless: boolean;
+
+  constructor({ http, auth }: Pick<Settings, 'http' | 'auth'>) {
+    this.#origins = http.corsOrigins ?? [];
+    this.#hosts = http.allowedHosts ?? null;
+    this.#isRebindingUseless = auth?.mode === 'required' || (http.tls ?? null) !== null;
+  }
+
+  /** The headers that let a page of a listed origin read the answer. Null: the request is not from such a page. */
+  corsHeaders({ origin }: IncomingHttpHeaders): HeaderList | null {
+    if (origin === undefined || !this.#origins.includes(origin)) return null;
+    return Object.entries({
+      'access-control-allow-origin': origin,
+      'access-control-expose-headers': '*',
+      vary: 'Origin',
+    });
+  }
+
+  /** Null: the request may go on. */
+  refusalOf({ method, headers }: IncomingMessage): EngineError | null {
+    const isListed = this.corsHeaders(headers) !== null;
+    const isHostChecked =
+      this.#hosts !== null || (!this.#isRebindingUseless && !isListed && isBrowser(headers));
+    if (isHostChecked && !this.#isOwnHost(headers.host?.toLowerCase() ?? 'localhost')) {
+      return new EngineError(
+        'SUTRA.HTTP.HOST_REFUSED',
+        `the host ${quoteText(headers.host ?? '')} is not listed in sutra.http.allowed-hosts`,
+      );
+    }
+    if (isListed || !this.#isFromOtherOrigin(method, headers)) return null;
+    const page = headers.origin === undefined ? 'another origin' : quoteText(headers.origin);
+    return new EngineError(
+      'SUTRA.HTTP.ORIGIN_REFUSED',
+      `a web page of ${page} made this request, and sutra.http.cors.origins does not list it`,
+    );
+  }
+
+  #isOwnHost(host: string): boolean {
+    const name = host.replace(/:\d+$/, '');
+    return UNSPOOFABLE_HOST.test(host) || (this.#hosts ?? []).some((own) => own === host || own === name);
+  }
+
+  #isFromOtherOrigin(method: string | undefined, headers: IncomingHttpHeaders): boolean {
+    const { origin, 'sec-fetch-site': site } = headers;
+    if (site === 'same-origin' || site === 'none') return false;
+    if (site === undefined) {
+      // Browsers send no Sec-Fetch-Site over plain HTTP, except to localhost. A proxy may have replaced the Host.
+      const host = origin?.replace(/^https?:\/\//, '');
+      return host !== undefined && host !== headers.host && this.#hosts?.includes(host) !== true;
+    }
+    if (origin?.startsWith('http') === true || origin === 'null') return true;
+    const isLink = method === 'GET' && headers['sec-fetch-dest'] === 'document';
+    // A desktop program such as the Camunda Modeler. A web page cannot post without an origin.
+    const isDesktop = headers['user-agent']?.includes(' Electron/') === true;
+    return !isLink && !isDesktop;
+  }
+}
+
+function isBrowser(headers: IncomingHttpHeaders): boolean {
+  return (
+    headers.origin !== undefined ||
+    headers['sec-fetch-site'] !== undefined ||
+    BROWSER.test(headers['user-agent'] ?? '')
+  );
+}
+
+/** The answer to a browser that asks whether it may send a request. Null: this is no such question. */
+export function preflightAnswer({ method, headers }: IncomingMessage): Answer | null {
+  if (method !== 'OPTIONS' || headers['access-control-request-method'] === undefined) return null;
+  const allowed = {
+    'access-control-allow-methods': 'GET, POST, PUT, PATCH, DELETE',
+    'access-control-allow-headers': headers['access-control-request-headers'] ?? '',
+    'access-control-max-age': PREFLIGHT_SECONDS,
+  };
+  return { status: 204, body: { kind: 'none' }, headers: allowed };
+}

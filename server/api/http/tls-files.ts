@@ -1,0 +1,139 @@
+/**
+ * The server's certificate, key and client authorities, read from their files again and again.
+ *
+ * The files are polled, because a watch does not survive the ways in which they are renewed: Kubernetes and certbot
+ * replace a link. Files that cannot be used are logged once, and the last good ones stay in use.
+ */
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { createSecureContext, type SecureContextOptions } from 'node:tls';
+import { EngineError } from '../../../base/engine-error.ts';
+import type { Settings } from '../../../config/settings.ts';
+import type { Log } from '../../../engine/telemetry/observe.ts';
+
+export type TlsSettings = NonNullable<Settings['http']['tls']>;
+
+const POLL_MS = 1_000;
+
+interface Pem {
+  readonly cert: string;
+  readonly key: string;
+  readonly ca?: string;
+}
+
+export class TlsFiles {
+  readonly #settings: TlsSettings;
+  readonly #log: Log;
+  #pem: Pem;
+  #expiresAtMs: number;
+  #lastFailure: string | null = null;
+  #timer: NodeJS.Timeout | undefined;
+
+  /** @throws EngineError SUTRA.HTTP.TLS_INVALID */
+  constructor(settings: TlsSettings, log: Log) {
+    this.#settings = settings;
+    this.#log = log;
+    this.#pem = readPem(settings);
+    this.#expiresAtMs = Date.parse(checked(this.#pem, settings).validTo);
+    if (this.#expiresAtMs < Date.now()) log.error('http.tls-expired', { file: settings.certFile });
+  }
+
+  get options(): SecureContextOptions {
+    return { minVersion: 'TLSv1.2', ...this.#pem };
+  }
+
+  get expiresAtMs(): number {
+    return this.#expiresAtMs;
+  }
+
+  /** Calls `changed` whenever `options` has become another usable set. */
+  watch(changed: () => void): void {
+    this.#timer = setInterval(() => {
+      try {
+        if (this.#reload()) changed();
+        this.#lastFailure = null;
+      } catch (error) {
+        const reason = reasonOf(error);
+        if (reason !== this.#lastFailure)
+          this.#log.error('http.tls-reload-failed', {
+            reason,
+            notice: 'The previous certificate stays in use.',
+          });
+        this.#lastFailure = reason;
+      }
+    }, POLL_MS).unref();
+  }
+
+  stop(): void {
+    clearInterval(this.#timer);
+  }
+
+  #reload(): boolean {
+    const pem = readPem(this.#settings);
+    if (pem.cert === this.#pem.cert && pem.key === this.#pem.key && pem.ca === this.#pem.ca) return false;
+    const { validFrom, validTo } = checked(pem, this.#settings);
+    const isValidNow = Date.parse(validFrom) <= Date.now() && Date.now() <= Date.parse(validTo);
+    if (!isValidNow && pem.cert !== this.#pem.cert)
+      throw invalid(
+        `the certificate in ${this.#settings.certFile} is valid only from ${validFrom} to ${validTo}`,
+      );
+    this.#pem = pem;
+    this.#expiresAtMs = Date.parse(validTo);
+    this.#log.info('http.tls-reloaded', { expiresAt: new Date(validTo).toISOString() });
+    return true;
+  }
+}
+
+function readPem({ certFile, keyFile, clientCaFile }: TlsSettings): Pem {
+  const read = (file: string): string => {
+    try {
+      return readFileSync(file, 'utf8');
+    } catch (cause) {
+      throw invalid(`a TLS file cannot be read: ${reasonOf(cause)}`);
+    }
+  };
+  return {
+    cert: read(certFile),
+    key: read(keyFile),
+    ...(clientCaFile === null ? {} : { ca: read(clientCaFile) }),
+  };
+}
+
+/** Returns the server's own certificate. */
+function checked(pem: Pem, { certFile, keyFile, clientCaFile }: TlsSettings): X509Certificate {
+  const certificate = firstCertificate(pem.cert, certFile);
+  if (clientCaFile !== null) firstCertificate(pem.ca ?? '', clientCaFile);
+  try {
+    // OpenSSL compares a key only with a certificate of the same algorithm.
+    if (!certificate.checkPrivateKey(createPrivateKey(pem.key)))
+      throw new Error('they do not belong together');
+    createSecureContext(pem);
+  } catch (cause) {
+    throw invalid(
+      `${keyFile} is not the unencrypted PEM key of the certificate in ${certFile}: ${reasonOf(cause)}`,
+    );
+  }
+  return certificate;
+}
+
+/** Parses all of them, because Node silently skips a damaged authority. */
+function firstCertificate(text: string, file: string): X509Certificate {
+  try {
+    const blocks = text
+      .split(/(?=-----BEGIN CERTIFICATE-----)/)
+      .filter((block) => block.includes('BEGIN CERTIFICATE'));
+    const [first] = blocks.map((block) => new X509Certificate(block));
+    if (first !== undefined) return first;
+  } catch (cause) {
+    throw invalid(`${file} has a damaged certificate: ${reasonOf(cause)}`);
+  }
+  throw invalid(`${file} has no certificate in PEM format`);
+}
+
+function invalid(message: string): EngineError {
+  return new EngineError('SUTRA.HTTP.TLS_INVALID', message);
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

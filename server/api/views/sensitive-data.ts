@@ -1,0 +1,142 @@
+/** What is sensitive in one instance, read for a view of something else: a task, an incident, an error message. */
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
+import type { Context, Value } from '../../../definitions/values/value.ts';
+import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
+import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
+import { covers, type Scope } from '../../../engine/ports/scope.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { listInstanceParts, readInstance } from '../../../engine/store/queries/instances.ts';
+import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
+import { hasParts } from '../../../engine/turns/instance-parts.ts';
+import { deploymentsIn, sensitiveValuesOf, type ProcessOf } from './instance-view.ts';
+import { SensitiveValues } from './sensitive-values.ts';
+
+export interface SensitiveDeps {
+  readonly database: Database;
+  readonly deployments: {
+    model(deploymentId: string): Promise<PackageModel | null>;
+    live(): readonly { readonly model: PackageModel }[];
+  };
+}
+
+/** As many of an instance's open parts as operators are shown at once. */
+const MAX_PARTS_READ = 100;
+
+export class SensitiveData {
+  /** The declared names of the packages, and all that derive from them. */
+  readonly #names: ReadonlySet<string>;
+  readonly #values: SensitiveValues;
+
+  /** A model that is null cannot be read here, so anything may be sensitive. */
+  constructor(models: readonly (PackageModel | null)[], values = new SensitiveValues()) {
+    this.#names = new Set(models.flatMap((model) => (model === null ? [ANYTHING] : [...namesOf(model)])));
+    this.#values = values;
+  }
+
+  get isEmpty(): boolean {
+    return this.#names.size === 0;
+  }
+
+  /** @param holders the names under which it is sensitive as a whole, such as `channel:orders` */
+  payload(value: Value, holders: readonly string[]): Value {
+    const holder = [ANYTHING, ...holders].find((name) => this.#names.has(name));
+    if (holder !== undefined) return this.withheld();
+    this.#values.collect(value, this.#names);
+    return this.#values.mask(value, this.#names);
+  }
+
+  /** In the place of data that cannot be searched. It names the first sensitive variable. */
+  withheld(): Context {
+    const [first = ''] = this.#names;
+    return { withheld: first };
+  }
+
+  headers(headers: Readonly<Record<string, string>>): Record<string, string> {
+    const isDerived = this.#names.has('header') || this.#names.has(ANYTHING);
+    return Object.fromEntries(
+      Object.entries(headers).map(([name, value]) => [name, isDerived ? '[withheld]' : this.text(value)]),
+    );
+  }
+
+  /** A value that somebody outside has sent, such as a note of progress. */
+  value(value: Value): Value {
+    return this.#values.mask(value, this.#names);
+  }
+
+  text(text: string): string {
+    return this.#values.redact(text);
+  }
+}
+
+/**
+ * Reads the instance only if a package that can take part in it declares something sensitive.
+ * @param deploymentId of the process that the shown row belongs to; null: not known
+ */
+export async function readSensitiveData(
+  deps: SensitiveDeps,
+  instanceId: string,
+  deploymentId: string | null,
+): Promise<SensitiveData> {
+  const { database, deployments } = deps;
+  const own = deploymentId === null ? [] : [await deployments.model(deploymentId)];
+  const known = new SensitiveData(own);
+  if (deploymentId !== null && known.isEmpty && !hasSensitivePackage(deps)) return known;
+  const row = await readInstance(database, instanceId);
+  const found = row === null ? null : await wholeInstance(database, row);
+  if (found === null) return known;
+  const snapshot = await withParts(deps, found.snapshot);
+  const models = await Promise.all(deploymentsIn(snapshot).map((id) => deployments.model(id)));
+  return new SensitiveData(
+    [...own, ...models],
+    sensitiveValuesOf(snapshot, await processesOf(deps, snapshot)),
+  );
+}
+
+/**
+ * For data that belongs to no instance, such as a dead letter. Only names can tell what is sensitive in it. Its
+ * administrators see all of it, because somebody must be able to correct it.
+ * @param module null: all modules of the tenant share the data
+ */
+export function sensitiveDataOfModule(
+  { deployments }: SensitiveDeps,
+  administered: Scope,
+  tenant: string,
+  module: string | null,
+): SensitiveData {
+  if (covers(administered, { tenant, module, channels: null })) return new SensitiveData([]);
+  const models = deployments.live().map(({ model }) => model);
+  return new SensitiveData(
+    models.filter(
+      ({ identity }) => identity.tenant === tenant && (module ?? identity.module) === identity.module,
+    ),
+  );
+}
+
+export function hasSensitivePackage({ deployments }: SensitiveDeps): boolean {
+  return deployments.live().some(({ model }) => namesOf(model).size > 0);
+}
+
+const NO_NAMES: ReadonlySet<string> = new Set();
+
+/** All processes of a package have the same names. */
+function namesOf({ processes }: PackageModel): ReadonlySet<string> {
+  const [first] = processes.values();
+  return first?.sensitiveNames ?? NO_NAMES;
+}
+
+export async function withParts(
+  { database }: Pick<SensitiveDeps, 'database'>,
+  snapshot: Snapshot,
+): Promise<Snapshot> {
+  if (!hasParts(snapshot)) return snapshot;
+  const rows = await listInstanceParts(database, snapshot.instanceId, 0, MAX_PARTS_READ);
+  return { ...snapshot, parts: rows.map((row) => decodePart(row.data)) };
+}
+
+export async function processesOf({ deployments }: SensitiveDeps, snapshot: Snapshot): Promise<ProcessOf> {
+  const ids = deploymentsIn(snapshot);
+  const models = await Promise.all(ids.map((id) => deployments.model(id)));
+  const byId = new Map(ids.map((id, index) => [id, models[index]]));
+  return (deploymentId, processId) => byId.get(deploymentId)?.processes.get(processId) ?? null;
+}

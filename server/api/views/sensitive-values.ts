@@ -1,0 +1,89 @@
+/**
+ * Finds the values of an instance's sensitive variables in other data, and takes them out. It applies the rule of the
+ * history (engine/core/data/audit.ts) to what is stored in full, such as a task's body or a worker's error message.
+ */
+import { isFeelNumber } from '../../../definitions/values/number.ts';
+import { isContext, Temporal, type Value } from '../../../definitions/values/value.ts';
+
+/** A shorter value is a part of too many unrelated texts. */
+const MIN_CHARACTERS = 4;
+/** Bounds the search inside strings. With more values, only an equal string is found in data, and no text is shown. */
+export const MAX_SEARCHED = 100;
+
+const WITHHELD_TEXT = '[withheld]';
+
+export class SensitiveValues {
+  /** From the value as text in lower case to the name of its variable. */
+  readonly #names = new Map<string, string>();
+
+  /** Collects what stands under one of the names, at any depth. */
+  collect(value: Value, names: ReadonlySet<string>, under: string | null = null): void {
+    if (Array.isArray(value)) {
+      for (const item of value as readonly Value[]) this.collect(item, names, under);
+    } else if (isContext(value)) {
+      for (const [key, inner] of Object.entries(value))
+        this.collect(inner, names, under ?? (names.has(key) ? key : null));
+    } else if (under !== null) {
+      const text = textOf(value);
+      if (text.length >= MIN_CHARACTERS) this.#names.set(text, under);
+    }
+  }
+
+  /**
+   * Replaces by `{withheld: <variable>}` each property with one of the names, and each part that holds a sensitive value.
+   * Returns the value itself if there is none.
+   */
+  mask(value: Value, names: ReadonlySet<string>): Value {
+    if (this.#names.size === 0 && names.size === 0) return value;
+    if (Array.isArray(value)) {
+      const items = value as readonly Value[];
+      const masked = items.map((item) => this.mask(item, names));
+      return masked.some((item, index) => item !== items[index]) ? masked : items;
+    }
+    const found = isContext(value) ? this.#findAny(Object.keys(value)) : this.#findAny([textOf(value)]);
+    if (found !== null) return { withheld: found };
+    if (!isContext(value)) return value;
+    const entries = Object.entries(value).map(
+      ([key, inner]) => [key, names.has(key) ? { withheld: key } : this.mask(inner, names)] as const,
+    );
+    return entries.some(([key, inner]) => inner !== value[key]) ? Object.fromEntries(entries) : value;
+  }
+
+  /** The text with `[withheld]` in the place of each sensitive value. */
+  redact(text: string): string {
+    if (this.#names.size > MAX_SEARCHED) return WITHHELD_TEXT;
+    const lower = text.toLowerCase();
+    const found = [...this.#names.keys()].filter((secret) => lower.includes(secret));
+    if (found.length === 0) return text;
+    // A few letters change their length with their case, and then the positions are not those of the text.
+    if (lower.length !== text.length) return WITHHELD_TEXT;
+    const isHidden = new Uint8Array(text.length);
+    for (const secret of found) {
+      for (let at = lower.indexOf(secret); at !== -1; at = lower.indexOf(secret, at + secret.length))
+        isHidden.fill(1, at, at + secret.length);
+    }
+    let shown = '';
+    for (let at = 0; at < text.length; at += 1) {
+      if (isHidden[at] === 0) shown += text.charAt(at);
+      else if (isHidden[at - 1] !== 1) shown += WITHHELD_TEXT;
+    }
+    return shown;
+  }
+
+  #findAny(texts: readonly string[]): string | null {
+    for (const text of texts.map((each) => each.toLowerCase())) {
+      const equal = this.#names.get(text);
+      if (equal !== undefined) return equal;
+      if (this.#names.size > MAX_SEARCHED) continue;
+      for (const [secret, name] of this.#names) if (text.includes(secret)) return name;
+    }
+    return null;
+  }
+}
+
+/** Empty for a value that tells nothing apart, such as a boolean. */
+function textOf(value: Value): string {
+  if (typeof value === 'string') return value.toLowerCase();
+  if (value instanceof Temporal) return value.text.toLowerCase();
+  return isFeelNumber(value) ? String(value) : '';
+}
