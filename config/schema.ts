@@ -8,6 +8,7 @@
  */
 import { apiRows } from './rows/apis.ts';
 import { authRows } from './rows/auth.ts';
+import { credentialRows } from './rows/credentials.ts';
 import { encryptionRows } from './rows/encryption.ts';
 import { limitRows } from './rows/limits.ts';
 import { outboxRows } from './rows/outbox.ts';
@@ -21,6 +22,7 @@ export const settingRows = {
   ...serverRows,
   ...perimeterRows,
   ...taskRows,
+  ...credentialRows,
   ...outboxRows,
   ...retentionRows,
   ...limitRows,

@@ -1,3 +1,4 @@
+import type { CredentialHandle } from './credential-handles.ts';
 import type { GroupGrant } from './roles.ts';
 
 /** The checked, frozen settings. One field a key of `schema.ts`; durations are milliseconds. */
@@ -47,6 +48,8 @@ export interface Settings {
     /** Absent: false. */
     readonly requiresLockToken?: boolean;
   };
+  /** Absent: no credential can be leased. */
+  readonly credentials?: { readonly handles: readonly CredentialHandle[] };
   readonly outbox: {
     readonly tickIntervalMs: number;
     readonly retry: {

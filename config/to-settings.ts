@@ -1,4 +1,5 @@
 /** From the table's flat keys to the nested, deeply frozen object that the parts of the engine take. */
+import { parseHandle } from './credential-handles.ts';
 import { parseGroupGrant } from './roles.ts';
 import type { SettingValues } from './schema.ts';
 import type { OidcSettings, Settings } from './settings.ts';
@@ -23,6 +24,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
       pollIntervalMs: values['sutra.deployments.poll-interval'],
     },
     externalTask: taskSettings(values),
+    credentials: credentialSettings(values),
     outbox: {
       tickIntervalMs: values['sutra.outbox.tick-interval'],
       retry: {
@@ -53,12 +55,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
     feel: costLimits(values),
     codec: { maxPayloadBytes: values['sutra.codec.max-payload-bytes'] },
     admin: { apiKey: values['sutra.admin.api-key'], isOpen: values['sutra.admin.open'] },
-    compat: {
-      camunda7: values['sutra.compat.camunda7'],
-      camunda8: values['sutra.compat.camunda8'],
-      runsCodeAsTasks: values['sutra.compat.code-as-tasks'],
-      ignoresListeners: values['sutra.compat.ignore-listeners'],
-    },
+    compat: compatSettings(values),
     auth: { mode: values['sutra.auth.mode'] === 'off' ? 'off' : 'required', oidc: oidcSettings(values) },
     audit: { retentionMs: values['sutra.audit.retention'] },
   });
@@ -75,6 +72,19 @@ function httpSettings(values: SettingValues): Settings['http'] {
     corsOrigins: values['sutra.http.cors.origins'],
     allowedHosts: values['sutra.http.allowed-hosts'],
   };
+}
+
+function compatSettings(values: SettingValues): Settings['compat'] {
+  return {
+    camunda7: values['sutra.compat.camunda7'],
+    camunda8: values['sutra.compat.camunda8'],
+    runsCodeAsTasks: values['sutra.compat.code-as-tasks'],
+    ignoresListeners: values['sutra.compat.ignore-listeners'],
+  };
+}
+
+function credentialSettings(values: SettingValues): NonNullable<Settings['credentials']> {
+  return { handles: values['sutra.credentials.handles']?.flatMap((entry) => parseHandle(entry) ?? []) ?? [] };
 }
 
 function taskSettings(values: SettingValues): Settings['externalTask'] {

@@ -7,6 +7,7 @@ import { nodeFetch } from '../base/http/node-fetch.ts';
 import { createHttpTransport, type HttpTransport } from '../channels/http/http-transport.ts';
 import { createLocalTransport } from '../channels/local/local-transport.ts';
 import { createPullTransport, type PullTransport } from '../channels/pull/pull-transport.ts';
+import { CredentialLeases } from '../channels/pull/workers/credential-leases.ts';
 import { packageAccess, type PackageAccess } from '../config/package-access.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
@@ -96,6 +97,8 @@ export function assemble(deps: EngineDeps): Components {
     database,
     identity: createIdentity(deps),
     tasks: pull.tasks,
+    workers: pull.workers,
+    credentials: credentialLeases(deps, pull),
     instances: intake.commands,
     starts: startCommands({ database, registry, starts: intake.starts, wakeSignals: () => signals.wake() }),
     deployments: deploymentCommands(deployer, registry),
@@ -173,6 +176,19 @@ function createIdentity({ settings, secrets, database, log }: EngineDeps): Ident
     return found.ok ? found.secret : undefined;
   });
   return new Identity({ settings, database, fetch, log });
+}
+
+function credentialLeases(
+  { settings, secrets, log }: EngineDeps,
+  { tasks, dispatcher }: PullTransport,
+): CredentialLeases {
+  return new CredentialLeases({
+    tasks,
+    dispatcher,
+    handles: settings.credentials?.handles ?? [],
+    secrets,
+    log,
+  });
 }
 
 function directSinks(transports: readonly Transport[]): DirectSinks {

@@ -1,5 +1,6 @@
 /** Tells each transport which of its channels are live. */
 import { transportKindOf } from '../definitions/channels/transports.ts';
+import type { TaskPolicy } from '../definitions/model/package-model.ts';
 import type { LiveDeployment } from '../engine/deployments/routing.ts';
 import type { ChannelEndpoint, Transport } from '../engine/ports/transport.ts';
 
@@ -25,17 +26,22 @@ function endpointsOf(
   const base = { deploymentId: deployment.id, tenant, module, version };
   const declared = [...deployment.model.channels.values()]
     .filter((channel) => channel.transport === transport)
-    .map(({ name, direction, bind, ackMode, payloadCapBytes, auth }) => ({
+    .map(({ name, direction, bind, ackMode, payloadCapBytes, auth, task }) => ({
       name,
       direction,
       bind,
       ackMode,
       payloadCapBytes,
       auth,
+      ...(task === null ? {} : { task: workerRulesOf(task) }),
       ...base,
     }));
   if (transportKindOf({ transport })?.hasWorkers !== true) return declared;
   const fixed = { direction: 'both', ackMode: 'on-persist', payloadCapBytes: null, auth: null } as const;
   const registered = registeredNames.map((name) => `registered:${name}`);
   return [...declared, ...registered.map((name) => ({ name, bind: name, ...fixed, ...base }))];
+}
+
+function workerRulesOf({ release, credentials }: TaskPolicy): NonNullable<ChannelEndpoint['task']> {
+  return { release: release ?? null, effect: null, credentials: credentials ?? new Map() };
 }

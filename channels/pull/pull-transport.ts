@@ -11,6 +11,8 @@ import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import { TaskDispatcher } from './dispatch/dispatcher.ts';
 import { HandOff } from './dispatch/hand-off.ts';
 import { TaskService } from './task-service.ts';
+import { capacityGate } from './workers/capacity-gate.ts';
+import { WorkerRegistry } from './workers/worker-registry.ts';
 
 export interface PullTransportOptions {
   readonly database: Database;
@@ -26,6 +28,7 @@ export interface PullTransport {
   readonly transport: Transport;
   readonly dispatcher: TaskDispatcher;
   readonly tasks: TaskService;
+  readonly workers: WorkerRegistry;
 }
 
 export function createPullTransport(options: PullTransportOptions): PullTransport {
@@ -36,10 +39,12 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     defaultLockDurationMs,
     maxAttempts,
     replicaId,
+    gates: [capacityGate],
     meter,
     log,
   });
   const handOff = new HandOff({ dispatcher, defaultLockDurationMs, meter });
+  const workers = new WorkerRegistry({ database, dispatcher, log });
   const tasks = new TaskService({
     database,
     settings: settings.externalTask,
@@ -69,5 +74,6 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     },
     dispatcher,
     tasks,
+    workers,
   };
 }

@@ -28,6 +28,7 @@ import {
 } from '../../engine/store/tasks/lock.ts';
 import { discardTask, explainRefusal, rearmTask, type TaskClaimant } from '../../engine/store/tasks/tasks.ts';
 import { taskRefusal } from '../../engine/store/tasks/verdict.ts';
+import { readHeldTask, type HeldTask } from '../../engine/store/workers/held-task.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { PullCode } from './codes.ts';
 import { keepDiagnostic } from './diagnostics.ts';
@@ -45,6 +46,8 @@ import {
 } from './task-limits.ts';
 import { readTopics, type TopicsAnswer } from './topics.ts';
 import { underLock } from './under-lock.ts';
+import { withinCapacity } from './workers/capacity-gate.ts';
+import { checkPin } from './workers/check-pin.ts';
 
 /** Of a failure's message, which is cut there, and of a BPMN error's, which is process data and so refused. */
 export const MAX_MESSAGE_LENGTH = 4_000;
@@ -162,6 +165,13 @@ export class TaskService {
     return held;
   }
 
+  /** The task, as long as the caller holds its lock. It changes nothing. */
+  readHeld(lock: LockProof, { hasBody = false } = {}): Promise<HeldTask> {
+    const { database } = this.#options;
+    const claimant = claimantOf(lock);
+    return underLock(database, claimant, () => readHeldTask(database, claimant, hasBody));
+  }
+
   /** Keeps a note of how far the work is. `note` is JSON. */
   async progress(lock: LockProof, note: string): Promise<HeldLock> {
     const { database, meter } = this.#options;
@@ -183,19 +193,24 @@ export class TaskService {
 
   /**
    * Locks one task by its id, even before its retry time. A lock of the same worker is replaced.
-   * @throws EngineError LOCK_HELD, TERMINAL, NOT_FOUND, WITHDRAWN, NOT_LOCKABLE
+   * @param release the digest of a registered worker's release
+   * @throws EngineError LOCK_HELD, TERMINAL, NOT_FOUND, WITHDRAWN, NOT_LOCKABLE; SUTRA.WORKER.RELEASE_REQUIRED, FULL
    */
   async lock(
     taskId: string,
     workerId: string,
     lockDurationMs: number,
+    release?: string,
   ): Promise<HeldLock & { readonly lockToken: string }> {
     const { database } = this.#options;
     const lockToken = newToken();
     const tokenHash = hashToken(lockToken);
+    await checkPin(database, this.#options.dispatcher, taskId, release);
     // Twice: the obstacle may have gone by the time we ask what it was.
     for (let attempt = 1; attempt <= 2; attempt += 1) {
-      const held = await lockTask(database, { taskId, workerId, tokenHash, lockDurationMs });
+      const held = await withinCapacity(database, workerId, taskId, (connection) =>
+        lockTask(connection, { taskId, workerId, tokenHash, lockDurationMs }),
+      );
       if (held !== null) return { lockToken, ...held };
       const verdict = await explainRefusal(database, taskId, workerId, null);
       if (verdict !== 'HOLDS_LOCK' && verdict !== 'LOCK_LOST') throw taskRefusal(verdict, taskId);

@@ -93,6 +93,36 @@ export const messageColumns: Columns = (nowMs) => [
   list('RECEIVED BY', 'receivedBy'),
 ];
 
+export const releaseColumns: Columns = (nowMs) => [
+  id,
+  {
+    title: 'STATUS',
+    value: (row) => (row['withdrawnAt'] === null ? 'admitted' : 'withdrawn'),
+    isWhole: true,
+  },
+  age('AGE', 'admittedAt', nowMs),
+  field('DIGEST', 'digest'),
+  field('TENANT', 'tenant'),
+  field('MODULE', 'module'),
+  {
+    title: 'CHANNELS',
+    value: (row) =>
+      rowsOf(row, 'capabilities')
+        .map((one) => shown(one, 'channel'))
+        .join(', '),
+  },
+];
+
+export const workerColumns: Columns = (nowMs) => [
+  id,
+  { ...field('STATUS', 'status'), isWhole: true },
+  age('SEEN', 'lastContactAt', nowMs),
+  { title: 'LOCKS', value: (row) => `${shown(row, 'activeLocks')}/${shown(row, 'capacity')}`, isWhole: true },
+  field('NAME', 'name'),
+  list('CHANNELS', 'channels'),
+  field('RELEASE', 'releaseDigest'),
+];
+
 function list(title: string, name: string): Column<Row> {
   return { title, value: (row) => (Array.isArray(row[name]) ? row[name].join(', ') : '') };
 }

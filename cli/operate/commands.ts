@@ -5,6 +5,7 @@ import { listCommands } from './list-commands.ts';
 import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
 import { principalCommands } from './principal-commands.ts';
+import { releaseCommands } from './release-commands.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
 
 export function operateCommands(): readonly Command[] {
@@ -17,5 +18,6 @@ export function operateCommands(): readonly Command[] {
     migrateCommand(),
     ...changeCommands(),
     ...principalCommands(),
+    ...releaseCommands(),
   ];
 }

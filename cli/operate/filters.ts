@@ -122,6 +122,25 @@ export const messageFilters: readonly Filter[] = [
   ofModule,
 ];
 
+export const releaseFilters: readonly Filter[] = [
+  asked('--digest <digest>', 'only with this digest', 'digest'),
+  ofTenant,
+  ofModule,
+];
+
+/** Of what `sutra revoke-worker` revokes. */
+export const activeWorkerFilters: readonly Filter[] = [
+  asked('--release <id or digest>', 'only of this release', 'release'),
+  onChannel,
+  ofTenant,
+  ofModule,
+];
+
+export const workerFilters: readonly Filter[] = [
+  asked('--status <status>', 'active or revoked', 'status'),
+  ...activeWorkerFilters,
+];
+
 export function addFilters(command: Command, filters: readonly Filter[]): Command {
   for (const { option } of filters) command.addOption(option);
   return command;

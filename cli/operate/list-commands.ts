@@ -10,7 +10,9 @@ import {
   instanceColumns,
   messageColumns,
   principalColumns,
+  releaseColumns,
   taskColumns,
+  workerColumns,
   type Columns,
 } from './columns.ts';
 import {
@@ -32,7 +34,9 @@ import {
   instanceFilters,
   messageFilters,
   queryOf,
+  releaseFilters,
   taskFilters,
+  workerFilters,
   type Filter,
 } from './filters.ts';
 import {
@@ -45,7 +49,9 @@ import {
   messageList,
   principalList,
   readRows,
+  releaseList,
   taskList,
+  workerList,
   type ListRoute,
 } from './pages.ts';
 import { formatTable } from './table.ts';
@@ -126,6 +132,20 @@ const lists: readonly ListCommand[] = [
     route: auditList,
     filters: auditFilters,
     columns: auditColumns,
+  },
+  {
+    name: 'releases',
+    description: 'List the releases of workers, newest first.',
+    route: releaseList,
+    filters: releaseFilters,
+    columns: releaseColumns,
+  },
+  {
+    name: 'workers',
+    description: 'List workers, newest first.',
+    route: workerList,
+    filters: workerFilters,
+    columns: workerColumns,
   },
 ];
 

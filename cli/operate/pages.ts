@@ -13,6 +13,8 @@ export const taskList: ListRoute = { path: '/sutra/external-tasks', field: 'task
 export const incidentList: ListRoute = { path: '/sutra/incidents', field: 'incidents' };
 export const incidentSummary: ListRoute = { path: '/sutra/incidents/summary', field: 'groups' };
 export const deliveryList: ListRoute = { path: '/sutra/deliveries', field: 'deliveries' };
+export const releaseList: ListRoute = { path: '/sutra/releases', field: 'releases' };
+export const workerList: ListRoute = { path: '/sutra/workers', field: 'workers' };
 
 export const deadLetterList: ListRoute = { path: '/admin/dead-letters', field: 'deadLetters' };
 export const messageList: ListRoute = { path: '/admin/buffered-messages', field: 'messages' };

@@ -44,9 +44,9 @@ export interface ChangeOptions extends OperateOptions, Readonly<Record<string, u
 export interface ChangeCommand {
   readonly name: string;
   readonly description: string;
-  readonly noun: 'instance' | 'task' | 'delivery' | 'dead letter' | 'message';
+  readonly noun: 'instance' | 'task' | 'delivery' | 'dead letter' | 'message' | 'release' | 'worker';
   /** How the engine's answers call the id. */
-  readonly idField: 'instanceId' | 'taskId' | 'deliveryId' | 'deadLetterId' | 'messageId';
+  readonly idField: 'instanceId' | 'taskId' | 'deliveryId' | 'deadLetterId' | 'messageId' | 'id';
   readonly send: Send;
   readonly found?: Found;
   /** A dry run asks the engine about each thing what the change would do, instead of saying only which they are. */

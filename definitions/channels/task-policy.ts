@@ -9,6 +9,7 @@ import { constantOf } from '../lint-checks/constant-values.ts';
 import type { TaskPolicy } from '../model/package-model.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityFault } from '../model/task-priority.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
+import { readWorkerRules } from './worker-rules.ts';
 
 /** The operator's ceilings, from the settings `sutra.external-task.max-*`. */
 export interface TaskCeilings {
@@ -19,7 +20,7 @@ export interface TaskCeilings {
   readonly maxBufferMs?: number;
 }
 
-const taskKeys = ['lock-duration', 'retries', 'retry-timeout', 'priority'] as const;
+const taskKeys = ['lock-duration', 'retries', 'retry-timeout', 'priority', 'release', 'credentials'] as const;
 /** The largest failure budget that the operator's own key takes. */
 const MAX_RETRIES = 1_000_000;
 
@@ -33,6 +34,7 @@ export function readTaskPolicy(channel: YamlEntry, ceilings: TaskCeilings | null
     retries: readRetries(entry, ceilings?.maxRetries),
     retryTimeoutMs: readDuration(entry, 'retry-timeout', ' of task', 0, ceilings?.maxRetryTimeoutMs),
     priority: readPriority(entry),
+    ...readWorkerRules(entry),
   };
 }
 

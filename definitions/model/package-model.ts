@@ -34,6 +34,10 @@ export interface TaskPolicy {
   readonly retries: number | null;
   readonly retryTimeoutMs: number | null;
   readonly priority: CompiledExpression | null;
+  /** The digest of the only release whose workers get the tasks. Absent: any worker does. */
+  readonly release?: string;
+  /** The operator's handle for each slot whose secret a worker may lease. */
+  readonly credentials?: ReadonlyMap<string, string>;
 }
 
 export interface ChannelDefinition {

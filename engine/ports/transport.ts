@@ -119,6 +119,14 @@ export interface ChannelEndpoint {
     readonly reference: string;
     readonly name: string | null;
   } | null;
+  /** Of a channel with a `task:` block: what decides which workers may serve it. */
+  readonly task?: {
+    /** The digest of the only release that may. Null: any worker may. */
+    readonly release: string | null;
+    readonly effect: string | null;
+    /** The operator's handle for each slot. */
+    readonly credentials: ReadonlyMap<string, string>;
+  };
 }
 
 /** A message as it came in, before decoding. */

@@ -20,6 +20,8 @@ import {
   purgeInbox,
   purgeInstances,
   purgeReceipts,
+  purgeReleases,
+  purgeWorkers,
 } from '../store/maintenance/purge.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel } from './refusal.ts';
@@ -43,6 +45,8 @@ export interface Swept {
   readonly deadLetters: number;
   readonly incidents: number;
   readonly auditEntries?: number;
+  readonly workers: number;
+  readonly releases: number;
 }
 
 type Purge = (runner: StatementRunner, retentionMs: number, limit: number) => Promise<number>;
@@ -50,6 +54,9 @@ type Purge = (runner: StatementRunner, retentionMs: number, limit: number) => Pr
 /** An instance brings along what else is its own, a dead letter its body. Guesses: some ten milliseconds a batch. */
 const INSTANCE_BATCH = 200;
 const ROW_BATCH = 1_000;
+
+/** Of silent or revoked workers and withdrawn releases. Long enough for a worker on a laptop to survive a holiday weekend. */
+export const WORKER_RETENTION_MS = 7 * 86_400_000;
 
 /** Leaves the embedded database's one session to others for most of the time. A guess. */
 const PAUSE_MS = 50;
@@ -97,6 +104,8 @@ export class Retention implements Service {
       deadLetters: await this.#purge(purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
       incidents: await this.#purge(purgeIncidents, instance.retentionMs, ROW_BATCH),
       ...(audit && { auditEntries: await this.#purge(purgeAuditEntries, audit.retentionMs, ROW_BATCH) }),
+      workers: await this.#purge(purgeWorkers, WORKER_RETENTION_MS, ROW_BATCH),
+      releases: await this.#purge(purgeReleases, WORKER_RETENTION_MS, ROW_BATCH),
     };
     for (const deploymentId of await reopenDeployments(this.#options.database)) {
       this.#options.log.warn('deployment.reopened', { deploymentId });

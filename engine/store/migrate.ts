@@ -35,6 +35,7 @@ import * as fetchByBytes from './migrations/0010-fetch-by-bytes.ts';
 import * as messageBuffer from './migrations/0011-message-buffer.ts';
 import * as identity from './migrations/0012-identity.ts';
 import * as encryption from './migrations/0013-encryption.ts';
+import * as releasesAndWorkers from './migrations/0014-releases-and-workers.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -58,6 +59,7 @@ export const migrations: readonly Migration[] = [
   messageBuffer,
   identity,
   encryption,
+  releasesAndWorkers,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

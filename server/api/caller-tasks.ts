@@ -5,26 +5,35 @@
  * K2 A lock belongs to the principal that took it (`lock-owner.ts`). Its holder is therefore in scope, and a call that
  *    succeeds needs no further check.
  * K3 A refusal for a task that is out of scope becomes "not found". Only refusals pay for that look-up.
+ * K4 The id of a registered worker is checked against its registration, and is then the owner of its locks by itself.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { FetchDemand } from '../../channels/pull/dispatch/open-fetch.ts';
 import type { LockProof, TaskService } from '../../channels/pull/task-service.ts';
+import type { CredentialLease } from '../../channels/pull/workers/credential-leases.ts';
+import { scopeWithin, type WorkerCaller } from '../../channels/pull/workers/worker-registry.ts';
 import { requireChannel } from '../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../engine/ports/scope.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { readTaskPlaces } from '../../engine/store/queries/scope.ts';
 import { lockOwnerOf, principalIdOf } from '../../engine/store/tasks/lock-owner.ts';
 import { taskRefusal } from '../../engine/store/tasks/verdict.ts';
+import { isRegistrationId } from '../../engine/store/workers/registration-id.ts';
+import type { Registration } from '../../engine/store/workers/workers.ts';
 import type { Call } from './http/route.ts';
 import type { Services } from './services.ts';
 
-export type TaskDeps = Pick<Services, 'tasks' | 'database' | 'settings'>;
+export type TaskDeps = Pick<Services, 'tasks' | 'workers' | 'credentials' | 'database' | 'settings'>;
 
 type Method = 'complete' | 'completeMany' | 'raiseError' | 'fail' | 'failMany';
 type Given<Name extends Method> = Parameters<TaskService[Name]>[0];
 
 export function tasksFor(deps: TaskDeps, call: Pick<Call, 'caller' | 'scope'>): CallerTasks {
   return new CallerTasks(deps, call.caller.principal?.id ?? null, call.scope);
+}
+
+export function callerOf({ caller, scope }: Pick<Call, 'caller' | 'scope'>): WorkerCaller {
+  return { principalId: caller.principal?.id ?? null, scope };
 }
 
 export class CallerTasks {
@@ -42,15 +51,33 @@ export class CallerTasks {
   fetch(demand: Omit<FetchDemand, 'access'>, signal: AbortSignal): ReturnType<TaskService['fetch']> {
     const scope = this.#scope;
     if (scope !== null) for (const channel of demand.channels) requireChannel(scope, channel);
+    if (isRegistrationId(demand.workerId)) return this.#fetchRegistered(demand, signal);
     return this.#deps.tasks.fetch(
       { access: { scope }, ...demand, workerId: this.#ownerOf(demand.workerId) },
       signal,
     );
   }
 
+  async #fetchRegistered(
+    demand: Omit<FetchDemand, 'access'>,
+    signal: AbortSignal,
+  ): ReturnType<TaskService['fetch']> {
+    const worker = await this.#identify(demand.workerId);
+    this.#deps.workers.checkChannels(worker, demand.channels);
+    const access = { scope: scopeWithin(worker, this.#scope), release: worker.releaseDigest };
+    return this.#deps.tasks.fetch({ access, ...demand }, signal);
+  }
+
   /** The route's guard has checked the scope. */
-  lock(taskId: string, workerId: string, lockDurationMs: number): ReturnType<TaskService['lock']> {
-    return this.#deps.tasks.lock(taskId, this.#ownerOf(workerId), lockDurationMs);
+  async lock(taskId: string, workerId: string, lockDurationMs: number): ReturnType<TaskService['lock']> {
+    const { tasks, workers, database } = this.#deps;
+    if (!isRegistrationId(workerId)) return tasks.lock(taskId, this.#ownerOf(workerId), lockDurationMs);
+    const worker = await this.#identify(workerId);
+    const [place] = await readTaskPlaces(database, [taskId]);
+    if (place === undefined || !isInScope(scopeWithin(worker, null), place))
+      throw taskRefusal('NOT_FOUND', taskId);
+    workers.checkChannels(worker, [place.channel ?? '']);
+    return tasks.lock(taskId, workerId, lockDurationMs, worker.releaseDigest);
   }
 
   complete(completion: Given<'complete'>): ReturnType<TaskService['complete']> {
@@ -85,6 +112,26 @@ export class CallerTasks {
     return this.#one(lock, (owned) => this.#deps.tasks.unlock(owned));
   }
 
+  credential(proof: LockProof, slot: string): Promise<CredentialLease> {
+    return this.#one(proof, async (lock) => {
+      const worker = isRegistrationId(lock.workerId) ? await this.#identify(lock.workerId) : null;
+      const caller = { principalId: this.#principalId, scope: this.#scope };
+      return this.#deps.credentials.lease({ lock, slot, caller, worker });
+    });
+  }
+
+  #identify(workerId: string): Promise<Registration> {
+    return this.#deps.workers.identify(workerId, { principalId: this.#principalId, scope: this.#scope });
+  }
+
+  /** For a call that may end locks, and so make room for the worker's waiting fetches. */
+  async #asRegistered<Done>(workerId: string, act: () => Promise<Done>): Promise<Done> {
+    await this.#identify(workerId);
+    const done = await act();
+    this.#deps.workers.mayHaveRoom(workerId);
+    return done;
+  }
+
   #ownerOf(workerId: string): string {
     return lockOwnerOf(workerId, this.#principalId);
   }
@@ -100,7 +147,10 @@ export class CallerTasks {
   #one<Proof extends LockProof, Done>(proof: Proof, act: (owned: Proof) => Promise<Done>): Promise<Done> {
     if (this.#lacksToken(proof))
       return Promise.reject(tokenRequired('send the lock token that came with the task'));
-    const done = act(this.#owned(proof));
+    const { workerId } = proof;
+    const done = isRegistrationId(workerId)
+      ? this.#asRegistered(workerId, () => act(proof))
+      : act(this.#owned(proof));
     if (this.#scope === null) return done;
     return done.catch(async (error: unknown) => {
       const isHidden = tellsOfTask(error) && (await this.#hidden([proof.taskId])).size > 0;
@@ -108,14 +158,17 @@ export class CallerTasks {
     });
   }
 
-  /** In the order of `proofs`. */
+  /** In the order of `proofs`, which all name the same worker. */
   async #many<Proof extends LockProof, Done>(
     proofs: readonly Proof[],
     act: (owned: readonly Proof[]) => Promise<readonly PromiseSettledResult<Done>[]>,
   ): Promise<readonly PromiseSettledResult<Done>[]> {
     if (proofs.some((proof) => this.#lacksToken(proof)))
       throw tokenRequired('send the lock token of every task');
-    const outcomes = await act(proofs.map((proof) => this.#owned(proof)));
+    const workerId = proofs[0]?.workerId ?? '';
+    const outcomes = await (isRegistrationId(workerId)
+      ? this.#asRegistered(workerId, () => act(proofs))
+      : act(proofs.map((proof) => this.#owned(proof))));
     if (this.#scope === null) return outcomes;
     const refused = proofs.filter((_, index) => {
       const outcome = outcomes[index];
@@ -148,7 +201,8 @@ export class CallerTasks {
 /** Whether the error shows that the task exists, or existed. */
 function tellsOfTask(error: unknown): boolean {
   if (!(error instanceof EngineError)) return false;
-  if (error.code === 'SUTRA.INTAKE.INSTANCE_BUSY') return true;
+  // The Camunda APIs take the worker's id from the task.
+  if (error.code === 'SUTRA.INTAKE.INSTANCE_BUSY' || /^SUTRA\.WORKER\./.test(error.code)) return true;
   return /^SUTRA\.EXTERNAL_TASK\.(?!NOT_FOUND$|REQUEST_INVALID$)/.test(error.code);
 }
 

@@ -18,8 +18,11 @@ import { instanceCommandRoutes } from './rest/routes/instance-commands.ts';
 import { instanceRoutes } from './rest/routes/instances.ts';
 import { loginRoutes } from './rest/routes/login.ts';
 import { principalRoutes } from './rest/routes/principals.ts';
+import { releaseRoutes } from './rest/routes/releases.ts';
 import { serviceRoutes } from './rest/routes/service.ts';
 import { startRoutes } from './rest/routes/starts.ts';
+import { workerRoutes } from './rest/routes/workers.ts';
+import { credentialRoute } from './rest/tasks/credential-route.ts';
 import { fetchRoute } from './rest/tasks/fetch-route.ts';
 import { lockRoutes } from './rest/tasks/lock-routes.ts';
 import { outcomeRoutes } from './rest/tasks/outcome-routes.ts';
@@ -41,7 +44,10 @@ export function restRoutes(services: Services): readonly RestRoute[] {
     fetchRoute(services),
     ...outcomeRoutes(services),
     ...lockRoutes(services),
+    credentialRoute(services),
     ...externalTaskRoutes(services),
+    ...releaseRoutes(services),
+    ...workerRoutes(services),
     ...instanceRoutes(services),
     ...instanceCommandRoutes(services),
     ...startRoutes(services),

@@ -4,6 +4,8 @@
  */
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
+import type { CredentialLeases } from '../../channels/pull/workers/credential-leases.ts';
+import type { WorkerRegistry } from '../../channels/pull/workers/worker-registry.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
@@ -147,6 +149,8 @@ export interface Services {
   readonly database: Database;
   readonly identity: Identity;
   readonly tasks: Pick<TaskService, keyof TaskService>;
+  readonly workers: Pick<WorkerRegistry, keyof WorkerRegistry>;
+  readonly credentials: Pick<CredentialLeases, keyof CredentialLeases>;
   readonly instances: InstanceCommands;
   readonly starts: StartCommands;
   readonly deployments: DeploymentCommands;

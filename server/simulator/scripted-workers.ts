@@ -5,6 +5,7 @@
  * W2 A task that was fetched and finds no answer, or is to be left open, stays locked beyond the scenario's end.
  */
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
+import { ANY_RELEASE } from '../../channels/pull/dispatch/queue.ts';
 import { checkField, countViolation, durationViolation } from '../../channels/pull/task-limits.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
 import { type LockProof } from '../../channels/pull/task-service.ts';
@@ -69,7 +70,7 @@ export class ScriptedWorkers {
     const demand = {
       workerId: WORKER_ID,
       channels,
-      access: { scope: null },
+      access: { scope: null, release: ANY_RELEASE },
       maxTasks: 1,
       lockDurationMs: LOCK_MS,
       waitMs: 0,

@@ -45,10 +45,10 @@ describe('the route table', () => {
     );
   });
 
-  it("serves all of a worker's calls in front of Express", () => {
+  it("serves all of a worker's calls about tasks in front of Express", () => {
     assert.deepEqual(
       routes.filter(({ grant, isHot }) => grant === 'tasks:work' && isHot !== true).map(nameOf),
-      [],
+      ['POST /sutra/workers', 'DELETE /sutra/workers/{id}'],
     );
   });
 });

@@ -11,6 +11,7 @@ import { settingRows } from '../../config/schema.ts';
 import { MAX_SECRET_BYTES } from '../../config/secrets.ts';
 import * as configFile from '../../config/yaml-file.ts';
 import * as channels from '../../definitions/channels/read-channels.ts';
+import { MAX_CREDENTIAL_SLOTS } from '../../definitions/channels/worker-rules.ts';
 import { MAX_EXPRESSIONS } from '../../definitions/expression-count.ts';
 import * as feel from '../../definitions/feel/check-text.ts';
 import { MAX_PATTERN_LENGTH } from '../../definitions/feel/pattern.ts';
@@ -34,6 +35,8 @@ import { MAX_HISTORY_PAGE_BYTES } from '../../engine/store/queries/instances.ts'
 import * as multipart from '../../server/api/camunda/shared/multipart.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
+import * as releases from '../../server/api/rest/routes/releases.ts';
+import { MAX_CAPACITY } from '../../server/api/rest/routes/workers.ts';
 import * as fetchRoute from '../../server/api/rest/tasks/fetch-route.ts';
 import { MAX_PROGRESS_BYTES } from '../../server/api/rest/tasks/lock-routes.ts';
 import { MAX_SEARCHED } from '../../server/api/views/sensitive-values.ts';
@@ -78,6 +81,10 @@ const values: Record<string, string> = {
   'Nested call': count(MAX_CALL_DEPTH),
   'Channels in one fetch': count(fetchRoute.MAX_CHANNELS),
   'Task bodies': size(MAX_BODY_BYTES),
+  'Channels of a release': count(releases.MAX_CAPABILITIES),
+  'Metadata of a release': size(releases.MAX_METADATA_BYTES),
+  'Capacity of a registered': count(MAX_CAPACITY),
+  'Credential slots': count(MAX_CREDENTIAL_SLOTS),
   'Fetches that wait': count(DEFAULT_MAX_WAITING),
   "Characters of a failure's": count(MAX_MESSAGE_LENGTH, MAX_DETAILS_LENGTH),
   'Progress note': size(MAX_PROGRESS_BYTES),

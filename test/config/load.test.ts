@@ -70,6 +70,7 @@ describe('settings from their sources', () => {
         retryTimeoutMs: 10_000,
         maxRetryTimeoutMs: 86_400_000,
       },
+      credentials: { handles: [] },
       outbox: {
         tickIntervalMs: 1_000,
         retry: { baseDelayMs: 1_000, maxDelayMs: 300_000, jitter: true, maxAttempts: null },

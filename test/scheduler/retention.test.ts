@@ -74,6 +74,8 @@ for (const target of testDatabases()) {
         receipts: 1,
         deadLetters: 1,
         incidents: 0,
+        workers: 0,
+        releases: 0,
       });
       assert.deepEqual(await retention.sweep(), {
         instances: 0,
@@ -82,6 +84,8 @@ for (const target of testDatabases()) {
         receipts: 0,
         deadLetters: 0,
         incidents: 0,
+        workers: 0,
+        releases: 0,
       });
       assert.equal(await countRows(database, 'history'), 2);
     });

@@ -100,18 +100,20 @@ export function hashToken(token: string): Buffer {
  * Null: none of the fetches has a live queue that is asked for.
  * @param fetches oldest first
  * @param askedOf which of a fetch's queues are asked for
+ * @param maxTasksOf how many tasks a fetch may get, where a gate allows fewer than it asked for
  */
 export function planClaim<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
   live: LiveQueues,
   options: Pick<FetchRequest, 'exceptIds' | 'defaultLockDurationMs' | 'maxBodyBytes' | 'maxAttempts'>,
   askedOf: (queues: readonly string[]) => readonly string[] = (queues) => queues,
+  maxTasksOf: (fetch: Fetch) => number = ({ maxTasks }) => maxTasks,
 ): ClaimPlan<Fetch> | null {
   const groups = groupFetches(fetches, (keys) => askedOf(keys).flatMap((key) => live.get(key) ?? []));
   if (groups.length === 0) {
     return null;
   }
-  const owners = dealSlots(fetches, groups);
+  const owners = dealSlots(fetches, groups, maxTasksOf);
   const slots: FetchSlot[] = owners.flatMap((groupOwners, group) =>
     groupOwners.map(({ fetch, tokenHash }, index) => ({
       group,
@@ -190,6 +192,7 @@ function groupFetches(
 function dealSlots<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
   groups: readonly Group[],
+  maxTasksOf: (fetch: Fetch) => number,
 ): SlotOwner<Fetch>[][] {
   const groupOf = new Map(groups.map((group, index) => [group.key, index]));
   const owners: SlotOwner<Fetch>[][] = groups.map(() => []);
@@ -201,7 +204,7 @@ function dealSlots<Fetch extends WaitingFetch>(
       owners[groupOf.get(fetch.groupKey) ?? 0]?.push({ fetch, token, tokenHash: hashToken(token) });
       slotCount += 1;
     }
-    wanting = wanting.filter((fetch) => fetch.maxTasks > round);
+    wanting = wanting.filter((fetch) => maxTasksOf(fetch) > round);
   }
   return owners;
 }

@@ -3,11 +3,11 @@
  * the rows that it picked. The next round skips those rows, so every round makes progress.
  */
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { fetchAndLock } from '../../../engine/store/tasks/fetch.ts';
 import type { Meter } from '../../../engine/telemetry/observe.ts';
 import { planClaim, shareOut } from './claim-plan.ts';
 import type { LockedTask } from './claim-plan.ts';
 import type { EmptyQueues } from './empty-queues.ts';
+import { claimThrough, type Gate, type Stop } from './gates.ts';
 import type { LiveQueues } from './live-queues.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
 
@@ -17,6 +17,7 @@ const MAX_ROUNDS = 3;
 export interface ClaimOptions {
   readonly database: Database;
   readonly meter: Meter;
+  readonly gates: readonly Gate[];
   /** Is told what each round has seen, before anybody is answered who might come back at once. */
   readonly empty: EmptyQueues;
   readonly defaultLockDurationMs: number;
@@ -24,7 +25,9 @@ export interface ClaimOptions {
   readonly maxBodyBytes: number;
 }
 
-export interface ClaimOutcome {
+export interface ClaimOutcome<Fetch> {
+  /** The fetches for which nothing was claimed, because of a gate. */
+  readonly stopped: ReadonlyMap<Fetch, Stop>;
   readonly taskCount: number;
   /** Queues that have more than was picked. */
   readonly leftover: ReadonlyMap<string, number>;
@@ -44,8 +47,9 @@ export async function claimRounds<Fetch extends WaitingFetch>(
   options: ClaimOptions,
   hand: (fetch: Fetch, tasks: readonly LockedTask[]) => void,
   trustsEmpty: boolean,
-): Promise<ClaimOutcome> {
-  const { database, meter, empty, ...limits } = options;
+): Promise<ClaimOutcome<Fetch>> {
+  const { database, meter, gates, empty, ...limits } = options;
+  const stopped = new Map<Fetch, Stop>();
   const exceptIds: string[] = [];
   let unserved = fetches;
   let taskCount = 0;
@@ -54,13 +58,16 @@ export async function claimRounds<Fetch extends WaitingFetch>(
   let isContended = false;
   for (let round = 1; round <= MAX_ROUNDS; round += 1) {
     const askedAt = performance.now();
-    const plan = planClaim(unserved, live, { exceptIds, ...limits }, (queues) =>
-      trustsEmpty ? empty.without(queues, askedAt) : queues,
+    const askedOf = (queues: readonly string[]): readonly string[] =>
+      trustsEmpty ? empty.without(queues, askedAt) : queues;
+    const passed = await claimThrough(database, gates, unserved, (passing, maxTasksOf) =>
+      planClaim(passing, live, { exceptIds, ...limits }, askedOf, maxTasksOf),
     );
-    if (plan === null) {
+    for (const [fetch, stop] of passed.stopped) stopped.set(fetch, stop);
+    if (passed.claim === null) {
       break;
     }
-    const result = await fetchAndLock(database, plan.request);
+    const { plan, result } = passed.claim;
     const hasSeenAll = exceptIds.length + result.contendedIds.length === 0;
     for (const { queue } of plan.request.pairs) {
       if (hasSeenAll && !result.leftover.has(queue)) empty.foundEmpty(queue, askedAt);
@@ -72,7 +79,7 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     for (const [fetch, tasks] of shared) {
       hand(fetch, tasks);
     }
-    unserved = unserved.filter((fetch) => !shared.has(fetch));
+    unserved = unserved.filter((fetch) => !shared.has(fetch) && !stopped.has(fetch));
     taskCount += result.tasks.length;
     for (const { lockMs } of result.tasks) {
       firstExpiryMs = Math.min(firstExpiryMs ?? lockMs, lockMs);
@@ -84,5 +91,5 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     }
     exceptIds.push(...result.contendedIds);
   }
-  return { taskCount, leftover, isContended, firstExpiryMs };
+  return { stopped, taskCount, leftover, isContended, firstExpiryMs };
 }

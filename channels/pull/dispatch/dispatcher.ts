@@ -19,6 +19,7 @@
  * D6 A fetch that is about to get a hand-off (`hand-off.ts`) is `claiming` until that turn's commit has ended.
  * D7 Every fetch is answered: with tasks, with none at its timeout or when the dispatcher stops, or with the claim's
  *    error. A failed claim fails only its own fetches.
+ * D8 A fetch that a gate stops (`gates.ts`) passes its wake-up on, and takes no other until the gate may have opened.
  */
 import { setImmediate } from 'node:timers';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -34,7 +35,9 @@ import { MAX_BODY_BYTES } from './claim-plan.ts';
 import type { LockedTask } from './claim-plan.ts';
 import { claimRounds } from './claim-rounds.ts';
 import type { ClaimOptions, ClaimOutcome } from './claim-rounds.ts';
+import { ClosedGates } from './closed-gates.ts';
 import { EmptyQueues } from './empty-queues.ts';
+import type { Gate, Stop } from './gates.ts';
 import { LiveQueues } from './live-queues.ts';
 import { startLongTimer } from './long-timer.ts';
 import { TaskNotifier } from './notifier.ts';
@@ -52,6 +55,8 @@ export interface TaskDispatcherOptions {
   /** Null: a task is handed out however often its lock runs out. */
   readonly maxAttempts: number | null;
   readonly replicaId: string;
+  /** Default: none. */
+  readonly gates?: readonly Gate[];
   readonly meter: Meter;
   readonly log: Log;
   /** Default: 20,000, of which each costs about 4.5 KB. */
@@ -93,6 +98,7 @@ export class TaskDispatcher implements Service {
   readonly #due = new Set<OpenFetch>();
   readonly #empty = new EmptyQueues();
   readonly #wakes = new Wakes();
+  readonly #closed = new ClosedGates<OpenFetch>((fetch) => this.#retry(fetch));
   readonly #wakeTimer: WakeTimer;
   readonly #notifier: TaskNotifier;
   #endpoints: readonly QueueEndpoint[] = [];
@@ -106,19 +112,12 @@ export class TaskDispatcher implements Service {
 
   constructor(options: TaskDispatcherOptions) {
     this.#options = options;
-    const {
-      database,
-      replicaId,
-      log,
-      meter,
-      tickMs,
-      defaultLockDurationMs,
-      maxAttempts,
-      maxBodyBytes = MAX_BODY_BYTES,
-    } = options;
+    const { database, replicaId, log, meter, tickMs, defaultLockDurationMs, maxAttempts } = options;
+    const { gates = [], maxBodyBytes = MAX_BODY_BYTES } = options;
     this.#claimOptions = {
       database,
       meter,
+      gates,
       empty: this.#empty,
       defaultLockDurationMs,
       maxAttempts,
@@ -153,6 +152,7 @@ export class TaskDispatcher implements Service {
       }
     }
     await this.#working;
+    this.#closed.stop();
     await Promise.all(this.#releasing);
     await Promise.all([this.#wakeTimer.stop(), this.#notifier.stop()]);
   }
@@ -201,6 +201,15 @@ export class TaskDispatcher implements Service {
     return this.#live.ofTask(channel, deploymentId);
   }
 
+  queuesOf(channel: string): readonly Queue[] {
+    return this.#live.ofChannel(channel);
+  }
+
+  /** The gate with this key may have opened: the fetches that it stopped try again. */
+  reopen(key: string): void {
+    this.#closed.reopen(key);
+  }
+
   /** Tasks were parked, let go or released by this replica; by channel. */
   parked(counts: ReadonlyMap<string, number>): void {
     this.#wakeNamed(counts, 'here');
@@ -213,7 +222,9 @@ export class TaskDispatcher implements Service {
 
   /** Takes at most `count` idle fetches of a queue, oldest first: to be handed over to, or given up. */
   reserve(key: string, count: number): readonly OpenFetch[] {
-    return this.#isStopped ? [] : this.#waiting.reserve(key, count);
+    const isGated = (fetch: OpenFetch): boolean =>
+      this.#claimOptions.gates.some((gate) => gate.concerns(fetch));
+    return this.#isStopped ? [] : this.#waiting.reserve(key, count, isGated);
   }
 
   /** Answers a reserved fetch with tasks that were locked for it; if it has gone, the locks are given back. */
@@ -320,7 +331,7 @@ export class TaskDispatcher implements Service {
   }
 
   #expire(fetch: OpenFetch): void {
-    if (fetch.state === 'idle') {
+    if (fetch.state === 'idle' || fetch.state === 'gated') {
       this.#answer(fetch, []);
     } else {
       fetch.isExpired = true;
@@ -396,7 +407,9 @@ export class TaskDispatcher implements Service {
 
   async #claimAll(): Promise<void> {
     for (let batch = this.#takeBatch(); batch.length > 0; batch = this.#takeBatch()) {
+      this.#closed.claimBegins();
       await this.#claim(batch);
+      this.#closed.claimEnded();
     }
   }
 
@@ -435,7 +448,7 @@ export class TaskDispatcher implements Service {
     const isUnserved = (fetch: OpenFetch): boolean => fetch.state === 'claiming';
     // Also those that are still due: they may be spared a claim by this one.
     const trustsEmpty = [...batch, ...this.#due].every(({ isPatient, isExpired }) => isPatient && !isExpired);
-    let claimed: ClaimOutcome;
+    let claimed: ClaimOutcome<OpenFetch>;
     try {
       claimed = await claimRounds(
         batch,
@@ -448,10 +461,11 @@ export class TaskDispatcher implements Service {
       this.#failAll(batch.filter(isUnserved), error);
       return;
     }
-    const { taskCount, leftover, isContended, firstExpiryMs } = claimed;
+    const { taskCount, leftover, isContended, firstExpiryMs, stopped } = claimed;
+    for (const [fetch, stop] of stopped) this.#stopAtGate(fetch, stop);
     const unserved = batch.filter(isUnserved);
     this.#fruitlessCount = taskCount > 0 ? 0 : this.#fruitlessCount + 1;
-    this.#wakeForLeftover(leftover, batch.length - unserved.length);
+    this.#wakeForLeftover(leftover, batch.length - unserved.length - stopped.size);
     const hasMore = (fetch: OpenFetch): boolean =>
       taskCount > 0 && !isContended && fetch.queues.some((queue) => leftover.has(queue));
     this.#putBack(unserved, hasMore);
@@ -466,6 +480,27 @@ export class TaskDispatcher implements Service {
         arrivedBefore,
       );
     }
+  }
+
+  #stopAtGate(fetch: OpenFetch, stop: Stop): void {
+    const isNext = stop.kind === 'closed' && stop.forMs <= 0;
+    if (fetch.isWoken && !isNext) {
+      fetch.isWoken = false;
+      this.#wake(new Map(fetch.queues.map((key) => [key, 1])), 'here');
+    }
+    if (stop.kind === 'refused') this.#failAll([fetch], stop.error);
+    else if (fetch.isGone || this.#isStopped || (fetch.isExpired && !isNext)) this.#answer(fetch, []);
+    else {
+      this.#waiting.move(fetch, 'gated');
+      this.#closed.hold(fetch, stop.key, stop.forMs);
+    }
+  }
+
+  #retry(fetch: OpenFetch): void {
+    if (fetch.state !== 'gated') return;
+    this.#waiting.move(fetch, 'due');
+    this.#due.add(fetch);
+    this.#work();
   }
 
   #hand(fetch: OpenFetch, tasks: readonly LockedTask[]): void {

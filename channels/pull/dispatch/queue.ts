@@ -10,7 +10,7 @@
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
 
-export type QueueEndpoint = Pick<ChannelEndpoint, 'name' | 'deploymentId' | 'tenant' | 'module'>;
+export type QueueEndpoint = Pick<ChannelEndpoint, 'name' | 'deploymentId' | 'tenant' | 'module' | 'task'>;
 
 export interface Queue {
   /** The same on every replica, and from one deployment of a module to the next. */
@@ -23,17 +23,30 @@ export interface Queue {
 /** What decides which queues a fetch may take from. Plain data: its JSON is the key of a cache. */
 export interface QueueAccess {
   readonly scope: Scope;
+  /** The digest of a registered worker's release, or `ANY_RELEASE`. Absent: only channels that pin no release. */
+  readonly release?: string;
 }
+
+/** For the simulator, which stands in for every worker. */
+export const ANY_RELEASE = '*';
 
 /** Endpoints of one channel with the same partition share a queue. */
-export function partitionOf({ tenant, module }: QueueEndpoint, isScoped: boolean): string {
-  return isScoped ? JSON.stringify([tenant, module]) : '';
+export function partitionOf({ tenant, module, task }: QueueEndpoint, isScoped: boolean): string {
+  return `${isScoped ? JSON.stringify([tenant, module]) : ''}${task?.release ?? ''}`;
 }
 
-export function admits({ channel, endpoints }: Queue, { scope }: QueueAccess): boolean {
+export function admits(queue: Queue, { scope, release }: QueueAccess): boolean {
+  const { channel, endpoints } = queue;
   return (
-    scope === null || endpoints.every(({ tenant, module }) => isInScope(scope, { tenant, module, channel }))
+    isOpenTo(queue, release) &&
+    (scope === null || endpoints.every(({ tenant, module }) => isInScope(scope, { tenant, module, channel })))
   );
+}
+
+/** Whether the queue pins no release, or this one. */
+export function isOpenTo({ endpoints }: Queue, release: QueueAccess['release']): boolean {
+  const pinned = endpoints[0]?.task?.release ?? null;
+  return pinned === null || pinned === release || release === ANY_RELEASE;
 }
 
 /** No channel name has a NUL. */

@@ -6,6 +6,8 @@
  *                     └───hand-off in progress──┘
  *    └─────────────────┴──────────────────────── ┴── answered (tasks, [], or an error)
  *
+ * A fetch that a gate stops goes from `claiming` to `gated`, and from there to `due`.
+ *
  * Q1 A fetch keeps its order of arrival, in the lists of all its queues, until it is answered. It is enqueued only when
  *    it first becomes idle. Under load most fetches are answered earlier, and so have no cost for each queue.
  * Q2 A wake-up takes only idle fetches, oldest first. A fetch that is due or claiming runs a claim anyway.
@@ -15,7 +17,7 @@
 
 import type { FetchTerms } from './channel-terms.ts';
 
-export type FetchState = 'due' | 'claiming' | 'idle' | 'answered';
+export type FetchState = 'due' | 'claiming' | 'idle' | 'gated' | 'answered';
 
 export interface WaitingFetch extends FetchTerms {
   /** The order of arrival on this replica. */
@@ -64,7 +66,7 @@ class WaitList<Fetch extends WaitingFetch> {
     }
   }
 
-  oldestIdle(count: number): Fetch[] {
+  oldestIdle(count: number, isEnd?: (fetch: Fetch) => boolean): Fetch[] {
     const found: Fetch[] = [];
     const wanted = Math.min(count, this.idleCount);
     while (this.#entries[this.#head]?.state === 'answered') {
@@ -73,6 +75,7 @@ class WaitList<Fetch extends WaitingFetch> {
     for (let index = this.#head; found.length < wanted && index < this.#entries.length; index += 1) {
       const fetch = this.#entries[index];
       if (fetch?.state === 'idle') {
+        if (isEnd?.(fetch) === true) break;
         found.push(fetch);
       }
     }
@@ -181,13 +184,13 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
     return this.#takeIdle(key, count, 'due');
   }
 
-  /** At most `count` idle fetches of a queue, oldest first, moved to `claiming`. */
-  reserve(key: string, count: number): Fetch[] {
-    return this.#takeIdle(key, count, 'claiming');
+  /** At most `count` idle fetches of a queue, oldest first, moved to `claiming`. None overtakes a gated one. */
+  reserve(key: string, count: number, isGated?: (fetch: Fetch) => boolean): Fetch[] {
+    return this.#takeIdle(key, count, 'claiming', isGated);
   }
 
-  #takeIdle(key: string, count: number, state: FetchState): Fetch[] {
-    const taken = this.#queues.get(key)?.oldestIdle(count) ?? [];
+  #takeIdle(key: string, count: number, state: FetchState, isEnd?: (fetch: Fetch) => boolean): Fetch[] {
+    const taken = this.#queues.get(key)?.oldestIdle(count, isEnd) ?? [];
     for (const fetch of taken) {
       this.move(fetch, state);
     }

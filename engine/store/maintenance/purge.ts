@@ -6,6 +6,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
+import { isLockedBy } from '../workers/registration-id.ts';
 
 interface CountRow {
   readonly deleted: number;
@@ -163,6 +164,52 @@ FROM gone`,
 /** Incidents of tasks and deliveries that were resolved after their instance was purged. */
 export function purgeIncidents(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
   return runCounted(runner, PURGE_INCIDENTS, retentionMs, limit);
+}
+
+/** A scan of the workers; once a sweep. Uses `external_task_worker`. */
+export const PURGE_WORKERS: Statement = {
+  name: 'purge_workers',
+  text: `
+WITH gone AS (
+  DELETE FROM worker
+  WHERE id = ANY(ARRAY(
+    SELECT w.id
+    FROM worker AS w
+    WHERE GREATEST(w.last_contact_at, w.revoked_at) <= now() - $1::double precision * interval '1 millisecond'
+      AND NOT EXISTS (SELECT FROM external_task AS t WHERE ${isLockedBy('w.id::text')} AND t.visible_at > now() OFFSET 0)
+    LIMIT $2::integer
+    FOR UPDATE OF w SKIP LOCKED))
+  RETURNING 1)
+SELECT count(*)::integer AS deleted
+FROM gone`,
+};
+
+/** Registrations that were revoked, or whose worker has been silent and holds no lock. */
+export function purgeWorkers(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
+  return runCounted(runner, PURGE_WORKERS, retentionMs, limit);
+}
+
+/** A scan of the releases; once a sweep. Uses `worker_of_release`. */
+export const PURGE_RELEASES: Statement = {
+  name: 'purge_releases',
+  text: `
+WITH gone AS (
+  DELETE FROM worker_release
+  WHERE id = ANY(ARRAY(
+    SELECT r.id
+    FROM worker_release AS r
+    WHERE r.withdrawn_at <= now() - $1::double precision * interval '1 millisecond'
+      AND NOT EXISTS (SELECT FROM worker WHERE release_id = r.id)
+    LIMIT $2::integer
+    FOR UPDATE OF r SKIP LOCKED))
+  RETURNING 1)
+SELECT count(*)::integer AS deleted
+FROM gone`,
+};
+
+/** Withdrawn releases. One that is merely unused stays, because a rollback may need it. */
+export function purgeReleases(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
+  return runCounted(runner, PURGE_RELEASES, retentionMs, limit);
 }
 
 /** Uses `dead_letter_updated` and `incident_subject`. */

@@ -17,6 +17,7 @@ const HAS_CHANNEL = {
   outbox: true,
   dead_letter: true,
   buffered_message: true,
+  worker_release: false,
 } as const;
 
 export type ScopedTable = keyof typeof HAS_CHANNEL;

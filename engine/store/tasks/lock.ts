@@ -9,10 +9,11 @@
  * K4 A statement that waits for a turn that has the row holds no other row meanwhile.
  */
 import type { Connection, Statement } from '../driver/database.ts';
+import type { LivePair } from './fetch.ts';
 import type { TaskClaimant, TaskPlace } from './tasks.ts';
 
 /** $1 to $3 are the claimant. */
-const HELD = `t.id = $1::uuid
+export const HELD = `t.id = $1::uuid
   AND t.lock_owner = $2::text
   AND t.visible_at > now()
   AND ($3::bytea IS NULL OR t.lock_token_hash = $3::bytea)`;
@@ -107,6 +108,20 @@ WHERE t.id = $1::uuid
   AND (t.deadline IS NULL OR t.deadline > now())
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
+
+/** Uses `external_task_pkey`. */
+export const READ_TASK_PAIR: Statement = {
+  name: 'read_task_pair',
+  text: `
+SELECT channel, deployment_id AS "deploymentId"
+FROM external_task
+WHERE id = $1::uuid`,
+};
+
+export async function readTaskPair(connection: Connection, taskId: string): Promise<LivePair | null> {
+  const [row] = await connection.run<LivePair>(READ_TASK_PAIR, [taskId]);
+  return row ?? null;
+}
 
 /** Null: another worker holds it, or it is not to be had: gone, terminal, held, past its deadline. */
 export async function lockTask(

@@ -33,3 +33,6 @@ export function bytesAnswer(
 }
 
 export const noContent: Answer = { status: 204, body: { kind: 'none' } };
+
+/** The headers of an answer with a secret. */
+export const NO_STORE = { 'cache-control': 'no-store', pragma: 'no-cache' } as const;

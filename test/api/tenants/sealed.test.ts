@@ -72,6 +72,7 @@ const BODIES = [
   [/\/extend-lock$/, { workerId, lockDuration: 'PT1S' }],
   [/\/extendLock$/, { workerId, newDuration: 1000 }],
   [/\/lock$/, { workerId, lockDuration: 1000 }],
+  [/\/credentials$/, { workerId, lockToken: 'token', slot: 'api' }],
   [/\/progress$/, { workerId, progress: 1 }],
   [/\/retries$/, { retries: 9 }],
   [/\/priority$/, { priority: 9 }],

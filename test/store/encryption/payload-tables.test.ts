@@ -26,6 +26,8 @@ const READABLE = {
   principal_key: 'hash',
   receipt: 'completion_id',
   schema_migration: 'checksum',
+  worker: 'principal_id channels',
+  worker_release: 'digest capabilities metadata',
 };
 
 for (const target of anyDatabase()) {

@@ -16,7 +16,8 @@ import {
 import type { LockProof } from '../../../../channels/pull/task-service.ts';
 import { readTaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
 import { taskRefusal } from '../../../../engine/store/tasks/verdict.ts';
-import { authorizeRepair, requireTask, tasksFor } from '../../caller-tasks.ts';
+import { isRegistrationId } from '../../../../engine/store/workers/registration-id.ts';
+import { authorizeRepair, callerOf, requireTask, tasksFor } from '../../caller-tasks.ts';
 import { noContent } from '../../http/answer.ts';
 import type { BodyReader, Method, Route } from '../../http/route.ts';
 import { jsonResult } from '../../json-result.ts';
@@ -127,7 +128,9 @@ const updateJob: Report = async (services, call) => {
   await requireTask(database, call.scope, id);
   if (retries !== null || caller.principal !== null) {
     const { workerId, principalId, isTerminal } = await readTaskHolder(database, id);
-    if (workerId !== null && principalId !== (caller.principal?.id ?? null))
+    if (workerId !== null && isRegistrationId(workerId))
+      await services.workers.identify(workerId, callerOf(call));
+    else if (workerId !== null && principalId !== (caller.principal?.id ?? null))
       throw taskRefusal('LOCK_HELD', id);
     // If it turns terminal just now, the change came first.
     if (retries !== null && isTerminal) await authorizeRepair(database, caller, id);

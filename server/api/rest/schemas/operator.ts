@@ -21,6 +21,7 @@ import {
   uuid,
   type Schema,
 } from './parts.ts';
+import { releaseSchemas } from './releases.ts';
 import { workerSchemas } from './worker.ts';
 
 function page(field: string, item: string): Schema {
@@ -488,6 +489,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...starts,
   ...tasks,
   ...workerSchemas,
+  ...releaseSchemas,
   ...deliveries,
   ...deadLetters,
   ...incidents,

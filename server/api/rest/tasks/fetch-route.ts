@@ -8,6 +8,7 @@ import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { bytesAnswer } from '../../http/answer.ts';
 import { list, object, orNull } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { REGISTRATION_CODES } from './lock-routes.ts';
 import { encodeFetchAnswer } from './task-json.ts';
 import { count, duration, name, taskBody, workerId } from './task-requests.ts';
 
@@ -44,7 +45,13 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
     summary: 'Locks tasks of the channels for a worker; waits, bounded, until there are some.',
     body: taskBody('FetchAndLockRequest', request),
     answers: { 200: jsonDoc('The locked tasks; none when the wait elapsed.', 'FetchedTasks') },
-    codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID', 'SUTRA.EXTERNAL_TASK.CAPACITY'],
+    codes: [
+      'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
+      'SUTRA.EXTERNAL_TASK.CAPACITY',
+      ...REGISTRATION_CODES,
+      'SUTRA.WORKER.CHANNEL_UNDECLARED',
+      'SUTRA.WORKER.EFFECT_MISMATCH',
+    ],
     handle: async (call) => {
       const { body, signal } = call;
       const forAll = { maxTasks: body.maxTasks ?? limits.maxTasks.max, lockDurationMs: body.lockDuration };

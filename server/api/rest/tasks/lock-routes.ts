@@ -12,7 +12,10 @@ import { duration, lockToken, taskBody, taskId, workerId } from './task-requests
 /** Of a progress note as JSON. It is for a person's eyes, and every list of tasks carries it. */
 export const MAX_PROGRESS_BYTES = 4_096;
 
+export const REGISTRATION_CODES = ['SUTRA.WORKER.REVOKED', 'SUTRA.WORKER.FORBIDDEN'] as const;
+
 export const LOCK_CODES = [
+  ...REGISTRATION_CODES,
   'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
   'SUTRA.EXTERNAL_TASK.NOT_FOUND',
   'SUTRA.EXTERNAL_TASK.LOCK_LOST',

@@ -12,7 +12,7 @@ import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { object, orNull, variables } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
-import { LOCK_CODES, workerCall } from './lock-routes.ts';
+import { LOCK_CODES, REGISTRATION_CODES, workerCall } from './lock-routes.ts';
 import { answerEach, taskListBody } from './task-list.ts';
 import {
   count,
@@ -82,7 +82,7 @@ function completionRoutes(deps: Deps): readonly RestRoute[] {
       summary: 'Completes many tasks at once, each with the answer of a single call, in the same order.',
       body: taskListBody('CompleteTasksRequest', entry, tasks.limits.maxTasks),
       answers: { 200: jsonDoc('An answer or a problem for each task.', 'CompleteTasksAnswer') },
-      codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID'],
+      codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID', ...REGISTRATION_CODES],
       handle: ({ body, caller, scope }) =>
         answerEach(
           body.tasks,
@@ -142,7 +142,7 @@ function failureRoutes(deps: Deps): readonly RestRoute[] {
       summary: 'Reports the failure of many tasks at once, each with the answer of a single call.',
       body: taskListBody('FailTasksRequest', entry, tasks.limits.maxTasks, FAILURE_REPORT),
       answers: { 200: jsonDoc('An answer or a problem for each task.', 'FailTasksAnswer') },
-      codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID'],
+      codes: ['SUTRA.EXTERNAL_TASK.REQUEST_INVALID', ...REGISTRATION_CODES],
       handle: ({ body, caller, scope }) =>
         answerEach(
           body.tasks,

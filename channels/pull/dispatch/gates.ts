@@ -1,0 +1,85 @@
+/**
+ * A gate limits how many tasks a claim may hand out, exactly and across replicas. A claim that meets no gate is one
+ * statement. Any other is a transaction: each gate locks its rows and counts, and then the same statement runs.
+ *
+ * A1 A gate knows from memory which fetches it concerns.
+ * A2 Tasks are handed to their fetches only after the commit.
+ * A3 A hand-off passes no gate, so it never serves a fetch that a gate concerns.
+ */
+import type { Connection, Database } from '../../../engine/store/driver/database.ts';
+import { fetchAndLock, type FetchResult } from '../../../engine/store/tasks/fetch.ts';
+import type { ClaimPlan } from './claim-plan.ts';
+import type { WaitingFetch } from './waiting-fetches.ts';
+
+export interface Gate {
+  concerns(fetch: WaitingFetch): boolean;
+  /**
+   * Locks the gate's rows without waiting, and counts in a later statement.
+   * @param fetches those that it concerns, oldest first
+   */
+  enter(transaction: Connection, fetches: readonly WaitingFetch[]): Promise<Passage>;
+}
+
+/** What one gate allows in one claim. */
+export interface Passage {
+  /** The most tasks that a fetch may get, or why it gets none. A fetch that is absent is not limited. */
+  readonly allowed: ReadonlyMap<WaitingFetch, number | Stop>;
+}
+
+export type Stop =
+  /** The fetch tries again after `forMs`, or when `TaskDispatcher.reopen(key)` is called. */
+  | { readonly kind: 'closed'; readonly key: string; readonly forMs: number }
+  | { readonly kind: 'refused'; readonly error: Error };
+
+export interface GatedClaim<Fetch> {
+  /** Null: nothing was asked for. */
+  readonly claim: { readonly plan: ClaimPlan<Fetch>; readonly result: FetchResult } | null;
+  readonly stopped: ReadonlyMap<Fetch, Stop>;
+}
+
+/** @param maxTasksOf how many tasks a fetch may get; at least 1 */
+type Planner<Fetch> = (
+  fetches: readonly Fetch[],
+  maxTasksOf?: (fetch: Fetch) => number,
+) => ClaimPlan<Fetch> | null;
+
+const NOBODY: ReadonlyMap<never, never> = new Map<never, never>();
+
+export async function claimThrough<Fetch extends WaitingFetch>(
+  database: Database,
+  gates: readonly Gate[],
+  fetches: readonly Fetch[],
+  planFor: Planner<Fetch>,
+): Promise<GatedClaim<Fetch>> {
+  const met = gates.filter((gate) => fetches.some((fetch) => gate.concerns(fetch)));
+  if (met.length === 0) return { claim: await run(database, planFor(fetches)), stopped: NOBODY };
+  return database.transaction(async (transaction) => {
+    const passages = await Promise.all(
+      met.map((gate) =>
+        gate.enter(
+          transaction,
+          fetches.filter((fetch) => gate.concerns(fetch)),
+        ),
+      ),
+    );
+    const room = new Map(fetches.map((fetch) => [fetch, fetch.maxTasks]));
+    const stopped = new Map<Fetch, Stop>();
+    for (const fetch of fetches) {
+      for (const { allowed } of passages) {
+        const verdict = allowed.get(fetch) ?? Infinity;
+        if (typeof verdict === 'number') room.set(fetch, Math.min(room.get(fetch) ?? 0, verdict));
+        else stopped.set(fetch, verdict);
+      }
+    }
+    const passing = fetches.filter((fetch) => !stopped.has(fetch));
+    const plan = planFor(passing, (fetch) => room.get(fetch) ?? 0);
+    return { claim: await run(transaction, plan), stopped };
+  });
+}
+
+async function run<Fetch>(
+  connection: Connection,
+  plan: ClaimPlan<Fetch> | null,
+): Promise<GatedClaim<Fetch>['claim']> {
+  return plan === null ? null : { plan, result: await fetchAndLock(connection, plan.request) };
+}

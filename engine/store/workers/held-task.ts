@@ -1,0 +1,47 @@
+/** Reads a task for the holder of its lock. */
+import type { Connection, Statement } from '../driver/database.ts';
+import { HELD } from '../tasks/lock.ts';
+import type { TaskClaimant } from '../tasks/tasks.ts';
+
+export interface HeldTask {
+  readonly tenant: string;
+  readonly module: string;
+  readonly channel: string;
+  readonly deploymentId: string;
+  readonly idempotencyKey: string;
+  readonly contentType: string;
+  /** Empty unless it was asked for. */
+  readonly body: Uint8Array;
+  readonly generation: number;
+  /** The channel's own. Null: the operator's default applies. */
+  readonly lockDurationMs: number | null;
+  readonly lockedAt: Date;
+  readonly lockExpiresAt: Date;
+  /** The earlier of the task's deadline and the end of this attempt. */
+  readonly deadline: Date | null;
+  /** The database's time. */
+  readonly readAt: Date;
+}
+
+/** Uses `external_task_pkey`. */
+export const READ_HELD_TASK: Statement = {
+  name: 'read_held_task',
+  text: `
+SELECT t.tenant, t.module, t.channel, t.deployment_id AS "deploymentId", t.idempotency_key AS "idempotencyKey",
+  t.content_type AS "contentType", CASE WHEN $4::boolean THEN t.body ELSE '' END AS body, t.generation,
+  (t.policy ->> 'lockDurationMs')::double precision AS "lockDurationMs", t.locked_at AS "lockedAt",
+  t.visible_at AS "lockExpiresAt", t.deadline, now() AS "readAt"
+FROM external_task AS t
+WHERE ${HELD}`,
+};
+
+/** Null: the claimant does not hold the lock. */
+export async function readHeldTask(
+  connection: Connection,
+  { taskId, workerId, tokenHash }: TaskClaimant,
+  hasBody: boolean,
+): Promise<HeldTask | null> {
+  const [row] = await connection.run<HeldTask>(READ_HELD_TASK, [taskId, workerId, tokenHash, hasBody]);
+  if (row === undefined) return null;
+  return hasBody ? { ...row, body: connection.cipher.open(row.body, taskId) } : row;
+}

@@ -1,0 +1,121 @@
+/** Registers, lists and revokes workers. See docs/releases.md. */
+import { listWorkers, WORKER_STATUSES } from '../../../../engine/store/queries/workers.ts';
+import { callerOf } from '../../caller-tasks.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { uuidOf } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { list, object, orNull } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { count, name } from '../tasks/task-requests.ts';
+import { MAX_CAPABILITIES, releaseReference } from './releases.ts';
+
+export const MAX_CAPACITY = 1_000;
+
+const registration = object({
+  release: releaseReference,
+  channels: list(name, MAX_CAPABILITIES),
+  capacity: count({ min: 1, max: MAX_CAPACITY, maxKey: null }).describe(
+    'The most locks that it holds at once.',
+  ),
+  tenant: orNull(name).describe("Default: that of the release, else the only one of the caller's grant."),
+  module: orNull(name).describe('Default: as for the tenant.'),
+  name: orNull(name).describe('For people, such as the name of the host.'),
+});
+
+const tag = 'releases and workers';
+const params = { id: uuidOf("a registered worker's id") };
+const BY_ID = ['SUTRA.WORKER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
+
+type Deps = Pick<Services, 'database' | 'workers'>;
+
+export function workerRoutes(services: Deps): readonly RestRoute[] {
+  return [...ownRoutes(services), ...operatorRoutes(services)];
+}
+
+function ownRoutes({ workers }: Deps): readonly RestRoute[] {
+  const register = defineRoute({
+    method: 'POST',
+    path: '/sutra/workers',
+    grant: 'tasks:work',
+    operationId: 'registerWorker',
+    tag,
+    summary: "Registers a process under the caller's principal. The id in the answer is its workerId.",
+    body: jsonBody('RegisterWorkerRequest', registration),
+    answers: { 201: jsonDoc('Registered.', 'Worker') },
+    codes: [
+      'SUTRA.RELEASE.NOT_FOUND',
+      'SUTRA.RELEASE.AMBIGUOUS',
+      'SUTRA.WORKER.FORBIDDEN',
+      'SUTRA.WORKER.CHANNEL_UNDECLARED',
+      'SUTRA.WORKER.EFFECT_MISMATCH',
+    ],
+    handle: async (call) => jsonAnswer(201, await workers.register(call.body, callerOf(call))),
+  });
+  const deregister = defineRoute({
+    method: 'DELETE',
+    path: '/sutra/workers/{id}',
+    grant: 'tasks:work',
+    operationId: 'deregisterWorker',
+    tag,
+    summary: "Ends the caller's own registration, and the locks that it still has.",
+    params,
+    checksScope: true,
+    answers: { 200: jsonDoc('Revoked.', 'Worker') },
+    codes: [...BY_ID, 'SUTRA.WORKER.FORBIDDEN'],
+    handle: async (call) => jsonAnswer(200, await workers.deregister(call.params.id, callerOf(call))),
+  });
+  return [register, deregister];
+}
+
+function operatorRoutes({ database, workers }: Deps): readonly RestRoute[] {
+  const listAll = defineRoute({
+    method: 'GET',
+    path: '/sutra/workers',
+    grant: 'read',
+    operationId: 'listWorkers',
+    tag,
+    summary: 'Lists the workers, newest first.',
+    query: {
+      status: q.choice(WORKER_STATUSES, 'Only workers with this status.'),
+      release: q.text('Only workers of the release with this id or digest.'),
+      channel: q.text('Only workers for this channel.'),
+      tenant: q.text('Only workers registered for this tenant.'),
+      module: q.text('Only workers registered for this module.'),
+      ...q.paging(),
+    },
+    answers: { 200: jsonDoc('A page of workers.', 'WorkerPage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
+      const { rows, nextCursor } = await listWorkers(database, { scope, ...filter }, { limit, cursor });
+      return jsonAnswer(200, { workers: rows, nextCursor });
+    },
+  });
+  const show = defineRoute({
+    method: 'GET',
+    path: '/sutra/workers/{id}',
+    grant: 'read',
+    operationId: 'getWorker',
+    tag,
+    summary: 'Shows one registered worker.',
+    params,
+    checksScope: true,
+    answers: { 200: jsonDoc('The worker.', 'Worker') },
+    codes: BY_ID,
+    handle: async ({ params: { id }, scope }) => jsonAnswer(200, await workers.read(id, scope)),
+  });
+  const revoke = defineRoute({
+    method: 'POST',
+    path: '/admin/workers/{id}/revoke',
+    grant: 'operate',
+    operationId: 'revokeWorker',
+    tag,
+    summary: 'Revokes a registration and ends its locks, as if they had expired.',
+    params,
+    checksScope: true,
+    answers: { 200: jsonDoc('Revoked.', 'Worker') },
+    codes: BY_ID,
+    handle: async ({ params: { id }, scope }) => jsonAnswer(200, await workers.revoke(id, scope)),
+  });
+  return [listAll, show, revoke];
+}
