@@ -67,7 +67,8 @@ function parseHost(host: string): ((name: string) => boolean) | null {
 /** Dots that only become a step upwards when the receiver decodes the path, or drops what follows a semicolon. */
 const HIDDEN_STEP_UP = /(?:\/|\\|%2f|%5c)(?:\.|%2e){2}(?:$|[/\\;]|%2f|%5c|%3b)/i;
 
-function isBelow(path: string, prefix: string): boolean {
+/** Whether the path is the prefix itself or lies below it, by whole segments. */
+export function isBelow(path: string, prefix: string): boolean {
   const folder = prefix.replace(/\/$/, '');
   return folder === '' || (`${path}/`.startsWith(`${folder}/`) && !HIDDEN_STEP_UP.test(path));
 }

@@ -22,8 +22,11 @@ export type PackageSecret =
 export interface PackageAccess {
   /** Reads the secret at each call. */
   secret(owner: Owner, reference: string): PackageSecret;
-  /** Why the package must not connect or write there. Null: it may. */
-  destinationRefusal(owner: Owner, url: URL): string | null;
+  /**
+   * Why the package must not connect or write there. Null: it may.
+   * @param isFromData an instance's data has chosen the host, so the operator must have listed it, whatever the mode
+   */
+  destinationRefusal(owner: Owner, url: URL, isFromData?: boolean): string | null;
 }
 
 /** The database driver and the HTTP client read these by themselves. */
@@ -54,8 +57,8 @@ export function packageAccess(settings: Settings, source: SecretSource): Package
       const parts = [found.secret.trim(), ...databasePasswords(found.secret)];
       return secrets.some((secret) => parts.some((part) => overlap(secret, part))) ? forbid(own) : found;
     },
-    destinationRefusal: (owner, url) =>
-      isReachable(owner, url)
+    destinationRefusal: (owner, url, isFromData = false) =>
+      isReachable(owner, url) && (!isFromData || Array.isArray(settings.packages?.outbound))
         ? null
         : `this URL of ${url.protocol}//${url.host} is not listed in sutra.outbound.allow`,
   };

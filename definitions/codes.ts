@@ -200,6 +200,12 @@ export const definitionsCodes = {
     meaning: 'A warning: a call activity calls a process that the package does not have.',
     remedy: 'Deploy the package that has it to the same tenant, or correct calledElement.',
   },
+  'SUTRA.PACKAGE.REQUEST_INPUT_MISSING': {
+    ...refused,
+    meaning: "The request of an HTTP channel reads a name that is not in a calling step's input.",
+    remedy:
+      'Add it to the input of the step, as null if it is to be left out, or correct the name in channels.yaml.',
+  },
   'SUTRA.PACKAGE.RETRY_UNUSED': {
     ...refused,
     meaning: 'A call has q:retry, and no attempt of it can fail in a way that is retried.',

@@ -1,5 +1,6 @@
 /** Tells each transport which of its channels are live. */
 import { transportKindOf } from '../definitions/channels/transports.ts';
+import { statusRuleOf } from '../definitions/model/connector.ts';
 import type { TaskPolicy } from '../definitions/model/package-model.ts';
 import type { LiveDeployment } from '../engine/deployments/routing.ts';
 import type { ChannelEndpoint, Transport } from '../engine/ports/transport.ts';
@@ -26,7 +27,7 @@ function endpointsOf(
   const base = { deploymentId: deployment.id, tenant, module, version };
   const declared = [...deployment.model.channels.values()]
     .filter((channel) => channel.transport === transport)
-    .map(({ name, direction, bind, ackMode, payloadCapBytes, auth, task }) => ({
+    .map(({ name, direction, bind, ackMode, payloadCapBytes, auth, task, connector }) => ({
       name,
       direction,
       bind,
@@ -35,6 +36,12 @@ function endpointsOf(
       auth,
       ...(task === null ? {} : { task: workerRulesOf(task) }),
       ...base,
+      ...(connector && {
+        connector: {
+          isAnyHost: connector.isAnyHost,
+          ruleOf: (status: number) => statusRuleOf(connector, status).kind,
+        },
+      }),
     }));
   if (transportKindOf({ transport })?.hasWorkers !== true) return declared;
   const fixed = { direction: 'both', ackMode: 'on-persist', payloadCapBytes: null, auth: null } as const;

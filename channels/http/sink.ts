@@ -1,5 +1,5 @@
 /**
- * The outbound half of the HTTP channel: one POST a delivery.
+ * The outbound half of the HTTP channel: one request a delivery. It is a POST to the bind, unless the channel is a connector.
  *
  * K1 `deliver` never throws for what a peer does, and is bounded by the relay's signal in time and by
  *    `maxPayloadBytes` in memory.
@@ -51,7 +51,13 @@ export class HttpSink implements NetworkSink {
       return retry(`channel ${delivery.channel} has no URL bound by a live deployment here`);
     }
     const { access } = this.#options;
-    const refusal = access.destinationRefusal(peer.endpoint, peer.url);
+    const { connector } = peer.endpoint;
+    const { ':method': method = 'POST', ':url': target = peer.url, ...headers } = delivery.headers;
+    const url = new URL(target);
+    const isOtherHost = url.origin !== peer.url.origin;
+    if (isOtherHost && connector?.isAnyHost !== true)
+      return refused("the URL is not under the channel's bind");
+    const refusal = access.destinationRefusal(peer.endpoint, url, isOtherHost);
     if (refusal !== null) return refused(refusal);
     const credentials = resolveCredentials(peer.endpoint, access);
     if (credentials.kind === 'unresolved') {
@@ -63,38 +69,48 @@ export class HttpSink implements NetworkSink {
       return refused('the URL of the channel carries credentials; declare them as auth');
     }
     try {
-      const response = await this.#options.fetch(peer.url, { signal, ...requestOf(delivery, credentials) });
-      return await this.#read(response, delivery);
+      const response = await this.#options.fetch(url, {
+        signal,
+        ...requestOf({ ...delivery, headers }, method, credentials),
+      });
+      return await this.#read(response, delivery, connector);
     } catch (error) {
       if (error instanceof HeaderUnsendableError) return refused(error.message);
       return retry(signal.aborted ? 'the peer did not answer in time' : networkReason(error));
     }
   }
 
-  async #read(response: Response, delivery: Delivery): Promise<DeliveryResult> {
-    const { status } = response;
-    if (status >= 200 && status < 300) {
-      if (status !== 200 || !delivery.expectsAnswer) {
-        await discard(response);
-        return { kind: 'delivered' };
-      }
+  async #read(
+    response: Response,
+    delivery: Delivery,
+    connector: ChannelEndpoint['connector'],
+  ): Promise<DeliveryResult> {
+    const { status, headers } = response;
+    const rule = connector?.ruleOf(status) ?? plainRuleOf(status);
+    if (delivery.expectsAnswer && (rule === 'accept' || rule === 'error')) {
       const { maxPayloadBytes } = this.#options;
       const body = await readBounded(response, maxPayloadBytes);
       if (body === null) return refused(`the answer of the peer exceeds ${String(maxPayloadBytes)} bytes`);
-      if (body.byteLength === 0) return { kind: 'delivered' };
+      if (body.byteLength === 0 && connector === undefined) return { kind: 'delivered' };
       return {
         kind: 'answered',
-        contentType: response.headers.get('content-type'),
-        headers: answerHeaders(response.headers),
+        status,
+        contentType: headers.get('content-type'),
+        headers: answerHeaders(headers),
         body,
       };
     }
-    const retryAfterMs = parseRetryAfter(response.headers.get('retry-after'), Date.now());
     await discard(response);
+    if (rule === 'accept' || rule === 'wait') return { kind: 'delivered' };
     const error = `the peer answered ${String(status)}`;
-    if (status >= 500 || RETRYABLE_STATUSES.has(status)) return { kind: 'retry', error, retryAfterMs };
-    return refused(error);
+    if (rule !== 'retry') return refused(error);
+    return { kind: 'retry', error, retryAfterMs: parseRetryAfter(headers.get('retry-after'), Date.now()) };
   }
+}
+
+function plainRuleOf(status: number): 'accept' | 'wait' | 'retry' | 'fail' {
+  if (status < 300) return status === 200 ? 'accept' : 'wait';
+  return status >= 500 || RETRYABLE_STATUSES.has(status) ? 'retry' : 'fail';
 }
 
 function retry(error: string): DeliveryResult {
@@ -105,21 +121,22 @@ function refused(error: string): DeliveryResult {
   return { kind: 'refused', error };
 }
 
-function requestOf(delivery: Delivery, credentials: Credentials): RequestInit {
+function requestOf(delivery: Delivery, method: string, credentials: Credentials): RequestInit {
   const headers = new Headers();
   for (const [name, value] of outboundHeaders(delivery.headers, credentials.headerName))
     headers.set(name, value);
   headers.set('user-agent', 'sutra-engine');
-  headers.set('content-type', delivery.contentType);
+  const hasBody = delivery.body.length > 0 || method.startsWith('P');
+  if (hasBody) headers.set('content-type', delivery.contentType);
   headers.set('idempotency-key', delivery.idempotencyKey);
   if (credentials.kind !== 'none' && credentials.kind !== 'unresolved') {
     headers.set(credentials.headerName, credentials.headerValue);
   }
   return {
-    method: 'POST',
+    method,
     headers,
     // The bytes of a delivery are never shared memory; a view on a pooled buffer is fine.
-    body: new Uint8Array(delivery.body),
+    body: hasBody ? new Uint8Array(delivery.body) : null,
   };
 }
 

@@ -9,7 +9,7 @@ const authKeys = ['kind', 'reference', 'name'] as const;
 const authKinds = ['bearer', 'basic', 'api-key'] as const satisfies readonly ChannelAuth['kind'][];
 const REFERENCE = /^(?:env|secret):[A-Za-z_][A-Za-z0-9_.-]{0,199}$/;
 /** A header field name (RFC 9110). */
-const HEADER_NAME = /^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$/;
+export const HEADER_NAME = /^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$/;
 
 /** Null when there is none, or when it is wrong, which is noted. */
 export function readAuth(channel: YamlEntry): ChannelAuth | null {

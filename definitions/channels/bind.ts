@@ -8,6 +8,7 @@
  * | pull      | `pull://tenant/module/version/name`   | the same                           |
  * | local     | `local://tenant/module/version/name`  | the same                           |
  */
+import { isBelow } from '../../base/destination-pattern.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { ChannelDirection, PackageIdentity } from '../model/package-model.ts';
 import type { TransportKind } from './transports.ts';
@@ -38,6 +39,11 @@ export function resolveBind(written: WrittenBind, identity: PackageIdentity): Bi
     return refuse('bind', `the bind is longer than ${MAX_BIND_LENGTH} characters`);
   }
   return resolvers[written.transport.bindForm](written, identity);
+}
+
+/** Whether a URL has the origin of an outbound bind, and its path or one below. */
+export function isUnder(url: URL, bind: URL): boolean {
+  return url.origin === bind.origin && isBelow(url.pathname, bind.pathname);
 }
 
 function refuse(fault: 'bind' | 'direction' | 'missing', message: string): BindResult {

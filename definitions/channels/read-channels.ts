@@ -18,6 +18,7 @@ import type { ChannelDefinition, Codec, PackageFile, PackageIdentity } from '../
 import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { readAuth } from './auth.ts';
 import { resolveBind } from './bind.ts';
+import { readConnector } from './read-connector.ts';
 import { readDuration, readTaskPolicy, type TaskCeilings } from './task-policy.ts';
 import { transportKindOf, transportKinds, type TransportKind } from './transports.ts';
 
@@ -54,6 +55,8 @@ const channelKeys = [
   'dead-letters',
   'buffer',
   'task',
+  'request',
+  'response',
 ] as const;
 
 /** Transports of the protocol that this build does not contain. */
@@ -173,6 +176,7 @@ class ChannelReader {
     const { codec, schemaName } = this.#codec();
     const defaultAck = transport?.defaultAck ?? 'on-persist';
     const bufferMs = readDuration(entry, 'buffer', '', 1, this.#ceilings?.maxBufferMs);
+    const connector = readConnector(entry, bound.bind);
     const channel = {
       direction: bound.direction,
       bind: bound.bind,
@@ -187,6 +191,7 @@ class ChannelReader {
       keepsDeadLetters: entry.boolean('dead-letters') ?? false,
       task: readTaskPolicy(entry, this.#ceilings),
       place: entry.place,
+      ...(connector === null ? {} : { connector }),
       ...(bufferMs === null ? {} : { bufferMs }),
     } satisfies Omit<ChannelDefinition, 'name' | 'transport'>;
     if (channel.maxConcurrentInstances !== null) {
@@ -290,12 +295,15 @@ class ChannelReader {
     const refuse = (key: string, reason: string): void => {
       if (entry.has(key)) entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', `${key} ${reason}`, key);
     };
-    for (const key of ['task', 'auth', 'dead-letters', 'buffer'] as const) {
+    for (const key of ['task', 'auth', 'dead-letters', 'buffer', 'request', 'response'] as const) {
       const owners = transportKinds.flatMap((kind) => (kind.keys.includes(key) ? kind.name : [])).join(', ');
       const whom =
         key === 'dead-letters' ? `channels that take messages in over ${owners}` : `${owners} channels`;
       if (!keys.includes(key)) refuse(key, `is for ${whom}; this one is ${name}`);
     }
+    for (const key of ['request', 'response'] as const)
+      if (direction === 'inbound' && keys.includes(key))
+        refuse(key, 'is for channels that send to a URL; this one is inbound');
     if (direction !== 'outbound') return;
     const reason = 'is for channels that take messages in; this one is outbound';
     refuse('broadcast', reason);

@@ -8,7 +8,7 @@ export interface TransportKind {
   readonly hasWorkers: boolean;
   readonly defaultAck: 'on-persist' | 'on-complete';
   /** The keys of `channels.yaml` that only some transports accept. */
-  readonly keys: readonly ('auth' | 'buffer' | 'dead-letters' | 'task')[];
+  readonly keys: readonly ('auth' | 'buffer' | 'dead-letters' | 'task' | 'request' | 'response')[];
   /** An HTTP path or URL, or derived from the package's labels; see bind.ts. */
   readonly bindForm: 'address' | 'derived';
 }
@@ -18,7 +18,7 @@ export const http: TransportKind = {
   isRemote: true,
   hasWorkers: false,
   defaultAck: 'on-complete',
-  keys: ['auth', 'buffer', 'dead-letters'],
+  keys: ['auth', 'buffer', 'dead-letters', 'request', 'response'],
   bindForm: 'address',
 };
 const internal = { isRemote: false, defaultAck: 'on-persist', bindForm: 'derived' } as const;

@@ -5,6 +5,7 @@ import type { Place } from '../../base/engine-error.ts';
 import type { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { PackageFile } from '../package-file.ts';
+import type { Connector } from './connector.ts';
 import type { ProcessDefinition } from './model.ts';
 import { ANY_JOB_TYPE } from './vendor-model.ts';
 
@@ -63,6 +64,8 @@ export interface ChannelDefinition {
   /** A Camunda 8 model catches the message of this name, so Camunda 8's rules apply to its publications. */
   readonly takesPublications?: true;
   readonly task: TaskPolicy | null;
+  /** Absent: an outbound HTTP channel posts each message to its bind. */
+  readonly connector?: Connector;
   readonly place: Place;
 }
 

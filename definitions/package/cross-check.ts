@@ -13,6 +13,9 @@ import { nearest } from '../../base/nearest.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { transportKindOf } from '../channels/transports.ts';
 import { TurnBudget } from '../feel.ts';
+import { checkExpression } from '../feel/check/check-expression.ts';
+import { anyType } from '../feel/check/static-type.ts';
+import { requestExpressionsOf } from '../model/connector.ts';
 import { messageTypesOverlap } from '../model/message-types.ts';
 import {
   type CallActivity,
@@ -52,6 +55,7 @@ export function crossCheck(
       if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask') {
         checkAnswer(node, channels, findings);
         checkRetry(node, process, channels, findings);
+        checkConnectorInput(node, channels, findings);
         checkJob(node, channels, maxRetries, findings);
       }
       if (node.kind === 'callActivity') checkCall(node, processes, findings);
@@ -138,6 +142,26 @@ function checkAnswer(node: ServiceTask, channels: Channels, findings: Finding[])
   if (channel?.direction !== 'outbound' || transportKindOf(channel)?.isRemote) return;
   const message = `No answer can come to this call: channel ${quoteText(channel.name)} is outbound, and there is no q:source for the answer`;
   report(findings, 'SUTRA.PACKAGE.CHANNEL_DIRECTION', message, node.place);
+}
+
+/** A name that the input lacks would be null, and a query parameter or header would be left out without a word. */
+function checkConnectorInput(
+  { id, implementation, params, place }: ServiceTask,
+  channels: Channels,
+  findings: Finding[],
+): void {
+  const channel = implementation.kind === 'channel' ? channels.get(implementation.channel) : undefined;
+  if (channel?.connector === undefined || params.length === 0) return;
+  const names = new Map(['payload', ...params.map(({ name }) => name)].map((name) => [name, anyType]));
+  const missing = requestExpressionsOf(channel.connector).flatMap(({ tree, text }) =>
+    checkExpression(tree, { names, unknownNames: 'error' }).findings.flatMap(({ code, from, to }) =>
+      code === 'SUTRA.FEEL.NAME_UNKNOWN' ? [text.slice(from, to)] : [],
+    ),
+  );
+  for (const name of new Set(missing)) {
+    const message = `The request of channel ${quoteText(channel.name)} reads ${quoteText(name)}, which is not in the input of ${quoteText(id)}`;
+    report(findings, 'SUTRA.PACKAGE.REQUEST_INPUT_MISSING', message, place);
+  }
 }
 
 function checkJob(

@@ -51,6 +51,7 @@ function checkAnswer({ outcome, place }: Answer, answerer: Answerer, refuse: Ref
     );
   };
   if (outcome.kind === 'result') only('status', outcome.status, 'an HTTP peer');
+  if (outcome.kind === 'result') only('headers', outcome.headers ?? null, 'an HTTP peer');
   if (outcome.kind === 'bpmn-error') only('bpmn-error', outcome.code, 'a worker', 'a function');
   if (outcome.kind !== 'failure') return;
   only('code', outcome.code, 'a function');

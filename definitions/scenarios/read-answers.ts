@@ -7,10 +7,10 @@ import type { YamlEntry } from '../yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
 import { refuseTogether } from './read-steps.ts';
 import type { Answer, AnswerOutcome, AnswerResult, BpmnErrorOutcome, ChannelAnswers } from './scenario.ts';
-import { contextOf, entriesOf, valueOf } from './yaml-values.ts';
+import { contextOf, entriesOf, textsOf, valueOf } from './yaml-values.ts';
 
 /** What an answer's expressions can see. */
-export const answerNames = ['body', 'headers', 'attempt', 'element'] as const;
+export const answerNames = ['body', 'headers', 'attempt', 'element', 'method', 'url'] as const;
 
 const outcomeKeys = ['result', 'result-expression', 'text', 'failure', 'bpmn-error', 'left-open'] as const;
 const MAX_TIMES = 10_000;
@@ -37,7 +37,16 @@ function readChannel(workers: YamlEntry, channel: string): readonly Answer[] {
 }
 
 function readAnswer(entry: YamlEntry, isOneOfMany: boolean): Answer {
-  entry.refuseUnknownKeys(['when', 'times', ...outcomeKeys, 'retries', 'retry-after', 'code', 'status']);
+  entry.refuseUnknownKeys([
+    'when',
+    'times',
+    ...outcomeKeys,
+    'retries',
+    'retry-after',
+    'code',
+    'status',
+    'headers',
+  ]);
   refuseTogether(entry, outcomeKeys);
   return {
     when: entry.has('when') ? (readExpression(entry, 'when') ?? null) : null,
@@ -60,6 +69,8 @@ function readOutcome(entry: YamlEntry): AnswerOutcome {
   for (const key of ['retries', 'retry-after', 'code']) {
     if (entry.has(key) && !isFailure) conflict(entry, key, 'a failure');
   }
+  if (entry.has('headers') && (isFailure || entry.has('bpmn-error') || entry.has('left-open')))
+    conflict(entry, 'headers', 'a result');
   if (isFailure) {
     if (entry.has('status')) conflict(entry, 'status', 'a result');
     const retries = entry.integer('retries', 0, MAX_RETRIES) ?? null;
@@ -85,7 +96,12 @@ function readOutcome(entry: YamlEntry): AnswerOutcome {
     return { kind: 'left-open' };
   }
   const status = entry.integer('status', 100, 599) ?? null;
-  return { kind: 'result', result: readResult(entry), status };
+  return {
+    kind: 'result',
+    result: readResult(entry),
+    status,
+    ...(entry.has('headers') ? { headers: textsOf(entry, 'headers') } : {}),
+  };
 }
 
 function readBpmnError(entry: YamlEntry): BpmnErrorOutcome {

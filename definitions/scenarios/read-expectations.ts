@@ -1,5 +1,6 @@
 /** `expect:`, what must be true in the end. */
 import type { Place } from '../../base/engine-error.ts';
+import { METHOD_HEADER, URL_HEADER } from '../model/connector.ts';
 import type { Value } from '../values/value.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import type { ScenarioCode } from './codes.ts';
@@ -85,10 +86,18 @@ function readVariables(entry: YamlEntry): ReadonlyMap<string, Expected<Value>> {
 }
 
 function readDelivery(entry: YamlEntry): ExpectedDelivery {
-  entry.refuseUnknownKeys(['channel', 'body', 'text', 'headers']);
+  entry.refuseUnknownKeys(['channel', 'method', 'url', 'body', 'text', 'headers']);
   refuseTogether(entry, ['body', 'text']);
   const { body, text, headers } = readContent(entry);
-  return { channel: requireText(entry, 'channel'), body, text, headers, place: entry.place };
+  const [method, url] = [entry.text('method'), entry.text('url')];
+  const target = { ...(method && { [METHOD_HEADER]: method }), ...(url && { [URL_HEADER]: url }) };
+  return {
+    channel: requireText(entry, 'channel'),
+    body,
+    text,
+    headers: { ...target, ...headers },
+    place: entry.place,
+  };
 }
 
 function readReply(expectations: YamlEntry): ExpectedReply | null {

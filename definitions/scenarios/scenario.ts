@@ -70,7 +70,7 @@ export interface ChannelAnswers {
 }
 
 export interface Answer {
-  /** Over `body`, `headers`, `attempt` and `element`. Null: always. */
+  /** Over `body`, `headers`, `attempt`, `element`, `method` and `url`. Null: always. */
   readonly when: CompiledExpression | null;
   /** How many tasks or calls it answers; null: any number. */
   readonly times: number | null;
@@ -79,7 +79,12 @@ export interface Answer {
 }
 
 export type AnswerOutcome =
-  | { readonly kind: 'result'; readonly result: AnswerResult; readonly status: number | null }
+  | {
+      readonly kind: 'result';
+      readonly result: AnswerResult;
+      readonly status: number | null;
+      readonly headers?: Readonly<Record<string, string>>;
+    }
   | {
       readonly kind: 'failure';
       readonly message: string;

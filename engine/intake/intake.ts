@@ -40,6 +40,7 @@ import type {
   InboundDelivery,
   InboundOutcome,
   InstanceOutcome,
+  PeerAnswer,
   PublishedDelivery,
 } from '../ports/transport.ts';
 import type { StoredMessage } from '../store/buffer/messages.ts';
@@ -55,6 +56,7 @@ import { TurnQueue } from '../turns/turn-queue.ts';
 import type {
   BufferedAnswer,
   CallFailure,
+  InstanceTarget,
   SubmitTurn,
   Target,
   TaskSettlement,
@@ -62,6 +64,7 @@ import type {
   TurnRequest,
 } from '../turns/turn.ts';
 import { planCompletion } from './completion-plan.ts';
+import { connectorStimulus } from './connector-answer.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watch.ts';
@@ -400,7 +403,7 @@ export class Intake
     const request =
       answerOfPeer === null
         ? this.#prepare(route, inbound, true).request
-        : this.#peerAnswer(route, inbound, delivery);
+        : this.#peerAnswer(route, inbound, delivery, answerOfPeer);
     const answer = await this.#queue.submit({ ...request, settles: { kind: 'outbox', id: delivery.id } });
     if (answer.kind === 'buffered') this.buffer.kept(answer);
     return settledTurn(answer);
@@ -486,16 +489,37 @@ export class Intake
   }
 
   /** The answer that came back with a dial: it belongs to the delivery's own call and to nothing else. */
-  #peerAnswer(route: ChannelRoute, inbound: InboundDelivery, delivery: Delivery): TurnRequest {
+  #peerAnswer(
+    route: ChannelRoute,
+    inbound: InboundDelivery,
+    delivery: Delivery,
+    answer: PeerAnswer,
+  ): TurnRequest {
     const { tenant, module, channel, idempotencyKey, instanceId } = delivery;
-    const message = withKey(this.#decode(route, inbound), idempotencyKey);
+    // The version that made a connector's request reads its response.
+    const { deploymentId } = delivery;
+    const own = this.#options.deployments.loadedModel(deploymentId)?.channels.get(channel);
+    const stimulus: InstanceTarget['stimulus'] =
+      own?.connector === undefined
+        ? {
+            kind: 'message',
+            channel,
+            key: idempotencyKey,
+            aliases: [],
+            message: withKey(this.#decode(route, inbound), idempotencyKey),
+          }
+        : connectorStimulus(
+            own.connector,
+            delivery,
+            answer,
+            () => this.#decode({ ...route, channel: own, deploymentId }, inbound).payload,
+            this.#budget(),
+          );
     return {
       shardKey: instanceId,
       dedup: { tenant, module, channel, dedupKey: idempotencyKey },
       settles: null,
-      targets: [
-        instanceTarget(instanceId, { kind: 'message', channel, key: idempotencyKey, aliases: [], message }),
-      ],
+      targets: [instanceTarget(instanceId, stimulus)],
       isBroadcast: false,
     };
   }

@@ -28,16 +28,19 @@ export interface Delivery {
   readonly expectsAnswer: boolean;
 }
 
+export interface PeerAnswer {
+  /** As in HTTP. Only a connector's answer has another one than 200. */
+  readonly status: number;
+  readonly contentType: string | null;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Uint8Array;
+}
+
 export type DeliveryResult =
   /** Delivered: the row goes. */
   | { readonly kind: 'delivered' }
   /** Delivered, and the answer came with it: it re-enters under the delivery's own key. */
-  | {
-      readonly kind: 'answered';
-      readonly contentType: string | null;
-      readonly headers: Readonly<Record<string, string>>;
-      readonly body: Uint8Array;
-    }
+  | ({ readonly kind: 'answered' } & PeerAnswer)
   /** Not delivered: back off and dial again. `retryAfterMs` is what the remote service asked for. */
   | { readonly kind: 'retry'; readonly error: string; readonly retryAfterMs: number | null }
   /** The peer will never take it: poison at once. */
@@ -126,6 +129,11 @@ export interface ChannelEndpoint {
     readonly effect: string | null;
     /** The operator's handle for each slot. */
     readonly credentials: ReadonlyMap<string, string>;
+  };
+  /** Of an HTTP connector, whose deliveries name their method and URL in the headers `:method` and `:url`. */
+  readonly connector?: {
+    readonly isAnyHost: boolean;
+    ruleOf(status: number): 'accept' | 'error' | 'wait' | 'retry' | 'fail';
   };
 }
 

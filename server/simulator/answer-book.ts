@@ -5,6 +5,7 @@
  */
 import type { Place } from '../../base/engine-error.ts';
 import { TurnBudget, type CompiledExpression, type CostLimits } from '../../definitions/feel.ts';
+import { METHOD_HEADER, URL_HEADER } from '../../definitions/model/connector.ts';
 import type { Answer, ChannelAnswers } from '../../definitions/scenarios/scenario.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import type { Value } from '../../definitions/values/value.ts';
@@ -73,6 +74,8 @@ export class AnswerBook {
       headers,
       attempt,
       element: elementId,
+      method: headers[METHOD_HEADER] ?? null,
+      url: headers[URL_HEADER] ?? null,
     };
     return expression.evaluate(
       (name) => (Object.hasOwn(seen, name) ? seen[name] : undefined),

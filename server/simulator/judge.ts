@@ -1,5 +1,6 @@
 /** Holds what was found against what a scenario expects. Pure: every mismatch is listed, not the first. */
 import { quoteText } from '../../base/quote-text.ts';
+import { METHOD_HEADER, URL_HEADER } from '../../definitions/model/connector.ts';
 import type {
   Expectations,
   Expected,
@@ -205,7 +206,9 @@ function notSent(
   ].join('');
   const rest = sent
     .slice(from)
-    .map((each) => `${each.channel} ${shown(contentOf(each.contentType, each.body))}`);
+    .map(({ headers: { [METHOD_HEADER]: method, [URL_HEADER]: url }, ...each }) =>
+      [each.channel, method, url, shown(contentOf(each.contentType, each.body))].filter(Boolean).join(' '),
+    );
   const is = rest.length === 0 ? 'nothing' : rest.join('; ');
   return failed(from === 0 ? 'it was not sent' : 'it was not sent next', place, `${channel}${wanted}`, is);
 }

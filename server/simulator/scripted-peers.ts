@@ -60,7 +60,8 @@ function responseOf(answer: Answer | null, evaluate: (expression: CompiledExpres
   const { contentType, text } = contentOf(outcome.result, evaluate);
   const status = outcome.status ?? 200;
   const body = BODYLESS.has(status) ? null : text;
-  return new Response(body, { status, headers: contentType === null ? {} : { 'content-type': contentType } });
+  const headers = { ...(contentType === null ? {} : { 'content-type': contentType }), ...outcome.headers };
+  return new Response(body, { status, headers });
 }
 
 function contentOf(

@@ -26,6 +26,7 @@ import { SCHEMA_CHECK_MS } from '../../engine/codec/bounded-check.ts';
 import { maxKeyLength } from '../../engine/codec/dedup.ts';
 import * as yamlBody from '../../engine/codec/yaml-body.ts';
 import { MAX_ALIAS_LENGTH } from '../../engine/core/data/aliases.ts';
+import { MAX_URL_LENGTH } from '../../engine/core/data/connector-request.ts';
 import { MAX_VALUE_SIZE } from '../../engine/core/data/value-size.ts';
 import { STEP_LIMIT, WIDEST_STEP_LIMIT } from '../../engine/core/execute.ts';
 import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
@@ -55,6 +56,7 @@ const values: Record<string, string> = {
   'Time for the headers': `${DEFAULT_TIMEOUTS.headersMs / 1000} s, ${DEFAULT_TIMEOUTS.requestMs / 1000} s`,
   'Time for a TLS handshake': `${DEFAULT_TIMEOUTS.headersMs / 1000} s`,
   'Sensitive values of an instance': count(MAX_SEARCHED),
+  'Characters of the URL that': count(MAX_URL_LENGTH),
   'Idle connection': `${DEFAULT_TIMEOUTS.keepAliveMs / 1000} s`,
   'Requests under way': count(MAX_PIPELINED),
   'Bodies over 1 KiB': size(heap.requestBytes),

@@ -83,6 +83,7 @@ export class CallTargets implements CallDirectory {
     return {
       has: (name) => isSendable(channels.get(name)),
       taskPriorityOf: (name) => channels.get(name)?.task?.priority ?? null,
+      connectorOf: (name) => channels.get(name)?.connector,
       acceptsJobs: (name) => acceptsJobs(channels.get(name)),
       maxRetries: this.#maxRetries,
     };

@@ -162,17 +162,21 @@ export function evaluateHeaders(
     if (name.toLowerCase().startsWith('sutra-park-')) continue;
     const value = evaluate(step, site, expression);
     if (value === null) continue;
-    const text = headerText(value);
-    if (text === null || CONTROL_CHARACTER.test(text)) {
-      const fault = text === null ? `is a ${kindOf(value)}` : 'holds a control character';
-      throw new ElementFailure('SUTRA.CORE.HEADER_VALUE_INVALID', `the value of the header ${name} ${fault}`);
-    }
-    entries.push([name, text]);
+    entries.push([name, headerValue(name, value)]);
   }
   return Object.fromEntries(entries);
 }
 
-function headerText(value: Value): string | null {
+/** @throws ElementFailure */
+export function headerValue(name: string, value: Value): string {
+  const text = headerText(value);
+  if (text !== null && !CONTROL_CHARACTER.test(text)) return text;
+  const fault = text === null ? `is a ${kindOf(value)}` : 'holds a control character';
+  throw new ElementFailure('SUTRA.CORE.HEADER_VALUE_INVALID', `the value of the header ${name} ${fault}`);
+}
+
+/** Null for null, a list or a context. */
+export function headerText(value: Value): string | null {
   if (typeof value === 'string') return value;
   if (typeof value === 'boolean') return String(value);
   if (isFeelNumber(value)) return toText(value);

@@ -9,6 +9,7 @@ import { isContext, setProperty, type Context, type Value } from '../../../defin
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
 import { isCamunda7, loopCounts } from '../data/camunda7-variables.ts';
+import { connectorRequest } from '../data/connector-request.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { jobRetries, jobType } from '../data/job.ts';
@@ -59,7 +60,8 @@ function sendRequest(
   target: CallTarget,
   next: CallAttempt | null,
 ): void {
-  const { channel, headers, body, priority, retries } = requestOf(step, token, node, target);
+  const request = requestOf(step, token, node, target);
+  const { channel, headers, contentType, body, priority, retries } = request;
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);
   const idempotencyKey = next?.key ?? newIdempotencyKey(step, token.scope, 'call');
@@ -94,7 +96,7 @@ function sendRequest(
     channel,
     idempotencyKey,
     headers,
-    contentType: node.contentType ?? 'application/json',
+    contentType,
     body,
     expectsAnswer: true,
     priority,
@@ -102,15 +104,13 @@ function sendRequest(
     deadlineMs,
     terminalWait: terminalWaitOf(token, waitId),
   };
-  emitSend(
-    step,
-    retries === null ? effect : { retries, ...effect },
-    auditRequest(step, token.scope, node, body, node.params),
-  );
+  const audited = auditRequest(step, token.scope, node, request.input, node.params);
+  emitSend(step, retries === null ? effect : { retries, ...effect }, audited);
 }
 
-interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'priority'> {
-  readonly body: Context;
+interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'contentType' | 'body' | 'priority'> {
+  /** The body, before a connector has made its request from it. */
+  readonly input: Context;
   readonly retries: number | null;
 }
 
@@ -125,7 +125,10 @@ function requestOf(step: Step, token: LiveToken, node: ServiceTask, target: Call
   const priority = taskPriority(step, token, channels, { channel: target.channel, body, headers });
   const channel = job?.type ? jobType(step, token, channels, job.type) : target.channel;
   const retries = job?.retries ? jobRetries(step, token, channels, job.retries) : null;
-  return { channel, headers, body, priority, retries };
+  const contentType = node.contentType ?? 'application/json';
+  const request = { channel, headers, contentType, body, input: body, priority, retries };
+  const connector = channels?.connectorOf?.(channel);
+  return connector === undefined ? request : { ...request, ...connectorRequest(step, connector, request) };
 }
 
 /** The `q:param`s as one context, or all visible variables when there are none. */

@@ -2,6 +2,7 @@
 import type { ReplyDefinition, SendDefinition } from '../../../definitions/model/model.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { auditSend } from '../data/audit.ts';
+import { connectorRequest } from '../data/connector-request.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
@@ -63,7 +64,9 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
     deadlineMs: null,
     terminalWait: null,
   };
-  emitSend(step, effect, auditSend(step, scope, scope.graph.node(elementId), body, definition.body));
+  const connector = channelsAt(step, scope)?.connectorOf?.(channel);
+  const sent = connector === undefined ? effect : { ...effect, ...connectorRequest(step, connector, effect) };
+  emitSend(step, sent, auditSend(step, scope, scope.graph.node(elementId), body, definition.body));
 }
 
 function destinationOf(step: Step, token: LiveToken, definition: SendDefinition): string {

@@ -142,6 +142,12 @@ export const coreCodes = {
     meaning: 'The destination expression of a q:send did not give the name of a channel.',
     remedy: 'The instance is kept at the element, nothing was sent. Correct the variables and retry it.',
   },
+  'SUTRA.CORE.HTTP_REQUEST_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: "The step's input does not make a valid method, URL or form for the request of its channel.",
+    remedy: 'The instance is kept at the element, and nothing was sent. Correct the variables and retry it.',
+  },
   'SUTRA.CORE.HEADER_VALUE_INVALID': {
     httpStatus: 422,
     retry: 'after-change',

@@ -2,6 +2,7 @@
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CompiledExpression, CostLimits } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
+import type { Connector } from '../../../definitions/model/connector.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { RecordKey } from './effect.ts';
@@ -167,6 +168,8 @@ export interface ChannelDirectory {
   has(name: string): boolean;
   /** `task: priority` of the channel; null: it has none. Absent: no channel has. */
   taskPriorityOf?(name: string): CompiledExpression | null;
+  /** Undefined: the channel is no HTTP connector. */
+  connectorOf?(name: string): Connector | undefined;
   /** Whether a computed job type may be this name: a pull channel that takes answers, or none of the package. */
   acceptsJobs?(name: string): boolean;
   /** The operator's ceiling for the retries of a task. */

@@ -1,0 +1,119 @@
+import { isUnder } from '../../../definitions/channels/bind.ts';
+/**
+ * Makes the HTTP request of a connector from a step's input. It is made once, in the turn, so every attempt to deliver it
+ * sends the same bytes, and a value that cannot be sent fails the element, where an operator can correct it.
+ *
+ * Q1 A value stays a value. It cannot add a path segment, a parameter or a header, or change the host.
+ * Q2 A failure names the part of the request, never its value.
+ */
+import type { CompiledExpression } from '../../../definitions/feel.ts';
+import {
+  HTTP_METHODS,
+  METHOD_HEADER,
+  URL_HEADER,
+  type Computed,
+  type Connector,
+} from '../../../definitions/model/connector.ts';
+import { isContext, ownProperty, type Value } from '../../../definitions/values/value.ts';
+import type { SendEffect } from '../state/effect.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import type { Step } from '../state/step.ts';
+import { evaluateOver, headerText, headerValue, kindOf } from './evaluate.ts';
+
+/** Many servers refuse a longer request line. */
+export const MAX_URL_LENGTH = 8_000;
+const FORM = /^application\/x-www-form-urlencoded\b/i;
+
+type Request = Pick<SendEffect, 'headers' | 'contentType' | 'body'>;
+type Compute = (part: Computed) => Value;
+
+/** @param given what the step would send to a plain channel @throws ElementFailure */
+export function connectorRequest(step: Step, connector: Connector, given: Request): Request {
+  const input = given.body;
+  const find = (name: string): Value | undefined => {
+    const own = isContext(input) ? ownProperty(input, name) : undefined;
+    return own === undefined && name === 'payload' ? input : own;
+  };
+  const compute: Compute = (part) => (typeof part === 'string' ? part : evaluateOver(step, part, find));
+  const named = compute(connector.method);
+  const method = HTTP_METHODS.find((each) => typeof named === 'string' && each === named.toUpperCase());
+  if (method === undefined) throw invalid(`the method is none of ${HTTP_METHODS.join(', ')}`);
+  const own = [...connector.headers].flatMap(([name, part]) => {
+    const value = compute(part);
+    return value === null ? [] : [[name, headerValue(name, value)] as const];
+  });
+  // The step's own headers win.
+  const all = [...own, ...Object.entries(given.headers)].map(
+    ([name, value]) => [name.toLowerCase(), value] as const,
+  );
+  const headers = {
+    [METHOD_HEADER]: method,
+    [URL_HEADER]: urlOf(connector, compute),
+    ...Object.fromEntries(all),
+  };
+  const hasBody = method !== 'GET' && method !== 'HEAD' && (method !== 'DELETE' || connector.body !== null);
+  if (!hasBody) return { headers, contentType: 'text/plain', body: '' };
+  const contentType = connector.contentType ?? given.contentType ?? 'application/json';
+  const body = connector.body === null ? input : compute(connector.body);
+  if (!FORM.test(contentType)) return { headers, contentType, body };
+  if (!isContext(body)) throw invalid(`the body of a form must be a context, and is a ${kindOf(body)}`);
+  return { headers, contentType, body: encodeFields(Object.entries(body), 'form field') };
+}
+
+function urlOf(connector: Connector, compute: Compute): string {
+  const base = new URL(connector.base);
+  const url = connector.url === null ? base : computedUrl(connector, compute(connector.url), base);
+  if (connector.path.length > 0) {
+    const path = connector.path
+      .map((part) => (typeof part === 'string' ? part : segmentOf(part, compute(part))))
+      .join('');
+    // Encoding does not help here: `%2e%2e` means `..` too.
+    if (/\/\.{1,2}(?:\/|$)/.test(path)) throw invalid('a segment of the path is "." or ".."');
+    url.pathname = url.pathname.replace(/\/$/, '') + path;
+  }
+  const query = encodeFields(
+    [...connector.query].map(([name, part]) => [name, compute(part)]),
+    'query parameter',
+  );
+  if (query !== '') url.search = url.search === '' ? query : `${url.search}&${query}`;
+  if (url.href.length <= MAX_URL_LENGTH) return url.href;
+  throw invalid(`the URL has ${url.href.length} characters; the limit is ${MAX_URL_LENGTH}`);
+}
+
+function computedUrl({ isAnyHost }: Connector, value: Value, base: URL): URL {
+  const url =
+    typeof value === 'string' && value !== '' && URL.canParse(value, base.href) ? new URL(value, base) : null;
+  if (url === null || !/^https?:$/.test(url.protocol) || url.username !== '' || url.password !== '')
+    throw invalid('the url is not an http or https URL without credentials');
+  if (!isAnyHost && !isUnder(url, base)) throw invalid("the url is not under the channel's bind");
+  url.hash = '';
+  return url;
+}
+
+function segmentOf({ text: expression }: CompiledExpression, value: Value): string {
+  const text = headerText(value);
+  if (text !== null && text !== '') return encode(text);
+  throw invalid(
+    `{${expression}} of the path is ${text === '' ? 'empty' : value === null ? 'null' : `a ${kindOf(value)}`}`,
+  );
+}
+
+/** Null is left out, and a list repeats its name. */
+function encodeFields(fields: readonly (readonly [string, Value])[], what: string): string {
+  const pairs = fields.flatMap(([name, value]) =>
+    (Array.isArray(value) ? (value as readonly Value[]) : [value]).flatMap((item) => {
+      const text = headerText(item);
+      if (text === null && item !== null) throw invalid(`the ${what} ${name} holds a ${kindOf(item)}`);
+      return text === null ? [] : [`${encode(name)}=${encode(text)}`];
+    }),
+  );
+  return pairs.join('&');
+}
+
+function encode(text: string): string {
+  return encodeURIComponent(text.toWellFormed());
+}
+
+function invalid(reason: string): ElementFailure {
+  return new ElementFailure('SUTRA.CORE.HTTP_REQUEST_INVALID', `the HTTP request cannot be made: ${reason}`);
+}

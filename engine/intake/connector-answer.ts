@@ -1,0 +1,61 @@
+/** Turns the response to a connector's request into the answer of its call, or into a BPMN error. */
+import { EngineError } from '../../base/engine-error.ts';
+import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
+import { statusRuleOf, type Connector } from '../../definitions/model/connector.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
+import { decodeBody } from '../codec/codec.ts';
+import { withKey } from '../codec/dedup.ts';
+import type { Delivery, PeerAnswer } from '../ports/transport.ts';
+import type { InstanceTarget } from '../turns/turn.ts';
+
+/**
+ * @param decode reads the body by the channel's codec and schema
+ * @throws EngineError when the body of a success is refused, or an expression fails
+ */
+export function connectorStimulus(
+  connector: Connector,
+  { channel, idempotencyKey: key }: Delivery,
+  answer: PeerAnswer,
+  decode: () => Value,
+  budget: TurnBudget,
+): InstanceTarget['stimulus'] {
+  const { status, headers } = answer;
+  const rule = statusRuleOf(connector, status);
+  const isSuccess = status < 300 && rule.kind === 'accept';
+  const body = answer.body.length === 0 ? null : isSuccess ? decode() : errorBody(channel, answer);
+  const names: Context = { status, header: headers, body };
+  const evaluate = (expression: CompiledExpression, what: string): Value => {
+    try {
+      return expression.evaluate((name) => ownProperty(names, name), budget);
+    } catch (cause) {
+      throw failed(
+        `The ${what} of channel ${channel} failed: ${cause instanceof Error ? cause.message : 'unknown'}`,
+      );
+    }
+  };
+  if (rule.kind === 'error') {
+    const variables =
+      rule.variables === null ? {} : evaluate(rule.variables, `variables of status ${status}`);
+    if (!isContext(variables))
+      throw failed(`The variables of status ${status} of channel ${channel} are no context.`);
+    return { kind: 'callError', key, code: rule.code, message: `the service answered ${status}`, variables };
+  }
+  // An empty context writes no variable, where null would overwrite `payload`.
+  const payload = connector.result === null ? (body ?? {}) : evaluate(connector.result, 'result');
+  const message = withKey({ payload, headers, event: {}, messageType: null }, key);
+  return { kind: 'message', channel, key, aliases: [], message };
+}
+
+/** An error often comes from a proxy, in any format. Its status counts even if its body cannot be read. */
+function errorBody(name: string, { contentType, body }: PeerAnswer): Value {
+  try {
+    return decodeBody({ name, codec: null, schemaName: null }, contentType, body);
+  } catch (error) {
+    if (error instanceof EngineError) return null;
+    throw error;
+  }
+}
+
+function failed(message: string): EngineError {
+  return new EngineError('SUTRA.INBOUND.EXPRESSION_FAILED', message, { attributes: { retryable: false } });
+}
