@@ -211,6 +211,18 @@ export const definitionsCodes = {
     meaning: 'A call has q:retry, and no attempt of it can fail in a way that is retried.',
     remedy: 'Give the call a q:timeout, or take its q:retry out.',
   },
+  'SUTRA.PACKAGE.CONTRACT_CONTRADICTED': {
+    ...refused,
+    meaning: "A model uses a channel in a way that the channel's contract rules out.",
+    remedy: 'Remove q:retry from a call with effect: once, and use on-terminal: suspend only for calls.',
+  },
+  'SUTRA.PACKAGE.TIMEOUT_HIDES_OUTCOME': {
+    ...refused,
+    meaning:
+      'A warning: a call with effect: once has a timeout, which withdraws the task even if its effect may have happened.',
+    remedy:
+      "Use the channel's task: timeout instead, or let the process check the target system after the timeout.",
+  },
   'SUTRA.PACKAGE.CHANNEL_ADDED': {
     ...refused,
     meaning:

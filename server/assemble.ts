@@ -11,6 +11,7 @@ import { CredentialLeases } from '../channels/pull/workers/credential-leases.ts'
 import { packageAccess, type PackageAccess } from '../config/package-access.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
+import { hasContracts } from '../definitions/model/package-model.ts';
 import type { DirectSinks } from '../engine/commit/write/outgoing.ts';
 import type { Written } from '../engine/commit/write/write.ts';
 import { bufferingOf } from '../engine/deployments/buffering.ts';
@@ -19,9 +20,11 @@ import { Deployer } from '../engine/deployments/deployer.ts';
 import { FolderWatch } from '../engine/deployments/folder-watch.ts';
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import { Intake } from '../engine/intake/intake.ts';
+import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
+import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
 import { SignalLoop } from '../engine/scheduler/signal-loop.ts';
 import { StartTimerLoop } from '../engine/scheduler/start-timer-loop.ts';
@@ -60,6 +63,7 @@ export interface Components {
   readonly startTimerLoop: StartTimerLoop;
   readonly signals: SignalLoop;
   readonly bufferLoop: BufferLoop;
+  readonly lostLockLoop: Service;
   readonly retention: Retention;
   /** Null: the pool has one connection, which is not to be held by a vacuum. */
   readonly vacuum: VacuumLoop | null;
@@ -88,7 +92,7 @@ export function assemble(deps: EngineDeps): Components {
   const http = httpTransport(deps, access, meter);
   const transports: readonly Transport[] = [http.transport, pull.transport, createLocalTransport()];
   const sinks = directSinks(transports);
-  const loops = createLoops(deps, { intake, registry, transports }, meter);
+  const loops = createLoops(deps, { intake, registry, transports, tasks: pull.tasks }, meter);
   const { relay, startTimerLoop, signals } = loops;
   const deployer = createDeployer(deps, access, registry, transports, () => startTimerLoop.wake());
   const services: Services = {
@@ -130,12 +134,20 @@ export function assemble(deps: EngineDeps): Components {
   };
 }
 
-type Loops = Pick<Components, 'relay' | 'timerLoop' | 'startTimerLoop' | 'signals' | 'bufferLoop'>;
+type Loops = Pick<
+  Components,
+  'relay' | 'timerLoop' | 'startTimerLoop' | 'signals' | 'bufferLoop' | 'lostLockLoop'
+>;
 
 /** The loops that turn the rows written by commits into further turns. */
 function createLoops(
   { settings, database, log }: EngineDeps,
-  { intake, registry, transports }: Pick<Components, 'intake' | 'registry' | 'transports'>,
+  {
+    intake,
+    registry,
+    transports,
+    tasks,
+  }: Pick<Components, 'intake' | 'registry' | 'transports'> & Pick<PullTransport, 'tasks'>,
   meter: Meter,
 ): Loops {
   const isInUse = (): boolean => settings.compat.camunda8 || bufferingOf(registry.live()).size > 0;
@@ -145,6 +157,13 @@ function createLoops(
     startTimerLoop: new StartTimerLoop({ database, starts: intake.starts, meter, log }),
     signals: new SignalLoop({ database, signals: intake.starts, meter, log }),
     bufferLoop: new BufferLoop({ database, buffer: intake.buffer, isInUse, meter, log }),
+    lostLockLoop: createLostLockLoop({
+      settle: (taskId) => tasks.settleLostLock(taskId),
+      isInUse: () => registry.live().some(({ model }) => hasContracts(model)),
+      database,
+      meter,
+      log,
+    }),
   };
 }
 

@@ -49,6 +49,10 @@ function endpointsOf(
   return [...declared, ...registered.map((name) => ({ name, bind: name, ...fixed, ...base }))];
 }
 
-function workerRulesOf({ release, credentials }: TaskPolicy): NonNullable<ChannelEndpoint['task']> {
-  return { release: release ?? null, effect: null, credentials: credentials ?? new Map() };
+function workerRulesOf({ release, credentials, contract }: TaskPolicy): NonNullable<ChannelEndpoint['task']> {
+  return {
+    release: release ?? null,
+    effect: contract?.terms.effect ?? null,
+    credentials: credentials ?? new Map(),
+  };
 }

@@ -145,6 +145,7 @@ function taskOf(
     lockTokenHash,
     isLockCurrent: true,
     state: 'open',
+    terms: null,
     lastError: null,
     lockedAt: null,
     createdAt: new Date(),

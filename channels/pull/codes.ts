@@ -44,17 +44,54 @@ export const pullCodes = {
     remedy:
       'Nothing was changed. See the incident and the last error, remove the cause, then re-arm the task (POST /admin/external-tasks/{id}/retries) or discard it (DELETE /admin/external-tasks/{id}).',
   },
+  'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'An incident: a task with effect: once lost its lock, or failed with an unknown outcome. Its effect may have happened.',
+    remedy:
+      'Look the idempotency key up at the target. If the effect happened, record its result (POST /admin/external-tasks/{id}/resolve). If not, re-arm the task (POST /admin/external-tasks/{id}/retries).',
+  },
+  'SUTRA.EXTERNAL_TASK.SECRET_OUTPUT': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The output had a value in a field that its schema marks x-secret or writeOnly.',
+    remedy:
+      'Nothing of the output was stored, and the task is terminal. Change the worker so that it never returns the field, then resolve or re-arm the task.',
+  },
+  'SUTRA.EXTERNAL_TASK.OUTPUT_UNCHECKED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The search for secret fields in the output took too long, so the output was rejected.',
+    remedy:
+      'Nothing of the output was stored, and the task is terminal. Simplify the patterns or recursion of the schema, or return less; then resolve or re-arm the task.',
+  },
+  'SUTRA.EXTERNAL_TASK.BLOCKED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: "An administrator has blocked the task's instance, which ended all its locks.",
+    remedy: 'Nothing was changed. The worker drops the work.',
+  },
+  'SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning:
+      "The contract of the task's channel rules the change out: other retries, or discarding a task that has suspended its instance.",
+    remedy:
+      'Nothing was changed. Re-arm a terminal task (POST /admin/external-tasks/{id}/retries), or record its result (POST /admin/external-tasks/{id}/resolve).',
+  },
   'SUTRA.EXTERNAL_TASK.NOT_TERMINAL': {
     httpStatus: 409,
     retry: 'never',
-    meaning: 'Only a terminal task can be re-armed, and this one still has its budget.',
+    meaning: 'Only a terminal task can be re-armed or resolved, and this one still has its budget.',
     remedy:
       'Nothing was changed. The task is fetched, or waits for its lock or its retry time, without help.',
   },
   'SUTRA.EXTERNAL_TASK.NOT_LOCKABLE': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning: 'The task was asked for by its id, but its instance has failed, or its deadline has passed.',
+    meaning:
+      'The task was asked for by its id, but its instance has failed, its deadline has passed, or its contract allows no attempt now.',
     remedy:
       'Nothing was changed. After the instance was repaired and retried, the task can be locked again; one past its deadline is withdrawn by the timer of its call.',
   },

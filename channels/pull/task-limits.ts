@@ -19,7 +19,7 @@ export interface Limit {
 
 /** Durations are in milliseconds. */
 export type TaskLimits = Readonly<
-  Record<'maxTasks' | 'lockDuration' | 'wait' | 'retries' | 'retryTimeout' | 'priority', Limit>
+  Record<'maxTasks' | 'lockDuration' | 'wait' | 'retries' | 'retryTimeout' | 'retryAfter' | 'priority', Limit>
 >;
 
 export function taskLimits(settings: Settings['externalTask']): TaskLimits {
@@ -34,6 +34,7 @@ export function taskLimits(settings: Settings['externalTask']): TaskLimits {
     wait: limit(0, settings.maxAsyncResponseTimeoutMs, 'max-async-response-timeout'),
     retries: limit(0, settings.maxRetries, 'max-retries'),
     retryTimeout: limit(0, settings.maxRetryTimeoutMs, 'max-retry-timeout'),
+    retryAfter: { min: 1_000, max: 86_400_000, maxKey: null },
     // The range of PostgreSQL's `integer`.
     priority: { min: -(2 ** 31), max: 2 ** 31 - 1, maxKey: null },
   };

@@ -11,14 +11,18 @@ import { newId } from '../../base/new-id.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
 import type {
+  FailureKind,
   TaskBpmnError,
   TaskCompleted,
   TaskCompletion,
   TaskCompletionPort,
+  TaskReceipt,
+  TaskResolution,
 } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { adjustTask } from '../../engine/store/tasks/adjust.ts';
-import type { TaskFailed, TaskFailure } from '../../engine/store/tasks/failure.ts';
+import { TOKENLESS } from '../../engine/store/tasks/contract-rules.ts';
+import type { TaskFailed } from '../../engine/store/tasks/failure.ts';
 import {
   extendLock,
   lockTask,
@@ -26,8 +30,15 @@ import {
   unlockTask,
   type HeldLock,
 } from '../../engine/store/tasks/lock.ts';
-import { discardTask, explainRefusal, rearmTask, type TaskClaimant } from '../../engine/store/tasks/tasks.ts';
-import { taskRefusal } from '../../engine/store/tasks/verdict.ts';
+import {
+  discardTask,
+  explainRefusal,
+  explainTask,
+  rearmTask,
+  type Explanation,
+  type TaskClaimant,
+} from '../../engine/store/tasks/tasks.ts';
+import { notTerminal, taskRefusal } from '../../engine/store/tasks/verdict.ts';
 import { readHeldTask, type HeldTask } from '../../engine/store/workers/held-task.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { PullCode } from './codes.ts';
@@ -35,7 +46,7 @@ import { keepDiagnostic } from './diagnostics.ts';
 import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 import type { FetchDemand } from './dispatch/open-fetch.ts';
-import { failMany, failOne } from './report-failures.ts';
+import { failMany, failOne, type RoutedFailure } from './report-failures.ts';
 import {
   checkField,
   lengthViolation,
@@ -56,8 +67,10 @@ export const MAX_DETAILS_LENGTH = 100_000;
 export interface LockProof {
   readonly taskId: string;
   readonly workerId: string;
-  /** Null: the worker's id alone decides. */
+  /** Null: the worker's id alone decides, unless the channel declares an effect. */
   readonly lockToken: string | null;
+  /** The worker's API has no lock tokens, so none is required on any channel. */
+  readonly isTokenless?: true;
 }
 
 export interface Fetched {
@@ -74,9 +87,20 @@ export interface Failure extends LockProof {
   readonly retries: number | null;
   /** Null: the task's own policy, else the default. */
   readonly retryTimeoutMs: number | null;
+  /** False: the task has no retries left. */
+  readonly retryable?: boolean | null;
+  /** The least delay. This field and those below make the failure a turn, which writes a receipt. */
+  readonly retryAfterMs?: number | null;
+  readonly completionId?: string | null;
+  readonly code?: string | null;
+  /** Default: `unknown`. */
+  readonly outcome?: FailureKind | null;
+  /** As of a completion. */
+  readonly isStrict?: true;
 }
 
 export interface FailureOutcome extends TaskFailed {
+  readonly receipt?: TaskReceipt;
   /** The message or the details were cut. */
   readonly isTruncated: boolean;
 }
@@ -132,26 +156,41 @@ export class TaskService {
 
   /** Ends the work in a BPMN error of the call that waits for the task. */
   async raiseError(error: TaskBpmnError): Promise<TaskCompleted> {
-    const message = error.message ?? '';
-    checkField('errorCode', nameViolation(error.code));
-    checkField('errorMessage', lengthViolation(message, MAX_MESSAGE_LENGTH) ?? storageViolation(message));
+    checkBpmnError(error);
     return this.#options.completions.raiseBpmnError(error);
   }
 
   async fail(failure: Failure): Promise<FailureOutcome> {
-    return this.#failed(await failOne(this.#options.database, this.#toStore(failure)), failure);
+    const routed = this.#routed(failure);
+    const failed = needsTurn(failure) ? routed.byTurn() : failOne(this.#options.database, routed);
+    return this.#failed(await failed, failure);
   }
 
   /** As `completeMany`. */
   async failMany(failures: readonly Failure[]): Promise<readonly PromiseSettledResult<FailureOutcome>[]> {
-    const outcomes = await failMany(
-      this.#options.database,
-      failures.map((failure) => this.#toStore(failure)),
+    const plain = failures.filter((failure) => !needsTurn(failure));
+    const routed = plain.map((failure) => this.#routed(failure));
+    const outcomes = routed.length === 0 ? null : failMany(this.#options.database, routed);
+    const positions = new Map(plain.map((failure, index) => [failure, index]));
+    return Promise.allSettled(
+      failures.map(async (failure) => {
+        const position = positions.get(failure);
+        const outcome = position === undefined ? undefined : (await outcomes)?.[position];
+        if (outcome === undefined) return this.fail(failure);
+        if (outcome.status === 'rejected') throw outcome.reason;
+        return this.#failed(outcome.value, failure);
+      }),
     );
-    return outcomes.map((outcome, index) => {
-      if (outcome.status === 'rejected') return outcome;
-      return { status: 'fulfilled', value: this.#failed(outcome.value, failures[index]) };
-    });
+  }
+
+  /** Ends the attempt of a contract's task whose lock has expired. */
+  async settleLostLock(taskId: string): Promise<'done' | 'gone' | 'busy'> {
+    const { completions, dispatcher, meter } = this.#options;
+    const ended = await completions.contracts.settleLostLock(taskId);
+    if (typeof ended === 'string') return ended;
+    if (!ended.isTerminal) dispatcher.deferred(ended.channel, ended.delayMs);
+    meter.add('sutra_task_lost_locks_total', 1, { status: ended.isTerminal ? 'TERMINAL' : 'PENDING' });
+    return 'done';
   }
 
   /** Lets the lock last for `lockDurationMs` from now. */
@@ -215,7 +254,8 @@ export class TaskService {
       const verdict = await explainRefusal(database, taskId, workerId, null);
       if (verdict !== 'HOLDS_LOCK' && verdict !== 'LOCK_LOST') throw taskRefusal(verdict, taskId);
     }
-    const why = 'cannot be locked now: its instance has failed, or its deadline has passed';
+    const why =
+      'cannot be locked now: its instance has failed, its deadline has passed, or its contract does not allow another attempt yet';
     throw taskError('SUTRA.EXTERNAL_TASK.NOT_LOCKABLE', taskId, why);
   }
 
@@ -226,12 +266,31 @@ export class TaskService {
   async adjust(taskId: string, change: TaskChange): Promise<TaskPlace> {
     const { database, dispatcher, log } = this.#options;
     const adjusted = await adjustTask(database, { taskId, ...change, incidentId: newId() });
-    if (adjusted === null) throw (await this.#whyGone(taskId)) ?? taskRefusal('LOCK_LOST', taskId);
+    if (adjusted === null) return this.#adjustUnderContract(taskId, change);
     const { isReopened, ...place } = adjusted;
     log.info('external-task.adjusted', { taskId, ...change });
     if (isReopened) dispatcher.parked(new Map([[place.channel, 1]]));
     else if (change.lockDurationMs !== null) dispatcher.deferred(place.channel, change.lockDurationMs);
     return place;
+  }
+
+  /** The Camunda APIs re-arm a task by setting its retries. With `effect: once` a client must not do that in passing. */
+  async #adjustUnderContract(taskId: string, change: TaskChange): Promise<TaskPlace> {
+    const { verdict, terms } = await this.#explain(taskId);
+    const { retries } = change;
+    if (terms === null || retries === null) throw taskRefusal('LOCK_LOST', taskId);
+    if (
+      verdict !== 'TERMINAL' ||
+      retries === 0 ||
+      terms.effect === 'once' ||
+      change.lockDurationMs !== null
+    ) {
+      const why =
+        'has its retries from a contract; if it is terminal, re-arm it with POST /admin/external-tasks/{id}/retries';
+      throw taskError('SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS', taskId, why);
+    }
+    const place = await this.rearm(taskId, retries);
+    return change.priority === null ? place : this.adjust(taskId, { ...change, retries: null });
   }
 
   /**
@@ -241,20 +300,41 @@ export class TaskService {
   async rearm(taskId: string, asked: number | null): Promise<TaskPlace & { readonly retries: number }> {
     const { database, dispatcher, settings, log } = this.#options;
     const retries = asked ?? Math.max(settings.retries, 1);
-    const rearmed = await rearmTask(database, taskId, retries);
-    if (rearmed === null) {
-      const why = 'is not terminal; it needs no new budget';
-      throw (await this.#whyGone(taskId)) ?? taskError('SUTRA.EXTERNAL_TASK.NOT_TERMINAL', taskId, why);
-    }
+    const rearmed = (await rearmTask(database, taskId, retries)) ?? (await this.#resume(taskId, retries));
     log.info('external-task.rearmed', { taskId, retries });
     dispatcher.parked(new Map([[rearmed.channel, 1]]));
     return { ...rearmed, retries };
   }
 
-  /** Removes a task, whatever its state; its instance keeps waiting. @throws EngineError NOT_FOUND, WITHDRAWN */
+  /** Re-arms a task that has suspended its instance. */
+  async #resume(taskId: string, retries: number): Promise<TaskPlace> {
+    if ((await this.#explain(taskId)).verdict !== 'TERMINAL') throw notTerminal(taskId);
+    const { channel, instanceId } = await this.#options.completions.contracts.rearm(taskId, retries);
+    return { channel, instanceId };
+  }
+
+  /**
+   * Ends a terminal task with the outcome that a person found at its target.
+   * @throws EngineError NOT_FOUND, WITHDRAWN, BLOCKED, NOT_TERMINAL, COMPLETION_REJECTED
+   */
+  async resolve(resolution: TaskResolution): Promise<TaskPlace> {
+    if ('bpmnError' in resolution.outcome) checkBpmnError(resolution.outcome.bpmnError);
+    const { taskId, channel, instanceId } = await this.#options.completions.contracts.resolve(resolution);
+    this.#options.log.info('external-task.resolved', { taskId });
+    return { channel, instanceId };
+  }
+
+  /**
+   * Removes a task; its instance keeps waiting.
+   * @throws EngineError NOT_FOUND, WITHDRAWN; CONTRACT_FORBIDS for a task that has suspended its instance
+   */
   async discard(taskId: string): Promise<TaskPlace> {
     const discarded = await discardTask(this.#options.database, taskId);
-    if (discarded === null) throw (await this.#whyGone(taskId)) ?? taskRefusal('NOT_FOUND', taskId);
+    if (discarded === null) {
+      await this.#explain(taskId);
+      const why = 'has suspended its instance; re-arm or resolve it, or move or cancel the instance';
+      throw taskError('SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS', taskId, why);
+    }
     this.#options.log.info('external-task.discarded', { taskId });
     return discarded;
   }
@@ -263,37 +343,67 @@ export class TaskService {
     return readTopics(this.#options.database, this.#options.dispatcher, scope);
   }
 
-  /** Null: the task is there. */
-  async #whyGone(taskId: string): Promise<EngineError | null> {
-    const verdict = await explainRefusal(this.#options.database, taskId, '', null);
-    return verdict === 'NOT_FOUND' || verdict === 'WITHDRAWN' ? taskRefusal(verdict, taskId) : null;
+  /**
+   * Why an operator's statement changed nothing.
+   * @throws EngineError NOT_FOUND, WITHDRAWN, BLOCKED
+   */
+  async #explain(taskId: string): Promise<Explanation> {
+    const explained = await explainTask(this.#options.database, { taskId, workerId: '', tokenHash: null });
+    const { verdict } = explained;
+    if (verdict === 'NOT_FOUND' || verdict === 'WITHDRAWN' || verdict === 'BLOCKED')
+      throw taskRefusal(verdict, taskId);
+    return explained;
   }
 
-  #toStore(failure: Failure): TaskFailure {
-    const { message, details, retries, retryTimeoutMs } = failure;
-    return {
-      retries,
+  #routed(failure: Failure): RoutedFailure {
+    const { settings, completions } = this.#options;
+    const { message, details, retryTimeoutMs, retryable, retryAfterMs, code, outcome, retries, ...lock } =
+      failure;
+    const report = {
+      code: code ?? null,
+      message: keepDiagnostic(message, MAX_MESSAGE_LENGTH).text,
+      details: details === null ? null : keepDiagnostic(details, MAX_DETAILS_LENGTH).text,
+      outcome: outcome ?? 'unknown',
+      retries: retryable === false ? 0 : retries,
       retryTimeoutMs,
-      defaultRetryTimeoutMs: this.#options.settings.retryTimeoutMs,
-      errorMessage: keepDiagnostic(message, MAX_MESSAGE_LENGTH).text,
-      errorDetails: details === null ? null : keepDiagnostic(details, MAX_DETAILS_LENGTH).text,
+      retryAfterMs: retryAfterMs ?? null,
+    };
+    return {
+      retries: report.retries,
+      retryTimeoutMs,
+      defaultRetryTimeoutMs: settings.retryTimeoutMs,
+      errorMessage: report.message,
+      errorDetails: report.details,
       incidentId: newId(),
+      byTurn: () => completions.contracts.reportFailure({ completionId: null, ...lock }, report),
       ...claimantOf(failure),
     };
   }
 
-  #failed(failed: TaskFailed, failure: Failure | undefined): FailureOutcome {
+  #failed(failed: TaskFailed, { message, details }: Failure): FailureOutcome {
     const { dispatcher, meter } = this.#options;
     if (!failed.isTerminal) dispatcher.deferred(failed.channel, failed.delayMs);
     meter.add('sutra_task_failures_total', 1, { status: failed.isTerminal ? 'TERMINAL' : 'PENDING' });
-    const { message = '', details } = failure ?? {};
     const isTruncated = message.length > MAX_MESSAGE_LENGTH || (details ?? '').length > MAX_DETAILS_LENGTH;
     return { isTruncated, ...failed };
   }
 }
 
-function claimantOf({ taskId, workerId, lockToken }: LockProof): TaskClaimant {
-  return { taskId, workerId, tokenHash: lockToken === null ? null : hashToken(lockToken) };
+function claimantOf({ taskId, workerId, lockToken, isTokenless }: LockProof): TaskClaimant {
+  const withoutToken = isTokenless === true ? TOKENLESS : null;
+  return { taskId, workerId, tokenHash: lockToken === null ? withoutToken : hashToken(lockToken) };
+}
+
+function needsTurn({ retryAfterMs, completionId, code, outcome, isStrict }: Failure): boolean {
+  return (retryAfterMs ?? completionId ?? code ?? outcome ?? isStrict ?? null) !== null;
+}
+
+function checkBpmnError({ code, message }: Pick<TaskBpmnError, 'code' | 'message'>): void {
+  checkField('errorCode', nameViolation(code));
+  checkField(
+    'errorMessage',
+    lengthViolation(message ?? '', MAX_MESSAGE_LENGTH) ?? storageViolation(message ?? ''),
+  );
 }
 
 function taskError(code: PullCode, taskId: string, why: string): EngineError {

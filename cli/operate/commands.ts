@@ -1,6 +1,7 @@
 /** The commands that talk to a running engine, in the order in which they are listed. */
 import type { Command } from 'commander';
 import { changeCommands } from './change-commands.ts';
+import { contractCommands } from './contract-commands.ts';
 import { listCommands } from './list-commands.ts';
 import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
@@ -19,5 +20,6 @@ export function operateCommands(): readonly Command[] {
     ...changeCommands(),
     ...principalCommands(),
     ...releaseCommands(),
+    ...contractCommands(),
   ];
 }

@@ -41,6 +41,10 @@ const words: Readonly<Record<string, Describe>> = {
   variablesSet: (detail) => `variables written from outside: ${shown(detail, 'names')}`,
   failed: (detail) => `FAILED: ${shown(detail, 'code')}`,
   retried: () => 'run again by an operator',
+  suspended: () => 'SUSPENDED: its task is terminal',
+  resumed: () => 'no longer suspended',
+  outcomeKept: () => 'outcome kept until the instance runs again',
+  blocked: () => 'BLOCKED permanently',
   moved: (detail) => `moved to ${shown(detail, 'to')} by an operator`,
   migrated: (detail) => `migrated from deployment ${shown(detail, 'from')} to ${shown(detail, 'to')}`,
   elementMigrated: (detail) => `is ${shown(detail, 'to')} from then on`,
@@ -52,6 +56,10 @@ const words: Readonly<Record<string, Describe>> = {
   taskCompleted: (detail) => `completed ${byWorker(detail)}${before(detail)}`,
   taskBpmnError: (detail) =>
     `ended ${byWorker(detail)} in the BPMN error ${shown(detail, 'code')}${before(detail)}`,
+  taskResolved: (detail) => {
+    const reason = textOf(detail, 'reason');
+    return `outcome recorded by ${textOf(detail, 'actor') ?? 'an operator'}${reason === null ? '' : `: ${reason}`}`;
+  },
   taskFailed: (detail) => `failed for good${attempts(detail)}${because(detail)}`,
   deliveryPoisoned: (detail) => `delivery ${shown(detail, 'deliveryId')} given up${because(detail)}`,
   incidentResolved: (detail) =>

@@ -29,6 +29,11 @@ export const channelsCodes = {
     meaning: 'A channel has a key that this version knows and does not act on.',
     remedy: 'Remove the key; the limit it stands for is not enforced.',
   },
+  'SUTRA.CHANNELS.KEYS_CONTRADICT': {
+    ...refused,
+    meaning: "Two keys of a channel's task block cannot both apply.",
+    remedy: 'Remove one of the two keys that the finding names.',
+  },
   'SUTRA.CHANNELS.VALUE_INVALID': {
     ...refused,
     meaning: 'A value in channels.yaml has the wrong type or is out of its range.',

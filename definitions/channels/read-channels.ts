@@ -19,7 +19,9 @@ import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { readAuth } from './auth.ts';
 import { resolveBind } from './bind.ts';
 import { readConnector } from './read-connector.ts';
-import { readDuration, readTaskPolicy, type TaskCeilings } from './task-policy.ts';
+import { readDuration } from './read-duration.ts';
+import { schemaNameOf } from './task-contract.ts';
+import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
 import { transportKindOf, transportKinds, type TransportKind } from './transports.ts';
 
 export type { TaskCeilings } from './task-policy.ts';
@@ -261,8 +263,8 @@ class ChannelReader {
       entry.error('SUTRA.CHANNELS.CODEC_NOT_BUILT_IN', `the codec ${codec} is not built in yet`, 'codec');
       return none;
     }
-    const schemaName = /^urn:([A-Za-z0-9][A-Za-z0-9._-]{0,99})$/.exec(text)?.[1];
-    if (schemaName !== undefined) return { codec: null, schemaName };
+    const schemaName = schemaNameOf(text);
+    if (schemaName !== null) return { codec: null, schemaName };
     const message = `there is no codec ${quoteText(text)}; the nearest is ${nearest(name, codecs) ?? ''}`;
     entry.error('SUTRA.CHANNELS.CODEC_UNKNOWN', message, 'codec');
     return none;

@@ -2,13 +2,13 @@
  * `task:` of a pull channel: what holds for its parked tasks. A value over the operator's ceiling refuses
  * the deployment; nothing is lowered silently.
  */
-import { formatDuration, parseDuration } from '../../base/iso8601.ts';
-import { quoteText } from '../../base/quote-text.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { constantOf } from '../lint-checks/constant-values.ts';
 import type { TaskPolicy } from '../model/package-model.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityFault } from '../model/task-priority.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
+import { readDuration } from './read-duration.ts';
+import { CONTRACT_KEYS, readContract } from './task-contract.ts';
 import { readWorkerRules } from './worker-rules.ts';
 
 /** The operator's ceilings, from the settings `sutra.external-task.max-*`. */
@@ -20,7 +20,7 @@ export interface TaskCeilings {
   readonly maxBufferMs?: number;
 }
 
-const taskKeys = ['lock-duration', 'retries', 'retry-timeout', 'priority', 'release', 'credentials'] as const;
+const taskKeys = ['lock-duration', 'retries', 'retry-timeout', 'priority', ...CONTRACT_KEYS] as const;
 /** The largest failure budget that the operator's own key takes. */
 const MAX_RETRIES = 1_000_000;
 
@@ -29,44 +29,15 @@ export function readTaskPolicy(channel: YamlEntry, ceilings: TaskCeilings | null
   const entry = channel.entry('task', 'task');
   if (entry === undefined) return null;
   entry.refuseUnknownKeys(taskKeys);
+  const contract = readContract(entry, ceilings?.maxRetries);
   return {
     lockDurationMs: readDuration(entry, 'lock-duration', ' of task', 1, ceilings?.maxLockDurationMs),
     retries: readRetries(entry, ceilings?.maxRetries),
     retryTimeoutMs: readDuration(entry, 'retry-timeout', ' of task', 0, ceilings?.maxRetryTimeoutMs),
     priority: readPriority(entry),
     ...readWorkerRules(entry),
+    ...(contract === null ? {} : { contract }),
   };
-}
-
-/** Null when there is none, or when it is wrong, which is noted. @param owner follows the key in messages */
-export function readDuration(
-  entry: YamlEntry,
-  key: string,
-  owner: string,
-  minMs: number,
-  ceilingMs: number | undefined,
-): number | null {
-  const text = entry.text(key);
-  if (text === undefined) return null;
-  const result = parseDuration(text);
-  if (!result.ok) {
-    entry.error('SUTRA.CHANNELS.VALUE_INVALID', `${key}${owner}: ${result.message}`, key);
-    return null;
-  }
-  if (result.ms < minMs) {
-    entry.error(
-      'SUTRA.CHANNELS.VALUE_INVALID',
-      `${key}${owner} is ${quoteText(text)}; it must be longer than PT0S`,
-      key,
-    );
-    return null;
-  }
-  if (ceilingMs !== undefined && result.ms > ceilingMs) {
-    const message = `${key}${owner} is ${text}; the operator's ceiling is ${formatDuration(ceilingMs)}`;
-    entry.error('SUTRA.CHANNELS.CEILING_EXCEEDED', message, key);
-    return null;
-  }
-  return result.ms;
 }
 
 /**

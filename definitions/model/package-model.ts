@@ -7,6 +7,7 @@ import type { CompiledExpression } from '../feel.ts';
 import type { PackageFile } from '../package-file.ts';
 import type { Connector } from './connector.ts';
 import type { ProcessDefinition } from './model.ts';
+import type { TaskContract } from './task-contract.ts';
 import { ANY_JOB_TYPE } from './vendor-model.ts';
 
 export type { PackageFile } from '../package-file.ts';
@@ -39,6 +40,8 @@ export interface TaskPolicy {
   readonly release?: string;
   /** The operator's handle for each slot whose secret a worker may lease. */
   readonly credentials?: ReadonlyMap<string, string>;
+  /** Absent: the channel uses none of a contract's keys. */
+  readonly contract?: TaskContract;
 }
 
 export interface ChannelDefinition {
@@ -84,4 +87,9 @@ export interface PackageModel {
 /** The channel whose settings apply to the tasks of that name, which may be a computed job type. */
 export function channelOfTask(model: PackageModel | undefined, name: string): ChannelDefinition | undefined {
   return model?.channels.get(name) ?? model?.channels.get(ANY_JOB_TYPE);
+}
+
+export function hasContracts({ channels }: PackageModel): boolean {
+  for (const { task } of channels.values()) if (task?.contract !== undefined) return true;
+  return false;
 }

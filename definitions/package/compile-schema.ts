@@ -32,9 +32,10 @@ const DRAFT_ADDRESS = /^https?:\/\/json-schema\.org\/(draft[-/][\d-]+)\/schema#?
 
 /**
  * Prepares the compilation of one schema. Each has its own compiler, so the `$id` of one means nothing in another.
+ * @param adapt changes the meaning of keywords for this schema
  * @throws Error when ajv cannot be loaded. The returned function throws only for errors in the schema.
  */
-export function schemaCompiler(schema: unknown): () => ValidateFunction {
+export function schemaCompiler(schema: unknown, adapt?: (ajv: Ajv) => void): () => ValidateFunction {
   const { $schema: address, ...rest } = (typeof schema === 'object' ? schema : {}) as AnySchemaObject;
   const draft = DRAFT_ADDRESS.exec(String(address))?.[1];
   const create = drafts.get(draft ?? 'draft/2020-12');
@@ -47,6 +48,7 @@ export function schemaCompiler(schema: unknown): () => ValidateFunction {
   }
   const checker = getOrAdd(checkers, create, () => extended(create({ strict: false, logger: false })));
   const compiler = extended(create({ strict: false, logger: false, validateSchema: false }));
+  adapt?.(compiler);
   const ofDraft = (draft === undefined ? schema : rest) as AnySchema;
   return () => {
     if (checker.validateSchema(ofDraft) !== true)
@@ -79,7 +81,8 @@ const uniqueItems: SchemaValidateFunction = (isWanted: boolean, items: readonly 
   return true;
 };
 
-function withSortedKeys(_key: string, value: unknown): unknown {
+/** A replacer for `JSON.stringify` that gives equal values the same text. */
+export function withSortedKeys(_key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(Object.entries(value).sort(([one], [other]) => (one < other ? -1 : 1)));
 }

@@ -7,6 +7,7 @@
  * X3 Every schema that a channel names is there.
  * X4 A called process that the package does not have is a warning: it may be of another package.
  * X5 A call with `q:retry` can fail in a way that is retried.
+ * X6 A model does nothing that the contract of a channel rules out.
  */
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { nearest } from '../../base/nearest.ts';
@@ -52,6 +53,7 @@ export function crossCheck(
   for (const process of processes.values()) {
     for (const node of process.nodes.values()) {
       for (const use of usesOf(node)) checkUse(use, channels, findings);
+      checkContracts(node, channels, findings);
       if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask') {
         checkAnswer(node, channels, findings);
         checkRetry(node, process, channels, findings);
@@ -62,7 +64,10 @@ export function crossCheck(
     }
   }
   checkStarts(channels, processes, findings);
-  for (const channel of channels.values()) checkSchema(channel, schemas, findings);
+  for (const channel of channels.values()) {
+    checkSchema(channel, channel.schemaName, schemas, findings);
+    checkInputSchema(channel, schemas, findings);
+  }
   return findings;
 }
 
@@ -191,6 +196,28 @@ function checkJob(
   }
 }
 
+function checkContracts(node: FlowNode, channels: Channels, findings: Finding[]): void {
+  const contradicted = 'SUTRA.PACKAGE.CONTRACT_CONTRADICTED';
+  const call = node.kind === 'serviceTask' || node.kind === 'businessRuleTask' ? node : null;
+  for (const { channel, place } of sendsOf(node)) {
+    const terms = channels.get(channel)?.task?.contract?.terms;
+    if (terms === undefined) continue;
+    const [id, name] = [quoteText(node.id), quoteText(channel)];
+    if (call === null && terms.onTerminal === 'suspend') {
+      const message = `Channel ${name} has on-terminal: suspend, but ${id} only sends to it, so no call waits that could be suspended`;
+      report(findings, contradicted, message, place);
+    }
+    if (call === null || terms.effect !== 'once') continue;
+    if (call.retry !== null) {
+      const message = `Channel ${name} has effect: once, but the q:retry of ${id} would repeat the work under a new idempotency key`;
+      report(findings, contradicted, message, place);
+    } else if (call.timeoutMs !== null) {
+      const message = `Channel ${name} has effect: once. The q:timeout of ${id} withdraws its task, and closes its incident, even if the effect may have happened.`;
+      findings.push({ code: 'SUTRA.PACKAGE.TIMEOUT_HIDES_OUTCOME', severity: 'warning', message, place });
+    }
+  }
+}
+
 interface MessageStart {
   readonly source: SourceDefinition;
   readonly processId: string;
@@ -293,12 +320,27 @@ function calledIdsOf({ called }: CallActivity): readonly string[] {
 
 function checkSchema(
   channel: ChannelDefinition,
+  schemaName: string | null,
   schemas: PackageModel['schemas'],
   findings: Finding[],
 ): void {
-  if (channel.schemaName === null || schemas.has(channel.schemaName)) return;
-  const near = nearest(channel.schemaName, [...schemas.keys()]);
+  if (schemaName === null || schemas.has(schemaName)) return;
+  const near = nearest(schemaName, [...schemas.keys()]);
   const hint = near === null ? 'the package has no schemas' : `the nearest is ${quoteText(near)}`;
-  const message = `There is no folder schemas/${channel.schemaName} for channel ${quoteText(channel.name)}; ${hint}`;
+  const message = `There is no folder schemas/${schemaName} for channel ${quoteText(channel.name)}; ${hint}`;
+  report(findings, 'SUTRA.PACKAGE.SCHEMA_UNKNOWN', message, channel.place);
+}
+
+/** A task's input has no message type by which one of several schemas could be chosen. */
+function checkInputSchema(
+  channel: ChannelDefinition,
+  schemas: PackageModel['schemas'],
+  findings: Finding[],
+): void {
+  const name = channel.task?.contract?.inputSchemaName ?? null;
+  checkSchema(channel, name, schemas, findings);
+  const folder = name === null ? undefined : schemas.get(name);
+  if (folder === undefined || folder.size <= 1 || folder.has('default')) return;
+  const message = `The input of channel ${quoteText(channel.name)} needs one schema, but schemas/${name ?? ''} has several and no default.json`;
   report(findings, 'SUTRA.PACKAGE.SCHEMA_UNKNOWN', message, channel.place);
 }

@@ -53,7 +53,9 @@ function checkAnswer({ outcome, place }: Answer, answerer: Answerer, refuse: Ref
   if (outcome.kind === 'result') only('status', outcome.status, 'an HTTP peer');
   if (outcome.kind === 'result') only('headers', outcome.headers ?? null, 'an HTTP peer');
   if (outcome.kind === 'bpmn-error') only('bpmn-error', outcome.code, 'a worker', 'a function');
+  if (outcome.kind === 'lost-lock') only('lost-lock', true, 'a worker');
   if (outcome.kind !== 'failure') return;
+  only('outcome', outcome.outcome ?? null, 'a worker');
   only('code', outcome.code, 'a function');
   only('retries', outcome.retries, 'a worker', 'a function');
   only('retry-after', outcome.retryAfterMs, 'a worker', 'a function');

@@ -12,7 +12,15 @@ import { contextOf, entriesOf, textsOf, valueOf } from './yaml-values.ts';
 /** What an answer's expressions can see. */
 export const answerNames = ['body', 'headers', 'attempt', 'element', 'method', 'url'] as const;
 
-const outcomeKeys = ['result', 'result-expression', 'text', 'failure', 'bpmn-error', 'left-open'] as const;
+const outcomeKeys = [
+  'result',
+  'result-expression',
+  'text',
+  'failure',
+  'bpmn-error',
+  'left-open',
+  'lost-lock',
+] as const;
 const MAX_TIMES = 10_000;
 const MAX_RETRIES = 1_000;
 /** As the pull surface takes them, in characters. */
@@ -44,6 +52,7 @@ function readAnswer(entry: YamlEntry, isOneOfMany: boolean): Answer {
     'retries',
     'retry-after',
     'code',
+    'outcome',
     'status',
     'headers',
   ]);
@@ -66,34 +75,36 @@ function readTimes(entry: YamlEntry): number | null {
 function readOutcome(entry: YamlEntry): AnswerOutcome {
   const failure = entry.text('failure');
   const isFailure = entry.has('failure');
-  for (const key of ['retries', 'retry-after', 'code']) {
+  for (const key of ['retries', 'retry-after', 'code', 'outcome']) {
     if (entry.has(key) && !isFailure) conflict(entry, key, 'a failure');
   }
-  if (entry.has('headers') && (isFailure || entry.has('bpmn-error') || entry.has('left-open')))
+  if (
+    entry.has('headers') &&
+    (isFailure || entry.has('bpmn-error') || entry.has('left-open') || entry.has('lost-lock'))
+  )
     conflict(entry, 'headers', 'a result');
   if (isFailure) {
     if (entry.has('status')) conflict(entry, 'status', 'a result');
     const retries = entry.integer('retries', 0, MAX_RETRIES) ?? null;
+    const outcome = entry.choice('outcome', ['not_started', 'failed', 'unknown'] as const);
     return {
       kind: 'failure',
       message: failure ?? '',
       retries,
       retryAfterMs: readRetryAfter(entry),
       code: entry.text('code') ?? null,
+      ...(outcome === undefined ? {} : { outcome }),
     };
   }
   if (entry.has('bpmn-error')) {
     if (entry.has('status')) conflict(entry, 'status', 'a result');
     return readBpmnError(entry);
   }
-  if (entry.has('left-open')) {
-    if (entry.boolean('left-open') === false)
-      entry.error(
-        entry.file.codes.valueInvalid,
-        `left-open of ${entry.what} must be true or left out`,
-        'left-open',
-      );
-    return { kind: 'left-open' };
+  for (const kind of ['left-open', 'lost-lock'] as const) {
+    if (!entry.has(kind)) continue;
+    if (entry.boolean(kind) === false)
+      entry.error(entry.file.codes.valueInvalid, `${kind} of ${entry.what} must be true or left out`, kind);
+    return { kind };
   }
   const status = entry.integer('status', 100, 599) ?? null;
   return {

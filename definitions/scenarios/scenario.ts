@@ -94,8 +94,12 @@ export type AnswerOutcome =
       readonly retryAfterMs: number | null;
       /** Of what a registered function throws; null: as one without a code. */
       readonly code: string | null;
+      /** What the attempt did at its target. Absent: the worker does not say. */
+      readonly outcome?: 'not_started' | 'failed' | 'unknown';
     }
   | BpmnErrorOutcome
+  /** The worker dies, and its lock runs out at once. */
+  | { readonly kind: 'lost-lock' }
   | { readonly kind: 'left-open' };
 
 /** The work has ended in an error that the model knows. */

@@ -194,6 +194,15 @@ export class YamlEntry {
     const value = this.#typed(key, 'a whole number', (found) =>
       typeof found === 'number' && Number.isSafeInteger(found) ? found : undefined,
     );
+    return this.#within(key, value, min, max);
+  }
+
+  number(key: string, min: number, max: number): number | undefined {
+    const value = this.#typed(key, 'a number', (found) => (typeof found === 'number' ? found : undefined));
+    return this.#within(key, value, min, max);
+  }
+
+  #within(key: string, value: number | undefined, min: number, max: number): number | undefined {
     if (value === undefined || (value >= min && value <= max)) return value;
     this.error(
       this.file.codes.valueInvalid,
@@ -201,6 +210,10 @@ export class YamlEntry {
       key,
     );
     return undefined;
+  }
+
+  isMapping(key: string): boolean {
+    return isMap(this.#values.get(key)?.value);
   }
 
   entry(key: string, what: string): YamlEntry | undefined {

@@ -53,11 +53,8 @@ export class PayloadValidator {
 
   #validatorOf(model: PackageModel, schemaName: string, messageType: string | null): Validator | null {
     const folder = model.schemas.get(schemaName);
-    if (folder === undefined) return null;
-    const byType = messageType !== null && folder.has(messageType) ? messageType : null;
-    const name =
-      byType ?? (folder.has('default') ? 'default' : folder.size === 1 ? [...folder.keys()][0] : undefined);
-    if (name === undefined) return null;
+    const name = folder === undefined ? undefined : schemaFileOf(folder, messageType);
+    if (folder === undefined || name === undefined) return null;
     let compiled = this.#compiled.get(model);
     if (compiled === undefined) {
       compiled = new Map();
@@ -73,6 +70,15 @@ export class PayloadValidator {
     }
     return validator;
   }
+}
+
+/** The name of the folder's schema that applies to a message of this type. */
+export function schemaFileOf(
+  folder: ReadonlyMap<string, unknown>,
+  messageType: string | null,
+): string | undefined {
+  if (messageType !== null && folder.has(messageType)) return messageType;
+  return folder.has('default') ? 'default' : folder.size === 1 ? [...folder.keys()][0] : undefined;
 }
 
 function tooCostly({ name, schemaName }: DecodedChannel): EngineError {

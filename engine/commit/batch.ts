@@ -26,6 +26,8 @@ import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.t
 import { applyTurns, type Applied } from './apply/apply.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
 import { BatchSize, BatchTooLarge, turnTooLarge } from './batch-size.ts';
+import type { PlanCompletion } from './completion.ts';
+import type { RetryDefaults } from './contracts/failed-attempt.ts';
 import type { BufferLimits } from './read/buffer-state.ts';
 import type { LargeValues } from './read/large-values.ts';
 import { knownOf, readSetOf, type Known } from './read/read-set.ts';
@@ -37,7 +39,7 @@ import {
   type LockedSettlements,
 } from './read/read.ts';
 import type { RowCache } from './read/row-cache.ts';
-import { afterTurn, Triage, type PlanCompletion } from './triage.ts';
+import { afterTurn, Triage } from './triage.ts';
 import type { OutboxRowOf } from './write/outbox-row.ts';
 import type { DirectSinks } from './write/outgoing.ts';
 import { WriteConflict } from './write/write-conflict.ts';
@@ -84,6 +86,7 @@ export interface BatchOptions {
   /** The ceiling for the retries that a model gives a task. */
   readonly maxRetries: number;
   readonly graceMs: number;
+  readonly retryDefaults: RetryDefaults;
   readonly committed: (written: Written, instances: readonly InstanceAfterTurn[]) => void;
   readonly meter: Meter;
   readonly log: Log;
@@ -259,7 +262,9 @@ async function carry(
     state.size.add(DECODED_BYTES_PER_BYTE * (body?.length ?? 0), instanceId);
   await state.lock(tasks.map((task) => task.instanceId));
   await state.loadModels(tasks.map((task) => task.deploymentId));
-  const sorting = new Triage(turns, locked, options.planCompletion);
+  if (locked.receipts.size > 0) await state.loadModels(revokedDeploymentIds(locked));
+  const { planCompletion, retryDefaults } = options;
+  const sorting = new Triage(turns, locked, { planCompletion, retryDefaults, models: state.models });
   // Only what is never remembered is sorted by the time: start timers, and results that no call waits for.
   const ready = sorting.ready(state.time.readMs ?? NaN);
   const applied = await applyUnderLocks(ready, state);
@@ -282,6 +287,13 @@ async function carry(
   });
   // Not awaited here, where all that was read and applied would stay alive.
   return writing.then((written) => ({ answers, written, instances }));
+}
+
+/** A late report is searched for secrets by the schema of the deployment that its task came from. */
+function revokedDeploymentIds({ receipts }: LockedSettlements): string[] {
+  return [...receipts.values()]
+    .flat()
+    .flatMap(({ revokedTokenHash, deploymentId }) => (revokedTokenHash === null ? [] : (deploymentId ?? [])));
 }
 
 /** Applies, looks up what turned out to be missing, and applies again until nothing is. */

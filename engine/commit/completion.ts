@@ -7,9 +7,10 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { sha256 } from '../../base/sha256.ts';
+import { TOKENLESS } from '../store/tasks/contract-rules.ts';
 import type { Receipt, TaskForCompletion } from '../store/tasks/settle.ts';
-import { judgeAbsence, judgeLock, taskRefusal } from '../store/tasks/verdict.ts';
-import type { TaskFacts, TaskSettlement } from '../turns/turn.ts';
+import { judgeAbsence, judgeLock, taskRefusal, type TaskVerdict } from '../store/tasks/verdict.ts';
+import type { Target, TaskFacts, TaskSettlement } from '../turns/turn.ts';
 
 export type CompletionVerdict =
   | { readonly kind: 'holds'; readonly task: TaskForCompletion }
@@ -27,11 +28,20 @@ export function judgeCompletion(
   if (task === undefined) {
     return isLockedElsewhere ? { kind: 'busy' } : judgeByReceipts(settlement, receipts);
   }
-  const { lockToken, workerId } = settlement;
-  const tokenHash = lockToken === null ? null : sha256(lockToken);
-  const verdict = judgeLock(task, workerId, tokenHash);
+  const verdict = judgeReporter(task, settlement);
   if (verdict === 'HOLDS_LOCK') return { kind: 'holds', task };
   return { kind: 'refused', error: taskRefusal(verdict, task.id) };
+}
+
+export function judgeReporter(
+  task: TaskForCompletion,
+  { workerId, lockToken, isTokenless }: TaskSettlement,
+): TaskVerdict {
+  return judgeLock(
+    task,
+    workerId,
+    lockToken === null ? (isTokenless === true ? TOKENLESS : null) : sha256(lockToken),
+  );
 }
 
 /** The task is gone: was it this worker that completed it, and with this very result? */
@@ -48,22 +58,29 @@ function judgeByReceipts(settlement: TaskSettlement, receipts: readonly Receipt[
     return { kind: 'refused', error: taskRefusal(judgeAbsence(latest?.outcome ?? null), taskId) };
   }
   const isSameResult = completed.bodyHash !== null && completionHash(settlement).equals(completed.bodyHash);
-  if (!isSameResult) {
-    const error = new EngineError(
-      'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT',
-      `You ended external task ${taskId} before with another result or BPMN error. The earlier outcome stands.`,
-      { attributes: { taskId } },
-    );
-    return { kind: 'refused', error };
-  }
+  if (!isSameResult) return { kind: 'refused', error: completionConflict(taskId) };
   const task = { taskId, channel: completed.channel, instanceId: completed.instanceId };
   const isRepetition = completionId !== null && completed.completionId === completionId;
   return { kind: isRepetition ? 'replayed' : 'duplicate', task };
 }
 
+export function completionConflict(taskId: string): EngineError {
+  return new EngineError(
+    'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT',
+    `You ended external task ${taskId} before with another result or BPMN error. The earlier outcome stands.`,
+    { attributes: { taskId } },
+  );
+}
+
 /** SHA-256 over content type and body; a completion without a result, and what is none, have hashes of their own. */
 export function completionHash(settlement: TaskSettlement): Buffer {
-  const { failure, bpmnError, result } = settlement;
+  const { failure, bpmnError, result, report } = settlement;
+  if (report !== undefined) {
+    const { code, message, details, outcome, retries, retryTimeoutMs, retryAfterMs } = report;
+    return sha256(
+      `report\n${JSON.stringify([code, message, details, outcome, retries, retryTimeoutMs, retryAfterMs])}`,
+    );
+  }
   if (failure !== undefined) return hashOf(`failure\n${failure.code}`, null);
   if (bpmnError !== undefined) {
     const { code, message, variables } = bpmnError;
@@ -89,3 +106,17 @@ export function rejectedCompletion({ taskId, bpmnError }: TaskSettlement, cause:
     { attributes, cause },
   );
 }
+
+export interface CompletionPlan {
+  readonly targets: readonly Target[];
+  readonly isBroadcast: boolean;
+  /** Nobody listens on the channel: the completion settles the task, and that is all. */
+  readonly settlesOnly: boolean;
+}
+
+/** @throws EngineError when the inbound path refuses the result. */
+export type PlanCompletion = (
+  task: TaskForCompletion,
+  settlement: TaskSettlement,
+  nowMs: number,
+) => CompletionPlan;

@@ -7,18 +7,15 @@
  *    completion leaves its task where it is.
  */
 import { EngineError } from '../../base/engine-error.ts';
-import { instantText } from '../../base/instant-text.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { InboxKey, InboxRow } from '../store/instances/inbox.ts';
-import { workerIdOf } from '../store/tasks/lock-owner.ts';
 import type { Receipt, TaskForCompletion } from '../store/tasks/settle.ts';
 import { taskRefusal } from '../store/tasks/verdict.ts';
-import type { InstanceWork, JournalEntry } from '../turns/instance-work.ts';
+import type { InstanceWork } from '../turns/instance-work.ts';
 import {
   isResult,
   type InstanceAfterTurn,
   type Settlement,
-  type Target,
   type TaskFacts,
   type TaskSettlement,
   type TurnAnswer,
@@ -27,9 +24,18 @@ import {
 import type { Applied } from './apply/apply.ts';
 import { migrationTargetOf } from './apply/migration-target.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
-import { completionHash, judgeCompletion, rejectedCompletion } from './completion.ts';
+import {
+  completionHash,
+  judgeCompletion,
+  rejectedCompletion,
+  type CompletionPlan,
+  type PlanCompletion,
+} from './completion.ts';
+import { decideUnderContract, type ContractRules, type ContractStep } from './contracts/decide.ts';
 import { timerText, type LockedSettlements } from './read/read.ts';
+import { isUnderContract } from './read/task-settlements.ts';
 import { holdsTrigger, isTrigger, TriggerOutcomes, triggerText } from './read/trigger-settlements.ts';
+import { taskEntry } from './task-entry.ts';
 import type { SettledRows } from './write/write.ts';
 
 /** Refusals of a timer that say that its row has no meaning any more. */
@@ -39,25 +45,14 @@ const waitGoneCodes: ReadonlySet<string> = new Set([
   'SUTRA.INBOUND.NOT_CORRELATED',
 ]);
 
-export interface CompletionPlan {
-  readonly targets: readonly Target[];
-  readonly isBroadcast: boolean;
-  /** Nobody listens on the channel: the completion settles the task, and that is all. */
-  readonly settlesOnly: boolean;
-}
-
-/** @throws EngineError when the inbound path refuses the result. */
-export type PlanCompletion = (
-  task: TaskForCompletion,
-  settlement: TaskSettlement,
-  nowMs: number,
-) => CompletionPlan;
-
 /** Sorts the turns by whether their settlement holds, and turns results into answers and settled rows. */
 export class Triage {
   readonly #turns: readonly TurnRequest[];
   readonly #locked: LockedSettlements;
   readonly #planCompletionOf: PlanCompletion;
+  readonly #rules: ContractRules;
+  /** By turn: those that follow the rules of contracts. */
+  readonly #steps = new Map<number, ContractStep>();
   readonly #answers = new Map<number, TurnAnswer>();
   readonly #rejected: string[] = [];
   /** Tasks already taken by an earlier turn of this batch: one completion each. */
@@ -68,10 +63,11 @@ export class Triage {
   readonly #takenMessages = new Set<string>();
   #nowMs = 0;
 
-  constructor(turns: readonly TurnRequest[], locked: LockedSettlements, planCompletion: PlanCompletion) {
+  constructor(turns: readonly TurnRequest[], locked: LockedSettlements, rules: ContractRules) {
     this.#turns = turns;
     this.#locked = locked;
-    this.#planCompletionOf = planCompletion;
+    this.#planCompletionOf = rules.planCompletion;
+    this.#rules = rules;
   }
 
   #dedupOf(turn: TurnRequest): ReadyTurn['dedup'] {
@@ -97,7 +93,11 @@ export class Triage {
     const [target] = turn.targets;
     if (target?.kind === 'instance' && migrationTargetOf(target) !== null)
       this.#migrated.add(target.instanceId);
-    if (settles?.kind === 'task') return this.#prepareCompletion(turn, settles, index, nowMs);
+    if (settles?.kind === 'task') {
+      return isUnderContract(settles, this.#locked)
+        ? this.#prepareUnderContract(turn, settles, index)
+        : this.#prepareCompletion(turn, settles, index, nowMs);
+    }
     const plain: ReadyTurn = {
       index,
       targets: turn.targets,
@@ -178,24 +178,35 @@ export class Triage {
   ): ReadyTurn | null {
     this.#takenTasks.add(task.id);
     try {
-      const { targets, isBroadcast, settlesOnly } = this.#planCompletionOf(task, settles, nowMs);
-      return {
-        index,
-        targets,
-        isBroadcast,
-        dedup: this.#dedupOf(turn),
-        settlesOnly,
-        settlesDelivery: true,
-        partId: null,
-        cause: taskEntry(task, settles),
-        isDry: false,
-        buffer: null,
-      };
+      const plan = this.#planCompletionOf(task, settles, nowMs);
+      return readyOf(index, plan, this.#dedupOf(turn), taskEntry(task, settles));
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
       this.#answers.set(index, this.#reject(settles, task, error));
       return null;
     }
+  }
+
+  #prepareUnderContract(turn: TurnRequest, settles: TaskSettlement, index: number): ReadyTurn | null {
+    const { taskId } = settles;
+    const task = this.#locked.tasks.get(taskId);
+    const isBusy =
+      this.#locked.lockedElsewhere.has(taskId) ||
+      this.#takenTasks.has(taskId) ||
+      this.#migrated.has(task?.instanceId ?? '');
+    const decision = isBusy ? BUSY : decideUnderContract(settles, this.#locked, this.#rules, this.#nowMs);
+    if (decision.kind === 'invalid') {
+      this.#answers.set(index, this.#reject(settles, decision.task, decision.error));
+    } else if (decision.kind !== 'step') {
+      this.#answers.set(index, decision);
+    } else {
+      this.#takenTasks.add(taskId);
+      this.#steps.set(index, decision);
+      return task !== undefined && decision.endsTask
+        ? readyOf(index, decision.plan, this.#dedupOf(turn), taskEntry(task, settles))
+        : readyOf(index, decision.plan, null, null);
+    }
+    return null;
   }
 
   #reject(settles: TaskSettlement, task: TaskForCompletion, error: EngineError): TurnAnswer {
@@ -209,6 +220,7 @@ export class Triage {
   ): { answers: TurnAnswer[]; settled: SettledRows; rejectedTaskIds: string[] } {
     const taskIds: string[] = [];
     const receipts: Receipt[] = [];
+    const steps: ContractStep[] = [];
     const timers: { instanceId: string; waitId: number }[] = [];
     const outboxIds: string[] = [];
     const deadLetterIds: string[] = [];
@@ -219,14 +231,18 @@ export class Triage {
       if (early !== undefined) return early;
       const { settles } = turn;
       const task = settles?.kind === 'task' ? this.#locked.tasks.get(settles.taskId) : undefined;
-      const facts = task === undefined ? null : factsOf(task);
+      const step = this.#steps.get(index);
+      const facts = step?.facts ?? (task === undefined ? null : factsOf(task));
       const result = applied.answers.get(index);
       if (result === undefined || result.kind === 'busy') return { kind: 'busy' };
       if (result.kind === 'previewed') return result;
       if (result.kind === 'refused') {
+        if (step !== undefined && isOvertaken(task, applied)) return BUSY;
         if (settles !== null && isTrigger(settles)) triggers.refuse(settles, result.error);
         return this.#refusedAnswer(turn, result.error, applied, timers);
       }
+      if (step !== undefined) steps.push(step);
+      if (step?.endsTask === false) return { kind: 'applied', instances: [], task: facts };
       if (settles !== null && isTrigger(settles)) triggers.settle(settles);
       if (settles?.kind === 'timer') timers.push(settles);
       if (settles?.kind === 'outbox') outboxIds.push(settles.id);
@@ -245,7 +261,7 @@ export class Triage {
     });
     return {
       answers,
-      settled: { taskIds, receipts, timers, outboxIds, deadLetterIds, triggers, inbox },
+      settled: { taskIds, receipts, steps, timers, outboxIds, deadLetterIds, triggers, inbox },
       rejectedTaskIds: this.#rejected,
     };
   }
@@ -273,6 +289,35 @@ export class Triage {
     }
     return { kind: 'refused', error };
   }
+}
+
+const BUSY = { kind: 'busy' } as const;
+
+function readyOf(
+  index: number,
+  { targets, isBroadcast, settlesOnly }: CompletionPlan,
+  dedup: ReadyTurn['dedup'],
+  cause: ReadyTurn['cause'],
+): ReadyTurn {
+  return {
+    index,
+    targets,
+    isBroadcast,
+    dedup,
+    settlesOnly,
+    settlesDelivery: true,
+    partId: null,
+    cause,
+    isDry: false,
+    buffer: null,
+  };
+}
+
+/** An earlier turn of the batch has withdrawn or blocked the task. Its report is judged again after that commit. */
+function isOvertaken(task: TaskForCompletion | undefined, { works }: Applied): boolean {
+  const work = task && works.get(task.instanceId);
+  if (task === undefined || work === undefined) return false;
+  return work.block !== null || work.withdrawnKeys.includes(task.idempotencyKey);
 }
 
 function isStoredMessage({ kind }: Settlement): boolean {
@@ -309,37 +354,6 @@ function receiptOf(
     channel: task.channel,
     instanceId: task.instanceId,
   };
-}
-
-/** An error message is a line or two; more is in the task while it is there. */
-const MAX_ERROR_CHARACTERS = 500;
-
-/** Half of a surrogate pair at the cut would be no JSON. */
-function cutText(text: string): string {
-  return text.slice(0, MAX_ERROR_CHARACTERS).toWellFormed();
-}
-
-function taskEntry(
-  task: TaskForCompletion,
-  { failure, bpmnError, completionId }: TaskSettlement,
-): JournalEntry {
-  const { lastError } = task;
-  const fault = failure ?? bpmnError;
-  const detail: Record<string, unknown> = {
-    taskId: task.id,
-    channel: task.channel,
-    workerId: task.lockOwner === null ? null : workerIdOf(task.lockOwner),
-    attempts: task.generation,
-    parkedAt: instantText(task.createdAt),
-    lockedAt: task.lockedAt === null ? null : instantText(task.lockedAt),
-  };
-  if (completionId !== null) detail['completionId'] = completionId;
-  // Of the attempts before: of several failures the last one.
-  if (lastError !== null) detail['lastError'] = cutText(lastError);
-  if (fault !== undefined) detail['code'] = fault.code;
-  const event =
-    fault === undefined ? 'taskCompleted' : failure === undefined ? 'taskBpmnError' : 'taskFailed';
-  return { event, elementId: task.elementId, detail };
 }
 
 /** What the commit made of an instance. */

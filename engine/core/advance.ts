@@ -23,6 +23,7 @@ import {
   setVariables,
   signalInstance,
 } from './apply-stimulus.ts';
+import { blockInstance, hasKeptOutcomes, meetBarrier, resumeCall, suspendCall } from './barrier.ts';
 import { migrate } from './migration/migrate.ts';
 import { moveTokens } from './move.ts';
 import { mustBeTaken, sizeError } from './size-limit.ts';
@@ -77,8 +78,20 @@ function apply(
   if (snapshot.instanceId !== context.instanceId || snapshot.processId !== process.id) {
     throw new InvariantError(`the snapshot is not one of ${context.instanceId} of the process ${process.id}`);
   }
-  const step = new Step(process, context, snapshot);
-  step.sizeError = stopsWith;
+  const applyOnce = (isRepairing: boolean): AdvanceResult => {
+    const step = new Step(process, context, snapshot);
+    step.sizeError = stopsWith;
+    step.isRepairing = isRepairing;
+    return (snapshot.status === 'failed' ? meetBarrier(step, stimulus) : null) ?? applyTo(step, stimulus);
+  };
+  const result = applyOnce(false);
+  // Only running a retry or a move shows whether it repairs the instance. If it does, the kept outcomes go with it.
+  const isRepair = stimulus.kind === 'retry' || stimulus.kind === 'move';
+  if (!isRepair || result.kind !== 'advanced' || result.snapshot.status === 'failed') return result;
+  return hasKeptOutcomes(snapshot) ? applyOnce(true) : result;
+}
+
+function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start' }>): AdvanceResult {
   switch (stimulus.kind) {
     case 'message':
       return receiveMessage(step, stimulus);
@@ -90,6 +103,12 @@ function apply(
       return receiveCallError(step, stimulus);
     case 'callFailed':
       return receiveCallFailure(step, stimulus);
+    case 'callSuspended':
+      return suspendCall(step, stimulus);
+    case 'callResumed':
+      return resumeCall(step, stimulus);
+    case 'block':
+      return blockInstance(step, stimulus);
     case 'completeUserTask':
       return completeUserTask(step, stimulus);
     case 'launchActivity':

@@ -20,8 +20,8 @@ import { receiveSignal } from './semantics/signals.ts';
 import { endScope } from './semantics/token-flow.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
-import type { LiveScope, LiveToken } from './state/live-state.ts';
-import type { CallAttempt, Snapshot, Wait } from './state/snapshot.ts';
+import { isSuspended, type LiveScope, type LiveToken } from './state/live-state.ts';
+import type { CallAttempt, CallError, Snapshot, Wait } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { ProcessChoice, Stimulus } from './state/stimulus.ts';
 
@@ -29,8 +29,33 @@ export type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { read
 
 /** Runs the step to its quiescent point and gives its result. */
 export function run(step: Step, isFresh = false): AdvanceResult {
-  runToQuiescence(step, isFresh);
+  if (step.isRepairing) takeKeptOutcomes(step, isFresh);
+  else runToQuiescence(step, isFresh);
   return step.finish();
+}
+
+/**
+ * Results come before BPMN errors, and each in the order of arrival. An error may interrupt the other calls, and work that
+ * is done must have completed by then, or it would never be compensated.
+ */
+function takeKeptOutcomes(step: Step, isFresh: boolean): void {
+  const outcomes = [...step.waits.values()]
+    .flatMap((wait) => (wait.kind === 'call' && wait.kept !== undefined ? [{ wait, kept: wait.kept }] : []))
+    .sort((one, other) => one.kept.sequence - other.kept.sequence);
+  for (const { wait, kept } of outcomes) {
+    if (kept.kind === 'result')
+      takeMessage(step, wait, {
+        channel: wait.requestChannel,
+        key: wait.idempotencyKey,
+        message: kept.message,
+      });
+  }
+  runToQuiescence(step, isFresh);
+  for (const { wait, kept } of outcomes) {
+    if (kept.kind !== 'error' || !step.waits.has(wait.id)) continue;
+    takeCallError(step, wait, kept.error);
+    runToQuiescence(step);
+  }
 }
 
 export function refusal(code: CoreCode, message: string, isRetryable = false): AdvanceResult {
@@ -82,7 +107,11 @@ function notWaitingRefusal({ instanceId }: Snapshot, channel: string): AdvanceRe
   return refusal('SUTRA.INBOUND.NOT_CORRELATED', text);
 }
 
-function takeMessage(step: Step, wait: MessageWait, { channel, key, message }: StimulusOf<'message'>): void {
+function takeMessage(
+  step: Step,
+  wait: MessageWait,
+  { channel, key, message }: Pick<StimulusOf<'message'>, 'channel' | 'key' | 'message'>,
+): void {
   const scope = scopeOfWait(step, wait);
   const node = scope.graph.node(wait.elementId);
   const { messageType } = message;
@@ -156,8 +185,12 @@ export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>):
     return refusal('SUTRA.CORE.WAIT_GONE', `no call of instance ${before.instanceId} waits under that key`);
   }
   if (before.status === 'failed') return failedRefusal(before);
+  takeCallError(step, wait, stimulus);
+  return run(step);
+}
+
+function takeCallError(step: Step, wait: Wait, { code, message, variables }: CallError): void {
   const { token, node } = callerOf(step, wait);
-  const { code, message, variables } = stimulus;
   // Judged by the variables as they were, too: the worker may quote what it was given and overwrites now.
   const isShown = message === null || auditText(step, token.scope, message, null) !== null;
   step.satisfyWait(wait);
@@ -169,7 +202,6 @@ export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>):
     const error = { code, message, uncaughtAs, reported: isShown ? 'shown' : 'withheld' } as const;
     throwBpmnError(step, token, error, isForCatcher ? variables : null);
   });
-  return run(step);
 }
 
 /**
@@ -317,6 +349,11 @@ export function retry(step: Step): AdvanceResult {
     return refusal('SUTRA.CORE.NOT_FAILED', `instance ${before.instanceId} is ${before.status}`);
   }
   step.requireParts();
+  const suspended = [...step.waits.values()].find(isSuspended);
+  if (suspended !== undefined) {
+    const text = `instance ${before.instanceId} is suspended by the terminal task of ${suspended.elementId}; re-arm or resolve that task first`;
+    return refusal('SUTRA.CORE.SUSPENDED', text);
+  }
   step.failures.length = 0;
   const failed = [...step.tokens.values()].filter(({ state }) => state === 'failed');
   // Joins that are stuck and conditions have no failed token: they are only asked again.

@@ -8,6 +8,7 @@
  */
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
+import { keepOtherFailures } from './barrier.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
 import { removeInside } from './semantics/interrupt.ts';
@@ -84,22 +85,6 @@ function arrivalFlow({ scope, elementId }: LiveToken, target: FlowNode): string 
   for (const other of scope.tokens) if (other.elementId === target.id) taken.add(other.arrivedByFlowId);
   const empty = incoming.filter((id) => !taken.has(id));
   return empty.find((id) => reached.has(id)) ?? empty[0] ?? incoming[0] ?? null;
-}
-
-/**
- * A snapshot has the first failure alone: with its token moved away, the others must not look repaired.
- * @returns whether there are any
- */
-function keepOtherFailures(step: Step): boolean {
-  const known = new Set(step.failures.map(({ tokenId }) => tokenId));
-  const failed = [...step.tokens.values()].filter(({ state }) => state === 'failed');
-  for (const { id, elementId } of failed) {
-    if (known.has(id)) continue;
-    const message = `${elementId} has failed too, before the first failure was moved away`;
-    const code = 'SUTRA.CORE.STILL_FAILED' satisfies CoreCode;
-    step.failures.push({ code, message, elementId, tokenId: id, atMs: step.context.nowMs });
-  }
-  return failed.length > 0;
 }
 
 // --- what a move needs -----------------------------------------------------------------------------

@@ -35,5 +35,5 @@ function exceeds(what: string, size: number, maxBytes: number): string {
 /** Z2 */
 export function mustBeTaken(stimulus: Stimulus): boolean {
   if (stimulus.kind === 'message') return stimulus.key !== null;
-  return ['timer', 'signal', 'callError', 'callFailed', 'cancel'].includes(stimulus.kind);
+  return ['timer', 'signal', 'callError', 'callFailed', 'callResumed', 'cancel'].includes(stimulus.kind);
 }

@@ -21,6 +21,13 @@ export const deploymentCodes = {
       'The instance cannot be migrated to that deployment: it does not exist, has retired, or is of another tenant or module. Nothing was changed.',
     remedy: "Name one of the instance's own module that is active or drains: GET /sutra/deployments.",
   },
+  'SUTRA.DEPLOYMENT.CONTRACT_CHANGED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'A channel name@version was deployed before with other schemas or another effect.',
+    remedy:
+      'Nothing was deployed. Give the changed channel a new version, and run workers for the old one until its tasks are done.',
+  },
   'SUTRA.DEPLOYMENT.BIND_CONFLICT': {
     httpStatus: 409,
     retry: 'after-change',

@@ -20,12 +20,14 @@ import {
   drainDeployment,
   insertDeployment,
   isDeploymentKnown,
+  type Alongside,
   type Succession,
 } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { checkAccess } from './check-access.ts';
+import { recordContracts } from './contract-versions.ts';
 import type { DeploymentRegistry } from './registry.ts';
 import { requirePlace } from './scope-checks.ts';
 import { startTriggersOf } from './start-points.ts';
@@ -93,8 +95,9 @@ export class Deployer {
     this.#checkBinds(model, scope);
     const triggersAt = startTriggersOf(model);
     const stored = { ...model.identity, id: model.deploymentId, files: model.files, edition };
-    const isNew = await insertDeployment(database, stored, triggersAt, succession);
-    if (!isNew) await activateDeployment(database, model.deploymentId, triggersAt, succession);
+    const alongside: Alongside = (connection) => recordContracts(connection, model);
+    const isNew = await insertDeployment(database, stored, triggersAt, succession, alongside);
+    if (!isNew) await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
     this.#options.registry.keep(model);
     this.#options.activated();
     await this.#published();

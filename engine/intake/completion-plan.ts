@@ -10,7 +10,7 @@ import { decodeVariables, type DecodedChannel } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { withKey } from '../codec/dedup.ts';
 import type { PayloadValidator } from '../codec/validate.ts';
-import type { CompletionPlan, PlanCompletion } from '../commit/triage.ts';
+import type { CompletionPlan, PlanCompletion } from '../commit/completion.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { TaskResult } from '../ports/task-completion.ts';

@@ -20,6 +20,11 @@ export class InstanceCommands {
     return this.#command(instanceId, { kind: 'cancel', reason }, reason);
   }
 
+  /** Stops the instance permanently, and ends the locks of its tasks. @throws EngineError SUTRA.CORE.BLOCKED if it is already */
+  block(instanceId: string, reason: string, actor: string | null): Promise<InstanceAfterTurn> {
+    return this.#command(instanceId, { kind: 'block', reason, actor }, reason);
+  }
+
   /** Runs the failed elements of a failed instance again. */
   retry(instanceId: string, reason: string | null = null): Promise<InstanceAfterTurn> {
     return this.#command(instanceId, { kind: 'retry' }, reason);

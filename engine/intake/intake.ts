@@ -71,6 +71,7 @@ import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watc
 import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
+import { completedOf, ContractTurns, taskTurn } from './task-turns.ts';
 
 export interface IntakeOptions {
   readonly database: Database;
@@ -84,6 +85,8 @@ export interface IntakeOptions {
   readonly log: Log;
   /** What `now()` is in the expressions that run before a turn. Default: this machine's clock. */
   readonly nowMs?: () => number;
+  /** For the jitter of backoffs. Default: `Math.random`. */
+  readonly random?: () => number;
 }
 
 const noSinks: DirectSinks = new Map();
@@ -113,6 +116,7 @@ export class Intake
   implements Service, AddressedInboundPort, TaskCompletionPort, CallFailurePort, TimerPort, LoopbackPort
 {
   readonly commands: InstanceCommands;
+  readonly contracts: ContractTurns;
   readonly starts: ProcessStarts;
   readonly deadLetters: DeadLetters;
   readonly buffer: MessageBuffer;
@@ -144,6 +148,7 @@ export class Intake
       costLimits: options.settings.feel,
       maxRetries: options.settings.externalTask.maxRetries,
       graceMs: options.settings.externalTask.defaultLockDurationMs,
+      retryDefaults: { random: options.random ?? Math.random, ...options.settings.externalTask },
       committed: (written: Written, instances: Parameters<InstanceWatch['committed']>[0]) => {
         this.#watch.committed(instances);
         this.deadLetters.counted(written.letters);
@@ -165,6 +170,7 @@ export class Intake
     });
     const submit: SubmitTurn = (request) => this.#queue.submit(request);
     this.commands = new InstanceCommands(submit);
+    this.contracts = new ContractTurns(submit);
     this.starts = new ProcessStarts(submit, options.settings.feel);
     const { database, deployments, settings, meter, log } = options;
     this.deadLetters = new DeadLetters({
@@ -179,9 +185,13 @@ export class Intake
       log,
     });
     this.buffer = this.#createBuffer(submit);
-    options.meter.gauge('sutra_turns_in_flight', () => this.#queue.inFlight);
-    options.meter.gauge('sutra_messages_wait_seconds', () => this.#queue.newWaitMs / 1000);
-    options.meter.gauge('sutra_requests_held', () => this.#watch.size);
+    this.#observe(meter);
+  }
+
+  #observe(meter: Meter): void {
+    meter.gauge('sutra_turns_in_flight', () => this.#queue.inFlight);
+    meter.gauge('sutra_messages_wait_seconds', () => this.#queue.newWaitMs / 1000);
+    meter.gauge('sutra_requests_held', () => this.#watch.size);
   }
 
   #createBuffer(submit: SubmitTurn): MessageBuffer {
@@ -302,37 +312,11 @@ export class Intake
   }
 
   #complete(completion: TaskCompletion, shardKey: string): Promise<TaskCompleted> {
-    const { taskId, workerId, lockToken, completionId, result } = completion;
-    return this.#settle({ kind: 'task', taskId, workerId, lockToken, completionId, result }, shardKey);
+    return this.#settle({ kind: 'task', ...completion }, shardKey);
   }
 
   async #settle(settles: TaskSettlement, shardKey: string): Promise<TaskCompleted> {
-    const { taskId } = settles;
-    const request = { shardKey, dedup: null, settles, targets: [], isBroadcast: false };
-    const answer = await this.#queue.submit(request);
-    switch (answer.kind) {
-      case 'refused':
-        throw answer.error;
-      case 'busy':
-        throw busyError(taskId);
-      case 'applied':
-      case 'duplicate':
-      case 'replayed': {
-        if (answer.task === null) break;
-        const { channel, instanceId } = answer.task;
-        return {
-          outcome: answer.kind === 'duplicate' ? 'DUPLICATE' : 'ACCEPTED',
-          taskId,
-          channel,
-          instanceId,
-        };
-      }
-      case 'gone':
-      case 'previewed':
-      case 'buffered':
-        break;
-    }
-    throw new Error(`the end of task ${taskId} was answered ${answer.kind} without its task`);
+    return completedOf(settles.taskId, await this.#queue.submit(taskTurn(settles, shardKey)));
   }
 
   async failTask(

@@ -14,6 +14,7 @@ import { reopenDeployments } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
   purgeAuditEntries,
+  purgeAttempts,
   purgeDeadLetters,
   purgeHistory,
   purgeIncidents,
@@ -100,7 +101,9 @@ export class Retention implements Service {
       // After the instances: where both are kept as long, the history of those that have just gone goes too.
       historyRows: await this.#purge(purgeHistory, history.retentionMs, ROW_BATCH),
       inboxRows: await this.#purge(purgeInbox, inbox.retentionMs, ROW_BATCH),
-      receipts: await this.#purge(purgeReceipts, inbox.retentionMs, ROW_BATCH),
+      receipts:
+        (await this.#purge(purgeReceipts, inbox.retentionMs, ROW_BATCH)) +
+        (await this.#purge(purgeAttempts, inbox.retentionMs, ROW_BATCH)),
       deadLetters: await this.#purge(purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
       incidents: await this.#purge(purgeIncidents, instance.retentionMs, ROW_BATCH),
       ...(audit && { auditEntries: await this.#purge(purgeAuditEntries, audit.retentionMs, ROW_BATCH) }),

@@ -57,6 +57,9 @@ export interface Succession {
   readonly supersededIds: readonly string[];
 }
 
+/** Runs in the commit that activates a deployment, under the module's lock. If it throws, nothing is kept. */
+export type Alongside = (connection: Connection) => Promise<void>;
+
 const noTriggers: StartTriggersAt = () => ({ timers: [], signals: [] });
 
 interface IdRow {
@@ -132,6 +135,7 @@ export function insertDeployment(
   deployment: NewDeployment,
   triggersAt: StartTriggersAt = noTriggers,
   succession: Succession | null = null,
+  alongside?: Alongside,
 ): Promise<boolean> {
   const { id, tenant, module, version, edition, files } = deployment;
   return database.transaction(async (connection) => {
@@ -143,6 +147,7 @@ export function insertDeployment(
       files.map((file) => file.content),
     ]);
     await activate(connection, id, triggersAt, succession);
+    await alongside?.(connection);
     return true;
   });
 }
@@ -157,8 +162,12 @@ export function activateDeployment(
   id: string,
   triggersAt: StartTriggersAt = noTriggers,
   succession: Succession | null = null,
+  alongside?: Alongside,
 ): Promise<void> {
-  return database.transaction((connection) => activate(connection, id, triggersAt, succession));
+  return database.transaction(async (connection) => {
+    await activate(connection, id, triggersAt, succession);
+    await alongside?.(connection);
+  });
 }
 
 /** Successions of one tenant take turns. Taken before `LOCK_MODULE`. */

@@ -36,6 +36,7 @@ import * as messageBuffer from './migrations/0011-message-buffer.ts';
 import * as identity from './migrations/0012-identity.ts';
 import * as encryption from './migrations/0013-encryption.ts';
 import * as releasesAndWorkers from './migrations/0014-releases-and-workers.ts';
+import * as contracts from './migrations/0015-contracts.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -60,6 +61,7 @@ export const migrations: readonly Migration[] = [
   identity,
   encryption,
   releasesAndWorkers,
+  contracts,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

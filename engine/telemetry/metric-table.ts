@@ -136,6 +136,11 @@ export const metricTable = {
     help: 'Lock extensions (heartbeats) by workers.',
     labels: [],
   },
+  sutra_task_lost_locks_total: {
+    kind: 'counter',
+    help: 'Expired locks of tasks under a contract, by what became of the task: PENDING or TERMINAL.',
+    labels: ['status'],
+  },
   sutra_task_unlocks_total: { kind: 'counter', help: 'Tasks that workers unlocked.', labels: [] },
   sutra_task_progress_total: { kind: 'counter', help: 'Progress reports by workers.', labels: [] },
   sutra_timers_fired_total: { kind: 'counter', help: 'Timers fired.', labels: [] },
@@ -198,7 +203,7 @@ export const metricTable = {
   },
   sutra_clock_failures_total: {
     kind: 'counter',
-    help: 'Failed polls of the scheduler, by what it polled for: timers, start-timers, signals or buffer. It tries again.',
+    help: 'Failed polls of the scheduler, by what it polled for: timers, start-timers, signals, buffer or locks. It tries again.',
     labels: ['of'],
   },
 } as const satisfies Readonly<Record<string, MetricRow>>;

@@ -44,6 +44,9 @@ export class InstanceWork {
   turn: number;
   readonly sends: SendEffect[] = [];
   readonly withdrawnKeys: string[] = [];
+  /** Those of them that a turn of a timer has withdrawn. */
+  timedOutKeys: Set<string> | null = null;
+  block: Extract<Effect, { readonly kind: 'blocked' }> | null = null;
   /** By idempotency key: calls sent by earlier commits, whose rows go with the instance to another deployment. */
   migratedCalls: Map<string, MigratedCallEffect> | null = null;
   timersSet: Map<number, { elementId: string; dueAtMs: number; partId: number | null }> | null = null;
@@ -134,6 +137,10 @@ export class InstanceWork {
         return;
       case 'callWithdrawn':
         this.#withdraw(effect.idempotencyKey);
+        if (entries[0]?.event === 'timerFired') (this.timedOutKeys ??= new Set()).add(effect.idempotencyKey);
+        return;
+      case 'blocked':
+        this.block = effect;
         return;
       case 'timerSet':
         (this.timersSet ??= new Map()).set(effect.waitId, {

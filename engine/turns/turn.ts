@@ -7,7 +7,13 @@
  */
 import type { EngineError } from '../../base/engine-error.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
-import type { TaskResult } from '../ports/task-completion.ts';
+import type {
+  FailureReport,
+  TaskReceipt,
+  TaskReport,
+  TaskResult,
+  TaskStanding,
+} from '../ports/task-completion.ts';
 import type { BufferedMessage } from '../store/buffer/messages.ts';
 import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
@@ -47,18 +53,24 @@ export interface AliasTarget {
 export type Target = StartTarget | InstanceTarget | AliasTarget;
 
 /** A worker's completion: the target is known only when the task's row is locked. */
-export interface TaskSettlement {
+export interface TaskSettlement extends TaskReport {
   readonly kind: 'task';
-  readonly taskId: string;
-  readonly workerId: string;
-  readonly lockToken: string | null;
-  readonly completionId: string | null;
   readonly result: TaskResult | null;
   /** The work could not be done, and the call that waits for it is to make another attempt. */
   readonly failure?: CallFailure;
   /** The work has ended in a BPMN error, which the call that waits for it is to throw. */
   readonly bpmnError?: CallBpmnError;
+  /** The worker has failed, and the task stays. */
+  readonly report?: FailureReport;
+  /** No worker is behind the turn, and `workerId` means nothing. */
+  readonly command?: TaskCommand;
 }
+
+export type TaskCommand =
+  | { readonly kind: 'settleLock' }
+  | { readonly kind: 'rearm'; readonly retries: number }
+  /** With a result or a BPMN error. */
+  | { readonly kind: 'resolve'; readonly actor: string | null; readonly reason: string | null };
 
 /** As `TaskBpmnError`. */
 export interface CallBpmnError {
@@ -68,8 +80,9 @@ export interface CallBpmnError {
 }
 
 /** Only a result is recorded as the message that it is; what else ends an attempt has no dedup key. */
-export function isResult({ failure, bpmnError }: TaskSettlement): boolean {
-  return failure === undefined && bpmnError === undefined;
+export function isResult({ failure, bpmnError, report, command }: TaskSettlement): boolean {
+  if (command !== undefined && command.kind !== 'resolve') return false;
+  return failure === undefined && bpmnError === undefined && report === undefined;
 }
 
 /** Why an attempt of a call has failed. */
@@ -177,6 +190,9 @@ export interface TaskFacts {
   readonly taskId: string;
   readonly channel: string;
   readonly instanceId: string;
+  readonly receipt?: TaskReceipt;
+  /** Of a task that the turn has left without a lock. */
+  readonly standing?: TaskStanding;
 }
 
 /** No instance has received the message yet; it is in the buffer. */
@@ -209,3 +225,8 @@ export type TurnAnswer =
   /** Locked elsewhere: try again later. */
   | { readonly kind: 'busy' }
   | { readonly kind: 'refused'; readonly error: EngineError };
+
+/** Whether the turn follows the rules of contracts even if its task has none. */
+export function asksForContract({ report, command, isStrict }: TaskSettlement): boolean {
+  return report !== undefined || command !== undefined || isStrict === true;
+}

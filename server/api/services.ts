@@ -30,6 +30,8 @@ import type { Identity } from './identity/identity.ts';
 /** Commands to one instance, each a turn, resolved once committed. @throws SUTRA.INSTANCE.NOT_FOUND, refusals. */
 export interface InstanceCommands {
   cancel(instanceId: string, reason: string): Promise<CommandOutcome>;
+  /** @throws SUTRA.CORE.BLOCKED if it is blocked already */
+  block(instanceId: string, reason: string, actor: string | null): Promise<CommandOutcome>;
   /** `reason`: why, for the history; also of those below. */
   retry(instanceId: string, reason: string | null): Promise<CommandOutcome>;
   completeUserTask(instanceId: string, tokenId: number, variables: Context): Promise<CommandOutcome>;

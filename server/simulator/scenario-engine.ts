@@ -63,6 +63,8 @@ export class ScenarioEngine {
       settings,
       committed: () => {},
       nowMs,
+      // No jitter: a scenario takes the same way every time.
+      random: () => 0.5,
       ...observed,
     });
     this.pull = createPullTransport({

@@ -56,7 +56,7 @@ function responseOf(answer: Answer | null, evaluate: (expression: CompiledExpres
   const { outcome } = answer;
   if (outcome.kind === 'failure') throw new PeerAway(outcome.message);
   // Refused before anything runs.
-  if (outcome.kind === 'bpmn-error') throw new InvariantError('a peer has no BPMN error to answer with');
+  if (outcome.kind !== 'result') throw new InvariantError(`a peer cannot answer with ${outcome.kind}`);
   const { contentType, text } = contentOf(outcome.result, evaluate);
   const status = outcome.status ?? 200;
   const body = BODYLESS.has(status) ? null : text;

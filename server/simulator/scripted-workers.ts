@@ -2,19 +2,21 @@
  * The workers of a scenario: they fetch and lock tasks as any worker does, and answer them from the book.
  *
  * W1 Only channels with an answer left are fetched from; other tasks stay open.
- * W2 A task that was fetched and finds no answer, or is to be left open, stays locked beyond the scenario's end.
+ * W2 A task that was fetched and finds no answer, or is to be left open, stays locked beyond the scenario's end, or
+ *    until the `timeout` of its contract.
  */
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
 import { ANY_RELEASE } from '../../channels/pull/dispatch/queue.ts';
 import { checkField, countViolation, durationViolation } from '../../channels/pull/task-limits.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
 import { type LockProof } from '../../channels/pull/task-service.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { hasContracts, type PackageModel } from '../../definitions/model/package-model.ts';
 import { REGISTERED } from '../../definitions/scenarios/check-names.ts';
 import type { Answer, AnswerOutcome, AnswerResult } from '../../definitions/scenarios/scenario.ts';
 import type { TaskCompletion } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { nextVisibleAt, type QueuePair } from '../../engine/store/tasks/fetch.ts';
+import { dueLostLocks, nextLockExpiry } from '../../engine/store/tasks/lost-locks.ts';
 import type { CallFailurePort } from '../../engine/turns/ports.ts';
 import { jsonResult } from '../api/json-result.ts';
 import { FUNCTION_FAILED, hasRetry } from '../call-retry.ts';
@@ -34,6 +36,8 @@ const WORKER_ID = 'scenario';
 /** 100 years: a lock never expires in a scenario, so that a task left open is not fetched again. */
 const LOCK_MS = 100 * 366 * 86_400_000;
 
+const LOST_LOCK_BATCH = 200;
+
 type Failure = Extract<AnswerOutcome, { readonly kind: 'failure' }>;
 
 export class ScriptedWorkers {
@@ -45,18 +49,29 @@ export class ScriptedWorkers {
 
   /** Answers what can be answered now; whether there was something. */
   async work(): Promise<boolean> {
-    let hasWorked = false;
+    let hasWorked = await this.#settleLostLocks();
     for (let locked = await this.#fetch(); locked !== null; locked = await this.#fetch()) {
       hasWorked = true;
-      await this.#answer(locked);
+      // Such a task may come back at once and without end, and only the caller counts the rounds.
+      if ((await this.#answer(locked))?.outcome.kind === 'lost-lock') break;
     }
     return hasWorked;
   }
 
-  /** In how many milliseconds there is a task to fetch; null: none that is known of. */
+  async #settleLostLocks(): Promise<boolean> {
+    const { database, tasks, model } = this.#options;
+    const ids = hasContracts(model) ? await dueLostLocks(database, LOST_LOCK_BATCH) : [];
+    for (const id of ids) await tasks.settleLostLock(id);
+    return ids.length > 0;
+  }
+
+  /** In how many milliseconds there is a task to fetch, or a lock runs out; null: none that is known of. */
   async nextDueInMs(): Promise<number | null> {
     const due = await nextVisibleAt(this.#options.database, this.#pairs());
-    return due.size === 0 ? null : Math.min(...due.values());
+    const delays = [...due.values()];
+    const expiry = hasContracts(this.#options.model) ? await nextLockExpiry(this.#options.database) : null;
+    if (expiry !== null && expiry.nextDueAtMs !== null) delays.push(expiry.nextDueAtMs - expiry.nowMs);
+    return delays.length === 0 ? null : Math.min(...delays);
   }
 
   #pairs(): readonly QueuePair[] {
@@ -79,7 +94,7 @@ export class ScriptedWorkers {
     return tasks[0] ?? null;
   }
 
-  async #answer(task: LockedTask): Promise<void> {
+  async #answer(task: LockedTask): Promise<Answer | null> {
     const { channel, contentType, body, headers, generation: attempt, elementId } = task;
     const asked: AskedFor = { channel, contentType, body, headers, attempt, elementId };
     let answer: Answer | null = null;
@@ -91,6 +106,7 @@ export class ScriptedWorkers {
       if (refused === null) throw error;
       this.#options.report(refused);
     }
+    return answer;
   }
 
   async #give(task: LockedTask, { outcome }: Answer, asked: AskedFor): Promise<unknown> {
@@ -99,6 +115,8 @@ export class ScriptedWorkers {
     switch (outcome.kind) {
       case 'left-open':
         return null;
+      case 'lost-lock':
+        return tasks.extend(lock, 0);
       case 'failure':
         return this.#fail(task, lock, outcome);
       case 'bpmn-error': {
@@ -118,14 +136,14 @@ export class ScriptedWorkers {
     failure: Failure,
   ): Promise<unknown> {
     const { tasks, model, failures } = this.#options;
-    const { message, retries, retryAfterMs, code } = failure;
+    const { message, retries, retryAfterMs, code, outcome = null } = failure;
     if (task.channel.startsWith(REGISTERED) && hasRetry(model, task)) {
       return failures.failTask(lock, { code: code ?? FUNCTION_FAILED, message });
     }
     if (retries !== null) checkField('retries', countViolation(retries, tasks.limits.retries));
     if (retryAfterMs !== null)
       checkField('retry-after', durationViolation(retryAfterMs, tasks.limits.retryTimeout));
-    return tasks.fail({ ...lock, message, details: null, retries, retryTimeoutMs: retryAfterMs });
+    return tasks.fail({ ...lock, message, details: null, outcome, retries, retryTimeoutMs: retryAfterMs });
   }
 
   #resultOf(result: AnswerResult, asked: AskedFor): TaskCompletion['result'] {

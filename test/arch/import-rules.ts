@@ -55,7 +55,13 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'engine/telemetry': { ours: ['base'], packages: ['pino', 'prom-client', 'node:'] },
   'engine/core': { ours: ['base/invariant-error.ts', 'definitions'], packages: [] },
   'engine/store': {
-    ours: ['base', 'engine/ports', 'engine/telemetry/observe.ts', 'engine/core'],
+    ours: [
+      'base',
+      'definitions/model/task-contract.ts',
+      'engine/ports',
+      'engine/telemetry/observe.ts',
+      'engine/core',
+    ],
     packages: ['knex', 'pg', '@electric-sql/pglite', 'node:'],
   },
   'engine/codec': {

@@ -33,7 +33,13 @@ describe('remembered rows', () => {
     rows.handedOut('w', [
       {
         ...{ id: `task-${n}`, instanceId: id, channel: 'work', elementId: 'ask', idempotencyKey: 'call' },
-        ...{ contentType: 'application/json', generation: 1, tokenHash: Buffer.alloc(32), lockMs: LOCK_MS },
+        ...{
+          contentType: 'application/json',
+          generation: 1,
+          tokenHash: Buffer.alloc(32),
+          lockMs: LOCK_MS,
+          terms: null,
+        },
         ...{ lockExpiresAt: new Date(LOCK_MS), createdAt: new Date(0), ...place, ...changes },
       },
     ]);

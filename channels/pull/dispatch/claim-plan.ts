@@ -46,7 +46,7 @@ export interface SlotOwner<Fetch> {
   readonly tokenHash: Uint8Array;
 }
 
-type OfLock = 'generation' | 'lockExpiresAt' | 'lockMs' | 'createdAt' | 'deadline';
+type OfLock = 'generation' | 'lockExpiresAt' | 'lockMs' | 'createdAt' | 'deadline' | 'terms';
 
 /** Field by field: a spread would take along what no worker is told, and cost more. */
 export function lockedTask(
@@ -75,9 +75,18 @@ export function lockedTask(
     lockMs: lock.lockMs,
     createdAt: lock.createdAt,
     deadline: lock.deadline,
+    terms: lock.terms,
     lockToken: token,
     tokenHash,
   };
+}
+
+/** When the attempt ends at the latest, however often its lock is extended. Null: never. */
+export function attemptDeadlineOf({ terms, deadline, lockExpiresAt, lockMs }: LockedTask): Date | null {
+  const timeoutMs = terms?.timeoutMs ?? null;
+  if (timeoutMs === null) return deadline;
+  const timesOutAtMs = Math.round(lockExpiresAt.getTime() - lockMs) + timeoutMs;
+  return new Date(Math.min(timesOutAtMs, deadline?.getTime() ?? Infinity));
 }
 
 export interface ClaimPlan<Fetch> {

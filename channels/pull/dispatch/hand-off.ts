@@ -150,8 +150,8 @@ function newLock({ channel }: OutgoingRow, deal: Deal | undefined): NewLock | nu
 function bornTask(
   row: OutgoingRow,
   deal: Deal,
-  { lockExpiresAt, createdAt, deadline }: BornLocked,
+  { lockExpiresAt, createdAt, deadline, terms }: BornLocked,
 ): LockedTask {
   const lockMs = lockExpiresAt.getTime() - createdAt.getTime();
-  return lockedTask(row, { generation: 1, lockExpiresAt, lockMs, createdAt, deadline }, deal);
+  return lockedTask(row, { generation: 1, lockExpiresAt, lockMs, createdAt, deadline, terms }, deal);
 }

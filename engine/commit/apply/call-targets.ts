@@ -11,6 +11,7 @@ import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
 import { tagIn, type CalledKind } from '../../../definitions/package/calls.ts';
+import { inputViolation } from '../../codec/contract-checks.ts';
 import type { Scope, Snapshot } from '../../core/state/snapshot.ts';
 import type { CallDirectory, ChannelDirectory } from '../../core/state/stimulus.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
@@ -84,6 +85,7 @@ export class CallTargets implements CallDirectory {
       has: (name) => isSendable(channels.get(name)),
       taskPriorityOf: (name) => channels.get(name)?.task?.priority ?? null,
       connectorOf: (name) => channels.get(name)?.connector,
+      inputViolation: (name, body) => inputViolation(model, name, body),
       acceptsJobs: (name) => acceptsJobs(channels.get(name)),
       maxRetries: this.#maxRetries,
     };

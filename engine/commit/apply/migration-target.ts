@@ -4,6 +4,7 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { channelOfTask, type PackageModel } from '../../../definitions/model/package-model.ts';
+import { contractDifferences, contractDocumentOf } from '../../../definitions/package/contract-document.ts';
 import { MigrationReasons } from '../../core/migration/reasons.ts';
 import type { CoreCode } from '../../core/state/codes.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
@@ -51,7 +52,8 @@ export function refusedTarget(
 
 /**
  * Refuses a migration that the core has planned when a request is on its way, or with a worker, by a transport that the
- * channel does not have in the other deployment: who has it would never be asked, or never be heard. Null: there is none.
+ * channel does not have in the other deployment: who has it would never be asked, or never be heard. Likewise
+ * when the channel has another contract there: the task keeps the one that it was parked with. Null: there is none.
  */
 export function refusedChannels(
   before: Snapshot,
@@ -67,7 +69,20 @@ export function refusedChannels(
     const transportIn = ({ deploymentId }: Snapshot): string | undefined =>
       channelOfTask(models.get(deploymentId), requestChannel)?.transport;
     const [old, other] = [transportIn(before), transportIn(snapshot)];
-    if (old === other) continue;
+    if (old === other) {
+      const changed = contractChange(
+        models.get(before.deploymentId),
+        models.get(snapshot.deploymentId),
+        requestChannel,
+      );
+      if (changed !== null)
+        reasons.add(
+          elementId,
+          tokenId,
+          `${elementId} waits for a task of channel ${requestChannel}, which has another ${changed} in the new model`,
+        );
+      continue;
+    }
     const message = `the request of ${elementId} went out by ${old ?? 'no transport'}, and in the new model channel ${requestChannel} has ${other ?? 'none'}`;
     reasons.add(elementId, tokenId, message);
   }
@@ -76,6 +91,19 @@ export function refusedChannels(
   const message = `instance ${before.instanceId} cannot be migrated to ${snapshot.deploymentId}: ${first.message}`;
   const code = 'SUTRA.CORE.MIGRATION_REFUSED' satisfies CoreCode;
   return { kind: 'refused', code, message, isRetryable: false, reasons: reasons.capped };
+}
+
+/** Names what differs; null: nothing, or the channel has a contract in neither model. */
+function contractChange(
+  from: PackageModel | undefined,
+  to: PackageModel | undefined,
+  name: string,
+): string | null {
+  const [old, other] = [channelOfTask(from, name), channelOfTask(to, name)];
+  if (from === undefined || to === undefined || old === undefined || other === undefined) return null;
+  if (old.task?.contract === undefined && other.task?.contract === undefined) return null;
+  const changed = contractDifferences(contractDocumentOf(from, old), contractDocumentOf(to, other));
+  return changed.length === 0 ? null : changed.join(' and ');
 }
 
 type CallWait = Extract<Wait, { readonly kind: 'call' }>;

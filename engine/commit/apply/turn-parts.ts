@@ -8,6 +8,8 @@ export function partOfStimulus(stimulus: Stimulus): number | null {
     case 'message':
     case 'callError':
     case 'callFailed':
+    case 'callSuspended':
+    case 'callResumed':
       return stimulus.key === null ? null : partOfKey(stimulus.key);
     default:
       return null;

@@ -24,16 +24,10 @@ import {
 import { findMigrationTargets } from '../../store/instances/migrated-instances.ts';
 import { readAllParts, readParts, type PartKey, type PartRow } from '../../store/instances/parts.ts';
 import { lockOutboxRows, outboxRowsExist } from '../../store/outbox/outbox.ts';
-import {
-  findReceipts,
-  lockTasksForCompletion,
-  taskExists,
-  type TaskForCompletion,
-  type Receipt,
-} from '../../store/tasks/settle.ts';
+import type { TaskForCompletion } from '../../store/tasks/settle.ts';
 import { lockTimers, timersExist, type TimerKey } from '../../store/triggers/timers.ts';
 import type { PartsRead, StoredPart } from '../../turns/instance-parts.ts';
-import { isResult, type Settlement, type BufferPlan } from '../../turns/turn.ts';
+import type { Settlement, BufferPlan } from '../../turns/turn.ts';
 import type { LockedState } from '../apply/apply.ts';
 import { calledDeployments, calledIn, CallTargets } from '../apply/call-targets.ts';
 import { aliasText, inboxText } from '../apply/key-texts.ts';
@@ -44,6 +38,7 @@ import type { BatchSize } from '../batch-size.ts';
 import { BufferState, type BufferLimits } from './buffer-state.ts';
 import { lockLetters } from './dead-letter-settlements.ts';
 import type { LargeValues } from './large-values.ts';
+import { lockTasks, NO_TASKS, type LockedTasks } from './task-settlements.ts';
 import { lockTriggers, type LockedTriggers } from './trigger-settlements.ts';
 
 /** Bounds the snapshot text that one statement brings. Only messages that reach many instances need a second one. */
@@ -52,9 +47,7 @@ const INSTANCES_PER_LOCK = 1_024;
 /** Over the batch's own connection: there may be no other one, and to wait for it would never end. */
 export type LoadModel = (deploymentId: string, runner: StatementRunner) => Promise<PackageModel | null>;
 
-export interface LockedSettlements extends LockedTriggers {
-  readonly tasks: ReadonlyMap<string, TaskForCompletion>;
-  readonly receipts: ReadonlyMap<string, readonly Receipt[]>;
+export interface LockedSettlements extends LockedTriggers, LockedTasks {
   /** By `timerText`: the part of the snapshot that holds the wait, or null. */
   readonly timers: ReadonlyMap<string, number | null>;
   readonly outboxIds: ReadonlySet<string>;
@@ -79,7 +72,7 @@ export async function lockSettlements(
 ): Promise<LockedSettlements> {
   const lockedElsewhere = new Set<string>();
   const others = settlements.filter((settles) => settles.kind !== 'task');
-  const [{ tasks, receipts }, timers, outboxIds, triggers, deadLetterIds, buffered] = await Promise.all([
+  const [tasks, timers, outboxIds, triggers, deadLetterIds, buffered] = await Promise.all([
     lockTasks(runner, settlements, lockedElsewhere),
     lockDueTimers(runner, others, lockedElsewhere),
     lockOutbox(runner, others, lockedElsewhere),
@@ -87,7 +80,7 @@ export async function lockSettlements(
     lockLetters(runner, others, lockedElsewhere),
     lockBuffered(runner, others),
   ]);
-  return { tasks, receipts, timers, outboxIds, deadLetterIds, buffered, lockedElsewhere, ...triggers };
+  return { timers, outboxIds, deadLetterIds, buffered, lockedElsewhere, ...tasks, ...triggers };
 }
 
 /** Of a batch that settles these tasks and nothing else. */
@@ -99,8 +92,6 @@ export function onlyTasks(tasks: readonly TaskForCompletion[]): LockedSettlement
 }
 
 const NOTHING_LOCKED: LockedSettlements = {
-  tasks: new Map(),
-  receipts: new Map(),
   timers: new Map(),
   outboxIds: new Set(),
   deadLetterIds: new Set(),
@@ -108,28 +99,8 @@ const NOTHING_LOCKED: LockedSettlements = {
   lockedElsewhere: new Set(),
   signals: new Set(),
   startTimers: new Map(),
+  ...NO_TASKS,
 };
-
-async function lockTasks(
-  runner: StatementRunner,
-  settlements: readonly Settlement[],
-  lockedElsewhere: Set<string>,
-): Promise<Pick<LockedSettlements, 'tasks' | 'receipts'>> {
-  const tasks = new Map<string, TaskForCompletion>();
-  const receipts = new Map<string, Receipt[]>();
-  const ends = settlements.filter((settles) => settles.kind === 'task');
-  const ids = unique(ends.map(({ taskId }) => taskId));
-  if (ids.length === 0) return { tasks, receipts };
-  const withBody = ends.filter((end) => isResult(end) && end.result === null).map(({ taskId }) => taskId);
-  for (const task of await lockTasksForCompletion(runner, ids, withBody)) tasks.set(task.id, task);
-  const missing = ids.filter((id) => !tasks.has(id));
-  if (missing.length === 0) return { tasks, receipts };
-  for (const id of await taskExists(runner, missing)) lockedElsewhere.add(id);
-  for (const receipt of await findReceipts(runner, missing)) {
-    receipts.set(receipt.taskId, [...(receipts.get(receipt.taskId) ?? []), receipt]);
-  }
-  return { tasks, receipts };
-}
 
 async function lockDueTimers(
   runner: StatementRunner,

@@ -12,7 +12,7 @@
 import type { HandedTask } from '../../ports/task-completion.ts';
 import type { KnownCall, WrittenInstance } from '../../store/instances/confirm.ts';
 import type { TaskForCompletion } from '../../store/tasks/settle.ts';
-import { isResult, type Settlement } from '../../turns/turn.ts';
+import { asksForContract, isResult, type Settlement } from '../../turns/turn.ts';
 import type { Known } from './read-set.ts';
 
 /** Guesses: a few seconds of a replica at full load. For work that takes longer, a round trip is nothing. */
@@ -74,11 +74,12 @@ export class RowCache {
     }
   }
 
-  /** Of a later attempt the history tells the last error, which its fetch does not know: that one is read. */
+  /** Of a later attempt the history tells the last error, which its fetch does not know: that one is read. So is a task under a contract. */
   handedOut(workerId: string, tasks: readonly HandedTask[]): void {
     const nowMs = this.#nowMs();
     for (const task of tasks) {
-      if (task.generation === 1) this.#tasks.set(task.id, cachedTask(task, workerId, nowMs));
+      if (task.generation === 1 && task.terms === null)
+        this.#tasks.set(task.id, cachedTask(task, workerId, nowMs));
       else this.#tasks.delete(task.id);
     }
     if (this.#tasks.size <= MAX_TASKS) return;
@@ -108,7 +109,7 @@ export class RowCache {
     const instance = this.#instances.get(task.instanceId);
     if (instance?.callKeys.includes(task.idempotencyKey) !== true) return null;
     const needsBody = isResult(settles) && settles.result === null;
-    return needsBody || nowMs >= task.untilMs ? null : { task, instance };
+    return needsBody || asksForContract(settles) || nowMs >= task.untilMs ? null : { task, instance };
   }
 
   #forget(instanceId: string): void {
@@ -135,6 +136,7 @@ function cachedTask(task: HandedTask, workerId: string, nowMs: number): CachedTa
     lockTokenHash: task.tokenHash,
     isLockCurrent: true,
     state: 'open',
+    terms: null,
     contentType: task.contentType,
     body: null,
     lastError: null,

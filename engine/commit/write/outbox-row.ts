@@ -30,10 +30,12 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
     }
     const encoded = encodeBody(send.contentType, send.body);
     const task = channel?.task ?? null;
-    const policy = {
+    const terms = task?.contract?.terms;
+    const delays = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
       retryTimeoutMs: atMost(task?.retryTimeoutMs, externalTask.maxRetryTimeoutMs),
     };
+    const policy = terms === undefined ? delays : { contract: terms, ...delays };
     return {
       id: newId(),
       transport,
@@ -50,7 +52,11 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
       contentType: encoded.contentType,
       body: encoded.body,
       expectsAnswer: send.expectsAnswer,
-      retries: atMost(task?.retries, externalTask.maxRetries) ?? send.retries ?? externalTask.retries,
+      retries:
+        atMost(task?.retries, externalTask.maxRetries) ??
+        send.retries ??
+        atMost(terms?.backoff?.maxAttempts, externalTask.maxRetries) ??
+        externalTask.retries,
       priority: send.priority,
       policy: send.terminalWait === null ? policy : { ...policy, ...terminalPolicyOf(send.terminalWait) },
       deadlineMs: send.deadlineMs,

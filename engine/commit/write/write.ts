@@ -2,7 +2,6 @@
  * Writes a batch, with one statement for each table that has changes. The tables are always written in the same order, so
  * commits that compete for a key wait for each other and never deadlock.
  */
-import { newId } from '../../../base/new-id.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Buffering } from '../../deployments/buffering.ts';
@@ -17,11 +16,7 @@ import {
   type StoredReply,
 } from '../../store/instances/inbox.ts';
 import { deleteInstances } from '../../store/instances/instances.ts';
-import {
-  insertHistoryEnds,
-  raiseInstanceIncidents,
-  resolveInstanceIncidents,
-} from '../../store/instances/journal.ts';
+import { insertHistoryEnds } from '../../store/instances/journal.ts';
 import { deleteValues, insertValues, type ValueKey, type ValueRow } from '../../store/instances/values.ts';
 import { withdrawDeliveries, withdrawInstances } from '../../store/instances/withdrawals.ts';
 import {
@@ -32,17 +27,20 @@ import {
   type TurnWrites,
 } from '../../store/instances/writes.ts';
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/outbox/outbox.ts';
-import { holdInstances, type Receipt } from '../../store/tasks/settle.ts';
+import type { Receipt } from '../../store/tasks/settle.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import type { Applied } from '../apply/apply.ts';
 import { inboxText } from '../apply/key-texts.ts';
+import type { ContractStep } from '../contracts/decide.ts';
 import { writeLetters, type LetterCounts } from '../read/dead-letter-settlements.ts';
 import type { LargeValues, WrittenSnapshot } from '../read/large-values.ts';
 import { timerText } from '../read/read.ts';
 import type { CachedInstance } from '../read/row-cache.ts';
 import type { SettledTriggers } from '../read/trigger-settlements.ts';
 import { writeBuffer } from './buffer-writes.ts';
+import { writeContractSteps } from './contract-writes.ts';
+import { writeBlocks, writeFailures } from './failure-writes.ts';
 import { journalText } from './journal-text.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
@@ -54,6 +52,7 @@ import { expectCount } from './write-conflict.ts';
 export interface SettledRows {
   readonly taskIds: readonly string[];
   readonly receipts: readonly Receipt[];
+  readonly steps: readonly ContractStep[];
   readonly timers: readonly TimerKey[];
   readonly outboxIds: readonly string[];
   readonly deadLetterIds: readonly string[];
@@ -89,7 +88,7 @@ export interface Written {
   readonly hasSignals: boolean;
   /** Buffered messages may have become deliverable. */
   readonly hasBufferChecks: boolean;
-  /** Tasks that went to another deployment and can be fetched there, per channel. */
+  /** Tasks that went to another deployment, or whose instance was repaired, per channel. */
   readonly fetchable: ReadonlyMap<string, number>;
   /** Starts that were given up. */
   readonly letters: LetterCounts;
@@ -121,9 +120,12 @@ export function writeBatch(
   const others = [
     ...park(transaction, changed, sent.direct, options.parkings),
     ...writeDeliveries(transaction, sent.outbox, settled),
+    ...writeContractSteps(transaction, settled.steps),
+    ...writeBlocks(transaction, changed),
   ];
   const withdrawals = writeWithdrawals(transaction, changed);
-  const held = [...writeTimers(transaction, timers), ...writeIncidents(transaction, changed)];
+  const timerWrites = writeTimers(transaction, timers);
+  const { writes: held, released } = writeFailures(transaction, changed);
   const migrations = writeMigrations(transaction, changed, options.models);
   const triggers = writeTriggers(transaction, changed, settled.triggers);
   const { deadLetterIds, triggers: settledTriggers } = settled;
@@ -132,17 +134,25 @@ export function writeBatch(
   const awaited = parts.concat(aliases, records, withdrawals, triggers.writes, letters.writes);
   if (awaited.length === 0) transaction.commitBehind();
   const transports = new Set(sent.outbox.map((row) => row.transport));
-  const earliestTimerMs =
-    timers.inserts.length === 0 ? null : Math.min(...timers.inserts.map((timer) => timer.dueAtMs));
-  return allAnswered(main.concat(calls, others, held, migrations.writes, buffer, awaited)).then(async () => ({
-    transports,
-    earliestTimerMs,
-    hasSignals: await triggers.hasSignals,
-    hasBufferChecks: buffer.length > 0,
-    fetchable: await migrations.fetchable,
-    letters: await letters.counts,
-    waiting,
-  }));
+  // Timers that a repair lets go, and that of a boundary event for a terminal task, may be due at once.
+  const isDueNow =
+    released !== null || settled.steps.some(({ failed }) => failed?.isTerminal && failed.isCaught);
+  const dueTimes = isDueNow ? [0] : timers.inserts.map((timer) => timer.dueAtMs);
+  const earliestTimerMs = dueTimes.length === 0 ? null : Math.min(...dueTimes);
+  return allAnswered(main.concat(calls, others, timerWrites, held, migrations.writes, buffer, awaited)).then(
+    async () => ({
+      transports,
+      earliestTimerMs,
+      hasSignals: await triggers.hasSignals,
+      hasBufferChecks: buffer.length > 0,
+      fetchable:
+        released === null
+          ? await migrations.fetchable
+          : new Map([...(await migrations.fetchable), ...(await released)]),
+      letters: await letters.counts,
+      waiting,
+    }),
+  );
 }
 
 /**
@@ -370,7 +380,11 @@ function writeWithdrawals(runner: StatementRunner, works: readonly InstanceWork[
   const withdrawn = works
     .filter((work) => !work.isCancelled && work.withdrawnKeys.length > 0)
     .flatMap((work) =>
-      work.withdrawnKeys.map((idempotencyKey) => ({ instanceId: work.origin.id, idempotencyKey })),
+      work.withdrawnKeys.map((idempotencyKey) => ({
+        instanceId: work.origin.id,
+        idempotencyKey,
+        isTimeout: work.timedOutKeys?.has(idempotencyKey) === true,
+      })),
     );
   const writes: Promise<unknown>[] = [];
   if (withdrawn.length > 0) writes.push(withdrawDeliveries(runner, withdrawn));
@@ -409,44 +423,4 @@ function writeTimers(runner: StatementRunner, { inserts, deletes }: TimerWrites)
   if (deletes.length > 0) writes.push(deleteTimers(runner, deletes));
   if (inserts.length > 0) writes.push(insertTimers(runner, inserts));
   return writes;
-}
-
-/** After the timers and the deliveries: what a failed instance has of them is held. */
-function writeIncidents(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
-  if (!works.some((work) => work.snapshot?.status === 'failed' || work.readSnapshot?.status === 'failed'))
-    return [];
-  const failed = works.filter(
-    (work) => work.snapshot?.status === 'failed' && work.readSnapshot?.status !== 'failed',
-  );
-  const repaired = works
-    .filter((work) => work.snapshot?.status !== 'failed' && work.readSnapshot?.status === 'failed')
-    .map((work) => work.origin.id);
-  const writes: Promise<unknown>[] = [];
-  if (failed.length > 0) writes.push(raiseInstanceIncidents(runner, failed.map(incidentOf)));
-  // One that had failed before and stays so may have timers that were set just now.
-  const heldIds = works
-    .filter(
-      (work) =>
-        work.snapshot?.status === 'failed' && (failed.includes(work) || (work.timersSet?.size ?? 0) > 0),
-    )
-    .map((work) => work.origin.id);
-  if (heldIds.length > 0) writes.push(holdInstances(runner, heldIds, true));
-  if (repaired.length > 0) {
-    writes.push(resolveInstanceIncidents(runner, repaired), holdInstances(runner, repaired, false));
-  }
-  return writes;
-}
-
-function incidentOf(work: InstanceWork): Parameters<typeof raiseInstanceIncidents>[1][number] {
-  const failure = work.snapshot?.failure;
-  return {
-    id: newId(),
-    tenant: work.origin.tenant,
-    module: work.origin.module,
-    processId: work.origin.processId,
-    instanceId: work.origin.id,
-    elementId: failure?.elementId ?? '',
-    code: failure?.code ?? 'SUTRA.INTAKE.TURN_FAILED',
-    message: failure?.message ?? '',
-  };
 }

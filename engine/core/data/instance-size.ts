@@ -1,6 +1,6 @@
 /**
- * The size of an instance's data: its variables in all scopes, the items and outputs of its loops, and the variables kept
- * for compensation. Sizes are those of `memorySize`.
+ * The size of an instance's data: its variables in all scopes, the items and outputs of its loops, the variables kept
+ * for compensation, and the outcomes kept while it is failed. Sizes are those of `memorySize`.
  *
  * A turn sees only some parts of an instance. So the snapshot keeps the size of all parts, and each turn adds its change.
  */
@@ -45,8 +45,10 @@ function partsSize(parts: readonly Part[]): number {
   return size;
 }
 
-function contentsSize({ scopes, tokens }: Snapshot | Part): number {
+function contentsSize({ scopes, tokens, waits }: Snapshot | Part): number {
   let size = 0;
+  for (const wait of waits)
+    if (wait.kind === 'call' && wait.kept !== undefined) size += memorySize(wait.kept);
   for (const { variables } of scopes) size += memorySize(variables);
   for (const { loop, compensating } of tokens) {
     if (loop !== undefined) size += memorySize(loop.items) + memorySize(loop.outputs);

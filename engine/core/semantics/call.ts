@@ -14,6 +14,7 @@ import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { jobRetries, jobType } from '../data/job.ts';
 import { assign, assignAll, visibleContext } from '../data/scope-variables.ts';
+import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
 import type { SendEffect } from '../state/effect.ts';
 import type { LiveToken } from '../state/live-state.ts';
@@ -124,6 +125,7 @@ function requestOf(step: Step, token: LiveToken, node: ServiceTask, target: Call
   // A computed type has the priority of the channel that stands for all of them.
   const priority = taskPriority(step, token, channels, { channel: target.channel, body, headers });
   const channel = job?.type ? jobType(step, token, channels, job.type) : target.channel;
+  checkTaskInput(token, channels, channel, body);
   const retries = job?.retries ? jobRetries(step, token, channels, job.retries) : null;
   const contentType = node.contentType ?? 'application/json';
   const request = { channel, headers, contentType, body, input: body, priority, retries };

@@ -6,6 +6,7 @@ import { connectorRequest } from '../data/connector-request.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
+import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
 import { sizeOf } from '../data/value-size.ts';
 import type { SendEffect } from '../state/effect.ts';
@@ -47,7 +48,9 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
   const body =
     definition.body === null ? visibleContext(token.scope) : evaluateVariables(step, token, definition.body);
   const { scope, elementId } = token;
-  const priority = taskPriority(step, token, channelsAt(step, scope), { channel, body, headers });
+  const channels = channelsAt(step, scope);
+  checkTaskInput(token, channels, channel, body);
+  const priority = taskPriority(step, token, channels, { channel, body, headers });
   const effect: SendEffect = {
     kind: 'send',
     deploymentId: scope.deploymentId,

@@ -34,6 +34,19 @@ export const coreCodes = {
     meaning: 'Only a failed instance can be retried, and this one has not failed.',
     remedy: 'Nothing was changed. Read the status of the instance.',
   },
+  'SUTRA.CORE.SUSPENDED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'A terminal task of a channel with on-terminal: suspend has stopped its instance.',
+    remedy:
+      'Results that arrive meanwhile are kept. Find the task by its incident, then re-arm it (POST /admin/external-tasks/{id}/retries) or record its result (POST /admin/external-tasks/{id}/resolve).',
+  },
+  'SUTRA.CORE.BLOCKED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'An administrator has blocked the instance. A block is permanent.',
+    remedy: 'Nothing was changed. The instance can be read and cancelled, and nothing else.',
+  },
   'SUTRA.CORE.INSTANCE_ENDED': {
     httpStatus: 409,
     retry: 'never',
@@ -55,6 +68,12 @@ export const coreCodes = {
       'An expression for a job type, a signal name, or an error or escalation code gave no usable name.',
     remedy:
       'The instance is kept at the element. Correct the variables that the expression reads and retry it.',
+  },
+  'SUTRA.CORE.TASK_INPUT_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: "The body of a task does not satisfy the input schema of the channel's contract.",
+    remedy: 'The instance is kept at the element, and no task was made. Correct the variables and retry it.',
   },
   'SUTRA.CORE.JOB_RETRIES_INVALID': {
     httpStatus: 422,

@@ -41,6 +41,8 @@ export type Effect =
       /** As of `SendEffect`, by the new model. */
       readonly terminalWait: SendEffect['terminalWait'];
     }
+  /** The instance is blocked: the entry is stored, and its tasks lose their locks. */
+  | { readonly kind: 'blocked'; readonly reason: string; readonly actor: string | null }
   | AliasEffect
   | ReplyEffect
   | HistoryEffect
@@ -116,6 +118,10 @@ export interface HistoryEffect {
     | 'variablesSet'
     | 'failed'
     | 'retried'
+    | 'suspended'
+    | 'resumed'
+    | 'outcomeKept'
+    | 'blocked'
     | 'moved'
     | 'migrated'
     | 'elementMigrated'

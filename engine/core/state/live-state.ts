@@ -411,3 +411,7 @@ export function storedScope(scope: LiveScope): Scope {
     ...(resetting.length === 0 ? {} : { complexGateways: Object.fromEntries(resetting) }),
   };
 }
+
+export function isSuspended(wait: Wait): boolean {
+  return wait.kind === 'call' && wait.isSuspended === true;
+}

@@ -14,6 +14,7 @@
  */
 import type { Schedule } from '../../../definitions/time/timer-times.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
+import type { InboundMessage } from './inbound-message.ts';
 
 export type InstanceStatus = 'running' | 'completed' | 'terminated' | 'failed';
 
@@ -200,6 +201,9 @@ export type Wait =
       readonly aliases: readonly AliasValue[];
       /** 1, and more under `q:retry`. */
       readonly attempt: number;
+      /** Its task is terminal, and keeps the instance failed until a person has decided about it (barrier.ts). */
+      readonly isSuspended?: true;
+      readonly kept?: KeptOutcome;
     })
   | (WaitBase & { readonly kind: 'user-task' })
   | (WaitBase & { readonly kind: 'signal'; readonly name: string })
@@ -207,6 +211,19 @@ export type Wait =
   | (WaitBase & { readonly kind: 'condition'; readonly wasTrue: boolean })
   /** An ad hoc sub-process that waits for someone to launch an activity or to complete it. */
   | (WaitBase & { readonly kind: 'ad-hoc' });
+
+/** A worker's result or BPMN error that arrived while the instance was failed. `sequence` orders the arrivals. */
+export type KeptOutcome = { readonly sequence: number } & (
+  | { readonly kind: 'result'; readonly message: InboundMessage }
+  | { readonly kind: 'error'; readonly error: CallError }
+);
+
+/** A BPMN error that a worker reports. */
+export interface CallError {
+  readonly code: string;
+  readonly message: string | null;
+  readonly variables: Context;
+}
 
 export interface AliasValue {
   readonly name: string;

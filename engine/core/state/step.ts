@@ -20,6 +20,7 @@ import { NeedsParts } from './incomplete.ts';
 import {
   addChild,
   holderOf,
+  isSuspended,
   liveScope,
   liveToken,
   loadState,
@@ -84,6 +85,8 @@ export class Step {
   firedDueAtMs = 0;
   /** Set when running the tokens is known to make the instance too large: they fail with this message instead. */
   sizeError: string | null = null;
+  /** Set when the step is known to repair the instance: the outcomes that it has kept are applied. */
+  isRepairing = false;
 
   readonly #before: Snapshot;
   #nextSequence: number;
@@ -469,7 +472,7 @@ export class Step {
       const token = this.tokens.get(tokenId);
       // Its token may be in a part that the turn was not given; then nothing has happened to it.
       if (token === undefined) return (isSomethingAbsent ??= this.hasAbsentParts());
-      return token.state === 'failed';
+      return token.state === 'failed' || token.waits.some(isSuspended);
     };
     return this.failures.find(isOpen) ?? null;
   }

@@ -6,32 +6,10 @@ import type { Connector } from '../../../definitions/model/connector.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { RecordKey } from './effect.ts';
-import type { AliasValue, ReplyAddress } from './snapshot.ts';
+import type { InboundMessage } from './inbound-message.ts';
+import type { AliasValue, CallError, ReplyAddress } from './snapshot.ts';
 
-/** A decoded, validated message. */
-export interface InboundMessage {
-  readonly payload: Value;
-  /** Header names in lower case. Reserved `sutra-park-*` headers never get here. */
-  readonly headers: Readonly<Record<string, string>>;
-  /** CloudEvent attributes, or an empty context. */
-  readonly event: Context;
-  readonly messageType: string | null;
-  /** Under which it is recorded, for the history; null: under none. Absent: nobody has said. */
-  readonly dedupKey?: DedupKey | null;
-  readonly scoped?: ScopedResult;
-}
-
-/** The two parts of a Camunda 7 worker's result. The payload has both, for processes that do not tell them apart. */
-export interface ScopedResult {
-  readonly variables: Context;
-  readonly local: Context;
-}
-
-export interface DedupKey {
-  readonly text: string;
-  /** That worked it out; null: the sender gave it. */
-  readonly expression: CompiledExpression | null;
-}
+export type { DedupKey, InboundMessage, ScopedResult } from './inbound-message.ts';
 
 export type Stimulus =
   /**
@@ -64,19 +42,19 @@ export type Stimulus =
       readonly isAddressed?: boolean;
       /** Makes it a publication: each of these processes receives it once, the instance's own and those it has called. */
       readonly processes?: ProcessChoice;
+      /** It answers the call under `key`, and a failed instance keeps it until it is repaired. */
+      readonly isKept?: true;
       readonly message: InboundMessage;
     }
   | { readonly kind: 'timer'; readonly waitId: number }
   /** A signal that somebody else threw. All waits for it are satisfied. */
   | { readonly kind: 'signal'; readonly name: string; readonly payload: Value }
   /** Whoever works on the call that waits under `key` reports a BPMN error. */
-  | {
-      readonly kind: 'callError';
-      readonly key: string;
-      readonly code: string;
-      readonly message: string | null;
-      readonly variables: Context;
-    }
+  | (CallError & { readonly kind: 'callError'; readonly key: string; readonly isKept?: true })
+  /** The task of the call under `key` is terminal, and its channel has `on-terminal: suspend`. */
+  | { readonly kind: 'callSuspended'; readonly key: string }
+  /** A person has given that task new retries. */
+  | { readonly kind: 'callResumed'; readonly key: string }
   /** The work of the call that waits under `key` could not be done: this attempt has failed. Of calls with `q:retry`. */
   | { readonly kind: 'callFailed'; readonly key: string; readonly code: string; readonly message: string }
   /** An operator or a form completes the user task at which `tokenId` waits. */
@@ -105,6 +83,8 @@ export type Stimulus =
       readonly deploymentId: string;
       readonly elements: Readonly<Record<string, string>>;
     }
+  /** An administrator stops the instance permanently. It can then only be cancelled. */
+  | { readonly kind: 'block'; readonly reason: string; readonly actor: string | null }
   | { readonly kind: 'cancel'; readonly reason: string };
 
 /** Process ids. */
@@ -170,6 +150,8 @@ export interface ChannelDirectory {
   taskPriorityOf?(name: string): CompiledExpression | null;
   /** Undefined: the channel is no HTTP connector. */
   connectorOf?(name: string): Connector | undefined;
+  /** Why `task: input` of the channel rules the body out; null: it does not. */
+  inputViolation?(name: string, body: Value): string | null;
   /** Whether a computed job type may be this name: a pull channel that takes answers, or none of the package. */
   acceptsJobs?(name: string): boolean;
   /** The operator's ceiling for the retries of a task. */

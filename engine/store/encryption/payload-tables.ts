@@ -68,6 +68,12 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     columns: { body_hash: 'bytea' },
   },
   {
+    name: 'task_attempt',
+    key: { task_id: 'uuid', generation: 'integer' },
+    owner: 'task_id',
+    columns: { body_hash: 'bytea', error: 'text' },
+  },
+  {
     name: 'inbox',
     key: { tenant: 'text', module: 'text', channel: 'text', dedup_key: 'text' },
     owner: 'tenant',

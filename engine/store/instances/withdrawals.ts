@@ -2,20 +2,23 @@
  * Withdrawing deliveries, in a turn's commit: outbox rows and parked tasks that nobody waits for any more, and all that
  * is left of an instance that somebody cancels.
  *
- * W1 A task leaves a receipt, so that its worker is told.
+ * W1 A task leaves a receipt, so that its worker is told. Unless a timer ended the task, the receipt names the revoked lock.
  * W2 A poisoned row and a terminal task take their incident with them, also one that was raised at this very moment.
  * W3 A row that the relay is moving to the tasks at this very moment is withdrawn all the same.
  */
 import type { Connection, Statement } from '../driver/database.ts';
+import { HAS_CONTRACT } from '../tasks/contract-rules.ts';
 
 /** A delivery whose wait is gone. */
 export interface WithdrawnDelivery {
   readonly instanceId: string;
   readonly idempotencyKey: string;
+  /** A timer has ended the wait. */
+  readonly isTimeout?: boolean;
 }
 
 /** `outbox` and `task` say behind DELETE which rows are meant; `o` and `t` are their names. */
-const withdraw = (outbox: string, task: string): string => `
+const withdraw = (outbox: string, task: string, isTimeout = 'false'): string => `
 dropped AS (
   DELETE FROM outbox AS o
   ${outbox}
@@ -24,11 +27,15 @@ dropped AS (
 withdrawn AS (
   DELETE FROM external_task AS t
   ${task}
-  RETURNING t.id, t.generation, t.lock_owner, t.channel, t.instance_id, t.idempotency_key, t.state
+  RETURNING t.id, t.generation, t.lock_owner, t.channel, t.instance_id, t.idempotency_key, t.failed_at,
+    t.deployment_id, t.visible_at, CASE WHEN NOT ${isTimeout} THEN t.lock_token_hash END AS token_hash,
+    ${HAS_CONTRACT} AS has_contract
 ),
 receipted AS (
-  INSERT INTO receipt (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id)
-  SELECT w.id, w.generation, NULL, 'withdrawn', w.lock_owner, NULL, w.channel, w.instance_id
+  INSERT INTO receipt (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id,
+    token_hash, lock_expires_at, deployment_id, has_contract)
+  SELECT w.id, w.generation, NULL, 'withdrawn', w.lock_owner, NULL, w.channel, w.instance_id,
+    w.token_hash, w.visible_at, w.deployment_id, w.has_contract
   FROM withdrawn AS w
   ON CONFLICT (task_id, generation) DO NOTHING
 )
@@ -36,16 +43,16 @@ SELECT d.id, d.instance_id AS "instanceId", d.idempotency_key AS "idempotencyKey
   d.state = 'poisoned' AS "isIncident"
 FROM dropped AS d
 UNION ALL
-SELECT w.id, w.instance_id, w.idempotency_key, true, w.state = 'failed'
+SELECT w.id, w.instance_id, w.idempotency_key, true, w.failed_at IS NOT NULL
 FROM withdrawn AS w`;
 
 /** Indexes: outbox_instance, external_task_instance. */
 export const WITHDRAW_DELIVERIES: Statement = {
   name: 'withdraw_deliveries',
   text: `
-WITH gone (instance_id, idempotency_key) AS (
-  SELECT g.instance_id, g.idempotency_key
-  FROM unnest($1::uuid[], $2::text[]) AS g (instance_id, idempotency_key)
+WITH gone (instance_id, idempotency_key, is_timeout) AS (
+  SELECT g.instance_id, g.idempotency_key, g.is_timeout
+  FROM unnest($1::uuid[], $2::text[], $3::boolean[]) AS g (instance_id, idempotency_key, is_timeout)
 ),${withdraw(
     `USING gone
   WHERE o.instance_id = gone.instance_id
@@ -55,6 +62,7 @@ WITH gone (instance_id, idempotency_key) AS (
   WHERE t.instance_id = gone.instance_id
     AND t.instance_id = ANY ($1::uuid[])
     AND t.idempotency_key = gone.idempotency_key`,
+    'gone.is_timeout',
   )}`,
 };
 
@@ -103,6 +111,7 @@ export async function withdrawDeliveries(
     const rows = await connection.run<WithdrawnRow>(WITHDRAW_DELIVERIES, [
       missing.map((delivery) => delivery.instanceId),
       missing.map((delivery) => delivery.idempotencyKey),
+      missing.map((delivery) => delivery.isTimeout === true),
     ]);
     const found = new Set(rows.map(deliveryKey));
     withdrawn.push(...rows);

@@ -298,5 +298,5 @@ export function isWriteConflict(error: unknown): boolean {
   // The SQLSTATE of `raise_write_conflict`.
   if (error.code === 'SU001') return true;
   if (error.code !== '23505' || !('constraint' in error)) return false;
-  return error.constraint === 'inbox_pkey' || error.constraint === 'buffered_message_dedup';
+  return ['inbox_pkey', 'buffered_message_dedup', 'task_attempt_pkey'].includes(String(error.constraint));
 }

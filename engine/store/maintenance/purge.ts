@@ -56,6 +56,35 @@ export function purgeReceipts(runner: StatementRunner, retentionMs: number, limi
   return runCounted(runner, PURGE_RECEIPTS, retentionMs, limit);
 }
 
+/** Uses `task_attempt_ended`, and scans the blocks, which are few. */
+export const PURGE_ATTEMPTS: Statement = {
+  name: 'purge_attempts',
+  text: `
+WITH gone AS (
+  DELETE FROM task_attempt
+  WHERE ctid = ANY(ARRAY(
+    SELECT a.ctid
+    FROM task_attempt AS a
+    WHERE a.ended_at <= now() - $1::double precision * interval '1 millisecond'
+      AND (a.status = 'lost' OR NOT EXISTS (SELECT FROM external_task AS t WHERE t.id = a.task_id OFFSET 0))
+    LIMIT $2::integer
+    FOR UPDATE OF a SKIP LOCKED))
+  RETURNING 1
+), unblocked AS (
+  DELETE FROM policy_block AS b
+  WHERE b.created_at <= now() - $1::double precision * interval '1 millisecond'
+    AND NOT EXISTS (SELECT FROM instance WHERE instance.id = b.instance_id OFFSET 0)
+    AND NOT EXISTS (SELECT FROM task_attempt AS a WHERE a.instance_id = b.instance_id OFFSET 0)
+)
+SELECT count(*)::integer AS deleted
+FROM gone`,
+};
+
+/** Reported attempts are kept at least as long as their task. A block goes after its instance and that instance's attempts. */
+export function purgeAttempts(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
+  return runCounted(runner, PURGE_ATTEMPTS, retentionMs, limit);
+}
+
 /**
  * Uses `instance_ended`, the primary keys of `instance_value` and `instance_part`, `incident_instance` and
  * `instance_call_instance`: arrays, because a join of two tables makes the planner read the larger one whole. Open

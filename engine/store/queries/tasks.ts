@@ -5,7 +5,7 @@ import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-export const TASK_STATES = ['open', 'failed'] as const;
+export const TASK_STATES = ['open', 'failed', 'blocked'] as const;
 
 /** Null: not filtered by. */
 export interface TaskFilter extends Scoped {

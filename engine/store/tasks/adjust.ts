@@ -5,8 +5,10 @@
  *    again and closes its incident.
  * J2 A lock is extended only where there is one: asked for it, the statement changes nothing of a task without.
  * J3 The policy records that someone chose the retries: until then Camunda 7 clients are told that there are none.
+ * J4 The retries of a contract's task, and anything of a blocked one, are not changed here.
  */
 import type { Connection, Statement } from '../driver/database.ts';
+import { HAS_CONTRACT, lockEnd } from './contract-rules.ts';
 import type { TaskPlace } from './tasks.ts';
 import { terminalTasks } from './terminal.ts';
 
@@ -30,6 +32,8 @@ WITH was AS (
   FROM external_task AS t
   WHERE t.id = $1::uuid
     AND ($4::double precision IS NULL OR (t.lock_owner IS NOT NULL AND t.visible_at > now()))
+    AND ($2::integer IS NULL OR NOT ${HAS_CONTRACT})
+    AND t.state <> 'blocked'
   FOR UPDATE
 ),
 adjusted AS (
@@ -52,7 +56,7 @@ adjusted AS (
     END,
     visible_at = CASE
       WHEN $4::double precision IS NOT NULL
-        THEN LEAST(t.deadline, now() + $4::double precision * interval '1 millisecond')
+        THEN ${lockEnd(`now() + $4::double precision * interval '1 millisecond'`)}
       WHEN was.state = 'failed' AND $2::integer > 0 THEN now()
       ELSE t.visible_at
     END
@@ -94,7 +98,7 @@ export interface TaskAdjusted extends TaskPlace {
   readonly isReopened: boolean;
 }
 
-/** Null: there is no such task, or no lock to extend. */
+/** Null: there is no such task, no lock to extend, or J4 applies. */
 export async function adjustTask(
   connection: Connection,
   adjustment: TaskAdjustment,

@@ -1,6 +1,7 @@
 /**
  * The text of the claim: what is fetchable, who gets it, and the locks. What it must do is in `fetch.ts`.
  */
+import { IS_SETTLED, lockEnd } from './contract-rules.ts';
 import { terminalTasks } from './terminal.ts';
 
 /**
@@ -55,6 +56,7 @@ const readyTasks = (priorities: string): string => `
       AND t.priority ${priorities} level.priority
       AND t.visible_at <= now()
       AND (t.deadline IS NULL OR t.deadline > now())
+      AND ${IS_SETTLED}
       AND t.id <> ALL ($1::uuid[])
     ORDER BY t.priority DESC, t.visible_at, t.id
     LIMIT level.wanted + 1`;
@@ -147,6 +149,9 @@ weighed AS (
   LEFT JOIN slot ON slot.group_no = c.group_no AND slot.position = c.position
 )`;
 
+const WANTED_LOCK_END = `now() + interval '1 millisecond'
+      * COALESCE(l.lock_ms, (t.policy ->> 'lockDurationMs')::double precision, $3::double precision)`;
+
 /** Locks the picked ones, and writes the locks. @param isSpent of a task `t`: it is handed to nobody */
 const granted = (isSpent: string): string => `
 locked AS (
@@ -160,6 +165,7 @@ locked AS (
       AND NOT t.held
       AND t.visible_at <= now()
       AND (t.deadline IS NULL OR t.deadline > now())
+      AND ${IS_SETTLED}
     FOR UPDATE SKIP LOCKED
   ) AS found
   WHERE w.is_picked
@@ -173,14 +179,13 @@ granted AS (
     lost_locks = CASE WHEN t.lock_owner IS NULL THEN t.lost_locks ELSE t.lost_locks + 1 END,
     progress = NULL,
     progress_at = NULL,
-    visible_at = LEAST(t.deadline, now() + interval '1 millisecond'
-      * COALESCE(l.lock_ms, (t.policy ->> 'lockDurationMs')::double precision, $3::double precision))
+    visible_at = ${lockEnd(WANTED_LOCK_END, 'now()')}
   FROM locked AS l
   WHERE t.ctid = l.address
     AND l.is_spent IS NOT TRUE
   RETURNING t.id, t.channel, t.tenant, t.module, t.version, t.deployment_id, t.process_id, t.element_id,
     t.instance_id, t.idempotency_key, t.headers, t.content_type, t.body, t.generation, t.retries, t.priority,
-    t.visible_at, t.created_at, t.deadline, l.group_no, l.position
+    t.visible_at, t.created_at, t.deadline, t.policy -> 'contract' AS terms, l.group_no, l.position
 )`;
 
 const IS_SPENT = 't.lock_owner IS NOT NULL AND t.lost_locks + 1 >= $19::integer';
@@ -210,11 +215,11 @@ SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::inte
   g.instance_id AS "instanceId", g.idempotency_key AS "idempotencyKey", g.headers,
   g.content_type AS "contentType", g.body, g.generation, g.retries, g.priority,
   g.visible_at AS "lockExpiresAt", round(date_part('epoch', g.visible_at - now()) * 1e6) / 1000 AS "lockMs",
-  g.created_at AS "createdAt", g.deadline
+  g.created_at AS "createdAt", g.deadline, g.terms
 FROM granted AS g
 UNION ALL
 SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.queue, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
-  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
+  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
 FROM weighed AS w
 WHERE w.id NOT IN (SELECT g.id FROM granted AS g)
 GROUP BY 1, w.queue`;

@@ -1,11 +1,13 @@
 /**
- * Failures that workers report: a retry is spent, or the budget set, and the lock is gone.
+ * Failures that workers report: a retry is spent, or the budget set, and the lock is gone. A contract's task is left
+ * alone here: its failure is a turn (`engine/commit/contracts`).
  *
  * F1 Every guard is in the WHERE clause and by the database's clock; what is not answered was not changed.
  * F2 A statement that waits for a row holds no other row meanwhile. A turn locks tasks in an order of its own
  *    (it withdraws them), so one failure may wait for it, and many skip what it has locked.
  */
 import type { Connection, Statement } from '../driver/database.ts';
+import { HAS_CONTRACT } from './contract-rules.ts';
 import { terminalTasks } from './terminal.ts';
 
 export interface TaskFailure {
@@ -50,7 +52,8 @@ WITH budget AS (
     AND t.state = 'open'
     AND t.lock_owner = r.worker_id
     AND t.visible_at > now()
-    AND (r.token_hash IS NULL OR t.lock_token_hash = r.token_hash)
+    AND (r.token_hash IS NULL OR r.token_hash = '' OR t.lock_token_hash = r.token_hash)
+    AND NOT ${HAS_CONTRACT}
   ${locking}
 ),
 failed AS (

@@ -7,7 +7,8 @@
  * F2 Only what is handed out is locked. Candidates are read without locks; the picked ones are locked by
  *    their address with SKIP LOCKED, and the whole predicate is checked again on the locked row, so what
  *    another replica took in between is left alone and answered as `contended`.
- * F3 Fetchable: open, not held, `visible_at <= now()`, deadline absent or ahead; by the database's clock.
+ * F3 Fetchable: open, not held, `visible_at <= now()`, deadline absent or ahead; by the database's clock. A contract's
+ *    task whose lock has expired is not, until a turn has settled that lock.
  * F4 The bodies of one claim are bounded: no task is picked once those before it exceed `maxBodyBytes`.
  * F5 What was not picked is counted in the answer, per queue: no fetchable task is forgotten.
  * F6 A task whose lock ran out for the `maxAttempts`th time in a row turns terminal here, with its incident, and is
@@ -17,6 +18,7 @@
  *
  * Within a group: priority first, then turn by turn across deployments, then the longest waiting.
  */
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CLAIM, CLAIM_IN_FULL, isQueuedOn, LEVELS, maxLevels } from './claim.ts';
@@ -107,6 +109,8 @@ export interface FetchedTask {
   readonly lockMs: number;
   readonly createdAt: Date;
   readonly deadline: Date | null;
+  /** Null: its channel has no contract. */
+  readonly terms: TaskTerms | null;
 }
 
 export interface FetchResult {

@@ -5,10 +5,11 @@
  * K1 Every guard is in the WHERE clause and by the database's clock: the row has this owner, the lock has not expired, and
  *    where a token is given it is this lock's. A terminal task has no owner (a CHECK), so its state needs no asking.
  * K2 One statement each, of one row; no row: nothing was changed, ask `explainRefusal` why.
- * K3 A lock never outlives the task's deadline.
+ * K3 A lock never outlives the task's deadline, nor the timeout of its attempt.
  * K4 A statement that waits for a turn that has the row holds no other row meanwhile.
  */
 import type { Connection, Statement } from '../driver/database.ts';
+import { IS_SETTLED, lockEnd, provesLock } from './contract-rules.ts';
 import type { LivePair } from './fetch.ts';
 import type { TaskClaimant, TaskPlace } from './tasks.ts';
 
@@ -16,7 +17,9 @@ import type { TaskClaimant, TaskPlace } from './tasks.ts';
 export const HELD = `t.id = $1::uuid
   AND t.lock_owner = $2::text
   AND t.visible_at > now()
-  AND ($3::bytea IS NULL OR t.lock_token_hash = $3::bytea)`;
+  AND ${provesLock('$3::bytea')}`;
+
+const WANTED_LOCK_END = `now() + $4::double precision * interval '1 millisecond'`;
 
 export interface HeldLock extends TaskPlace {
   readonly lockExpiresAt: Date;
@@ -30,7 +33,7 @@ export const EXTEND_LOCK: Statement = {
   name: 'extend_lock',
   text: `
 UPDATE external_task AS t
-SET visible_at = LEAST(t.deadline, now() + $4::double precision * interval '1 millisecond')
+SET visible_at = ${lockEnd(WANTED_LOCK_END)}
 WHERE ${HELD}
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
@@ -87,7 +90,8 @@ export async function noteProgress(
 
 /**
  * Uses `external_task_pkey`. A retry time that is still ahead is no obstacle: who names a task wants this one. A worker
- * that holds it already gets a lock of its own anew, and the older attempt is over.
+ * that holds it already gets a lock of its own anew, and the older attempt is over. Neither holds for a contract's task,
+ * which can be locked only when a fetch could take it.
  */
 export const LOCK_TASK: Statement = {
   name: 'lock_task',
@@ -100,12 +104,14 @@ SET lock_owner = $2::text,
   lost_locks = CASE WHEN t.lock_owner IS NULL OR t.visible_at > now() THEN t.lost_locks ELSE t.lost_locks + 1 END,
   progress = NULL,
   progress_at = NULL,
-  visible_at = LEAST(t.deadline, now() + $4::double precision * interval '1 millisecond')
+  visible_at = ${lockEnd(WANTED_LOCK_END, 'now()')}
 WHERE t.id = $1::uuid
   AND t.state <> 'failed'
   AND NOT t.held
   AND (t.lock_owner IS NULL OR t.lock_owner = $2::text OR t.visible_at <= now())
   AND (t.deadline IS NULL OR t.deadline > now())
+  AND ${IS_SETTLED}
+  AND (t.visible_at <= now() OR t.policy -> 'contract' IS NULL)
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 

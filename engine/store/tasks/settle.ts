@@ -7,8 +7,10 @@
  *    `taskExists` tells "locked elsewhere" from "gone".
  * S3 One statement a function, whatever the number of rows.
  */
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { lockEnd } from './contract-rules.ts';
 
 /** A task as a completion must judge it. Times are the database's. */
 export interface TaskForCompletion {
@@ -26,7 +28,9 @@ export interface TaskForCompletion {
   readonly lockTokenHash: Uint8Array | null;
   /** Somebody holds it and the lock has not expired. */
   readonly isLockCurrent: boolean;
-  readonly state: 'open' | 'failed';
+  readonly state: 'open' | 'failed' | 'blocked';
+  /** Null: its channel has no contract. */
+  readonly terms: TaskTerms | null;
   readonly contentType: string;
   /** Null: it was not asked for. */
   readonly body: Uint8Array | null;
@@ -55,6 +59,7 @@ SELECT
   lock_token_hash AS "lockTokenHash",
   (lock_owner IS NOT NULL AND visible_at > now()) AS "isLockCurrent",
   state,
+  policy -> 'contract' AS terms,
   content_type AS "contentType",
   CASE WHEN id = ANY ($2::uuid[]) THEN body END AS body,
   last_error AS "lastError",
@@ -107,7 +112,19 @@ export interface Receipt {
   readonly instanceId: string;
 }
 
-/** Index: receipt_pkey. */
+/** How a task ended. */
+export interface FoundReceipt extends Receipt {
+  /** Of the lock that a withdrawal revoked, until it would have expired. Null after that, and after a timeout. */
+  readonly revokedTokenHash: Uint8Array | null;
+  /** Of a withdrawal. */
+  readonly deploymentId: string | null;
+  /** It was withdrawn under a contract, or has rows in `task_attempt`. */
+  readonly hasContract: boolean;
+  readonly isBlocked: boolean;
+  readonly createdAt: Date;
+}
+
+/** Indexes: receipt_pkey, task_attempt_pkey, policy_block_pkey. */
 export const FIND_RECEIPTS: Statement = {
   name: 'find_receipts',
   text: `
@@ -119,8 +136,13 @@ SELECT
   lock_owner AS "lockOwner",
   body_hash AS "bodyHash",
   channel,
-  instance_id AS "instanceId"
-FROM receipt
+  instance_id AS "instanceId",
+  CASE WHEN lock_expires_at > now() THEN token_hash END AS "revokedTokenHash",
+  deployment_id AS "deploymentId",
+  created_at AS "createdAt",
+  has_contract OR EXISTS (SELECT FROM task_attempt AS a WHERE a.task_id = r.task_id OFFSET 0) AS "hasContract",
+  EXISTS (SELECT FROM policy_block AS b WHERE b.instance_id = r.instance_id OFFSET 0) AS "isBlocked"
+FROM receipt AS r
 WHERE task_id = ANY ($1::uuid[])
 ORDER BY task_id, generation DESC`,
 };
@@ -128,8 +150,11 @@ ORDER BY task_id, generation DESC`,
 const openReceipts = opening<Receipt>((receipt) => receipt.taskId, ['bodyHash']);
 
 /** All receipts of those tasks, the latest attempt of each task first. */
-export async function findReceipts(connection: Connection, taskIds: readonly string[]): Promise<Receipt[]> {
-  return openReceipts(connection.cipher, await connection.run<Receipt>(FIND_RECEIPTS, [taskIds]));
+export async function findReceipts(
+  connection: Connection,
+  taskIds: readonly string[],
+): Promise<FoundReceipt[]> {
+  return openReceipts(connection.cipher, await connection.run<FoundReceipt>(FIND_RECEIPTS, [taskIds]));
 }
 
 /** Index: external_task_pkey. */
@@ -137,8 +162,8 @@ export const GRACE_REJECTED_TASKS: Statement = {
   name: 'grace_rejected_tasks',
   text: `
 WITH graced AS (
-  UPDATE external_task
-  SET visible_at = LEAST(deadline, GREATEST(visible_at, now() + $2::double precision * interval '1 millisecond'))
+  UPDATE external_task AS t
+  SET visible_at = ${lockEnd(`GREATEST(t.visible_at, now() + $2::double precision * interval '1 millisecond')`)}
   WHERE id = ANY ($1::uuid[])
     AND lock_owner IS NOT NULL
   RETURNING id
@@ -169,6 +194,7 @@ WITH tasks AS (
   SET held = $2::boolean
   WHERE instance_id = ANY ($1::uuid[])
     AND held <> $2::boolean
+    AND state <> 'blocked'
   RETURNING channel
 ),
 timers AS (

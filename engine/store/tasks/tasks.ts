@@ -18,10 +18,12 @@
  * T3 Every guard is in the WHERE clause and by the database's clock; zero rows is never success.
  * T4 A task that becomes terminal and its incident are one statement.
  */
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
+import { attemptEnd, HAS_CONTRACT, IS_SUSPENDING } from './contract-rules.ts';
 import type { ReceiptOutcome } from './settle.ts';
 import { judgeAbsence, judgeLock } from './verdict.ts';
 import type { LockFacts, TaskVerdict } from './verdict.ts';
@@ -123,7 +125,8 @@ WITH parked AS (
     CASE WHEN born.is_locked THEN now() END,
     CASE WHEN born.is_locked THEN 1 ELSE 0 END,
     CASE
-      WHEN born.is_locked THEN LEAST(to_timestamp(r.deadline_ms / 1000), now() + interval '1 millisecond'
+      WHEN born.is_locked THEN LEAST(to_timestamp(r.deadline_ms / 1000), ${attemptEnd('now()', 'r.policy')},
+        now() + interval '1 millisecond'
         * COALESCE(r.lock_ms, (r.policy ->> 'lockDurationMs')::double precision, $${NEW_TASKS.parameterCount + 1}::double precision))
       ELSE now()
     END
@@ -132,9 +135,9 @@ WITH parked AS (
     SELECT r.lock_owner IS NOT NULL
       AND (r.deadline_ms IS NULL OR to_timestamp(r.deadline_ms / 1000) > now()) AS is_locked
   ) AS born
-  RETURNING id, lock_owner, visible_at, created_at, deadline
+  RETURNING id, lock_owner, visible_at, created_at, deadline, policy -> 'contract' AS terms
 )
-SELECT p.id, p.visible_at AS "lockExpiresAt", p.created_at AS "createdAt", p.deadline
+SELECT p.id, p.visible_at AS "lockExpiresAt", p.created_at AS "createdAt", p.deadline, p.terms
 FROM parked AS p
 WHERE p.lock_owner IS NOT NULL`;
 
@@ -154,6 +157,7 @@ export interface BornLocked {
   readonly lockExpiresAt: Date;
   readonly createdAt: Date;
   readonly deadline: Date | null;
+  readonly terms: TaskTerms | null;
 }
 
 /**
@@ -220,11 +224,12 @@ export const EXPLAIN_REFUSALS: Statement = {
   text: `
 SELECT asked.id AS "taskId", t.state, t.lock_owner AS "lockOwner", t.lock_token_hash AS "lockTokenHash",
   COALESCE(t.lock_owner IS NOT NULL AND t.visible_at > now(), false) AS "isLockCurrent",
-  latest.outcome AS "latestReceipt"
+  t.policy -> 'contract' AS terms, latest.outcome AS "latestReceipt",
+  ${HAS_CONTRACT} OR latest.has_contract IS TRUE AS "hasContract"
 FROM unnest($1::uuid[]) AS asked (id)
 LEFT JOIN external_task AS t ON t.id = asked.id AND t.id = ANY ($1::uuid[])
 LEFT JOIN LATERAL (
-  SELECT r.outcome
+  SELECT r.outcome, r.has_contract
   FROM receipt AS r
   WHERE r.task_id = asked.id
   ORDER BY r.generation DESC
@@ -232,10 +237,11 @@ LEFT JOIN LATERAL (
 ) AS latest ON true`,
 };
 
-type ExplainRow = { readonly taskId: string; readonly latestReceipt: ReceiptOutcome | null } & (
-  | LockFacts
-  | { readonly state: null }
-);
+type ExplainRow = {
+  readonly taskId: string;
+  readonly latestReceipt: ReceiptOutcome | null;
+  readonly hasContract: boolean;
+} & (LockFacts | { readonly state: null });
 
 /** Who asks for a task, with what proof. */
 export interface TaskClaimant {
@@ -244,22 +250,40 @@ export interface TaskClaimant {
   readonly tokenHash: Uint8Array | null;
 }
 
+export interface Explanation {
+  readonly verdict: TaskVerdict;
+  /** The task is under a contract, or was until it was withdrawn. */
+  readonly hasContract: boolean;
+  /** Null also for a task that is gone. */
+  readonly terms: TaskTerms | null;
+}
+
 /**
  * By task: why a guarded statement changed nothing. `HOLDS_LOCK`: the lock was taken since, or a turn had the row;
  * try again.
  */
-export async function explainRefusals(
+export async function explainTasks(
   connection: Connection,
   claimants: readonly TaskClaimant[],
-): Promise<Map<string, TaskVerdict>> {
+): Promise<Map<string, Explanation>> {
   const rows = await connection.run<ExplainRow>(EXPLAIN_REFUSALS, [claimants.map(({ taskId }) => taskId)]);
   const byTask = new Map(rows.map((row) => [row.taskId, row]));
   return new Map(
-    claimants.map(({ taskId, workerId, tokenHash }) => [
-      taskId,
-      verdictOf(byTask.get(taskId), workerId, tokenHash),
-    ]),
+    claimants.map(({ taskId, workerId, tokenHash }) => {
+      const row = byTask.get(taskId);
+      const terms = row === undefined || row.state === null ? null : row.terms;
+      return [
+        taskId,
+        { verdict: verdictOf(row, workerId, tokenHash), hasContract: row?.hasContract === true, terms },
+      ];
+    }),
   );
+}
+
+/** As `explainTasks`, of one. */
+export async function explainTask(connection: Connection, claimant: TaskClaimant): Promise<Explanation> {
+  const explained = await explainTasks(connection, [claimant]);
+  return explained.get(claimant.taskId) ?? { verdict: 'NOT_FOUND', hasContract: false, terms: null };
 }
 
 function verdictOf(row: ExplainRow | undefined, workerId: string, tokenHash: Uint8Array | null): TaskVerdict {
@@ -267,15 +291,13 @@ function verdictOf(row: ExplainRow | undefined, workerId: string, tokenHash: Uin
   return row.state === null ? judgeAbsence(row.latestReceipt) : judgeLock(row, workerId, tokenHash);
 }
 
-/** As `explainRefusals`, of one. */
 export async function explainRefusal(
   connection: Connection,
   taskId: string,
   workerId: string,
   tokenHash: Uint8Array | null,
 ): Promise<TaskVerdict> {
-  const verdicts = await explainRefusals(connection, [{ taskId, workerId, tokenHash }]);
-  return verdicts.get(taskId) ?? 'NOT_FOUND';
+  return (await explainTask(connection, { taskId, workerId, tokenHash })).verdict;
 }
 
 export interface TaskPlace {
@@ -283,15 +305,13 @@ export interface TaskPlace {
   readonly instanceId: string;
 }
 
-/** Uses `external_task_failed`, `incident_instance`. */
-export const REARM_TASK: Statement = {
-  name: 'rearm_task',
-  text: `
+const rearming = (guard: string): string => `
 WITH rearmed AS (
-  UPDATE external_task
+  UPDATE external_task AS t
   SET state = 'open', retries = $2::integer, visible_at = now(), failed_at = NULL, lost_locks = 0
   WHERE id = $1::uuid
     AND state = 'failed'
+    AND ${guard}
   RETURNING id, channel, instance_id
 ),
 resolved AS (
@@ -304,10 +324,15 @@ resolved AS (
     AND i.resolved_at IS NULL
 )
 SELECT r.channel, r.instance_id AS "instanceId"
-FROM rearmed AS r`,
-};
+FROM rearmed AS r`;
 
-/** Opens a terminal task again with `retries` and closes its incident. Null: it is not terminal. */
+/** Uses `external_task_failed`, `incident_instance`. */
+export const REARM_TASK: Statement = { name: 'rearm_task', text: rearming(`NOT ${IS_SUSPENDING}`) };
+
+/** In the turn that resumes the task's instance. */
+export const REARM_SUSPENDING_TASK: Statement = { name: 'rearm_suspending_task', text: rearming('true') };
+
+/** Opens a terminal task again with `retries` and closes its incident. Null: it is not terminal, or suspends its instance. */
 export async function rearmTask(
   connection: Connection,
   taskId: string,
@@ -322,8 +347,9 @@ export const DISCARD_TASK: Statement = {
   name: 'discard_task',
   text: `
 WITH discarded AS (
-  DELETE FROM external_task
+  DELETE FROM external_task AS t
   WHERE id = $1::uuid
+    AND NOT ${IS_SUSPENDING}
   RETURNING id, generation, lock_owner, channel, instance_id
 ),
 receipted AS (
@@ -347,7 +373,7 @@ FROM discarded AS d`,
 
 /**
  * Deletes a task, whatever its state, and leaves a withdrawal receipt: its worker is told to drop the
- * work. The instance keeps waiting. Null: no such task.
+ * work. The instance keeps waiting. Null: there is no such task, or it suspends its instance.
  */
 export async function discardTask(connection: Connection, taskId: string): Promise<TaskPlace | null> {
   const [row] = await connection.run<TaskPlace>(DISCARD_TASK, [taskId]);

@@ -2,29 +2,41 @@
  * Who may act on a parked task: the one place that turns a task's row, or its absence, into a verdict
  * of the worker surface. The intake (completions) and the pull surface (failures) both judge with it.
  *
- * Order of the verdicts: gone, terminal, lock lost, lock held. A lock that has expired is *lost*
+ * Order of the verdicts: gone, blocked, terminal, lock lost, lock held, token missing. A lock that has expired is *lost*
  * whoever held it: the task can be fetched again, which is what its reader must know.
  */
 import { timingSafeEqual } from 'node:crypto';
 import { EngineError } from '../../../base/engine-error.ts';
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { ReceiptOutcome } from './settle.ts';
 
 export type TaskVerdict =
   /** The caller holds the current lock. */
-  'HOLDS_LOCK' | 'NOT_FOUND' | 'WITHDRAWN' | 'LOCK_LOST' | 'LOCK_HELD' | 'TERMINAL';
+  | 'HOLDS_LOCK'
+  | 'NOT_FOUND'
+  | 'WITHDRAWN'
+  | 'LOCK_LOST'
+  | 'LOCK_HELD'
+  | 'TERMINAL'
+  | 'BLOCKED'
+  | 'TOKEN_MISSING';
 
 export type TaskRefusal = Exclude<TaskVerdict, 'HOLDS_LOCK'>;
 
 /** What a verdict on an existing row depends on. */
 export interface LockFacts {
-  readonly state: 'open' | 'failed';
+  readonly state: 'open' | 'failed' | 'blocked';
   readonly lockOwner: string | null;
   readonly lockTokenHash: Uint8Array | null;
   readonly isLockCurrent: boolean;
+  readonly terms: TaskTerms | null;
 }
 
-/** `tokenHash` null: the caller gave no token, and its worker id alone decides. */
+/** @param tokenHash null: the caller gave no token; `TOKENLESS`: its API has none */
 export function judgeLock(task: LockFacts, workerId: string, tokenHash: Uint8Array | null): TaskVerdict {
+  if (task.state === 'blocked') {
+    return 'BLOCKED';
+  }
   if (task.state === 'failed') {
     return 'TERMINAL';
   }
@@ -34,10 +46,10 @@ export function judgeLock(task: LockFacts, workerId: string, tokenHash: Uint8Arr
   if (task.lockOwner !== workerId) {
     return 'LOCK_HELD';
   }
-  if (tokenHash !== null && (task.lockTokenHash === null || !isSameHash(tokenHash, task.lockTokenHash))) {
-    return 'LOCK_HELD';
+  if (tokenHash === null) {
+    return (task.terms?.effect ?? null) === null ? 'HOLDS_LOCK' : 'TOKEN_MISSING';
   }
-  return 'HOLDS_LOCK';
+  return tokenHash.length === 0 || isSameHash(tokenHash, task.lockTokenHash) ? 'HOLDS_LOCK' : 'LOCK_HELD';
 }
 
 /** The verdict on a task that has no row; `latestReceipt` is its youngest receipt, if it left one. */
@@ -75,6 +87,16 @@ const refusals: Readonly<Record<TaskRefusal, RefusalText>> = {
     sentence: (taskId) =>
       `External task ${taskId} spent its retries and waits for an operator; it accepts no result.`,
   },
+  BLOCKED: {
+    code: 'SUTRA.EXTERNAL_TASK.BLOCKED',
+    sentence: (taskId) =>
+      `An administrator has blocked the instance of external task ${taskId}. Drop the work.`,
+  },
+  TOKEN_MISSING: {
+    code: 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
+    sentence: (taskId) =>
+      `lockToken is required, because the channel of external task ${taskId} declares an effect`,
+  },
 };
 
 /**
@@ -87,6 +109,11 @@ export function taskRefusal(refusal: TaskRefusal, taskId: string): EngineError {
   return new EngineError(code, sentence(taskId), { attributes });
 }
 
-function isSameHash(left: Uint8Array, right: Uint8Array): boolean {
-  return left.length === right.length && timingSafeEqual(left, right);
+export function notTerminal(taskId: string): EngineError {
+  const message = `External task ${taskId} is not terminal; it needs no new budget and no resolution.`;
+  return new EngineError('SUTRA.EXTERNAL_TASK.NOT_TERMINAL', message, { attributes: { taskId } });
+}
+
+export function isSameHash(left: Uint8Array, right: Uint8Array | null): boolean {
+  return left.length === right?.length && timingSafeEqual(left, right);
 }

@@ -32,7 +32,7 @@ export interface TimelinePage {
 const MAX_ERROR_CHARACTERS = 500;
 
 /** What a turn says of a task that its worker has ended. */
-const ENDED_TASK: ReadonlySet<string> = new Set(['taskCompleted', 'taskBpmnError']);
+const ENDED_TASK: ReadonlySet<string> = new Set(['taskCompleted', 'taskBpmnError', 'taskResolved']);
 
 /** Of an entry around an audited value. */
 const MAX_ENTRY_DEPTH = 2 * MAX_VALUE_DEPTH;

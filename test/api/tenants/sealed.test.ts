@@ -75,6 +75,8 @@ const BODIES = [
   [/\/credentials$/, { workerId, lockToken: 'token', slot: 'api' }],
   [/\/progress$/, { workerId, progress: 1 }],
   [/\/retries$/, { retries: 9 }],
+  [/\/resolve$/, { result: {} }],
+  [/\/block$/, { reason: 'leak' }],
   [/\/priority$/, { priority: 9 }],
   [/^\/sutra.*\/variables$/, { variables: { a: 1 } }],
   [/\/move$/, { moves: [{ from: 'work-it', to: 'mail-it' }] }],

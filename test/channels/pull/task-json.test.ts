@@ -27,6 +27,7 @@ function taskOf(contentType: string, body: Uint8Array): LockedTask {
     lockMs: 1,
     createdAt: new Date(0),
     deadline: null,
+    terms: null,
     lockToken: 'secret',
     tokenHash: new Uint8Array(32),
   };

@@ -14,6 +14,7 @@ const READABLE = {
   audit_entry: 'actor_name action target detail',
   buffer_check: 'lookup_key',
   buffered_message: 'lookup_keys correlation_keys may_start received_by',
+  contract: 'digest document',
   data_record: 'store key',
   dead_letter: 'message_key signal_name',
   deployment_file: 'path content',
@@ -22,12 +23,14 @@ const READABLE = {
   external_task: 'task_type task_version lock_token_hash policy',
   instance: 'failure_code failure_element',
   outbox: 'policy',
+  policy_block: 'reason actor',
   principal: 'subject grants groups',
   principal_key: 'hash',
-  receipt: 'completion_id',
+  receipt: 'completion_id token_hash',
   schema_migration: 'checksum',
   worker: 'principal_id channels',
   worker_release: 'digest capabilities metadata',
+  task_attempt: 'token_hash completion_id reason_code error_code',
 };
 
 for (const target of anyDatabase()) {

@@ -13,6 +13,7 @@ import {
   WITHDRAW_INSTANCES,
 } from '../../../engine/store/instances/withdrawals.ts';
 import { ADJUST_TASK } from '../../../engine/store/tasks/adjust.ts';
+import { FIND_ATTEMPTS } from '../../../engine/store/tasks/attempts.ts';
 import { REPORT_FAILURE, REPORT_FAILURES } from '../../../engine/store/tasks/failure.ts';
 import {
   FETCH_AND_LOCK,
@@ -20,6 +21,7 @@ import {
   NEXT_VISIBLE_AT,
 } from '../../../engine/store/tasks/fetch.ts';
 import { EXTEND_LOCK, LOCK_TASK, NOTE_PROGRESS, UNLOCK_TASK } from '../../../engine/store/tasks/lock.ts';
+import { DUE_LOST_LOCKS, NEXT_LOCK_EXPIRY } from '../../../engine/store/tasks/lost-locks.ts';
 import {
   FIND_RECEIPTS,
   GRACE_REJECTED_TASKS,
@@ -53,11 +55,14 @@ const seedsOf = (rows: number): readonly string[] => [
    FROM generate_series(1, ${rows}) AS i`,
   `INSERT INTO receipt (task_id, generation, outcome, channel, instance_id)
    SELECT gen_random_uuid(), 1, 'completed', 'c', gen_random_uuid() FROM generate_series(1, ${rows / 5})`,
+  `INSERT INTO task_attempt (task_id, generation, status, tenant, module, channel, instance_id, lock_owner, token_hash, ended_at)
+   SELECT gen_random_uuid(), 1, 'lost', 't', 'm', 'c', gen_random_uuid(), 'w', '', now() FROM generate_series(1, ${rows / 20})`,
+  `INSERT INTO policy_block (instance_id, reason) SELECT gen_random_uuid(), 'r' FROM generate_series(1, ${rows / 20})`,
   `INSERT INTO incident (id, kind, tenant, module, instance_id, code, message)
    SELECT gen_random_uuid(), 'task-terminal', 't', 'm', gen_random_uuid(), 'c', 'm' FROM generate_series(1, ${rows / 20})`,
   `INSERT INTO timer (instance_id, wait_id, element_id, due_at)
    SELECT gen_random_uuid(), 1, 'e', now() FROM generate_series(1, ${rows / 5})`,
-  'ANALYZE external_task, outbox, receipt, incident, timer',
+  'ANALYZE external_task, outbox, receipt, task_attempt, policy_block, incident, timer',
 ];
 
 const ID = 'gen_random_uuid()';
@@ -90,9 +95,12 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [DISCARD_TASK, `(${ID})`, ['external_task_pkey', 'incident_instance']],
   [LOCK_TASKS_FOR_COMPLETION, `(${IDS}, ${IDS})`, ['external_task_pkey']],
   [TASK_EXISTS, `(${IDS})`, ['external_task_pkey']],
-  [FIND_RECEIPTS, `(${IDS})`, ['receipt_pkey']],
+  [FIND_RECEIPTS, `(${IDS})`, ['receipt_pkey', 'task_attempt_pkey', 'policy_block_pkey']],
+  [FIND_ATTEMPTS, `(${IDS})`, ['task_attempt_pkey', 'policy_block_pkey']],
+  [DUE_LOST_LOCKS, '(200)', ['external_task_expiry']],
+  [NEXT_LOCK_EXPIRY, '', ['external_task_expiry']],
   [GRACE_REJECTED_TASKS, `(${IDS}, 1000)`, ['external_task_pkey']],
-  [WITHDRAW_DELIVERIES, `(${IDS}, '{a,b}')`, ['outbox_instance', 'external_task_instance']],
+  [WITHDRAW_DELIVERIES, `(${IDS}, '{a,b}', '{f,t}')`, ['outbox_instance', 'external_task_instance']],
   [WITHDRAW_INSTANCES, `(${IDS})`, ['outbox_instance', 'external_task_instance']],
   [RESOLVE_WITHDRAWN_INCIDENTS, `(${IDS}, ${IDS})`, ['incident_instance']],
   [HOLD_INSTANCES, `(${IDS}, true)`, ['external_task_instance', 'timer_pkey']],

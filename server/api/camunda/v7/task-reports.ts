@@ -47,7 +47,13 @@ export function workerRoutes(services: Services): readonly Route[] {
       { grant: 'tasks:work', isHot: true, body, ...(name === 'lock' ? {} : { checksScope: true }) },
       async (call) => {
         const workerId = requiredText(call.body, 'workerId').trim();
-        const lock = { taskId: taskIdOf(call.params), workerId, lockToken: null, scope: call.scope };
+        const lock = {
+          taskId: taskIdOf(call.params),
+          workerId,
+          lockToken: null,
+          isTokenless: true as const,
+          scope: call.scope,
+        };
         await act(tasksFor(services, call), lock, call.body);
         return noContent;
       },
@@ -147,7 +153,10 @@ async function unlock(services: Services, call: CamundaCall): Promise<Answer> {
   const { workerId } = await readTaskHolder(services.database, taskId);
   // A task that nobody holds only has to exist.
   if (workerId === null) await readTask(services, taskId, call.scope);
-  else await tasksFor(services, call).unlock({ taskId, workerId, lockToken: null }).catch(ignoreLostLock);
+  else
+    await tasksFor(services, call)
+      .unlock({ taskId, workerId, lockToken: null, isTokenless: true })
+      .catch(ignoreLostLock);
   return noContent;
 }
 

@@ -151,7 +151,7 @@ async function lockOf({ database }: Services, taskId: string, body: RequestBody)
   const lockToken = body.optionalText('leaseToken');
   if (lockToken !== null) checkField('leaseToken', nameViolation(lockToken));
   const { workerId } = await readTaskHolder(database, taskId);
-  return { taskId, workerId: workerId ?? NAMELESS_WORKER, lockToken };
+  return { taskId, workerId: workerId ?? NAMELESS_WORKER, lockToken, isTokenless: true };
 }
 
 function taskIdOf({ jobKey = '' }: PathParams): string {

@@ -7,6 +7,7 @@ import * as q from '../query-parameters.ts';
 import { object, orNull, reason } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { count, taskBody, taskId } from '../tasks/task-requests.ts';
+import { contractRoutes } from './contracts.ts';
 import { requireDeployment } from './deployments.ts';
 import { COMMAND_CODES, commandAnswer } from './instances.ts';
 import { migrateRoute } from './migrate.ts';
@@ -20,6 +21,7 @@ export function adminRoutes(deps: AdminDeps): readonly RestRoute[] {
     drainRoute(deps),
     ...taskRoutes(deps),
     ...deliveryRoutes(deps),
+    ...contractRoutes(deps),
     retryRoute(deps),
     moveRoute(deps),
     migrateRoute(deps),
@@ -49,6 +51,7 @@ function deployRoute({ deployments }: AdminDeps): RestRoute {
       'SUTRA.PACKAGE.PATH_DUPLICATE',
       'SUTRA.DEPLOYMENT.INVALID',
       'SUTRA.DEPLOYMENT.BIND_CONFLICT',
+      'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
       'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
       'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN',
     ],
@@ -95,6 +98,8 @@ function taskRoutes({ tasks }: AdminDeps): readonly RestRoute[] {
     'SUTRA.EXTERNAL_TASK.NOT_FOUND',
     'SUTRA.EXTERNAL_TASK.WITHDRAWN',
     'SUTRA.EXTERNAL_TASK.NOT_TERMINAL',
+    'SUTRA.EXTERNAL_TASK.BLOCKED',
+    'SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS',
   ];
   return [
     defineRoute({
@@ -175,7 +180,7 @@ function retryRoute(deps: AdminDeps): RestRoute {
     params: instanceParams,
     body: jsonBody('RetryRequest', object({ reason }), OPTIONAL),
     answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
-    codes: COMMAND_CODES,
+    codes: [...COMMAND_CODES, 'SUTRA.CORE.SUSPENDED'],
     handle: async ({ params, body }) => commandAnswer(await deps.instances.retry(params.id, body.reason)),
   });
 }

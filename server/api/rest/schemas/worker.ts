@@ -16,6 +16,21 @@ import {
 
 const taskPlace: Readonly<Record<string, Schema>> = { taskId: uuid, channel: text, instanceId: uuid };
 
+const RECEIPT_STATUSES = ['completed', 'failed', 'ignored', 'rejected'];
+
+/** @param usual the status when the instance has received the outcome */
+function outcomeAnswer(usual: string): Schema {
+  return object({
+    ...taskPlace,
+    status: {
+      ...oneOf([usual, 'FAILED', 'IGNORED', 'REJECTED']),
+      description: `Only ${usual} without a contract.`,
+    },
+    outcome: oneOf(['ACCEPTED', 'DUPLICATE']),
+    'receipt?': schemaRef('Receipt'),
+  });
+}
+
 /** In the order of the request. */
 function verdicts(answer: string): Schema {
   return object({ tasks: listOf({ anyOf: [schemaRef(answer), schemaRef('RefusedTask')] }) });
@@ -45,28 +60,55 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
     lockExpiresAt: instant,
     createdAt: instant,
     'deadline?': { ...instant, description: 'Absent: the call has none. No lock outlives it.' },
+    'effect?': {
+      ...oneOf(['unknown', 'idempotent', 'once']),
+      description: 'Absent: the channel has no contract.',
+    },
+    'attemptDeadline?': { ...instant, description: 'Under a contract: no extension of this lock passes it.' },
   }),
-  CompleteAnswer: object({
+  CompleteAnswer: outcomeAnswer('COMPLETED'),
+  BpmnErrorAnswer: outcomeAnswer('BPMN_ERROR'),
+  Receipt: object({
     taskId: uuid,
-    channel: text,
-    instanceId: uuid,
-    status: { const: 'COMPLETED' },
-    outcome: oneOf(['ACCEPTED', 'DUPLICATE']),
+    generation: { type: 'integer', minimum: 1 },
+    completionId: orNull(text),
+    acceptedAt: instant,
+    status: oneOf(RECEIPT_STATUSES),
+    'outputHash?': {
+      ...orNull(text),
+      description: 'SHA-256 in hex. Null if rejected, absent if unavailable.',
+    },
+    'reasonCode?': text,
+    'unavailable?': { const: true, description: 'The instance is blocked, so the report was not compared.' },
   }),
-  BpmnErrorAnswer: object({
-    taskId: uuid,
-    channel: text,
-    instanceId: uuid,
-    status: { const: 'BPMN_ERROR' },
-    outcome: oneOf(['ACCEPTED', 'DUPLICATE']),
+  Attempts: object({
+    attempts: listOf(
+      object({
+        taskId: uuid,
+        channel: text,
+        generation: { type: 'integer', minimum: 1 },
+        status: oneOf([...RECEIPT_STATUSES, 'lost']),
+        workerId: text,
+        completionId: orNull(text),
+        reasonCode: orNull(text),
+        code: orNull(text),
+        outcome: orNull(text),
+        error: orNull(text),
+        endedAt: instant,
+      }),
+    ),
+    isCut: { ...flag, description: 'There are earlier ones.' },
   }),
+  Block: object({ instanceId: uuid, reason: text, actor: orNull(text), createdAt: instant }),
+  ResolveAnswer: object({ ...taskPlace, status: { const: 'RESOLVED' } }),
   FailureAnswer: object({
     taskId: uuid,
     channel: text,
     instanceId: uuid,
     retries: count,
-    status: oneOf(['PENDING', 'TERMINAL']),
+    status: oneOf(['PENDING', 'TERMINAL', 'IGNORED', 'REJECTED']),
     'truncated?': flag,
+    'receipt?': schemaRef('Receipt'),
   }),
   LockAnswer: object({ ...taskPlace, lockExpiresAt: instant }),
   UnlockAnswer: object({ ...taskPlace, status: { const: 'PENDING' } }),

@@ -22,6 +22,7 @@ export const LOCK_CODES = [
   'SUTRA.EXTERNAL_TASK.LOCK_HELD',
   'SUTRA.EXTERNAL_TASK.TERMINAL',
   'SUTRA.EXTERNAL_TASK.WITHDRAWN',
+  'SUTRA.EXTERNAL_TASK.BLOCKED',
 ] as const;
 
 /** What the rows of workers' calls have in common. Their handlers use `tasksFor`, which applies the scope. */

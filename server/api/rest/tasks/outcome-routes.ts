@@ -1,12 +1,19 @@
 /** A worker reports how its work ended: completed, failed, or in a BPMN error; for one task or for many. */
 import { z } from 'zod';
+import { invalidField } from '../../../../channels/pull/task-limits.ts';
 import {
   MAX_MESSAGE_LENGTH,
   type Failure,
   type FailureOutcome,
 } from '../../../../channels/pull/task-service.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
-import type { TaskCompleted, TaskCompletion } from '../../../../engine/ports/task-completion.ts';
+import {
+  FAILURE_KINDS,
+  type FailureKind,
+  type TaskCompleted,
+  type TaskCompletion,
+  type TaskReceipt,
+} from '../../../../engine/ports/task-completion.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
@@ -98,8 +105,53 @@ function completionRoutes(deps: Deps): readonly RestRoute[] {
   ];
 }
 
-function outcomeView({ taskId: id, channel, instanceId, outcome }: TaskCompleted, status: string): unknown {
-  return { taskId: id, channel, instanceId, status, outcome };
+/** @param usual the status when the instance has received the outcome */
+function outcomeView(
+  { taskId: id, channel, instanceId, outcome, receipt }: TaskCompleted,
+  usual: string,
+): unknown {
+  if (receipt === undefined) return { taskId: id, channel, instanceId, status: usual, outcome };
+  const status = receipt.status === 'completed' ? usual : receipt.status.toUpperCase();
+  return { taskId: id, channel, instanceId, status, outcome, receipt: receiptView(receipt) };
+}
+
+function receiptView({ isUnavailable, outputHash, ...receipt }: TaskReceipt): unknown {
+  return isUnavailable === true ? { ...receipt, unavailable: true } : { ...receipt, outputHash };
+}
+
+interface FailureFields {
+  readonly lockToken: string | null;
+  readonly errorMessage: string;
+  readonly errorDetails: string | null;
+  readonly retries: number | null;
+  readonly retryTimeout: number | null;
+  readonly retryable: boolean | null;
+  readonly retryAfter: number | null;
+  readonly completionId: string | null;
+  readonly code: string | null;
+  readonly outcome: FailureKind | null;
+}
+
+function failureOf(id: string, worker: string, given: FailureFields): Failure {
+  const scheduling = (['retryAfter', 'retryTimeout', 'retries'] as const).find(
+    (field) => given[field] !== null,
+  );
+  if (given.retryable === false && scheduling !== undefined)
+    throw invalidField(scheduling, 'cannot be combined with retryable: false');
+  return {
+    taskId: id,
+    workerId: worker,
+    lockToken: given.lockToken,
+    message: given.errorMessage,
+    details: given.errorDetails,
+    retries: given.retries,
+    retryTimeoutMs: given.retryTimeout,
+    retryable: given.retryable,
+    retryAfterMs: given.retryAfter,
+    completionId: given.completionId,
+    code: given.code,
+    outcome: given.outcome,
+  };
 }
 
 function failureRoutes(deps: Deps): readonly RestRoute[] {
@@ -110,17 +162,13 @@ function failureRoutes(deps: Deps): readonly RestRoute[] {
     errorDetails: orNull(z.string()),
     retries: orNull(count(tasks.limits.retries)),
     retryTimeout: orNull(duration(tasks.limits.retryTimeout)),
+    retryable: orNull(z.boolean()).describe('False makes the task terminal at once.'),
+    retryAfter: orNull(duration(tasks.limits.retryAfter)),
+    completionId: orNull(name),
+    code: orNull(name),
+    outcome: orNull(z.enum(FAILURE_KINDS)).describe('What the attempt did at its target. Default: unknown.'),
   };
   const entry = object({ id: listedTaskId, ...fields });
-  const failureOf = (id: string, worker: string, given: Omit<z.output<typeof entry>, 'id'>): Failure => ({
-    taskId: id,
-    workerId: worker,
-    lockToken: given.lockToken,
-    message: given.errorMessage,
-    details: given.errorDetails,
-    retries: given.retries,
-    retryTimeoutMs: given.retryTimeout,
-  });
   return [
     defineRoute({
       ...workerCall('{id}/failure', 'failTask'),
@@ -128,7 +176,7 @@ function failureRoutes(deps: Deps): readonly RestRoute[] {
       params: { id: taskId },
       body: taskBody('FailureRequest', object({ workerId, ...fields }), FAILURE_REPORT),
       answers: { 200: jsonDoc('Recorded.', 'FailureAnswer') },
-      codes: LOCK_CODES,
+      codes: TURN_CODES,
       handle: async ({ params, body, caller, scope }) =>
         jsonAnswer(
           200,
@@ -165,9 +213,19 @@ function failureView({
   retries,
   isTerminal,
   isTruncated,
+  receipt,
 }: FailureOutcome): unknown {
-  const status = isTerminal ? 'TERMINAL' : 'PENDING';
-  return { taskId: id, channel, instanceId, retries, status, ...(isTruncated ? { truncated: true } : {}) };
+  const usual = isTerminal ? 'TERMINAL' : 'PENDING';
+  const status = receipt === undefined || receipt.status === 'failed' ? usual : receipt.status.toUpperCase();
+  const view = {
+    taskId: id,
+    channel,
+    instanceId,
+    retries,
+    status,
+    ...(isTruncated ? { truncated: true } : {}),
+  };
+  return receipt === undefined ? view : { ...view, receipt: receiptView(receipt) };
 }
 
 function bpmnErrorRoute(deps: Deps): RestRoute {

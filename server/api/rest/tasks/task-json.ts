@@ -6,7 +6,7 @@
  */
 import { isUtf8 } from 'node:buffer';
 import { instantText } from '../../../../base/instant-text.ts';
-import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import { attemptDeadlineOf, type LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 
 const HEAD = Buffer.from('{"tasks":[');
@@ -41,6 +41,8 @@ export function encodeTask(task: LockedTask): string {
     createdAt: instantText(task.createdAt),
     // Left out of the JSON where it is undefined.
     deadline: task.deadline?.toISOString(),
+    effect: task.terms === null ? undefined : (task.terms.effect ?? 'unknown'),
+    attemptDeadline: task.terms === null ? undefined : attemptDeadlineOf(task)?.toISOString(),
   });
   return `${before.slice(0, -1)},${bodyField(task)}}`;
 }

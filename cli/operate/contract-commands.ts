@@ -1,0 +1,108 @@
+/** `sutra resolve-task`, `block` and `attempts`: what people do about work that must not run twice. */
+import { InvalidArgumentError, Option, type Command } from 'commander';
+import { parseExactJsonText } from '../../definitions/values/exact-json.ts';
+import { rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import {
+  note,
+  operateCommand,
+  print,
+  printJson,
+  runAgainstEngine,
+  terminalWidth,
+  uuid,
+  type OperateOptions,
+} from './command.ts';
+import { formatTable, onOneLine, type Column } from './table.ts';
+
+interface ResolveOptions extends OperateOptions {
+  /** Wrapped, because commander takes null for a missing value. */
+  readonly result?: { readonly result: unknown };
+  readonly errorCode?: string;
+  readonly errorMessage?: string;
+  readonly reason?: string;
+}
+
+export function contractCommands(): readonly Command[] {
+  return [resolveCommand(), blockCommand(), attemptsCommand()];
+}
+
+function resolveCommand(): Command {
+  const command = operateCommand('resolve-task')
+    .description('End a terminal task with the outcome that you found at its target; it is not run again.')
+    .argument('<id>', 'the task', uuid)
+    .addOption(
+      new Option('--result <json>', 'the result that its worker would have sent')
+        .argParser(resultOf)
+        .conflicts(['errorCode', 'errorMessage']),
+    )
+    .option('--error-code <code>', 'a BPMN error to throw instead')
+    .option('--error-message <text>', 'the message of that error')
+    .option('--reason <text>', 'why, for the history');
+  return command.action((id: string, options: ResolveOptions) => {
+    const { result, errorCode, errorMessage, reason } = options;
+    if (result === undefined && errorCode === undefined)
+      command.error('error: give --result or --error-code');
+    const given = Object.entries({ errorCode, errorMessage, reason }).filter(
+      ([, value]) => value !== undefined,
+    );
+    return runAgainstEngine(options, async (client) => {
+      const answer = await client.post(`/admin/external-tasks/${id}/resolve`, {
+        ...result,
+        ...Object.fromEntries(given),
+      });
+      if (options.json === true) printJson(answer);
+      else print(`${id}  resolved`);
+    });
+  });
+}
+
+/** With all digits of its numbers. */
+function resultOf(text: string): NonNullable<ResolveOptions['result']> {
+  const parsed = parseExactJsonText(text);
+  if (parsed.ok) return { result: parsed.value };
+  throw new InvalidArgumentError(`It must be JSON; ${parsed.message}.`);
+}
+
+function blockCommand(): Command {
+  return operateCommand('block')
+    .description('Stop an instance permanently and end the locks of its tasks. This cannot be undone.')
+    .argument('<id>', 'the instance', uuid)
+    .requiredOption('--reason <text>', 'why; kept with the block')
+    .action((id: string, options: OperateOptions & { readonly reason: string }) =>
+      runAgainstEngine(options, async (client) => {
+        const answer = await client.post(`/admin/instances/${id}/block`, { reason: options.reason });
+        if (options.json === true) printJson(answer);
+        else
+          print(`${id}  blocked since ${shown(answer, 'createdAt')}: ${onOneLine(shown(answer, 'reason'))}`);
+      }),
+    );
+}
+
+const attemptColumns: readonly Column<Row>[] = [
+  { title: 'ENDED', value: (row) => shown(row, 'endedAt') },
+  { title: 'TASK', value: (row) => shown(row, 'taskId'), isWhole: true },
+  { title: 'CHANNEL', value: (row) => shown(row, 'channel') },
+  { title: 'ATTEMPT', value: (row) => shown(row, 'generation') },
+  { title: 'STATUS', value: (row) => shown(row, 'status') },
+  { title: 'WORKER', value: (row) => shown(row, 'workerId') },
+  {
+    title: 'WHY',
+    value: (row) => ['outcome', 'code', 'error'].flatMap((field) => textOf(row, field) ?? []).join(': '),
+  },
+];
+
+function attemptsCommand(): Command {
+  return operateCommand('attempts')
+    .description("List the receipts and lost locks of an instance's tasks that have a contract.")
+    .argument('<id>', 'the instance', uuid)
+    .action((id: string, options: OperateOptions) =>
+      runAgainstEngine(options, async (client) => {
+        const answer = await client.get(`/sutra/instances/${id}/attempts`);
+        const attempts = rowsOf(answer, 'attempts');
+        if (options.json === true) printJson(answer);
+        else if (attempts.length === 0) note('no attempts');
+        else print(formatTable(attempts, attemptColumns, terminalWidth()));
+        if (answer['isCut'] === true) note('earlier attempts are not shown');
+      }),
+    );
+}

@@ -1,0 +1,30 @@
+/** The presets and the formula of `task: backoff`. See docs/policies.md. */
+import type { Backoff } from './task-contract.ts';
+
+/** No delay between two attempts is longer. */
+export const MAX_BACKOFF_MS = 86_400_000;
+export const MAX_BACKOFF_ATTEMPTS = 10;
+
+const preset = (maxAttempts: number, initialMs: number): Backoff => ({
+  maxAttempts,
+  initialMs,
+  multiplier: 2,
+  maxMs: 900_000,
+  jitterPercent: 20,
+});
+
+export const BACKOFF_PRESETS = {
+  standard: preset(5, 30_000),
+  aggressive: preset(8, 5_000),
+  relaxed: preset(3, 120_000),
+} as const;
+
+/**
+ * The delay after a task's `failureCount`th failure.
+ * @param random from 0 to 1; 0.5 gives the delay without jitter
+ */
+export function backoffMs(backoff: Backoff, failureCount: number, random: number): number {
+  const { initialMs, multiplier, maxMs, jitterPercent } = backoff;
+  const nominalMs = Math.min(maxMs, initialMs * multiplier ** (failureCount - 1));
+  return Math.min(Math.round(nominalMs * (1 + ((2 * random - 1) * jitterPercent) / 100)), MAX_BACKOFF_MS);
+}

@@ -1,0 +1,42 @@
+/** What a pull channel promises about its tasks. See docs/contracts.md. */
+
+export const TASK_EFFECTS = ['unknown', 'idempotent', 'once'] as const;
+export type TaskEffect = (typeof TASK_EFFECTS)[number];
+
+/** Exponential delays between attempts. */
+export interface Backoff {
+  /** Includes the first attempt. */
+  readonly maxAttempts: number;
+  readonly initialMs: number;
+  readonly multiplier: number;
+  /** Applies before the jitter. */
+  readonly maxMs: number;
+  readonly jitterPercent: number;
+}
+
+/** The part of a contract that a task is parked with. Later deployments do not change it. */
+export interface TaskTerms {
+  /** Null: not declared. The task is repeated as for `unknown`, and its workers need not send the lock token. */
+  readonly effect: TaskEffect | null;
+  /** The longest that one attempt may take, from the hand-out. */
+  readonly timeoutMs: number | null;
+  readonly lostLock: 'free' | 'spends';
+  readonly badResult: 'refuse' | 'terminal';
+  readonly onTerminal: 'wait' | 'suspend';
+  readonly backoff: Backoff | null;
+}
+
+export const DEFAULT_TERMS: TaskTerms = {
+  effect: null,
+  timeoutMs: null,
+  lostLock: 'free',
+  badResult: 'refuse',
+  onTerminal: 'wait',
+  backoff: null,
+};
+
+export interface TaskContract {
+  readonly terms: TaskTerms;
+  /** The folder under `schemas/` that a task's body must satisfy. */
+  readonly inputSchemaName: string | null;
+}

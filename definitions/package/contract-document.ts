@@ -1,0 +1,37 @@
+/** The part of a contract that workers rely on, and that therefore cannot change under a version. */
+import { createHash } from 'node:crypto';
+import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
+import { withSortedKeys } from './compile-schema.ts';
+
+export interface ContractDocument {
+  readonly effect: string;
+  /** Schemas by message type. Null: any input is allowed. */
+  readonly input: Readonly<Record<string, unknown>> | null;
+  /** Schemas by message type, or the name of a codec. */
+  readonly output: Readonly<Record<string, unknown>> | string | null;
+}
+
+export function contractDocumentOf(model: PackageModel, channel: ChannelDefinition): ContractDocument {
+  const schemasOf = (name: string | null): ContractDocument['input'] =>
+    name === null ? null : Object.fromEntries(model.schemas.get(name) ?? []);
+  const contract = channel.task?.contract;
+  return {
+    effect: contract?.terms.effect ?? 'unknown',
+    input: schemasOf(contract?.inputSchemaName ?? null),
+    output: schemasOf(channel.schemaName) ?? channel.codec,
+  };
+}
+
+/** SHA-256 in hex. White space, the order of keys and the names of schema folders do not change it. */
+export function contractDigest(document: ContractDocument): string {
+  return createHash('sha256').update(JSON.stringify(document, withSortedKeys)).digest('hex');
+}
+
+/** Names the parts that differ. */
+export function contractDifferences(one: ContractDocument, other: ContractDocument): readonly string[] {
+  const names = { effect: 'effect', input: 'input schema', output: 'output schema' } as const;
+  const textOf = (part: unknown): string => JSON.stringify(part, withSortedKeys);
+  return (['effect', 'input', 'output'] as const)
+    .filter((key) => textOf(one[key]) !== textOf(other[key]))
+    .map((key) => names[key]);
+}

@@ -1,0 +1,68 @@
+/** Checks a task's input against its contract, and looks for secrets in its output. */
+import { EngineError } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { channelOfTask, type PackageModel } from '../../definitions/model/package-model.ts';
+import { compileSecretSearch } from '../../definitions/package/secret-fields.ts';
+import { toPlainJson, withDoubles } from '../../definitions/values/plain-json.ts';
+import type { Value } from '../../definitions/values/value.ts';
+import type { TaskResult } from '../ports/task-completion.ts';
+import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
+import { decodeMessage } from './decode.ts';
+import { PayloadValidator, schemaFileOf } from './validate.ts';
+
+const inputs = new PayloadValidator();
+
+/** Why the channel's contract rules the body out; null: it does not. The schema sees the JSON that a worker would get. */
+export function inputViolation(model: PackageModel, name: string, body: Value): string | null {
+  const schemaName = channelOfTask(model, name)?.task?.contract?.inputSchemaName ?? null;
+  if (schemaName === null) return null;
+  try {
+    const json = toPlainJson(body);
+    const message = { payload: JSON.parse(json) as Value, headers: {}, event: {}, messageType: null };
+    inputs.validate(model, { name, codec: null, schemaName }, message, json.length);
+    return null;
+  } catch (error) {
+    if (error instanceof EngineError) return error.message;
+    throw error;
+  }
+}
+
+type Folder = ReadonlyMap<string, unknown>;
+
+/** By schema folder and file: the files that mark a field. */
+const searches = new WeakMap<Folder, ReadonlyMap<string, BoundedCheck>>();
+
+function searchesOf(folder: Folder): ReadonlyMap<string, BoundedCheck> {
+  const checks = new Map<string, BoundedCheck>();
+  for (const [file, schema] of folder) {
+    const search = compileSecretSearch(schema);
+    if (search !== null) checks.set(file, boundedCheck(search.schema, search.isClean));
+  }
+  return checks;
+}
+
+/**
+ * Whether the output has a value in a field that the channel's schema marks secret. `unchecked`: the search took too long.
+ * Bytes that cannot be decoded have no fields.
+ */
+export function findSecret(
+  model: PackageModel,
+  name: string,
+  { contentType, body }: TaskResult,
+): 'none' | 'found' | 'unchecked' {
+  const channel = channelOfTask(model, name);
+  const folder = model.schemas.get(channel?.schemaName ?? '');
+  if (channel === undefined || folder === undefined) return 'none';
+  const checks = getOrAdd(searches, folder, () => searchesOf(folder));
+  if (checks.size === 0) return 'none';
+  try {
+    const delivery = { ...model.identity, channel: name, headers: {}, contentType, body };
+    const { payload, messageType } = decodeMessage(channel, delivery);
+    const check = checks.get(schemaFileOf(folder, messageType) ?? '');
+    const isClean = check === undefined || check(withDoubles(payload), body.length);
+    return isClean === null ? 'unchecked' : isClean ? 'none' : 'found';
+  } catch (error) {
+    if (error instanceof EngineError) return 'none';
+    throw error;
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * The barrier: nothing in a failed instance moves on, and no finished work is lost meanwhile.
+ *
+ * B1 A terminal task with `on-terminal: suspend` fails its instance. Its token keeps waiting, so the task keeps its id and
+ *    its idempotency key.
+ * B2 A failed instance keeps the outcome of a contract's task in the call's wait. All kept outcomes are applied by the
+ *    turn that removes the last failure, before any timer that became due meanwhile.
+ * B3 Resuming one call leaves every other failure as it is.
+ * B4 A blocked instance is failed permanently. It can only be cancelled.
+ */
+import { endedRefusal, isEnded, refusal, run, type StimulusOf } from './apply-stimulus.ts';
+import { findCall } from './data/correlation.ts';
+import type { CoreCode } from './state/codes.ts';
+import type { AdvanceResult } from './state/effect.ts';
+import { isSuspended } from './state/live-state.ts';
+import type { Failure, KeptOutcome, Snapshot, Wait } from './state/snapshot.ts';
+import type { Step } from './state/step.ts';
+import type { Stimulus } from './state/stimulus.ts';
+
+type CallWait = Extract<Wait, { readonly kind: 'call' }>;
+
+export const SUSPENDED = 'SUTRA.CORE.SUSPENDED' satisfies CoreCode;
+export const BLOCKED = 'SUTRA.CORE.BLOCKED' satisfies CoreCode;
+
+/** These are refused as by any failed instance, so that a timer, signal or buffered message is held and not dropped. */
+const HELD_KINDS: ReadonlySet<Stimulus['kind']> = new Set(['message', 'timer', 'signal', 'callFailed']);
+
+/** What a failed instance does with the stimulus. Null: the stimulus takes its usual way. */
+export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | null {
+  const { instanceId, failure } = step.before;
+  if (failure?.code === BLOCKED) {
+    if (stimulus.kind === 'cancel' || HELD_KINDS.has(stimulus.kind)) return null;
+    return refusal(BLOCKED, `instance ${instanceId} is blocked; it can only be cancelled`);
+  }
+  if ((stimulus.kind !== 'message' && stimulus.kind !== 'callError') || stimulus.isKept !== true) return null;
+  const wait = stimulus.key === null ? undefined : findCall(step, stimulus.key);
+  if (wait === undefined) return null;
+  step.history('outcomeKept', wait.elementId);
+  return release(step, { ...wait, kept: keptOutcome(stimulus, step.allocate()) });
+}
+
+function keptOutcome(stimulus: StimulusOf<'message' | 'callError'>, sequence: number): KeptOutcome {
+  if (stimulus.kind === 'message') return { sequence, kind: 'result', message: stimulus.message };
+  const { code, message, variables } = stimulus;
+  return { sequence, kind: 'error', error: { code, message, variables } };
+}
+
+export function suspendCall(step: Step, { key }: StimulusOf<'callSuspended'>): AdvanceResult {
+  const wait = findCall(step, key);
+  if (wait === undefined) return callGone(step);
+  step.replaceWait({ ...wait, isSuspended: true });
+  step.history('suspended', wait.elementId);
+  step.failures.push(suspension(step, wait));
+  return step.finish();
+}
+
+export function resumeCall(step: Step, { key }: StimulusOf<'callResumed'>): AdvanceResult {
+  const wait = findCall(step, key);
+  return wait === undefined ? callGone(step) : release(step, wait);
+}
+
+/** Stores the wait without its suspension. The instance runs on if that was its last failure. */
+function release(step: Step, { isSuspended: wasSuspended, ...wait }: CallWait): AdvanceResult {
+  step.replaceWait(wait);
+  if (wasSuspended !== true) return step.finish();
+  step.requireParts();
+  step.history('resumed', wait.elementId);
+  // The suspensions that remain are found again, behind the failed tokens.
+  const others = step.failures.filter(({ code }) => code !== SUSPENDED);
+  step.failures.splice(0, step.failures.length, ...others);
+  if (keepOtherFailures(step) || others.length > 0) return step.finish();
+  step.isRepairing = true;
+  return run(step, true);
+}
+
+export function blockInstance(step: Step, { reason, actor }: StimulusOf<'block'>): AdvanceResult {
+  if (isEnded(step.before)) return endedRefusal(step.before);
+  step.history('blocked', null, { reason, actor });
+  step.effects.push({ kind: 'blocked', reason, actor });
+  step.failures.unshift({
+    code: BLOCKED,
+    message: `an administrator has blocked the instance: ${reason}`,
+    elementId: step.before.processId,
+    tokenId: null,
+    atMs: step.context.nowMs,
+  });
+  return step.finish();
+}
+
+/**
+ * A snapshot stores only the first failure. When that one is gone, the others must not look repaired.
+ * @returns whether there are any
+ */
+export function keepOtherFailures(step: Step): boolean {
+  const known = new Set(step.failures.map(({ tokenId }) => tokenId));
+  const failed = [...step.tokens.values()].filter(({ state }) => state === 'failed');
+  for (const { id, elementId } of failed) {
+    if (known.has(id)) continue;
+    const message = `${elementId} has failed too, before the first failure was moved away`;
+    const code = 'SUTRA.CORE.STILL_FAILED' satisfies CoreCode;
+    step.failures.push({ code, message, elementId, tokenId: id, atMs: step.context.nowMs });
+  }
+  const suspended = [...step.waits.values()].filter(isSuspended);
+  for (const wait of suspended) if (!known.has(wait.tokenId)) step.failures.push(suspension(step, wait));
+  return failed.length + suspended.length > 0;
+}
+
+export function hasKeptOutcomes({ waits, parts = [] }: Snapshot): boolean {
+  const isKept = (wait: Wait): boolean => wait.kind === 'call' && wait.kept !== undefined;
+  return waits.some(isKept) || parts.some((part) => part.waits.some(isKept));
+}
+
+function suspension(step: Step, { elementId, tokenId }: Wait): Failure {
+  const message = `the task of ${elementId} is terminal; re-arm or resolve it`;
+  return { code: SUSPENDED, message, elementId, tokenId, atMs: step.context.nowMs };
+}
+
+function callGone({ before }: Step): AdvanceResult {
+  return refusal('SUTRA.CORE.WAIT_GONE', `no call of instance ${before.instanceId} waits under that key`);
+}

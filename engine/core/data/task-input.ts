@@ -1,0 +1,18 @@
+/** Checks what is sent to a pull channel against `task: input` of the channel. */
+import type { Value } from '../../../definitions/values/value.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import type { ChannelDirectory } from '../state/stimulus.ts';
+
+/** @throws ElementFailure */
+export function checkTaskInput(
+  { elementId }: LiveToken,
+  channels: ChannelDirectory | undefined,
+  channel: string,
+  body: Value,
+): void {
+  const violation = channels?.inputViolation?.(channel, body) ?? null;
+  if (violation === null) return;
+  const message = `the input of ${elementId} breaks the channel's contract. ${violation}`;
+  throw new ElementFailure('SUTRA.CORE.TASK_INPUT_INVALID', message);
+}

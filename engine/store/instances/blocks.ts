@@ -1,0 +1,47 @@
+/** Policy blocks: the permanent entry, and the fence around the instance's tasks, written by one statement. */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
+
+export interface NewBlock {
+  readonly instanceId: string;
+  readonly reason: string;
+  /** Null: authentication is off. */
+  readonly actor: string | null;
+}
+
+/** Uses `external_task_instance`. A blocked task stays held, which keeps it from every way to a lock. */
+export const BLOCK_INSTANCE: Statement = {
+  name: 'block_instance',
+  text: `
+WITH entered AS (
+  INSERT INTO policy_block (instance_id, reason, actor)
+  VALUES ($1::uuid, $2::text, $3::text)
+  ON CONFLICT (instance_id) DO NOTHING
+)
+UPDATE external_task
+SET state = 'blocked', held = true, lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL
+WHERE instance_id = $1::uuid`,
+};
+
+/** An entry that exists stays as it is. */
+export function blockInstance(runner: StatementRunner, block: NewBlock): Promise<unknown> {
+  return runner.run(BLOCK_INSTANCE, [block.instanceId, block.reason, block.actor]);
+}
+
+export interface Block extends NewBlock {
+  readonly createdAt: Date;
+}
+
+/** Uses `policy_block_pkey`. */
+export const READ_BLOCK: Statement = {
+  name: 'read_block',
+  text: `
+SELECT instance_id AS "instanceId", reason, actor, created_at AS "createdAt"
+FROM policy_block
+WHERE instance_id = $1::uuid`,
+};
+
+export async function readBlock(runner: StatementRunner, instanceId: string): Promise<Block | null> {
+  const [row] = await runner.run<Block>(READ_BLOCK, [instanceId]);
+  return row ?? null;
+}

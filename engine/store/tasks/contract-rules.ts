@@ -1,0 +1,31 @@
+/** The rules of a contract as pieces of SQL. Every statement that takes, extends or checks a lock is built from them. */
+
+/** Of a task `t`. */
+export const HAS_CONTRACT = `t.policy -> 'contract' IS NOT NULL`;
+
+/**
+ * Of a task `t` that is due: it may be locked. The expired lock of a contract's task must first be settled by a turn, which
+ * decides whether the work may be repeated.
+ */
+export const IS_SETTLED = `(t.lock_owner IS NULL OR t.policy -> 'contract' IS NULL)`;
+
+/** Of a task `t`: it is terminal and has suspended its instance, so only a turn may change it. */
+export const IS_SUSPENDING = `(t.state = 'failed' AND t.policy -> 'contract' ->> 'onTerminal' IS NOT DISTINCT FROM 'suspend')`;
+
+/** When the attempt that began at `lockedAt` times out. Null without `task: timeout`. */
+export function attemptEnd(lockedAt: string, policy = 't.policy'): string {
+  return `${lockedAt} + (${policy} -> 'contract' ->> 'timeoutMs')::double precision * interval '1 millisecond'`;
+}
+
+/** When a lock on the task `t` ends that is wanted until `wantedAt`. */
+export function lockEnd(wantedAt: string, lockedAt = 't.locked_at'): string {
+  return `LEAST(t.deadline, ${attemptEnd(lockedAt)}, ${wantedAt})`;
+}
+
+/** In the place of a token's hash, from an API that has no tokens: the worker's id alone decides, on any channel. */
+export const TOKENLESS: Uint8Array = new Uint8Array(0);
+
+/** Of a task `t`: the hash proves its lock. It may be null unless the contract declares an effect. */
+export function provesLock(hash: string): string {
+  return `(t.lock_token_hash = ${hash} OR ${hash} = '' OR (${hash} IS NULL AND t.policy -> 'contract' ->> 'effect' IS NULL))`;
+}

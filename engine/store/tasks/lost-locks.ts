@@ -1,0 +1,47 @@
+/** Finds the expired locks of tasks that are under a contract. No fetch takes such a task before a turn has settled its lock. */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
+import { HAS_CONTRACT } from './contract-rules.ts';
+
+/** The predicate of `external_task_expiry`. */
+const LOCKED = `external_task AS t WHERE t.lock_owner IS NOT NULL AND ${HAS_CONTRACT}`;
+
+/** Uses `external_task_expiry`. Its row locks end with the statement: they only leave out what a turn is working on. */
+export const DUE_LOST_LOCKS: Statement = {
+  name: 'due_lost_locks',
+  text: `
+SELECT t.id
+FROM ${LOCKED} AND t.visible_at <= now()
+ORDER BY t.visible_at
+LIMIT $1::integer
+FOR UPDATE SKIP LOCKED`,
+};
+
+/** The ids of at most `limit` tasks, the longest expired first. */
+export async function dueLostLocks(runner: StatementRunner, limit: number): Promise<readonly string[]> {
+  const rows = await runner.run<{ readonly id: string }>(DUE_LOST_LOCKS, [limit]);
+  return rows.map(({ id }) => id);
+}
+
+/** Uses `external_task_expiry`, twice. */
+export const NEXT_LOCK_EXPIRY: Statement = {
+  name: 'next_lock_expiry',
+  text: `
+SELECT (extract(epoch FROM now()) * 1000)::double precision AS "nowMs",
+  (SELECT min(t.visible_at) FROM ${LOCKED}) <= now() IS TRUE AS "isOneDue",
+  (extract(epoch FROM (SELECT min(t.visible_at) FROM ${LOCKED} AND t.visible_at > now())) * 1000)::double precision
+    AS "nextDueAtMs"`,
+};
+
+export interface NextExpiry {
+  readonly nowMs: number;
+  readonly isOneDue: boolean;
+  /** Null: no such lock is held. */
+  readonly nextDueAtMs: number | null;
+}
+
+export async function nextLockExpiry(runner: StatementRunner): Promise<NextExpiry> {
+  const [row] = await runner.run<NextExpiry>(NEXT_LOCK_EXPIRY, []);
+  if (row === undefined) throw new Error('a SELECT without FROM gave no row');
+  return row;
+}

@@ -1,0 +1,20 @@
+channels:
+  - { name: payments, transport: http, bind: 'POST /channels/payments', ack-mode: on-persist }
+
+  # Charging twice would be worse than waiting for a person.
+  - name: charge@1.0.0
+    transport: pull
+    codec: urn:charge-result
+    task:
+      input: urn:charge-request
+      effect: once
+      timeout: PT3M
+      bad-result: terminal
+      on-terminal: suspend
+
+  # The warehouse deduplicates by the idempotency key, so this one may be repeated.
+  - name: reserve@1.0.0
+    transport: pull
+    task: { effect: idempotent, timeout: PT1M, lost-lock: spends, backoff: aggressive }
+
+  - { name: ship, transport: pull }

@@ -1,0 +1,156 @@
+/** What people do about work that must not run twice: see its attempts, record its outcome, block its instance. */
+import { z } from 'zod';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { invalidField, storageViolation } from '../../../../channels/pull/task-limits.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import { isInScope } from '../../../../engine/ports/scope.ts';
+import type { TaskResolution } from '../../../../engine/ports/task-completion.ts';
+import { blockInstance, readBlock } from '../../../../engine/store/instances/blocks.ts';
+import { refuseOldReplicas } from '../../../../engine/store/old-replicas.ts';
+import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tasks/attempts.ts';
+import { workerIdOf } from '../../../../engine/store/tasks/lock-owner.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { instanceParams } from '../path-parameters.ts';
+import { object, orNull, reason, rule, text, variables } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { name, taskBody, taskId } from '../tasks/task-requests.ts';
+import { resultFields, resultOf } from '../tasks/task-result.ts';
+import { COMMAND_CODES } from './instances.ts';
+
+type Deps = Pick<Services, 'database' | 'instances' | 'tasks'>;
+
+const MAX_LISTED_ATTEMPTS = 1_000;
+
+export function contractRoutes(deps: Deps): readonly RestRoute[] {
+  return [resolveRoute(deps), blockRoute(deps), attemptsRoute(deps)];
+}
+
+const resolveRequest = object({
+  ...resultFields,
+  errorCode: orNull(name).describe('A BPMN error to throw, in the place of a result.'),
+  errorMessage: orNull(z.string()),
+  variables: orNull(variables).describe('Written before the error is thrown.'),
+  reason,
+});
+
+function resolveRoute({ tasks }: Deps): RestRoute {
+  return defineRoute({
+    method: 'POST',
+    path: '/admin/external-tasks/{id}/resolve',
+    grant: 'operate',
+    operationId: 'resolveTask',
+    tag: 'admin',
+    summary: 'Ends a terminal task with the result, or the BPMN error, that a person found at its target.',
+    params: { id: taskId },
+    body: taskBody('ResolveRequest', resolveRequest),
+    answers: { 200: jsonDoc('The instance has the outcome, and the task is gone.', 'ResolveAnswer') },
+    codes: [
+      'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
+      'SUTRA.EXTERNAL_TASK.NOT_FOUND',
+      'SUTRA.EXTERNAL_TASK.WITHDRAWN',
+      'SUTRA.EXTERNAL_TASK.BLOCKED',
+      'SUTRA.EXTERNAL_TASK.NOT_TERMINAL',
+      'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
+      'SUTRA.INTAKE.INSTANCE_BUSY',
+    ],
+    handle: async ({ params: { id }, body, caller }) => {
+      const actor = caller.principal?.name ?? null;
+      const place = await tasks.resolve({ taskId: id, outcome: outcomeOf(body), actor, reason: body.reason });
+      return jsonAnswer(200, { taskId: id, ...place, status: 'RESOLVED' });
+    },
+  });
+}
+
+function outcomeOf(body: z.output<typeof resolveRequest>): TaskResolution['outcome'] {
+  const { errorCode: code, errorMessage: message, variables: given } = body;
+  const result = resultOf(body);
+  if (code !== null) {
+    if (result !== null) throw invalidField('errorCode', 'and a result exclude each other; send one of them');
+    return {
+      bpmnError: { code, message, variables: given === null ? null : Buffer.from(toPlainJson(given)) },
+    };
+  }
+  if (message !== null || given !== null)
+    throw invalidField(message === null ? 'variables' : 'errorMessage', 'is given without errorCode');
+  if (result === null) throw invalidField('result', 'is required, unless resultBase64 or errorCode is given');
+  return { result };
+}
+
+function blockRoute({ database, instances }: Deps): RestRoute {
+  return defineRoute({
+    method: 'POST',
+    path: '/admin/instances/{id}/block',
+    grant: 'admin',
+    operationId: 'blockInstance',
+    tag: 'admin',
+    summary: 'Stops an instance permanently and ends the locks of its tasks. It can then only be cancelled.',
+    params: instanceParams,
+    body: jsonBody('BlockRequest', object({ reason: text(500).check(rule(storageViolation)) })),
+    answers: { 200: jsonDoc('Blocked, now or before. The first entry stands.', 'Block') },
+    codes: [...COMMAND_CODES, 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    handle: async ({ params: { id: instanceId }, body, caller }) => {
+      const actor = caller.principal?.name ?? null;
+      await refuseOldReplicas(database, 'a policy block');
+      try {
+        await instances.block(instanceId, body.reason, actor);
+      } catch (error) {
+        const code = error instanceof EngineError ? error.code : null;
+        if (code !== 'SUTRA.CORE.INSTANCE_ENDED' && code !== 'SUTRA.CORE.BLOCKED') throw error;
+        // No turn can change an instance that has ended, but its receipts and the tasks that it sent remain.
+        await blockInstance(database, { instanceId, reason: body.reason, actor });
+      }
+      return jsonAnswer(200, await readBlock(database, instanceId));
+    },
+  });
+}
+
+function attemptsRoute({ database }: Deps): RestRoute {
+  return defineRoute({
+    method: 'GET',
+    path: '/sutra/instances/{id}/attempts',
+    grant: 'read',
+    operationId: 'listAttempts',
+    tag: 'instances',
+    summary: 'The receipts and lost locks of the tasks of an instance, oldest first: the latest 1,000.',
+    params: instanceParams,
+    answers: { 200: jsonDoc('The attempts; none for tasks without a contract.', 'Attempts') },
+    codes: ['SUTRA.OPERATE.ID_INVALID'],
+    handle: async ({ params: { id }, scope }) => {
+      const latest = await listInstanceAttempts(database, id, MAX_LISTED_ATTEMPTS + 1);
+      const shown = latest.slice(0, MAX_LISTED_ATTEMPTS).filter((attempt) => isInScope(scope, attempt));
+      return jsonAnswer(200, {
+        attempts: shown.toReversed().map(attemptView),
+        isCut: latest.length > MAX_LISTED_ATTEMPTS,
+      });
+    },
+  });
+}
+
+/** Without the hashes: only the worker that made a report may compare it. */
+function attemptView(attempt: Attempt): unknown {
+  const {
+    channel,
+    generation,
+    status,
+    lockOwner,
+    completionId,
+    reasonCode,
+    errorCode,
+    outcome,
+    error,
+    endedAt,
+  } = attempt;
+  const failure = { code: errorCode, outcome, error };
+  return {
+    taskId: attempt.taskId,
+    channel,
+    generation,
+    status,
+    workerId: workerIdOf(lockOwner),
+    completionId,
+    reasonCode,
+    ...failure,
+    endedAt,
+  };
+}
