@@ -17,6 +17,7 @@ import { numberOf, settingsOf, type SettingsOf } from './peers/settings.ts';
 import { withCleanup, type Cleanup } from './support/cleanup.ts';
 import { readMetrics } from './support/counted-engine.ts';
 import { median, quantile, Report, requireServer, wholeNumber } from './support/report.ts';
+import { AUTH_REQUIRED, signIn } from './support/secured-engine.ts';
 
 /** Peers that need nothing but a database. */
 const QUEUES = ['graphile-worker', 'pg-boss', 'raw-batched'];
@@ -26,7 +27,8 @@ const usage = `npm run bench:builds -- [options] <build> <build>...
 A build is a checkout that is installed and built. The others are compared with the first. In the same argument may follow
 options of Node, and numbers of peers/settings.ts: ". --max-semi-space-size=64 maxTasks=20". With "channels=1000"
 the orders go to so many processes in turn, each with a pull channel that one worker serves.
-With "encrypted=1" the engine encrypts its payloads.
+With "encrypted=1" the engine encrypts its payloads. With "auth=1" it requires authentication, and the load
+comes from a principal of one tenant.
 In the place of a build may stand a peer: ${QUEUES.join(', ')}.
 
   --workers N   1 sends one order at a time (64)
@@ -60,6 +62,7 @@ class Side {
   readonly #command: readonly string[];
   readonly #workers: number;
   readonly #keysEnv: Readonly<Record<string, string>>;
+  readonly #isSecured: boolean;
   readonly #settings: SettingsOf;
   readonly #postmaster: number | null;
   /** The peer that stands in the place of a build. */
@@ -75,12 +78,13 @@ class Side {
     this.#queue = QUEUES.includes(checkout) ? checkout : null;
     this.#command = [...words.filter((word) => word.startsWith('-')), resolve(checkout, 'dist/bin/sutra.js')];
     this.#workers = workers;
-    const { channels, encrypted, ...ofPeer } = Object.fromEntries(overrides);
+    const { auth, channels, encrypted, ...ofPeer } = Object.fromEntries(overrides);
     this.#settings = {
       ...settingsOf(this.#queue ?? peer, workers, ofPeer),
       ...(channels === undefined ? {} : { channels }),
     };
     this.#postmaster = postmaster;
+    this.#isSecured = auth === 1;
     const keys = `bench:${randomBytes(32).toString('base64')}`;
     this.#keysEnv = encrypted === 1 ? { SUTRA_ENCRYPTION_KEYS: 'env:KEYS', KEYS: keys } : {};
   }
@@ -139,16 +143,17 @@ class Side {
       SUTRA_ADMIN_OPEN: 'true',
       SUTRA_DATASOURCE_URL: database.url,
       ...this.#keysEnv,
+      ...(this.#isSecured ? AUTH_REQUIRED : {}),
     });
     cleanup.addProcess(engine.process);
-    this.#engine = engine;
+    this.#engine = this.#isSecured ? { ...engine, url: await signIn(engine.url) } : engine;
     const count = this.#settings['channels'];
     if (typeof count === 'number') {
       await deploy(engine, await channelPackages(count, Math.ceil(count / CHANNELS_OF_A_PACKAGE)));
     } else {
       await runCommand('deploy', join(root, 'bench/package'), '--url', engine.url);
     }
-    return engine.url;
+    return this.#engine.url;
   }
 
   async #spent(work: () => Promise<unknown>): Promise<Spent> {

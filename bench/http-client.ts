@@ -23,15 +23,19 @@ const CONTENT_LENGTH = /\r\ncontent-length: (\d+)/i;
 export class HttpClient {
   readonly #host: string;
   readonly #port: number;
+  /** The header lines of every request. */
+  readonly #head: string;
   readonly #maxSockets: number;
   readonly #free: Line[] = [];
   readonly #lines = new Set<Line>();
   readonly #queue: ((line: Line) => void)[] = [];
 
+  /** A password in `baseUrl` is sent as a bearer token. */
   constructor(baseUrl: string, maxSockets: number) {
     const url = new URL(baseUrl);
     this.#host = url.hostname;
     this.#port = Number(url.port);
+    this.#head = `host: ${url.hostname}\r\n${url.password && `authorization: Bearer ${url.password}\r\n`}`;
     this.#maxSockets = maxSockets;
   }
 
@@ -39,13 +43,13 @@ export class HttpClient {
     const length = Buffer.byteLength(body);
     const own = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
     return this.#send(
-      `POST ${path} HTTP/1.1\r\nhost: ${this.#host}\r\ncontent-type: application/json\r\n` +
+      `POST ${path} HTTP/1.1\r\n${this.#head}content-type: application/json\r\n` +
         `content-length: ${String(length)}\r\n${own.join('')}\r\n${body}`,
     );
   }
 
   get(path: string): Promise<HttpAnswer> {
-    return this.#send(`GET ${path} HTTP/1.1\r\nhost: ${this.#host}\r\n\r\n`);
+    return this.#send(`GET ${path} HTTP/1.1\r\n${this.#head}\r\n`);
   }
 
   /** Requests under way are rejected. */

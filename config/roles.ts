@@ -55,10 +55,9 @@ export interface GroupGrant {
   readonly grant: RoleGrant;
 }
 
-/** Reads `group=grant`. Returns a string with the reason if it cannot. */
-export function parseGroupGrant(text: string): GroupGrant | string {
+/** Reads `group=grant`. Null: it is not one. */
+export function parseGroupGrant(text: string): GroupGrant | null {
   const split = text.lastIndexOf('=');
-  if (split < 1) return `${quoteText(text)} is not group=grant, such as support=viewer:acme`;
   const grant = parseGrant(text.slice(split + 1).trim());
-  return typeof grant === 'string' ? grant : { group: text.slice(0, split).trim(), grant };
+  return split < 1 || typeof grant === 'string' ? null : { group: text.slice(0, split).trim(), grant };
 }

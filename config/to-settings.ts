@@ -105,14 +105,14 @@ function taskSettings(values: SettingValues): Settings['externalTask'] {
 function oidcSettings(values: SettingValues): OidcSettings | null {
   const { 'sutra.auth.oidc.issuer': issuer, 'sutra.auth.oidc.audience': audience } = values;
   if (issuer === null || audience === null) return null;
-  const groupGrants = values['sutra.auth.oidc.group-grants']?.split(',').map(parseGroupGrant) ?? [];
+  const groupGrants = values['sutra.auth.oidc.group-grants']?.map(parseGroupGrant) ?? [];
   return {
     issuer,
     audience,
     jwksUrl: values['sutra.auth.oidc.jwks-url'],
     clockToleranceMs: values['sutra.auth.oidc.clock-tolerance'],
     groupsClaim: values['sutra.auth.oidc.groups-claim'],
-    groupGrants: groupGrants.filter((read) => typeof read !== 'string'),
+    groupGrants: groupGrants.filter((read) => read !== null),
     nameClaim: values['sutra.auth.oidc.name-claim'],
     clientId: values['sutra.auth.oidc.client-id'],
     scope: values['sutra.auth.oidc.scope'],

@@ -99,7 +99,7 @@ export function assemble(deps: EngineDeps): Components {
     settings,
     packageAccess: access,
     database,
-    identity: createIdentity(deps),
+    identity: new Identity({ settings, database, fetch: proxiedFetch(deps.secrets), log }),
     tasks: pull.tasks,
     workers: pull.workers,
     credentials: credentialLeases(deps, pull),
@@ -189,12 +189,12 @@ function createRegisteredWorker(
   });
 }
 
-function createIdentity({ settings, secrets, database, log }: EngineDeps): Identity {
-  const fetch = nodeFetch((name) => {
+/** A `fetch` that uses the proxy which the engine's environment names. */
+function proxiedFetch(secrets: SecretSource): typeof fetch {
+  return nodeFetch((name) => {
     const found = secrets.resolve(`env:${name}`);
     return found.ok ? found.secret : undefined;
   });
-  return new Identity({ settings, database, fetch, log });
 }
 
 function credentialLeases(
@@ -255,17 +255,13 @@ function httpTransport(
   access: PackageAccess,
   meter: Services['metrics']['meter'],
 ): HttpTransport {
-  const readVariable = (name: string): string | undefined => {
-    const found = secrets.resolve(`env:${name}`);
-    return found.ok ? found.secret : undefined;
-  };
   return createHttpTransport({
     maxHoldMs: settings.http.maxHoldMs,
     maxPayloadBytes: settings.codec.maxPayloadBytes,
     log,
     meter,
     access,
-    fetch: nodeFetch(readVariable),
+    fetch: proxiedFetch(secrets),
   });
 }
 

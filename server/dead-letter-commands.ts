@@ -20,8 +20,8 @@ export function deadLetterCommands({
   log,
 }: DeadLetterCommandOptions): DeadLetterCommands {
   return {
-    replay: async (deadLetterId, correction) => {
-      const replayed = await letters.replay(deadLetterId, correction);
+    replay: async (deadLetterId, correction, actor) => {
+      const replayed = await letters.replay(deadLetterId, correction, actor);
       log.info('dead-letter.replayed', { deadLetterId, ...replayed, isCorrected: correction !== null });
       return replayed;
     },

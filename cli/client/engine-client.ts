@@ -175,6 +175,13 @@ export class EngineClient {
   #refusal(status: number, answer: Row): EngineError {
     const code = textOf(answer, 'code');
     if (code === null) return this.#noEngine(status, 'without a code');
+    const hasNone = this.#key === undefined && Object.keys(this.#headers).length === 0;
+    if (hasNone && code === 'SUTRA.AUTH.UNAUTHENTICATED')
+      return new Refusal(
+        status,
+        code,
+        'the engine requires a credential: set ENGINE_API_KEY, or use --token-url',
+      );
     const detail = textOf(answer, 'detail') ?? `status ${String(status)}`;
     return new Refusal(status, code, detail, rowOf(answer, 'attributes') ?? {});
   }

@@ -12,7 +12,7 @@ type Describe = (detail: Row) => string;
 const words: Readonly<Record<string, Describe>> = {
   commandReceived: (detail) => {
     const reason = textOf(detail, 'reason');
-    return `an operator said ${shown(detail, 'command')}${reason === null ? '' : `: ${reason}`}`;
+    return `${textOf(detail, 'actor') ?? 'an operator'} said ${shown(detail, 'command')}${reason === null ? '' : `: ${reason}`}`;
   },
   messageUnbuffered: (detail) => `message ${shown(detail, 'messageId')} taken from the buffer`,
   started: (detail) => `instance of ${shown(detail, 'processId')} started`,

@@ -52,13 +52,9 @@ export const authRows = {
       "The claim that lists a person's groups, such as `groups` or `realm_access.roles`. Unset: groups in tokens are ignored.",
   },
   'sutra.auth.oidc.group-grants': {
-    kind: 'text',
-    form: 'group=grant, separated by commas',
-    check: (text) =>
-      text
-        .split(',')
-        .map(parseGroupGrant)
-        .find((read) => typeof read === 'string') ?? null,
+    kind: 'list',
+    entry: 'group=grant, such as support=viewer:acme',
+    isEntry: (text) => parseGroupGrant(text) !== null,
     default: null,
     meaning: 'The grants of the members of groups, each as `group=grant`, such as `support=viewer:acme`.',
   },

@@ -21,6 +21,7 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import { isMessageForGood, keyOfRefused, messageLetter, reasonOf } from '../turns/dead-letter.ts';
 import { busyError } from '../turns/turn-answers.ts';
 import type { SubmitTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
+import { commandCause, type Actor } from './command-cause.ts';
 import { DeadLetterReport } from './dead-letter-report.ts';
 import { startOf, startTarget } from './process-starts.ts';
 
@@ -97,7 +98,11 @@ export class DeadLetters {
    * @throws EngineError SUTRA.DEAD_LETTER.NOT_FOUND, SUTRA.DEAD_LETTER.NOT_A_MESSAGE, SUTRA.DEAD_LETTER.START_GONE, or
    *   with the code of the refusal.
    */
-  async replay(id: string, correction: LetterCorrection | null): Promise<ReplayedLetter> {
+  async replay(
+    id: string,
+    correction: LetterCorrection | null,
+    actor: Actor = null,
+  ): Promise<ReplayedLetter> {
     for (let reads = 0; reads < MAX_READS; reads += 1) {
       const letter = await readDeadLetter(this.#options.database, id);
       if (letter === null) {
@@ -112,22 +117,25 @@ export class DeadLetters {
           { attributes: { deadLetterId: id } },
         );
       }
-      const replayed = await this.#replay(letter, correction);
+      const replayed = await this.#replay(letter, correction, actor);
       if (replayed !== null) return replayed;
     }
     throw busyError(id);
   }
 
   /** Null: the letter has gone or changed since it was read. */
-  async #replay(letter: DeadLetterRow, correction: LetterCorrection | null): Promise<ReplayedLetter | null> {
+  async #replay(
+    letter: DeadLetterRow,
+    correction: LetterCorrection | null,
+    actor: Actor,
+  ): Promise<ReplayedLetter | null> {
     const { id, attempts } = letter;
     try {
       const request = this.#requestOf(letter, correction);
-      const detail = { command: 'replay', reason: null, deadLetterId: id };
       const answer = await this.#options.submit({
         ...request,
         settles: { kind: 'deadLetter', id, attempts },
-        cause: { event: 'commandReceived', elementId: null, detail },
+        cause: commandCause({ command: 'replay', reason: null, deadLetterId: id }, actor),
       });
       if (answer.kind === 'gone') return null;
       if (answer.kind === 'refused') throw answer.error;

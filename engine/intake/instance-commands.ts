@@ -8,12 +8,20 @@ import type { Move, Stimulus } from '../core/state/stimulus.ts';
 import { busyError, instanceTarget } from '../turns/turn-answers.ts';
 import { previewOf, type TurnPreview } from '../turns/turn-preview.ts';
 import type { InstanceAfterTurn, SubmitTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
+import { commandCause, type Actor } from './command-cause.ts';
 
 export class InstanceCommands {
   readonly #submit: SubmitTurn;
+  readonly #actor: Actor;
 
-  constructor(submit: SubmitTurn) {
+  constructor(submit: SubmitTurn, actor: Actor = null) {
     this.#submit = submit;
+    this.#actor = actor;
+  }
+
+  /** The same commands, with this actor in the history. */
+  by(actor: Actor): InstanceCommands {
+    return new InstanceCommands(this.#submit, actor);
   }
 
   cancel(instanceId: string, reason: string): Promise<InstanceAfterTurn> {
@@ -103,8 +111,7 @@ export class InstanceCommands {
     stimulus: CommandStimulus,
     reason: string | null = null,
   ): Promise<InstanceAfterTurn> {
-    const detail = { command: stimulus.kind, reason };
-    const cause = { event: 'commandReceived', elementId: null, detail };
+    const cause = commandCause({ command: stimulus.kind, reason }, this.#actor);
     const answer = await this.#turn(instanceId, stimulus, { cause });
     const after = answer.kind === 'applied' ? answer.instances[0] : undefined;
     if (after !== undefined) return after;

@@ -14,6 +14,7 @@ import type { DueStartTimer } from '../store/triggers/start-timers.ts';
 import type { SettledSignal, SettledTurn, SignalPort, StartTimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
 import type { StartTarget, SubmitTurn, Target, TurnAnswer } from '../turns/turn.ts';
+import { commandCause, type Actor } from './command-cause.ts';
 
 /** Refusals of a signal that say that the instance does not wait for it any more. */
 const notWaitingCodes: ReadonlySet<string> = new Set([
@@ -61,12 +62,13 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     process: ProcessAddress,
     variables: Context,
     idempotencyKey: string | null,
+    actor: Actor = null,
   ): Promise<StartedProcess> {
     const { tenant, module, processId } = process;
     // A path, which no channel can have as its name: the key is of this door alone.
     const channel = `/sutra/processes/${processId}/start`;
     const dedup = idempotencyKey === null ? null : { tenant, module, channel, dedupKey: idempotencyKey };
-    const answer = await this.#start([startTarget(process, startOf(null, { variables }))], dedup);
+    const answer = await this.#start([startTarget(process, startOf(null, { variables }))], dedup, actor);
     if (answer.kind === 'duplicate') return { instanceId: answer.instanceId, isDuplicate: true };
     const [first] = answer.instances;
     if (first === undefined) throw new Error('a start was applied to no instance');
@@ -145,6 +147,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
   async #start(
     targets: readonly StartTarget[],
     dedup: InboxKey | null,
+    actor: Actor = null,
   ): Promise<Extract<TurnAnswer, { kind: 'applied' | 'duplicate' }>> {
     const answer = await this.#submit({
       shardKey: dedup?.dedupKey ?? targets[0]?.instanceId ?? '',
@@ -152,6 +155,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
       settles: null,
       targets,
       isBroadcast: targets.length > 1,
+      ...(actor === null ? null : { cause: commandCause({ command: 'start', reason: null }, actor) }),
     });
     if (answer.kind === 'applied' || answer.kind === 'duplicate') return answer;
     if (answer.kind === 'refused') throw answer.error;

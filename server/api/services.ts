@@ -14,6 +14,7 @@ import type { Move } from '../../engine/core/state/stimulus.ts';
 import type { Deployed } from '../../engine/deployments/deployer.ts';
 import type { LiveDeployment } from '../../engine/deployments/routing.ts';
 import type { ProcessRequest } from '../../engine/deployments/start-points.ts';
+import type { Actor } from '../../engine/intake/command-cause.ts';
 import type { LetterCorrection, ReplayedLetter } from '../../engine/intake/dead-letters.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { StartedByConditions, StartedProcess } from '../../engine/intake/process-starts.ts';
@@ -29,6 +30,8 @@ import type { Identity } from './identity/identity.ts';
 
 /** Commands to one instance, each a turn, resolved once committed. @throws SUTRA.INSTANCE.NOT_FOUND, refusals. */
 export interface InstanceCommands {
+  /** The same commands, with this actor in the history. Routes pass their caller's principal. */
+  by(actor: Actor): InstanceCommands;
   cancel(instanceId: string, reason: string): Promise<CommandOutcome>;
   /** @throws SUTRA.CORE.BLOCKED if it is blocked already */
   block(instanceId: string, reason: string, actor: string | null): Promise<CommandOutcome>;
@@ -83,6 +86,7 @@ export interface StartCommands {
     variables: Context,
     idempotencyKey: string | null,
     scope: Scope,
+    actor: Actor,
   ): Promise<StartedProcess>;
   startByConditions(
     tenant: string | null,
@@ -141,7 +145,7 @@ export interface RepairedDelivery {
 /** What a person does about dead letters. @throws SUTRA.DEAD_LETTER.NOT_FOUND. */
 export interface DeadLetterCommands {
   /** Takes it in as if it came now. Null: as it was. @throws with the code of the refusal; it is kept then. */
-  replay(deadLetterId: string, correction: LetterCorrection | null): Promise<ReplayedLetter>;
+  replay(deadLetterId: string, correction: LetterCorrection | null, actor: Actor): Promise<ReplayedLetter>;
   discard(deadLetterId: string): Promise<void>;
 }
 

@@ -36,6 +36,9 @@ import { MAX_HISTORY_PAGE_BYTES } from '../../engine/store/queries/instances.ts'
 import * as multipart from '../../server/api/camunda/shared/multipart.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
+import { MAX_SESSIONS } from '../../server/api/identity/authenticator.ts';
+import { MAX_KEYS, MAX_PRINCIPALS } from '../../server/api/identity/principals.ts';
+import { MAX_ENTRIES } from '../../server/api/rest/routes/principals.ts';
 import * as releases from '../../server/api/rest/routes/releases.ts';
 import { MAX_CAPACITY } from '../../server/api/rest/routes/workers.ts';
 import * as fetchRoute from '../../server/api/rest/tasks/fetch-route.ts';
@@ -90,6 +93,9 @@ const values: Record<string, string> = {
   'Fetches that wait': count(DEFAULT_MAX_WAITING),
   "Characters of a failure's": count(MAX_MESSAGE_LENGTH, MAX_DETAILS_LENGTH),
   'Progress note': size(MAX_PROGRESS_BYTES),
+  'Principals, and keys': count(MAX_PRINCIPALS, MAX_KEYS),
+  'Grants or groups': count(MAX_ENTRIES),
+  'Keys and tokens': count(MAX_SESSIONS),
   'Files, and their size': `${count(packageLimits.maxFiles)}, ${size(packageLimits.maxBytes)}`,
   'Models and schemas': size(heap.packageBytes),
   'Depth of folders': count(packageLimits.maxFolderDepth),

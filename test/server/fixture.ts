@@ -84,6 +84,9 @@ export const databaseOf = (run: Database['run']): Database => ({
 const noDatabase = databaseOf(() => Promise.reject(new Error('this test has no database')));
 
 export const noInstanceCommands: Services['instances'] = {
+  by() {
+    return this;
+  },
   cancel: () => Promise.reject(unexpected('cancel')),
   retry: () => Promise.reject(unexpected('retry')),
   completeUserTask: () => Promise.reject(unexpected('completeUserTask')),

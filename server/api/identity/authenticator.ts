@@ -19,8 +19,8 @@ import { PrincipalDirectory, type StoredPrincipal } from './directory.ts';
 import { TRUST_MS, type OidcProvider, type VerifiedToken } from './oidc.ts';
 import { PrincipalSession } from './principal-session.ts';
 
-/** Beyond it the oldest session ends, and its credential is checked anew at its next use. About 20 MB. */
-const MAX_SESSIONS = 20_000;
+/** Beyond it the oldest session ends, and its credential is checked anew at its next use. A guess. */
+export const MAX_SESSIONS = 20_000;
 
 export const ADMIN_KEY_PRINCIPAL: Principal = {
   id: NIL,

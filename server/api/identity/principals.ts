@@ -23,8 +23,8 @@ import { digestOf, newKey } from './credentials.ts';
 import type { PrincipalDirectory } from './directory.ts';
 
 /** Every replica holds all of them in memory, and reads them again after each change. */
-const MAX_PRINCIPALS = 10_000;
-const MAX_KEYS = 20;
+export const MAX_PRINCIPALS = 10_000;
+export const MAX_KEYS = 20;
 
 export type PrincipalFields = store.PrincipalFields<RoleGrant>;
 type PrincipalRow = store.PrincipalRow<RoleGrant>;

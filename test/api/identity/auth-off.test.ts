@@ -86,8 +86,8 @@ describe('the settings of authentication', () => {
     [{ SUTRA_AUTH_OIDC_AUDIENCE: 'api' }, /without sutra.auth.oidc.issuer/],
     [{ ...oidc, SUTRA_AUTH_OIDC_ISSUER: 'http://id.example.com' }, /must be an https URL/],
     [{ ...oidc, SUTRA_AUTH_OIDC_GROUP_GRANTS: 'a=viewer' }, /without sutra.auth.oidc.groups-claim/],
-    [{ ...groups, SUTRA_AUTH_OIDC_GROUP_GRANTS: 'a=viewer,b=root' }, /group=grant|begin with a role/],
-    [{ ...groups, SUTRA_AUTH_OIDC_GROUP_GRANTS: 'a=viewer:' }, /group=grant|no tenant or module/],
+    [{ ...groups, SUTRA_AUTH_OIDC_GROUP_GRANTS: 'a=viewer,b=root' }, /position 2: each must be group=grant/],
+    [{ ...groups, SUTRA_AUTH_OIDC_GROUP_GRANTS: 'a=viewer:' }, /position 1: each must be group=grant/],
   ] as const) {
     it(`refuse ${JSON.stringify(env)}`, () => {
       assert.throws(() => loadSettings({ env, cwd: import.meta.dirname }), { message });

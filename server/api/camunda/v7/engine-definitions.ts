@@ -255,6 +255,7 @@ async function start(
     variables,
     idempotencyHeaderOf(request.headers),
     request.scope,
+    request.caller.principal,
   );
   const view = await afterCommit(startedView(services, request, { definition, instanceId, variables }));
   return jsonAnswer(200, view);

@@ -17,7 +17,7 @@ import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import type { PathParams } from '../shared/camunda-route.ts';
+import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
 import { instanceStates, readInstanceStates, type InstanceReading } from '../shared/instance-reading.ts';
 import { BUSINESS_KEY } from './business-key.ts';
 import { bodyFields, CamundaFields, notFound, queryFields } from './camunda-request.ts';
@@ -57,7 +57,7 @@ export function instanceRoutes(services: Services): readonly Route[] {
       'DELETE',
       `${path}/{id}`,
       { grant: 'instances:write', checksScope: true, query: queryFields(REMOVE) },
-      ({ params, query, scope }) => remove(services, params, query, scope),
+      (call) => remove(services, call),
     ),
   ];
 }
@@ -271,13 +271,11 @@ const REMOVE = ['skipCustomListeners', 'skipIoMappings', 'skipSubprocesses', 'fa
 
 async function remove(
   services: Services,
-  { id = '' }: PathParams,
-  fields: CamundaFields,
-  scope: Scope,
+  { caller, params: { id = '' }, query: fields, scope }: CamundaCall<unknown, CamundaFields>,
 ): Promise<Answer> {
   try {
     const { summary } = await requireLive(services, id, 'Process instance', scope);
-    await services.instances.cancel(summary.id, 'deleted by a client of Camunda 7');
+    await services.instances.by(caller.principal).cancel(summary.id, 'deleted by a client of Camunda 7');
   } catch (error) {
     const isGone = error instanceof EngineError && GONE.has(error.code);
     if (!isGone || fields.flag('failIfNotExists') !== false) throw error;

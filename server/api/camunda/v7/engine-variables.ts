@@ -7,6 +7,7 @@
  * V3 A write works like `POST /sutra/instances/{id}/variables`: it is a turn, with a reason in the history.
  */
 import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
+import type { Caller } from '../../http/access.ts';
 import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -42,7 +43,7 @@ export function variableRoutes(services: Services): readonly Route[] {
       ({ params, query }) => getOne(services, params, query.flag('deserializeValue') === true),
     ),
     route('PUT', `${path}/{name}`, { grant, body: anyJson }, (call) => putOne(services, call)),
-    route('DELETE', `${path}/{name}`, { grant }, ({ params }) => deleteOne(services, params)),
+    route('DELETE', `${path}/{name}`, { grant }, (call) => deleteOne(services, call)),
     route('GET', `${path}/{name}/data`, { grant: read }, ({ params, headers }) =>
       getData(services, params, headers['sec-fetch-dest']),
     ),
@@ -90,10 +91,10 @@ function dispositionOf(filename: string): string {
 
 async function putOne(
   services: Services,
-  { params: { id = '', name = '' }, body }: CamundaCall,
+  { caller, params: { id = '', name = '' }, body }: CamundaCall,
 ): Promise<Answer> {
   const { summary } = await requireLive(services, id, 'Execution');
-  return write(services, summary.id, readVariables({ [checkName(name)]: body ?? {} }, 'the body'));
+  return write(services, caller, summary.id, readVariables({ [checkName(name)]: body ?? {} }, 'the body'));
 }
 
 /** As long as Camunda's column is. */
@@ -107,9 +108,12 @@ function checkName(name: string): string {
 }
 
 /** A deleted variable is null from then on, which is all that an expression can tell. */
-async function deleteOne(services: Services, { id = '', name = '' }: PathParams): Promise<Answer> {
+async function deleteOne(
+  services: Services,
+  { caller, params: { id = '', name = '' } }: CamundaCall,
+): Promise<Answer> {
   const { summary } = await requireLive(services, id, 'Execution');
-  return write(services, summary.id, deleted(name));
+  return write(services, caller, summary.id, deleted(name));
 }
 
 function deleted(name: string): Context {
@@ -121,18 +125,18 @@ const MODIFY = ['modifications', 'deletions', 'workerId'];
 
 async function modify(
   services: Services,
-  { params: { id = '' }, body: fields }: CamundaCall<CamundaFields>,
+  { caller, params: { id = '' }, body: fields }: CamundaCall<CamundaFields>,
 ): Promise<Answer> {
   const { summary } = await requireLive(services, id, 'Execution');
   const gone = (fields.texts('deletions') ?? []).flatMap((name) => Object.entries(deleted(name)));
   const modified = readVariables(fields.raw('modifications') ?? {}, 'modifications');
-  return write(services, summary.id, { ...Object.fromEntries(gone), ...modified });
+  return write(services, caller, summary.id, { ...Object.fromEntries(gone), ...modified });
 }
 
 /** A file or bytes as a form's part `data`, with its type in the part `valueType`. */
 async function postData(
   services: Services,
-  { params: { id = '', name = '' }, body: parts }: CamundaCall<readonly FormPart[]>,
+  { caller, params: { id = '', name = '' }, body: parts }: CamundaCall<readonly FormPart[]>,
 ): Promise<Answer> {
   const { summary } = await requireLive(services, id, 'Execution');
   const data = parts.find((part) => part.name === 'data');
@@ -145,16 +149,21 @@ async function postData(
   const valueInfo = { filename: data.fileName ?? name, mimetype: mediaTypeOf(data.contentType) };
   const typed = /^file$/i.test(type) ? { type, value, valueInfo } : { type, value };
   if (!/^(?:file|bytes)$/i.test(type)) throw requestInvalid('valueType', 'must be File or Bytes');
-  return write(services, summary.id, readVariables({ [checkName(name)]: typed }, 'data'));
+  return write(services, caller, summary.id, readVariables({ [checkName(name)]: typed }, 'data'));
 }
 
 function mediaTypeOf(contentType: string | null): string {
   return contentType?.split(';')[0]?.trim() ?? 'application/octet-stream';
 }
 
-async function write(services: Services, instanceId: string, variables: Context): Promise<Answer> {
+async function write(
+  services: Services,
+  caller: Caller,
+  instanceId: string,
+  variables: Context,
+): Promise<Answer> {
   if (Object.keys(variables).length > 0)
-    await services.instances.setVariables(instanceId, null, variables, REASON);
+    await services.instances.by(caller.principal).setVariables(instanceId, null, variables, REASON);
   return noContent;
 }
 

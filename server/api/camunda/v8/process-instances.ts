@@ -54,11 +54,11 @@ async function getInstance(
 
 async function cancelInstance(
   services: Services,
-  { params, body }: CamundaCall<RequestBody>,
+  { caller, params, body }: CamundaCall<RequestBody>,
 ): Promise<Answer> {
   const reference = body.optionalReference('operationReference');
   const mark = reference === null ? '' : `, operationReference ${reference}`;
-  await services.instances.cancel(instanceIdOf(params), `cancelled over /v2${mark}`);
+  await services.instances.by(caller.principal).cancel(instanceIdOf(params), `cancelled over /v2${mark}`);
   return noContent;
 }
 

@@ -6,6 +6,7 @@
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
+import type { Actor } from '../../../../engine/intake/command-cause.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { readInstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
@@ -59,7 +60,7 @@ export function startProcessRoute(services: Services, definitions: Definitions):
 async function start(
   services: Services,
   definitions: Definitions,
-  { body, scope, signal }: CamundaCall<RequestBody>,
+  { body, caller, scope, signal }: CamundaCall<RequestBody>,
 ): Promise<Answer> {
   refuseWhatIsNotDone(body);
   const variables = body.variables();
@@ -68,7 +69,7 @@ async function start(
   const wanted = body.has('processDefinitionKey')
     ? await byKey(services, definitions, body, scope)
     : await byId(services, body, scope);
-  const instanceId = await startWanted(services, wanted, variables);
+  const instanceId = await startWanted(services, wanted, variables, caller.principal);
   const definition = await afterCommit(definitionStarted(services, definitions, wanted, instanceId));
   if (waitMs === null) return started(instanceId, definition, {});
   await afterCommit(awaitEnd(services, instanceId, waitMs, signal));
@@ -142,13 +143,18 @@ async function latestOf(
 }
 
 /** In several modules: in that whose package became active last, as there the latest version has the id alone. */
-async function startWanted(services: Services, wanted: Wanted, variables: Context): Promise<string> {
+async function startWanted(
+  services: Services,
+  wanted: Wanted,
+  variables: Context,
+  actor: Actor,
+): Promise<string> {
   try {
-    return (await services.starts.startProcess(wanted, variables, null, wanted.scope)).instanceId;
+    return (await services.starts.startProcess(wanted, variables, null, wanted.scope, actor)).instanceId;
   } catch (error) {
     if (!(error instanceof EngineError) || error.code !== 'SUTRA.PROCESS.AMBIGUOUS') throw error;
     const module = (await latestOf(services, wanted))?.model.identity.module ?? null;
-    return (await services.starts.startProcess({ ...wanted, module }, variables, null, wanted.scope))
+    return (await services.starts.startProcess({ ...wanted, module }, variables, null, wanted.scope, actor))
       .instanceId;
   }
 }

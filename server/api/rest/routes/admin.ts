@@ -181,6 +181,7 @@ function retryRoute(deps: AdminDeps): RestRoute {
     body: jsonBody('RetryRequest', object({ reason }), OPTIONAL),
     answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.SUSPENDED'],
-    handle: async ({ params, body }) => commandAnswer(await deps.instances.retry(params.id, body.reason)),
+    handle: async ({ caller, params, body }) =>
+      commandAnswer(await deps.instances.by(caller.principal).retry(params.id, body.reason)),
   });
 }

@@ -147,8 +147,8 @@ function replayRoute({ deadLetters }: DeadLetterDeps): RestRoute {
       'SUTRA.OPERATE.ID_INVALID',
       ...REFUSALS,
     ],
-    handle: async ({ params: { id: deadLetterId }, body }) => {
-      const { instanceId, isDuplicate } = await deadLetters.replay(deadLetterId, body);
+    handle: async ({ caller, params: { id: deadLetterId }, body }) => {
+      const { instanceId, isDuplicate } = await deadLetters.replay(deadLetterId, body, caller.principal);
       return jsonAnswer(200, { deadLetterId, instanceId, duplicate: isDuplicate, status: 'REPLAYED' });
     },
   });

@@ -25,9 +25,11 @@ function launchRoute({ instances }: CommandDeps): RestRoute {
     body: jsonBody('LaunchActivityRequest', object({ variables: variables.default({}) }), OPTIONAL),
     answers: { 200: jsonDoc('Launched.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.ACTIVITY_NOT_LAUNCHABLE', 'SUTRA.CORE.AD_HOC_BUSY'],
-    handle: async ({ params, body }) =>
+    handle: async ({ caller, params, body }) =>
       commandAnswer(
-        await instances.launchActivity(params.id, params.tokenId, params.elementId, body.variables),
+        await instances
+          .by(caller.principal)
+          .launchActivity(params.id, params.tokenId, params.elementId, body.variables),
       ),
   });
 }
@@ -44,7 +46,8 @@ function completeAdHocRoute({ instances }: CommandDeps): RestRoute {
     params: tokenParams,
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.AD_HOC_BUSY'],
-    handle: async ({ params }) => commandAnswer(await instances.completeAdHoc(params.id, params.tokenId)),
+    handle: async ({ caller, params }) =>
+      commandAnswer(await instances.by(caller.principal).completeAdHoc(params.id, params.tokenId)),
   });
 }
 
@@ -68,7 +71,11 @@ function variablesRoute({ instances }: CommandDeps): RestRoute {
     ),
     answers: { 200: jsonDoc('Written.', 'CommandAnswer') },
     codes: COMMAND_CODES,
-    handle: async ({ params, body }) =>
-      commandAnswer(await instances.setVariables(params.id, body.tokenId, body.variables, body.reason)),
+    handle: async ({ caller, params, body }) =>
+      commandAnswer(
+        await instances
+          .by(caller.principal)
+          .setVariables(params.id, body.tokenId, body.variables, body.reason),
+      ),
   });
 }

@@ -173,8 +173,10 @@ function cancelRoute(deps: InstanceDeps): RestRoute {
     body: jsonBody('CancelRequest', object({ reason }), OPTIONAL),
     answers: { 200: jsonDoc('Cancelled.', 'CommandAnswer') },
     codes: COMMAND_CODES,
-    handle: async ({ params, body }) =>
-      commandAnswer(await deps.instances.cancel(params.id, body.reason ?? DEFAULT_REASON)),
+    handle: async ({ caller, params, body }) =>
+      commandAnswer(
+        await deps.instances.by(caller.principal).cancel(params.id, body.reason ?? DEFAULT_REASON),
+      ),
   });
 }
 
@@ -190,8 +192,10 @@ function completeUserTaskRoute(deps: InstanceDeps): RestRoute {
     body: jsonBody('CompleteUserTaskRequest', object({ variables: variables.default({}) }), OPTIONAL),
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
     codes: COMMAND_CODES,
-    handle: async ({ params, body }) =>
-      commandAnswer(await deps.instances.completeUserTask(params.id, params.tokenId, body.variables)),
+    handle: async ({ caller, params, body }) =>
+      commandAnswer(
+        await deps.instances.by(caller.principal).completeUserTask(params.id, params.tokenId, body.variables),
+      ),
   });
 }
 

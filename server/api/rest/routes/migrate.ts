@@ -61,14 +61,17 @@ export function migrateRoute({ instances }: Pick<Services, 'instances'>): RestRo
       200: jsonDoc('Migrated, or what a migration would do; the status says how it went.', 'MigrateAnswer'),
     },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.MIGRATION_REFUSED', 'SUTRA.DEPLOYMENT.TARGET_INVALID'],
-    handle: async ({ params: { id }, body }) => {
+    auditDetail: ({ body }) => ({ deploymentId: body.deploymentId, isDryRun: body.dryRun }),
+    handle: async ({ caller, params: { id }, body }) => {
       const { deploymentId, elements } = body;
       if (body.dryRun) {
         const preview = await instances.previewMigration(id, deploymentId, elements);
         const { instanceId, status, ...rest } = preview;
         return jsonAnswer(200, { instanceId, status, deploymentId, isDryRun: true, preview: rest });
       }
-      const { instanceId, status } = await instances.migrate(id, deploymentId, elements, body.reason);
+      const { instanceId, status } = await instances
+        .by(caller.principal)
+        .migrate(id, deploymentId, elements, body.reason);
       return jsonAnswer(200, { instanceId, status, deploymentId, isDryRun: false });
     },
   });

@@ -47,7 +47,8 @@ export function moveRoute({ instances }: Pick<Services, 'instances'>): RestRoute
       'SUTRA.CORE.MOVE_TARGET_INVALID',
       'SUTRA.CORE.MOVE_SCOPE_DIFFERS',
     ],
-    handle: async ({ params: { id }, body }) => {
+    auditDetail: ({ body }) => ({ moves: body.moves, isDryRun: body.dryRun }),
+    handle: async ({ caller, params: { id }, body }) => {
       if (body.dryRun) {
         const { instanceId, status, ...preview } = await instances.previewMove(
           id,
@@ -56,7 +57,9 @@ export function moveRoute({ instances }: Pick<Services, 'instances'>): RestRoute
         );
         return jsonAnswer(200, { instanceId, status, isDryRun: true, preview });
       }
-      const { instanceId, status } = await instances.move(id, body.moves, body.variables, body.reason);
+      const { instanceId, status } = await instances
+        .by(caller.principal)
+        .move(id, body.moves, body.variables, body.reason);
       return jsonAnswer(200, { instanceId, status, isDryRun: false });
     },
   });

@@ -9,7 +9,7 @@ import * as q from '../query-parameters.ts';
 import { list, object, orNull, rule, text } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 
-const MAX_ENTRIES = 100;
+export const MAX_ENTRIES = 100;
 
 const line = text(255).refine((given) => !/\p{Cc}/u.test(given), 'must not contain a control character');
 

@@ -66,12 +66,13 @@ function startProcessRoute({ starts }: StartDeps): RestRoute {
       'SUTRA.CORE.ALIAS_VALUE_INVALID',
       ...TURN_CODES,
     ],
-    handle: async ({ params, query, body, headers, scope }) => {
+    handle: async ({ caller, params, query, body, headers, scope }) => {
       const { instanceId, isDuplicate } = await starts.startProcess(
         { ...params, ...query },
         body,
         keyOf(headers),
         scope,
+        caller.principal,
       );
       return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
     },
