@@ -33,5 +33,8 @@ A second process with the same SUTRA_DATASOURCE_URL and another port is a second
       compileSooner();
       shutdownOnSignals(engine.lifecycle, (code) => process.exit(code));
       process.stdout.write(`sutra is ready at ${engine.url}\n`);
+      // Standard output has only the line above, which scripts read.
+      if (process.stderr.isTTY && loaded.settings.console?.isEnabled !== false)
+        process.stderr.write(`the console is at ${engine.url}/console\n`);
     });
 }

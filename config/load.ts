@@ -80,7 +80,16 @@ export class ConfigError extends EngineError {
 
 /** @throws ConfigError SUTRA.CONFIG.INVALID with every fault of file and environment. */
 export function loadSettings(options: LoadOptions = {}): LoadedSettings {
-  return new Loader(options).load();
+  const loaded = new Loader(options).load();
+  loadedEntries.set(loaded.settings, loaded.entries);
+  return loaded;
+}
+
+const loadedEntries = new WeakMap<Settings, readonly SettingEntry[]>();
+
+/** The entries that `loadSettings` returned with these settings. Null: a program built the settings itself. */
+export function entriesOf(settings: Settings): readonly SettingEntry[] | null {
+  return loadedEntries.get(settings) ?? null;
 }
 
 /** The secrets that this process can see, for a program that needs one without any settings. */

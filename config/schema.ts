@@ -8,6 +8,7 @@
  */
 import { apiRows } from './rows/apis.ts';
 import { authRows } from './rows/auth.ts';
+import { consoleRows } from './rows/console.ts';
 import { credentialRows } from './rows/credentials.ts';
 import { encryptionRows } from './rows/encryption.ts';
 import { limitRows } from './rows/limits.ts';
@@ -29,6 +30,7 @@ export const settingRows = {
   ...apiRows,
   ...authRows,
   ...encryptionRows,
+  ...consoleRows,
 };
 
 type Rows = typeof settingRows;

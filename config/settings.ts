@@ -86,6 +86,8 @@ export interface Settings {
   readonly auth?: { readonly mode: 'off' | 'required'; readonly oidc: OidcSettings | null };
   /** Absent: entries are kept for ever. */
   readonly audit?: { readonly retentionMs: number };
+  /** Absent: the web console is served. */
+  readonly console?: { readonly isEnabled: boolean };
   /** Which facades of other systems are served. */
   readonly compat: {
     readonly camunda7: boolean;

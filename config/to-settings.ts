@@ -58,6 +58,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
     compat: compatSettings(values),
     auth: { mode: values['sutra.auth.mode'] === 'off' ? 'off' : 'required', oidc: oidcSettings(values) },
     audit: { retentionMs: values['sutra.audit.retention'] },
+    console: { isEnabled: values['sutra.console.enabled'] },
   });
 }
 

@@ -74,7 +74,8 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
     const port = await start(components, database);
     isStarted = true;
     const url = `${settings.http.tls ? 'https' : 'http'}://${urlHost(settings.http.host)}:${String(port)}`;
-    log.info('ready', { url, database: database.kind });
+    const page = settings.console?.isEnabled === false ? null : `${url}/console`;
+    log.info('ready', { url, console: page, database: database.kind });
     return { port, url, database, lifecycle, stop: (reason = 'stop') => lifecycle.shutdown(reason) };
   } catch (error) {
     await lifecycle.shutdown('start failed');

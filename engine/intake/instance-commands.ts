@@ -78,7 +78,7 @@ export class InstanceCommands {
 
   /** What `move` would do now. Nothing is written. */
   previewMove(instanceId: string, moves: readonly Move[], variables: Context): Promise<TurnPreview> {
-    return this.#preview(instanceId, { kind: 'move', moves, variables });
+    return this.preview(instanceId, { kind: 'move', moves, variables });
   }
 
   /**
@@ -96,10 +96,11 @@ export class InstanceCommands {
 
   /** What `migrate` would do now. Nothing is written. */
   previewMigration(instanceId: string, deploymentId: string, elements: ElementMap): Promise<TurnPreview> {
-    return this.#preview(instanceId, { kind: 'migrate', deploymentId, elements });
+    return this.preview(instanceId, { kind: 'migrate', deploymentId, elements });
   }
 
-  async #preview(instanceId: string, stimulus: CommandStimulus): Promise<TurnPreview> {
+  /** What the command would do now. Nothing is written. */
+  async preview(instanceId: string, stimulus: CommandStimulus): Promise<TurnPreview> {
     const answer = await this.#turn(instanceId, stimulus, { isDry: true });
     if (answer.kind === 'previewed') return previewOf(answer.turn);
     throw refusedAs(instanceId, answer);
@@ -134,7 +135,7 @@ export class InstanceCommands {
   }
 }
 
-type CommandStimulus = Exclude<Stimulus, { kind: 'start' }>;
+export type CommandStimulus = Exclude<Stimulus, { kind: 'start' }>;
 type ElementMap = Readonly<Record<string, string>>;
 
 function refusedAs(instanceId: string, answer: TurnAnswer): EngineError {

@@ -37,6 +37,7 @@ import * as identity from './migrations/0012-identity.ts';
 import * as encryption from './migrations/0013-encryption.ts';
 import * as releasesAndWorkers from './migrations/0014-releases-and-workers.ts';
 import * as contracts from './migrations/0015-contracts.ts';
+import * as instanceSearch from './migrations/0016-instance-search.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -62,6 +63,7 @@ export const migrations: readonly Migration[] = [
   encryption,
   releasesAndWorkers,
   contracts,
+  instanceSearch,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -10,6 +10,7 @@ import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { loadSettings, startEngine, type RunningEngine } from '../../server/index.ts';
+import { startShopTraffic } from './shop-traffic.ts';
 import { formatTimeline, type HistoryEntry } from './timeline.ts';
 
 interface DemoOrder {
@@ -45,12 +46,21 @@ async function main(): Promise<void> {
     say(`worker started as process ${String(worker.pid ?? '?')}: examples/workers/score-worker.mjs\n`);
     const isGood = await runOrders(engine);
     if (!isGood) process.exitCode = 1;
-    else tellNext(engine, isKept);
-    if (isKept && isGood) await interrupted();
+    else if (isKept) await stayUp(engine, root);
+    else tellNext(engine, false);
   } finally {
     if (worker !== null) await ended(worker);
     await engine.stop('demo over');
   }
+}
+
+/** Gives the console something to show, until the demo is interrupted. */
+async function stayUp(engine: RunningEngine, root: string): Promise<void> {
+  for (const folder of ['demo/shop', 'saga']) await deploy(engine, join(root, 'examples', folder));
+  const stopTraffic = await startShopTraffic(engine.url);
+  tellNext(engine, true);
+  await interrupted();
+  await stopTraffic();
 }
 
 async function runOrders(engine: RunningEngine): Promise<boolean> {
@@ -153,7 +163,7 @@ async function until(isTrue: () => Promise<boolean>): Promise<void> {
 function tellNext(engine: RunningEngine, isKept: boolean): void {
   say('All three orders ended as expected. What to try next:\n');
   if (!isKept) {
-    say('  npm run demo -- --keep      the same, and stays up for the commands below');
+    say('  npm run demo -- --keep      the same, and stays up with a web console to explore');
     say('  npm start                   serve, with a database in .sutra/data');
     say('  npx sutra serve --help      every way to configure it');
     say('  npx sutra lint examples/order-scoring');
@@ -166,7 +176,8 @@ function tellNext(engine: RunningEngine, isKept: boolean): void {
   say(`  curl -s '${engine.url}/sutra/instances?limit=5'`);
   say(`  curl -s ${engine.url}/sutra/external-tasks`);
   say(`  curl -s ${engine.url}/metrics`);
-  say('\nRunning until Ctrl+C.');
+  say(`\nOpen the console at ${engine.url}/console and search for the failed order ORD-1013.`);
+  say('Running until Ctrl+C.');
 }
 
 function interrupted(): Promise<void> {

@@ -1,6 +1,7 @@
 /** Every route of every API. The paths of HTTP channels come and go with deployments: see `http/channel-route.ts`. */
 import { camunda7Routes } from './camunda/v7/index.ts';
 import { camunda8Routes } from './camunda/v8/index.ts';
+import { consoleRoutes } from './console/console-routes.ts';
 import { hideSensitive } from './hide-sensitive.ts';
 import type { Route } from './http/route.ts';
 import type { RestRoute } from './rest/rest-route.ts';
@@ -18,9 +19,11 @@ import { instanceCommandRoutes } from './rest/routes/instance-commands.ts';
 import { instanceRoutes } from './rest/routes/instances.ts';
 import { loginRoutes } from './rest/routes/login.ts';
 import { principalRoutes } from './rest/routes/principals.ts';
+import { processRoutes } from './rest/routes/processes.ts';
 import { releaseRoutes } from './rest/routes/releases.ts';
 import { serviceRoutes } from './rest/routes/service.ts';
 import { startRoutes } from './rest/routes/starts.ts';
+import { statisticsRoutes } from './rest/routes/statistics.ts';
 import { workerRoutes } from './rest/routes/workers.ts';
 import { credentialRoute } from './rest/tasks/credential-route.ts';
 import { fetchRoute } from './rest/tasks/fetch-route.ts';
@@ -33,6 +36,7 @@ export function routeTable(services: Services): readonly Route[] {
   const { camunda7, camunda8 } = services.settings.compat;
   return [
     ...restRoutes(services),
+    ...consoleRoutes(services),
     ...(camunda7 ? camunda7Routes(services) : []),
     ...(camunda8 ? camunda8Routes(services) : []),
   ].map((route) => guardScope(hideSensitive(services, route), services.database));
@@ -56,6 +60,8 @@ export function restRoutes(services: Services): readonly RestRoute[] {
     ...bufferedMessageRoutes(services),
     ...incidentRoutes(services),
     ...deploymentRoutes(services),
+    ...processRoutes(services),
+    ...statisticsRoutes(services),
     ...adminRoutes(services),
     ...dataStoreRoutes(services),
     ...loginRoutes(services),

@@ -16,6 +16,7 @@ import type { LiveDeployment } from '../../engine/deployments/routing.ts';
 import type { ProcessRequest } from '../../engine/deployments/start-points.ts';
 import type { Actor } from '../../engine/intake/command-cause.ts';
 import type { LetterCorrection, ReplayedLetter } from '../../engine/intake/dead-letters.ts';
+import type { CommandStimulus } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { StartedByConditions, StartedProcess } from '../../engine/intake/process-starts.ts';
 import type { ThrownFromOutside } from '../../engine/intake/throw-signal.ts';
@@ -59,6 +60,8 @@ export interface InstanceCommands {
     variables: Context,
     reason: string | null,
   ): Promise<CommandOutcome>;
+  /** What a command would do now. */
+  preview(instanceId: string, command: CommandStimulus): Promise<TurnPreview>;
   /** What `move` would do now. */
   previewMove(instanceId: string, moves: readonly Move[], variables: Context): Promise<TurnPreview>;
   /** `elements`: ids of the old model to those of the new one. @throws SUTRA.DEPLOYMENT.TARGET_INVALID */

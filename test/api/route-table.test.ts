@@ -19,11 +19,14 @@ describe('the route table', () => {
     );
   });
 
-  it('makes only the health probes and the way to log in public', () => {
+  it('makes only the health probes, the way to log in and the files of the console public', () => {
     assert.deepEqual(routes.filter(({ grant }) => grant === 'public').map(nameOf), [
       'GET /sutra/login',
       'GET /sutra/health/live',
       'GET /sutra/health/ready',
+      ...['/assets/{file}', '', '/', '/{view}', '/{view}/{id}', '/{view}/{id}/{part}'].map(
+        (path) => `GET /console${path}`,
+      ),
     ]);
   });
 

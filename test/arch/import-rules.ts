@@ -47,7 +47,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: ['base'],
     // A package is read from a folder or an archive, its schemas compiled, its bytes hashed.
     packages: [
-      ...['saxes', 'yaml', 'lezer-feel', 'decimal.js', 're2js', 'luxon'],
+      ...['saxes', 'yaml', 'lezer-feel', 'decimal.js', 're2js', 'luxon', 'bpmn-auto-layout'],
       ...['ajv', 'ajv-formats', 'node:buffer', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
     ],
   },
@@ -95,15 +95,20 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/api/identity': { ours: [...api, 'server/api/http'], packages: ['jose', 'uuid', 'zod', 'node:'] },
   'server/api/views': { ours: [...api, 'server/api/http/media-type.ts'], packages: ['node:'] },
   'server/api/camunda': { ours: protocol, packages: ['zod', 'node:'] },
+  'server/api/console': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api/rest': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api': { ours: [...api, 'server/api'], packages: [] },
   server: { ours: [...api, 'server/api'], packages: ['node:'] },
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   worker: { ours: [], packages: [] },
-  console: { ours: [], packages: [], importedBy: ['server'], isPlanned: true },
+  console: {
+    ours: [],
+    packages: ['preact', 'bpmn-js', 'diagram-js', '@bpmn-io/form-js-viewer'],
+    importedBy: [],
+  },
   cli: {
     ours: ['base', 'config', 'definitions', 'server', 'worker'],
-    packages: ['commander', 'bpmn-auto-layout', 'node:'],
+    packages: ['commander', 'node:'],
     importedBy: ['test', 'tools'],
   },
   examples: {

@@ -12,6 +12,7 @@ import { MAX_SECRET_BYTES } from '../../config/secrets.ts';
 import * as configFile from '../../config/yaml-file.ts';
 import * as channels from '../../definitions/channels/read-channels.ts';
 import { MAX_CREDENTIAL_SLOTS } from '../../definitions/channels/worker-rules.ts';
+import { MAX_LAID_OUT_NODES } from '../../definitions/diagram/process-diagram.ts';
 import { MAX_EXPRESSIONS } from '../../definitions/expression-count.ts';
 import * as feel from '../../definitions/feel/check-text.ts';
 import { MAX_PATTERN_LENGTH } from '../../definitions/feel/pattern.ts';
@@ -33,12 +34,14 @@ import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
 import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
 import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
 import { MAX_HISTORY_PAGE_BYTES } from '../../engine/store/queries/instances.ts';
+import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
 import * as multipart from '../../server/api/camunda/shared/multipart.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
 import { MAX_SESSIONS } from '../../server/api/identity/authenticator.ts';
 import { MAX_KEYS, MAX_PRINCIPALS } from '../../server/api/identity/principals.ts';
 import { MAX_ENTRIES } from '../../server/api/rest/routes/principals.ts';
+import { MAX_LISTED_PROCESSES } from '../../server/api/rest/routes/processes.ts';
 import * as releases from '../../server/api/rest/routes/releases.ts';
 import { MAX_CAPACITY } from '../../server/api/rest/routes/workers.ts';
 import * as fetchRoute from '../../server/api/rest/tasks/fetch-route.ts';
@@ -66,6 +69,9 @@ const values: Record<string, string> = {
   'Bodies over 64 KiB': size(heap.waitingBytes),
   'Parts of a multipart': `${count(multipart.MAX_PARTS)}, ${size(multipart.MAX_HEADER_BYTES)}`,
   'Text of a history page': size(MAX_HISTORY_PAGE_BYTES),
+  'Rows read for one count': count(MAX_COUNTED_ROWS),
+  'Processes in `GET': count(MAX_LISTED_PROCESSES),
+  'Flow nodes of a process that is laid': count(MAX_LAID_OUT_NODES),
   'Depth of JSON': count(defaultJsonLimits.maxDepth),
   'Objects and lists in JSON': count(heap.jsonNodeCount),
   'Different keys in JSON': count(heap.jsonKeyCount),

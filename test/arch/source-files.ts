@@ -19,7 +19,7 @@ export function readSources(): Sources {
       const path = folder === '' ? entry.name : `${folder}/${entry.name}`;
       if (entry.isDirectory() && !entry.name.startsWith('.') && !IGNORED.has(entry.name)) {
         read(path);
-      } else if (entry.isFile() && path.endsWith('.ts')) {
+      } else if (entry.isFile() && /\.tsx?$/.test(path)) {
         sources.set(path, readFileSync(join(ROOT_DIR, path), 'utf8'));
       }
     }

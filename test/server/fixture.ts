@@ -94,6 +94,7 @@ export const noInstanceCommands: Services['instances'] = {
   completeAdHoc: () => Promise.reject(unexpected('completeAdHoc')),
   setVariables: () => Promise.reject(unexpected('setVariables')),
   move: () => Promise.reject(unexpected('move')),
+  preview: () => Promise.reject(unexpected('preview')),
   previewMove: () => Promise.reject(unexpected('previewMove')),
   migrate: () => Promise.reject(unexpected('migrate')),
   previewMigration: () => Promise.reject(unexpected('previewMigration')),

@@ -4,7 +4,15 @@
  */
 import { appendFileSync } from 'node:fs';
 
-export const evidenceParts = ['embedded', 'postgresql', 'corpus', 'programs', 'pgbouncer', 'initdb'] as const;
+export const evidenceParts = [
+  'embedded',
+  'postgresql',
+  'corpus',
+  'programs',
+  'pgbouncer',
+  'initdb',
+  'browser',
+] as const;
 export type EvidencePart = (typeof evidenceParts)[number];
 
 /** The variable that names the file of one run: a part a line. */

@@ -14,7 +14,7 @@ const DATABASE_MODULES: readonly string[] = [
   'engine/store/driver/pg-database.ts',
   'engine/store/embedded/host.ts',
 ];
-const SLOW_MODULES: readonly string[] = ['node:child_process', 'test/worker/scene.ts'];
+const SLOW_MODULES: readonly string[] = ['node:child_process', 'playwright-core', 'test/worker/scene.ts'];
 const IMPORT = /^(?:import|export) (?!type )(?:[^;'"`=]*? from )?'([^']+)';/gm;
 
 /** @returns a function from the path of a test file, relative to `rootDir`, to its tier */

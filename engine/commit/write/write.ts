@@ -45,6 +45,7 @@ import { journalText } from './journal-text.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';
+import { activeElementsOf, businessKeyOf } from './search-columns.ts';
 import { writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
 import { expectCount } from './write-conflict.ts';
@@ -230,13 +231,13 @@ interface InstanceRows {
 
 function instanceRowsOf(
   works: readonly InstanceWork[],
-  { largeValues, valueIds }: WriteOptions,
+  { largeValues, valueIds, models }: WriteOptions,
 ): InstanceRows {
   const rows: InstanceRows = { inserts: [], updates: [], newValues: [], oldValues: [], waiting: [] };
   for (const work of works) {
     const { id, deploymentId, tenant, module } = work.origin;
     const written = largeValues.write(snapshotOf(work), work.isNew ? undefined : valueIds.get(id));
-    (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written));
+    (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written, models));
     for (const row of written.inserts) rows.newValues.push(row);
     for (const key of written.deletes) rows.oldValues.push(key);
     const callKeys = callKeysOf(snapshotOf(work));
@@ -284,7 +285,11 @@ function snapshotOf({ snapshot, origin }: InstanceWork): Snapshot {
   return snapshot;
 }
 
-function instanceWriteOf(work: InstanceWork, { text }: WrittenSnapshot): InstanceWrite {
+function instanceWriteOf(
+  work: InstanceWork,
+  { text }: WrittenSnapshot,
+  models: WriteOptions['models'],
+): InstanceWrite {
   const { status, failure: recorded } = snapshotOf(work);
   const failure = status === 'failed' ? recorded : null;
   const { id, deploymentId, tenant, module, processId } = work.origin;
@@ -301,6 +306,8 @@ function instanceWriteOf(work: InstanceWork, { text }: WrittenSnapshot): Instanc
     failureCode: failure?.code ?? null,
     failureMessage: failure?.message ?? null,
     failureElement: failure?.elementId ?? null,
+    businessKey: work.isNew ? businessKeyOf(work, models) : null,
+    activeElements: activeElementsOf(snapshotOf(work)),
     reply: work.reply,
   };
 }

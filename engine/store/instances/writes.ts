@@ -30,6 +30,10 @@ export interface InstanceWrite {
   readonly failureCode: string | null;
   readonly failureMessage: string | null;
   readonly failureElement: string | null;
+  /** Unused by an update. */
+  readonly businessKey?: string | null;
+  /** The ids of the elements that have a token, separated by spaces. */
+  readonly activeElements?: string;
   /** Kept only while there is none: the first reply is the answer. */
   readonly reply: StoredReply | null;
 }
@@ -77,6 +81,7 @@ const OUTCOME_COLUMNS: Columns<InstanceWrite> = {
   failure_message: ['text', (row, cipher) => cipher.seal(row.failureMessage, row.id)],
   failure_element: ['text', (row) => row.failureElement],
   reply: ['jsonb', (row, cipher) => sealReply(cipher, row.reply, row.id)],
+  active_elements: ['text', (row) => row.activeElements ?? null],
 };
 
 const BEGUN = clause(
@@ -90,14 +95,15 @@ const BEGUN = clause(
     status: ['text', (row) => row.status],
     snapshot: ['text', (row, cipher) => cipher.seal(row.snapshot, row.id)],
     turn: ['integer', (row) => row.turn],
+    business_key: ['text', (row) => row.businessKey ?? null],
     ...OUTCOME_COLUMNS,
   }),
   ({ rows }) => `
 begun AS (
   INSERT INTO instance (id, deployment_id, tenant, module, process_id, status, snapshot, turn,
-    failure_code, failure_message, failure_element, reply, ended_at)
+    failure_code, failure_message, failure_element, reply, business_key, active_elements, ended_at)
   SELECT w.id, w.deployment_id, w.tenant, w.module, w.process_id, w.status, w.snapshot, w.turn,
-    w.failure_code, w.failure_message, w.failure_element, w.reply,
+    w.failure_code, w.failure_message, w.failure_element, w.reply, w.business_key, w.active_elements,
     CASE WHEN w.status IN ('completed', 'terminated') THEN now() END
   FROM ${rows} AS w
 )`,
@@ -125,6 +131,7 @@ changed AS (
     failure_message = w.failure_message,
     failure_element = w.failure_element,
     reply = COALESCE(instance.reply, w.reply),
+    active_elements = w.active_elements,
     updated_at = now(),
     ended_at = CASE WHEN w.status IN ('completed', 'terminated') THEN COALESCE(instance.ended_at, now()) END
   FROM ${rows} AS w

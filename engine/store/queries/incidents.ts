@@ -34,6 +34,7 @@ export interface IncidentRow {
   readonly processId: string | null;
   /** Null: of a dead letter. */
   readonly instanceId: string | null;
+  readonly businessKey: string | null;
   readonly elementId: string | null;
   /** The task, the outbox row or the dead letter. */
   readonly subjectId: string | null;
@@ -89,6 +90,7 @@ export function listOpenIncidents(
   const builder = database.knex
     .withMaterialized('open', open)
     .select([...columns, 'code', 'message', 'createdAt'])
+    .select(database.knex.raw('(SELECT business_key FROM instance WHERE id = "instanceId") AS "businessKey"'))
     .from('open')
     .orderBy('id', 'asc');
   return readPage<IncidentRow>(

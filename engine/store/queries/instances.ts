@@ -21,6 +21,10 @@ export interface InstanceFilter extends Scoped {
   /** Of failed ones: with this code, at this element. */
   readonly failureCode: string | null;
   readonly failureElement: string | null;
+  /** Its business key, or the value of any of its aliases. */
+  readonly key?: string | null;
+  /** With a token at this element. */
+  readonly elementId?: string | null;
 }
 
 export interface InstanceSummary {
@@ -29,6 +33,9 @@ export interface InstanceSummary {
   readonly tenant: string;
   readonly module: string;
   readonly processId: string;
+  readonly businessKey: string | null;
+  /** The ids of the elements that have a token, separated by spaces. Null: an earlier release wrote the row last. */
+  readonly activeElements: string | null;
   readonly status: InstanceRowStatus;
   readonly turn: number;
   readonly failureCode: string | null;
@@ -69,6 +76,8 @@ const SUMMARY_COLUMNS = [
   'instance.tenant as tenant',
   'instance.module as module',
   'instance.process_id as processId',
+  'instance.business_key as businessKey',
+  'instance.active_elements as activeElements',
   'instance.status as status',
   'instance.turn as turn',
   'instance.failure_code as failureCode',
@@ -81,7 +90,7 @@ const SUMMARY_COLUMNS = [
 
 /**
  * LIST_INSTANCES, newest first: ids are drawn in time order, so the primary key is the order. Uses the
- * primary key, or `instance_failed` for the failed ones, or the primary key of `alias`.
+ * primary key, or `instance_failed` for the failed ones, `instance_business_key`, or the primary key of `alias`.
  */
 export function listInstances(
   database: Database,
@@ -103,7 +112,15 @@ export function listInstances(
   if (filter.module !== null) builder.where('instance.module', filter.module);
   if (filter.createdAfter !== null) builder.where('instance.created_at', '>', filter.createdAfter);
   if (filter.createdBefore !== null) builder.where('instance.created_at', '<', filter.createdBefore);
-  const { alias } = filter;
+  const { alias, key = null, elementId = null } = filter;
+  if (elementId !== null) {
+    const isAt = `?::text = ANY(string_to_array(instance.active_elements, ' '))`;
+    builder.whereRaw(`instance.ended_at IS NULL AND ${isAt}`, [elementId]);
+  }
+  if (key !== null) {
+    const ids = `SELECT id FROM instance WHERE business_key = ? UNION ALL SELECT instance_id FROM alias WHERE value = ?`;
+    builder.whereRaw(`instance.id = ANY(ARRAY(${ids}))`, [key, key]);
+  }
   if (alias !== null) {
     builder.whereIn('instance.id', (inner) => {
       const aliases = inner
@@ -130,6 +147,7 @@ export const selectInstanceRow = (
   snapshot = 'CASE WHEN octet_length(snapshot) <= 262144 THEN snapshot END',
 ): string => `
 SELECT id, deployment_id AS "deploymentId", tenant, module, process_id AS "processId", status, turn,
+  business_key AS "businessKey", active_elements AS "activeElements",
   failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
   created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", ${snapshot} AS snapshot,
   octet_length(snapshot) + large.bytes AS "textBytes",

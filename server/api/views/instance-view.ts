@@ -14,10 +14,11 @@ import type { InstanceSummary } from '../../../engine/store/queries/instances.ts
 import { SensitiveValues } from './sensitive-values.ts';
 
 export function summaryView(row: InstanceSummary): Record<string, unknown> {
-  const { failureCode, failureMessage, failureElement, ...rest } = row;
+  const { failureCode, failureMessage, failureElement, activeElements, ...rest } = row;
   const failure =
     failureCode === null ? null : { code: failureCode, message: failureMessage, elementId: failureElement };
-  return { ...rest, failure };
+  const elementIds = activeElements === null ? null : (activeElements.match(/[^ ]+/g) ?? []);
+  return { ...rest, elementIds, failure };
 }
 
 /** Null: the deployment's model cannot be read here. */

@@ -22,6 +22,7 @@ describe('the OpenAPI document', () => {
     assert.deepEqual(
       documented().sort(),
       routeTable(testDeps())
+        .filter(({ path }) => !path.startsWith('/console'))
         .map(({ method, path }) => `${method} ${path}`)
         .sort(),
     );

@@ -21,7 +21,7 @@ const READABLE = {
   encryption: 'needed writable retired',
   encryption_guard: 'table_name',
   external_task: 'task_type task_version lock_token_hash policy',
-  instance: 'failure_code failure_element',
+  instance: 'failure_code failure_element business_key active_elements',
   outbox: 'policy',
   policy_block: 'reason actor',
   principal: 'subject grants groups',

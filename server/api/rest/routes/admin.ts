@@ -4,12 +4,12 @@ import type { Services } from '../../services.ts';
 import { packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams, instanceParams, uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { object, orNull, reason } from '../request-fields.ts';
+import { dryRun, object, orNull, reason } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { count, taskBody, taskId } from '../tasks/task-requests.ts';
 import { contractRoutes } from './contracts.ts';
 import { requireDeployment } from './deployments.ts';
-import { COMMAND_CODES, commandAnswer } from './instances.ts';
+import { COMMAND_CODES, commandAnswer, previewAnswer } from './instances.ts';
 import { migrateRoute } from './migrate.ts';
 import { moveRoute } from './move.ts';
 
@@ -178,10 +178,13 @@ function retryRoute(deps: AdminDeps): RestRoute {
     tag: 'admin',
     summary: 'Runs the failed elements of a failed instance again, after the cause is gone.',
     params: instanceParams,
-    body: jsonBody('RetryRequest', object({ reason }), OPTIONAL),
+    body: jsonBody('RetryRequest', object({ reason, dryRun }), OPTIONAL),
     answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.SUSPENDED'],
+    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
     handle: async ({ caller, params, body }) =>
-      commandAnswer(await deps.instances.by(caller.principal).retry(params.id, body.reason)),
+      body.dryRun
+        ? previewAnswer(await deps.instances.preview(params.id, { kind: 'retry' }))
+        : commandAnswer(await deps.instances.by(caller.principal).retry(params.id, body.reason)),
   });
 }

@@ -1,7 +1,10 @@
 /** Routes that show deployments: their channels, their processes, and the work that keeps a draining one from retiring. */
-import { EngineError } from '../../../../base/engine-error.ts';
+import { EngineError, type Finding } from '../../../../base/engine-error.ts';
+import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { startPointsOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../../definitions/model/package-model.ts';
+import { compilePackage } from '../../../../definitions/package/package.ts';
+import { editionOf } from '../../../../engine/deployments/stored-edition.ts';
 import {
   DEPLOYMENT_STATES,
   listDeployments,
@@ -59,7 +62,32 @@ export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'
         return jsonAnswer(200, { ...deployment, load, startTimers, ...modelView(model) });
       },
     }),
+    findingsRoute(deps),
   ];
+}
+
+function findingsRoute(deps: Pick<Services, 'database' | 'deployments'>): RestRoute {
+  const known = new WeakMap<PackageModel, readonly Finding[]>();
+  return defineRoute({
+    method: 'GET',
+    path: '/sutra/deployments/{id}/findings',
+    grant: 'deployments:read',
+    operationId: 'listDeploymentFindings',
+    tag: 'deployments',
+    summary: 'The warnings that this engine has about a deployed package.',
+    params: deploymentParams,
+    answers: { 200: jsonDoc('The findings.', 'FindingList') },
+    codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    handle: async ({ params: { id } }) => {
+      const model = await deps.deployments.model(id);
+      if (model === null) {
+        throw new EngineError('SUTRA.DEPLOYMENT.NOT_FOUND', `there is no readable deployment ${id}`);
+      }
+      const edition = await editionOf(deps.database, id);
+      const findings = getOrAdd(known, model, () => compilePackage(model.files, { edition }).findings);
+      return jsonAnswer(200, { findings });
+    },
+  });
 }
 
 /** @throws EngineError SUTRA.DEPLOYMENT.NOT_FOUND */
@@ -103,7 +131,7 @@ function publicBind(bind: string): string {
   return `${origin}${pathname}`;
 }
 
-function processView(process: ProcessDefinition): Record<string, unknown> {
+export function processView(process: ProcessDefinition): Record<string, unknown> {
   const starts = startPointsOf(process).flatMap(({ event }) =>
     event.kind === 'message' ? [event.source.channel] : [],
   );

@@ -2,9 +2,9 @@
 import { z } from 'zod';
 import type { Services } from '../../services.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';
-import { object, reason, tokenId, variables } from '../request-fields.ts';
+import { dryRun, object, reason, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
-import { COMMAND_CODES, commandAnswer } from './instances.ts';
+import { COMMAND_CODES, commandAnswer, previewAnswer } from './instances.ts';
 
 type CommandDeps = Pick<Services, 'instances'>;
 
@@ -67,15 +67,25 @@ function variablesRoute({ instances }: CommandDeps): RestRoute {
         variables,
         tokenId: tokenId.describe('Whose scope is written to; absent: that of the process itself.'),
         reason,
+        dryRun,
       }),
     ),
     answers: { 200: jsonDoc('Written.', 'CommandAnswer') },
     codes: COMMAND_CODES,
+    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
     handle: async ({ caller, params, body }) =>
-      commandAnswer(
-        await instances
-          .by(caller.principal)
-          .setVariables(params.id, body.tokenId, body.variables, body.reason),
-      ),
+      body.dryRun
+        ? previewAnswer(
+            await instances.preview(params.id, {
+              kind: 'setVariables',
+              tokenId: body.tokenId,
+              variables: body.variables,
+            }),
+          )
+        : commandAnswer(
+            await instances
+              .by(caller.principal)
+              .setVariables(params.id, body.tokenId, body.variables, body.reason),
+          ),
   });
 }

@@ -15,6 +15,7 @@ import {
 import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
+import type { TurnPreview } from '../../../../engine/turns/turn-preview.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { CommandOutcome, Services } from '../../services.ts';
 import { snapshotView, summaryView } from '../../views/instance-view.ts';
@@ -22,7 +23,7 @@ import { processesOf } from '../../views/sensitive-data.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { object, reason, variables } from '../request-fields.ts';
+import { dryRun, object, reason, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { historyRoute, instanceNotFound } from './history.ts';
 
@@ -45,6 +46,8 @@ const listParameters = {
     'Only with an alias of this name; needs `aliasValue`. An instance that has ended has none.',
   ),
   aliasValue: q.text('Only with this value of the alias; needs `aliasName`.'),
+  key: q.text('Only with this business key, or with an alias of this value.'),
+  elementId: q.text('Only with a token at this element of their own process.'),
   failureCode: q.text('Only failed with this code.'),
   failureElement: q.text('Only failed at this element.'),
   ...q.paging(),
@@ -170,13 +173,16 @@ function cancelRoute(deps: InstanceDeps): RestRoute {
     tag: 'instances',
     summary: 'Ends the instance where it is; its tasks, timers and deliveries go with it.',
     params: instanceParams,
-    body: jsonBody('CancelRequest', object({ reason }), OPTIONAL),
+    body: jsonBody('CancelRequest', object({ reason, dryRun }), OPTIONAL),
     answers: { 200: jsonDoc('Cancelled.', 'CommandAnswer') },
     codes: COMMAND_CODES,
+    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
     handle: async ({ caller, params, body }) =>
-      commandAnswer(
-        await deps.instances.by(caller.principal).cancel(params.id, body.reason ?? DEFAULT_REASON),
-      ),
+      body.dryRun
+        ? previewAnswer(await deps.instances.preview(params.id, { kind: 'cancel', reason: DEFAULT_REASON }))
+        : commandAnswer(
+            await deps.instances.by(caller.principal).cancel(params.id, body.reason ?? DEFAULT_REASON),
+          ),
   });
 }
 
@@ -211,6 +217,10 @@ export const COMMAND_CODES = [
   'SUTRA.INTAKE.STOPPING',
   'SUTRA.INTAKE.TURN_FAILED',
 ] as const;
+
+export function previewAnswer({ instanceId, status, ...preview }: TurnPreview): Answer {
+  return jsonAnswer(200, { instanceId, status, isDryRun: true, preview });
+}
 
 export function commandAnswer({ instanceId, status }: CommandOutcome): Answer {
   return jsonAnswer(200, { instanceId, status });

@@ -5,7 +5,7 @@ import type { Services } from '../../services.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { dryRun, list, object, reason, text, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
-import { COMMAND_CODES } from './instances.ts';
+import { COMMAND_CODES, previewAnswer } from './instances.ts';
 
 /** Moves of one command: a guess at more than anybody writes by hand. */
 const MAX_MOVES = 100;
@@ -49,14 +49,7 @@ export function moveRoute({ instances }: Pick<Services, 'instances'>): RestRoute
     ],
     auditDetail: ({ body }) => ({ moves: body.moves, isDryRun: body.dryRun }),
     handle: async ({ caller, params: { id }, body }) => {
-      if (body.dryRun) {
-        const { instanceId, status, ...preview } = await instances.previewMove(
-          id,
-          body.moves,
-          body.variables,
-        );
-        return jsonAnswer(200, { instanceId, status, isDryRun: true, preview });
-      }
+      if (body.dryRun) return previewAnswer(await instances.previewMove(id, body.moves, body.variables));
       const { instanceId, status } = await instances
         .by(caller.principal)
         .move(id, body.moves, body.variables, body.reason);

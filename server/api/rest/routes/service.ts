@@ -1,12 +1,13 @@
-/** The routes for metrics and the OpenAPI document. */
+/** The routes for metrics, settings and the OpenAPI document. */
+import { entriesOf } from '../../../../config/load.ts';
 import { bytesAnswer, jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { openApiDocument } from '../openapi.ts';
-import { defineRoute, type RestRoute } from '../rest-route.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 /** `allRoutes` is read at the first request: the description describes itself too. */
 export function serviceRoutes(
-  { metrics }: Pick<Services, 'metrics'>,
+  { metrics, settings }: Pick<Services, 'metrics' | 'settings'>,
   allRoutes: () => readonly RestRoute[],
 ): readonly RestRoute[] {
   let document: Readonly<Record<string, unknown>> | null = null;
@@ -24,6 +25,21 @@ export function serviceRoutes(
       handle: async () => {
         const { contentType, text } = await metrics.render();
         return bytesAnswer(200, contentType, Buffer.from(text));
+      },
+    }),
+    defineRoute({
+      method: 'GET',
+      path: '/admin/settings',
+      grant: 'admin',
+      operationId: 'listSettings',
+      tag: 'service',
+      summary:
+        'The settings of this replica and their sources, as `sutra config` prints them: without secrets.',
+      answers: { 200: jsonDoc('The settings.', 'SettingList') },
+      handle: ({ caller }) => {
+        // The settings belong to the installation, so the admin of one tenant does not see them.
+        caller.authorize('metrics:read');
+        return Promise.resolve(jsonAnswer(200, { settings: entriesOf(settings) }));
       },
     }),
     defineRoute({

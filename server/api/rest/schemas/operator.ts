@@ -22,6 +22,7 @@ import {
   type Schema,
 } from './parts.ts';
 import { releaseSchemas } from './releases.ts';
+import { statisticsSchemas } from './statistics.ts';
 import { workerSchemas } from './worker.ts';
 
 function page(field: string, item: string): Schema {
@@ -29,6 +30,8 @@ function page(field: string, item: string): Schema {
 }
 
 const place = object({ 'file?': text, 'line?': count, 'column?': count, 'elementId?': text });
+
+const findings = listOf(object({ code: text, severity: oneOf(['error', 'warning']), message: text, place }));
 
 const service: Readonly<Record<string, Schema>> = {
   Problem: object(
@@ -100,13 +103,14 @@ const deployments: Readonly<Record<string, Schema>> = {
     startChannels: listOf(text),
     startsById: { ...flag, description: 'POST /sutra/processes/{processId}/start can start it.' },
   }),
+  FindingList: object({ findings }),
   DeployAnswer: object({
     deploymentId: text,
     tenant: text,
     module: text,
     version: text,
     isNew: flag,
-    warnings: listOf(object({ code: text, severity: oneOf(['error', 'warning']), message: text, place })),
+    warnings: findings,
   }),
 };
 
@@ -116,6 +120,14 @@ const instanceFields: Readonly<Record<string, Schema>> = {
   tenant: text,
   module: text,
   processId: text,
+  businessKey: {
+    ...orNull(text),
+    description: 'The variable `businessKey` at the start, or else the first alias.',
+  },
+  elementIds: {
+    ...orNull(listOf(text)),
+    description: 'Where its tokens are. Null: it has not moved since release 0.1.0 stored it.',
+  },
   status: oneOf(INSTANCE_STATUSES),
   turn: count,
   createdAt: instant,
@@ -244,7 +256,12 @@ const instances: Readonly<Record<string, Schema>> = {
     ),
     nextCursor: orNull(text),
   }),
-  CommandAnswer: object({ instanceId: uuid, status: oneOf(INSTANCE_STATUSES) }),
+  CommandAnswer: object({
+    instanceId: uuid,
+    status: oneOf(INSTANCE_STATUSES),
+    'isDryRun?': flag,
+    'preview?': schemaRef('TurnPreview'),
+  }),
   MoveAnswer: object({
     instanceId: uuid,
     status: { ...oneOf(INSTANCE_STATUSES), description: 'Of a dry run: what it would be.' },
@@ -274,7 +291,7 @@ const instances: Readonly<Record<string, Schema>> = {
       stores: { ...listOf(text), description: 'Data stores with records that would be written.' },
       deadJoins: { ...listOf(text), description: 'Parallel joins that would wait for ever.' },
     },
-    'What the instance would be after the move or the migration, and what it would have done.',
+    'What the instance would be after the command, and what it would have done.',
   ),
 };
 
@@ -452,6 +469,7 @@ const incidents: Readonly<Record<string, Schema>> = {
       description: 'Of a failed instance its own; of a task or a delivery the one that sent it.',
     },
     instanceId: { ...orNull(uuid), description: 'Null: of a dead letter.' },
+    businessKey: orNull(text),
     elementId: orNull(text),
     subjectId: { ...orNull(uuid), description: 'The task, the delivery or the dead letter.' },
     code: text,
@@ -495,4 +513,5 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...incidents,
   ...dataStores,
   ...identitySchemas,
+  ...statisticsSchemas,
 };

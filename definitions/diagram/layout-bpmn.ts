@@ -6,8 +6,8 @@
  * L3 What the library does not draw, the associations of compensation, is drawn here.
  */
 import { layoutProcess } from 'bpmn-auto-layout';
-import { attributeOf, type XmlElement } from '../definitions/xml/document.ts';
-import { readXml } from '../definitions/xml/read-xml.ts';
+import { attributeOf, type XmlElement } from '../xml/document.ts';
+import { readXml } from '../xml/read-xml.ts';
 
 const NAMESPACES = [
   ['bpmndi', 'http://www.omg.org/spec/BPMN/20100524/DI'],
@@ -27,7 +27,9 @@ export async function layoutBpmn(text: string): Promise<string | null> {
     withDiagram(inOrder(declared, order), openParts(elements)),
   );
   const diagram = await diagramOf(sketches);
-  return diagram === null ? null : withDiagram(declared, withAssociations(diagram, elements));
+  return diagram === null
+    ? null
+    : withDiagram(declared, withGatewayLabels(withAssociations(diagram, elements), elements));
 }
 
 /** Of the first sketch that the library can draw. */
@@ -106,6 +108,17 @@ interface Bounds {
   readonly y: number;
   readonly width: number;
   readonly height: number;
+}
+
+/** The library lets flows leave a gateway downwards, through the place where a label is by default. */
+function withGatewayLabels(diagram: string, elements: readonly XmlElement[]): string {
+  const named = elements.filter((each) => each.localName.endsWith('Gateway') && attributeOf(each, 'name'));
+  const ids = new Set(named.map(idOf));
+  const shape = /bpmnElement="([^"]*)"[^>]*>\s*<dc:Bounds x="([^"]*)" y="([^"]*)"[^>]*>/g;
+  return diagram.replace(shape, (whole, id: string, x: string, y: string) => {
+    const bounds = `<dc:Bounds x="${Number(x) - 25}" y="${Number(y) - 34}" width="100" height="28"/>`;
+    return ids.has(id) ? `${whole}<bpmndi:BPMNLabel>${bounds}</bpmndi:BPMNLabel>` : whole;
+  });
 }
 
 function withAssociations(diagram: string, elements: readonly XmlElement[]): string {

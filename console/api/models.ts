@@ -1,0 +1,32 @@
+/** The diagrams of deployed processes, and the names in them. A deployment never changes, so each is loaded once. */
+import { get, path } from './client.ts';
+import type { ProcessDiagram } from './responses.ts';
+import { useLoad, type Resource } from './use-api.ts';
+
+const diagrams = new Map<string, Promise<ProcessDiagram>>();
+
+function load(url: string): Promise<ProcessDiagram> {
+  const diagram = diagrams.get(url) ?? get<ProcessDiagram>(url);
+  diagrams.set(url, diagram);
+  diagram.catch(() => diagrams.delete(url));
+  return diagram;
+}
+
+export function useDiagram(
+  deploymentId?: string | null,
+  processId?: string | null,
+): Resource<ProcessDiagram> {
+  const url =
+    deploymentId && processId
+      ? path`/sutra/deployments/${deploymentId}/processes/${processId}/diagram`
+      : null;
+  return useLoad(url, () => load(url ?? ''), false);
+}
+
+export type NameOf = (elementId: string | null) => string;
+
+/** An element without a name, or of a called process, is shown by its id. */
+export function namesOf(diagram: ProcessDiagram | undefined): NameOf {
+  const names = new Map(diagram?.elements.map(({ id, name }) => [id, name]));
+  return (id) => (id === null ? '' : names.get(id) || id);
+}

@@ -1,0 +1,62 @@
+/** Who is using the console, and what the engine allows them. The engine checks every request again. */
+import { createContext } from 'preact';
+import { useContext } from 'preact/hooks';
+import { ApiError, get, hasCredential, setCredential } from './client.ts';
+import { finishOidcLogin, type OidcClient } from './oidc.ts';
+
+export type Permission =
+  | 'read'
+  | 'deployments:read'
+  | 'metrics:read'
+  | 'user-tasks:read'
+  | 'user-tasks:work'
+  | 'messages:send'
+  | 'instances:write'
+  | 'operate'
+  | 'deploy'
+  | 'admin';
+
+export interface RoleGrant {
+  role: string;
+  tenant?: string;
+  module?: string;
+  channels?: readonly string[];
+}
+
+export interface Me {
+  /** Null: authentication is off. */
+  name: string | null;
+  permissions: readonly Permission[];
+}
+
+export interface Session {
+  isAuthRequired: boolean;
+  oidc: OidcClient | null;
+  /** Null: the user must sign in. */
+  me: Me | null;
+  /** Why the last attempt to sign in failed. */
+  refusal?: Error;
+}
+
+export async function loadSession(): Promise<Session> {
+  const login = await get<Omit<Session, 'me'>>('/sutra/login').catch((error: unknown) => {
+    // A key works while the identity provider is down.
+    if (!(error instanceof ApiError) || error.code !== 'SUTRA.AUTH.PROVIDER_UNAVAILABLE') throw error;
+    return { isAuthRequired: true, oidc: null, refusal: error };
+  });
+  try {
+    if (login.oidc !== null) await finishOidcLogin(login.oidc);
+    if (login.isAuthRequired && !hasCredential()) return { ...login, me: null };
+    return { ...login, me: await get<Me>('/sutra/me') };
+  } catch (error) {
+    if (!(error instanceof ApiError) || error.status !== 401) throw error;
+    setCredential(null);
+    return { ...login, me: null, refusal: error };
+  }
+}
+
+export const MeContext = createContext<Me>({ name: null, permissions: [] });
+
+export function useCan(permission: Permission): boolean {
+  return useContext(MeContext).permissions.includes(permission);
+}

@@ -1,0 +1,61 @@
+/** Hooks that load data and keep it current. */
+import { useEffect, useState } from 'preact/hooks';
+import { apiEvents, get } from './client.ts';
+
+export interface Resource<Data> {
+  /** Stays when a later load fails. */
+  readonly data: Data | undefined;
+  readonly error: Error | undefined;
+}
+
+const POLL_MS = 2_000;
+/** The next load waits this many times as long as the last one took, so that a slow database is left alone. */
+const BACKOFF_FACTOR = 10;
+
+export function asError(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
+}
+
+/**
+ * Loads when `key` changes. While the page is visible, a live resource loads again at intervals and after each command.
+ * @param key null: nothing is loaded
+ */
+export function useLoad<Data>(key: string | null, load: () => Promise<Data>, isLive = true): Resource<Data> {
+  const [state, setState] = useState<Resource<Data> & { key: string }>();
+  useEffect(() => {
+    if (key === null) return undefined;
+    let timer: number | undefined;
+    let latest = 0;
+    const run = async (): Promise<void> => {
+      clearTimeout(timer);
+      if (document.hidden && latest > 0) return;
+      const own = ++latest;
+      const startedAt = performance.now();
+      const result = await load().then(
+        (data) => ({ data, error: undefined }),
+        (thrown: unknown) => ({ error: asError(thrown) }),
+      );
+      if (own !== latest) return;
+      setState((before) => ({ key, data: before?.key === key ? before.data : undefined, ...result }));
+      if (isLive)
+        timer = setTimeout(again, Math.max(POLL_MS, BACKOFF_FACTOR * (performance.now() - startedAt)));
+    };
+    const again = (): void => void run();
+    const listening = new AbortController();
+    if (isLive) {
+      apiEvents.addEventListener('changed', again, listening);
+      document.addEventListener('visibilitychange', again, listening);
+    }
+    again();
+    return () => {
+      latest = NaN;
+      clearTimeout(timer);
+      listening.abort();
+    };
+  }, [key]);
+  return state?.key === key ? state : { data: undefined, error: undefined };
+}
+
+export function useApi<Data>(url: string | null, isLive = true): Resource<Data> {
+  return useLoad(url, () => get<Data>(url ?? ''), isLive);
+}

@@ -1,0 +1,160 @@
+/** Commands: a form that sends one, the dialog that confirms one, and the message afterwards. */
+import type { ComponentChildren } from 'preact';
+import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { refresh } from '../api/client.ts';
+import { asError } from '../api/use-api.ts';
+import { valuesOf, type FormValues } from './fields.tsx';
+import { Problem } from './loaded.tsx';
+
+const TOAST_MS = 5_000;
+
+export function Toasts() {
+  const [toast, setToast] = useState<{ text: string }>();
+  useEffect(() => {
+    const listening = new AbortController();
+    addEventListener(
+      'toast',
+      (event) => setToast({ text: (event as CustomEvent<string>).detail }),
+      listening,
+    );
+    const timer = setTimeout(() => setToast(undefined), TOAST_MS);
+    return () => {
+      listening.abort();
+      clearTimeout(timer);
+    };
+  }, [toast]);
+  return (
+    <div class="toasts" role="status">
+      {toast && <p>{toast.text}</p>}
+    </div>
+  );
+}
+
+/** Sends a command, and resolves with a message for the user. */
+type Run = (values: FormValues) => Promise<string>;
+
+interface CommandProps {
+  submit: string;
+  run: Run;
+  isDanger?: boolean | undefined;
+  isDisabled?: boolean;
+  children?: ComponentChildren;
+}
+
+export function CommandForm({
+  submit,
+  run,
+  isDanger,
+  isDisabled,
+  children,
+  onClose,
+}: CommandProps & { onClose?: () => void }) {
+  const [isBusy, setBusy] = useState(false);
+  const [error, setError] = useState<Error>();
+  const send = async (form: HTMLFormElement): Promise<void> => {
+    setBusy(true);
+    setError(undefined);
+    try {
+      dispatchEvent(new CustomEvent('toast', { detail: await run(valuesOf(form)) }));
+      onClose?.();
+    } catch (thrown) {
+      setError(asError(thrown));
+    }
+    setBusy(false);
+    refresh();
+  };
+  return (
+    <form
+      class="stack"
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (!isBusy) void send(event.currentTarget);
+      }}
+    >
+      {children}
+      {error && <Problem error={error} />}
+      <div class="row end">
+        {onClose && (
+          <button type="button" onClick={onClose}>
+            Close
+          </button>
+        )}
+        <button
+          type="submit"
+          class={isDanger ? 'danger' : 'primary'}
+          disabled={isBusy || isDisabled === true}
+        >
+          {submit}
+        </button>
+      </div>
+    </form>
+  );
+}
+
+export function Dialog({
+  title,
+  onClose,
+  children,
+}: {
+  title: string;
+  onClose: () => void;
+  children: ComponentChildren;
+}) {
+  const dialog = useRef<HTMLDialogElement>(null);
+  const id = useId();
+  useLayoutEffect(() => {
+    const opener = document.activeElement;
+    dialog.current?.showModal();
+    return () => void setTimeout(() => opener instanceof HTMLElement && opener.focus());
+  }, []);
+  return (
+    <dialog ref={dialog} aria-labelledby={id} onClose={onClose}>
+      <h2 id={id}>{title}</h2>
+      {children}
+    </dialog>
+  );
+}
+
+interface OpenerProps {
+  label: string;
+  title: string;
+  look?: 'primary' | 'quiet' | undefined;
+}
+
+/** A button that opens a dialog. The content exists only while it is open. */
+export function DialogButton({
+  label,
+  title,
+  look,
+  children,
+}: OpenerProps & { children: (close: () => void) => ComponentChildren }) {
+  const [isOpen, setOpen] = useState(false);
+  const close = (): void => setOpen(false);
+  return (
+    <>
+      <button type="button" class={look} title={title} onClick={() => setOpen(true)}>
+        {label}
+      </button>
+      {isOpen && (
+        <Dialog title={title} onClose={close}>
+          {children(close)}
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+/** A button that asks before it sends a command. */
+export function Action({
+  label,
+  title,
+  look,
+  submit = label,
+  ...command
+}: OpenerProps & Omit<CommandProps, 'submit'> & { submit?: string }) {
+  return (
+    <DialogButton label={label} title={title} look={look}>
+      {(close) => <CommandForm {...command} submit={submit} onClose={close} />}
+    </DialogButton>
+  );
+}

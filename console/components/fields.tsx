@@ -1,0 +1,124 @@
+/** Labelled inputs, and the filter bar of a list. */
+import type { ComponentChildren, JSX } from 'preact';
+import { useId, useState } from 'preact/hooks';
+import { parseJson } from '../api/json.ts';
+import { asError } from '../api/use-api.ts';
+import { linkWith, navigate, query } from '../shell/location.ts';
+
+/** The text of each named input of a form. */
+export type FormValues = Readonly<Record<string, string | undefined>>;
+
+export function valuesOf(form: HTMLFormElement): FormValues {
+  return Object.fromEntries(
+    [...new FormData(form)].flatMap(([name, value]) => (typeof value === 'string' ? [[name, value]] : [])),
+  );
+}
+
+interface FieldProps {
+  label: string;
+  name?: string;
+  hint?: string;
+  /** The first value. Later changes of it are ignored, so that a refresh never overwrites what was typed. */
+  initial?: string | undefined;
+  isRequired?: boolean;
+  onChange?: (value: string) => void;
+}
+
+function Labelled(
+  props: FieldProps & { control: (attributes: ReturnType<typeof attributesOf>) => JSX.Element },
+) {
+  const id = useId();
+  return (
+    <div class="field">
+      <label for={id}>{props.label}</label>
+      {props.control(attributesOf(id, props))}
+      {props.hint !== undefined && (
+        <small id={`${id}-hint`} class="muted">
+          {props.hint}
+        </small>
+      )}
+    </div>
+  );
+}
+
+function attributesOf(id: string, { name, hint, isRequired, onChange }: FieldProps) {
+  return {
+    id,
+    name,
+    required: isRequired === true,
+    'aria-describedby': hint === undefined ? undefined : `${id}-hint`,
+    onInput: (event: { currentTarget: { value: string } }) => onChange?.(event.currentTarget.value),
+  };
+}
+
+export function Field(props: FieldProps & { type?: 'text' | 'password' | 'number' | 'datetime-local' }) {
+  const [initial] = useState(props.initial);
+  const type = (props.type ?? 'text') as 'text';
+  return (
+    <Labelled
+      {...props}
+      control={(all) => <input {...all} type={type} defaultValue={initial} autocomplete="off" />}
+    />
+  );
+}
+
+export function TextArea(props: FieldProps) {
+  const [initial] = useState(props.initial);
+  const rows = Math.min(14, Math.max(4, (initial ?? '').split('\n').length + 1));
+  return (
+    <Labelled
+      {...props}
+      control={(all) => <textarea {...all} rows={rows} defaultValue={initial} spellcheck={false} />}
+    />
+  );
+}
+
+export type Options = readonly (readonly [value: string, label: string])[];
+
+export function Select(props: FieldProps & { options: Options; value?: string | undefined }) {
+  const options = props.options.map(([value, label]) => (
+    <option key={value} value={value}>
+      {label}
+    </option>
+  ));
+  return (
+    <Labelled
+      {...props}
+      control={(all) => (
+        <select {...all} value={props.value}>
+          {options}
+        </select>
+      )}
+    />
+  );
+}
+
+/** @throws Error that names the field */
+export function jsonOf(label: string, text: string | undefined): unknown {
+  try {
+    return parseJson(text ?? '');
+  } catch (cause) {
+    throw new Error(`${label} is not valid JSON. Put a string in double quotes. ${asError(cause).message}`, {
+      cause,
+    });
+  }
+}
+
+/** Its inputs are the page's query parameters. */
+export function Filters({ children }: { children: ComponentChildren }) {
+  const apply = (event: Event & { currentTarget: HTMLFormElement }): void => {
+    event.preventDefault();
+    navigate(linkWith(valuesOf(event.currentTarget)));
+  };
+  return (
+    <form class="filters" key={location.search} onSubmit={apply}>
+      {children}
+      <button type="submit">Apply</button>
+      {Object.keys(query()).length > 0 && (
+        <a class="button quiet" href={location.pathname}>
+          Clear
+        </a>
+      )}
+    </form>
+  );
+}

@@ -1,0 +1,41 @@
+/** Numbers and times as people read them. */
+
+export function formatCount(count: number): string {
+  return count.toLocaleString('en-US');
+}
+
+export function plural(count: number, noun: string): string {
+  return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+export function sum(counts: readonly number[]): number {
+  return counts.reduce((total, count) => total + count, 0);
+}
+
+const UNITS = [
+  ['d', 86_400_000],
+  ['h', 3_600_000],
+  ['min', 60_000],
+  ['s', 1_000],
+] as const;
+
+/** In the largest unit that fits. */
+export function formatDuration(ms: number): string {
+  const [unit, size] = UNITS.find(([, each]) => ms >= each) ?? ['ms', 1];
+  return `${Math.max(0, Math.floor(ms / size))} ${unit}`;
+}
+
+export function formatRelative(instant: string): string {
+  const ageMs = Date.now() - Date.parse(instant);
+  if (Math.abs(ageMs) < 1_000) return 'just now';
+  return ageMs > 0 ? `${formatDuration(ageMs)} ago` : `in ${formatDuration(-ageMs)}`;
+}
+
+export function formatInstant(instant: string | number): string {
+  return new Date(instant).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'long' });
+}
+
+/** The end of an id. Ids that were made at the same time begin alike. */
+export function shortId(id: string): string {
+  return id.slice(-8);
+}

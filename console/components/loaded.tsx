@@ -1,0 +1,53 @@
+/** The states of data that comes from the engine: loading, failed, out of date, or there. */
+import type { ComponentChildren } from 'preact';
+import { ApiError } from '../api/client.ts';
+import type { Resource } from '../api/use-api.ts';
+import { Notice } from './layout.tsx';
+
+export function Loaded<Data>({
+  of,
+  children,
+}: {
+  of: Resource<Data>;
+  children: (data: Data) => ComponentChildren;
+}) {
+  const { data, error } = of;
+  if (data === undefined && error === undefined)
+    return <div class="loading" role="status" aria-label="Loading" />;
+  return (
+    <>
+      {error && <Problem error={error} note={data === undefined ? '' : 'What you see may be out of date.'} />}
+      {data !== undefined && children(data)}
+    </>
+  );
+}
+
+/** The attributes in which a refusal lists its reasons. */
+const REASON_LISTS = ['reasons', 'findings', 'fields', 'violations'];
+
+interface Reason {
+  message?: string;
+  field?: string;
+  elementId?: string;
+  place?: { file?: string };
+}
+
+export function Problem({ error, note = '' }: { error: Error; note?: string }) {
+  const { code = null, attributes = {} } = error instanceof ApiError ? error : {};
+  const reasons = (REASON_LISTS.map((name) => attributes[name]).find(Array.isArray) ?? []) as Reason[];
+  return (
+    <Notice tone="bad">
+      <p>
+        {error.message.charAt(0).toUpperCase() + error.message.slice(1)} {note}
+      </p>
+      {reasons.length > 0 && (
+        <ul>
+          {reasons.map(({ message, field, elementId, place }) => (
+            <li>{[field ?? place?.file ?? elementId, message].filter(Boolean).join(': ')}</li>
+          ))}
+        </ul>
+      )}
+      {code !== null && <code>{code}</code>}
+    </Notice>
+  );
+}

@@ -1,0 +1,82 @@
+/** Tables, and the API's paged lists as tables. */
+import type { ComponentChildren } from 'preact';
+import { withQuery, type Query } from '../api/client.ts';
+import type { Page } from '../api/responses.ts';
+import { useApi } from '../api/use-api.ts';
+import { linkWith, query } from '../shell/location.ts';
+import { Empty } from './layout.tsx';
+import { Loaded } from './loaded.tsx';
+
+/** `number` and `actions` are aligned to the right. An `actions` column has no visible title. */
+export type Column<Row> = readonly [
+  title: string,
+  cell: (row: Row) => ComponentChildren,
+  kind?: 'number' | 'actions',
+];
+
+interface TableProps<Row> {
+  columns: readonly Column<Row>[];
+  empty: ComponentChildren;
+  /** Keeps a row's open dialog with that row while the list changes. Default: the row's `id`. */
+  keyOf?: (row: Row) => string;
+}
+
+export function Table<Row extends object>(props: TableProps<Row> & { rows: readonly Row[] }) {
+  const { rows, columns, empty, keyOf = (row: Row) => ('id' in row ? row.id : undefined) } = props;
+  if (rows.length === 0) return <Empty icon="inbox">{empty}</Empty>;
+  return (
+    <table>
+      <thead>
+        <tr>
+          {columns.map(([title, , kind]) => (
+            <th class={kind} scope="col">
+              <span class={kind === 'actions' ? 'unseen' : undefined}>{title}</span>
+            </th>
+          ))}
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map((row) => (
+          <tr key={keyOf(row)}>
+            {columns.map(([title, cell, kind]) => (
+              <td class={kind} data-title={title}>
+                <div>{cell(row)}</div>
+              </td>
+            ))}
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+/** `field` is the list in the response. The cursor is in the address. */
+export function PagedTable<Row extends object>(
+  props: TableProps<Row> & { url: string; field: string; filter?: Query },
+) {
+  const { cursor } = query();
+  const page = useApi<Page<string, Row>>(withQuery(props.url, { ...props.filter, cursor }));
+  return (
+    <Loaded of={page}>
+      {(data) => (
+        <>
+          <Table {...props} rows={data[props.field] ?? []} />
+          {(cursor !== undefined || data.nextCursor !== null) && (
+            <nav class="pager" aria-label="Pages">
+              {cursor !== undefined && (
+                <a class="button" href={linkWith({})}>
+                  First page
+                </a>
+              )}
+              {data.nextCursor !== null && (
+                <a class="button" href={linkWith({ cursor: data.nextCursor })}>
+                  Next page
+                </a>
+              )}
+            </nav>
+          )}
+        </>
+      )}
+    </Loaded>
+  );
+}

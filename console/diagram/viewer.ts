@@ -1,0 +1,118 @@
+/** bpmn-js behind a small interface. This file is a chunk of its own, which loads with the first diagram. */
+import Viewer from 'bpmn-js/lib/Viewer';
+import type Canvas from 'diagram-js/lib/core/Canvas';
+import type ElementRegistry from 'diagram-js/lib/core/ElementRegistry';
+import type Overlays from 'diagram-js/lib/features/overlays/Overlays';
+import 'bpmn-js/dist/assets/diagram-js.css';
+import 'bpmn-js/dist/assets/bpmn-js.css';
+
+export type Mark = 'taken' | 'active' | 'failed' | 'selected';
+
+export interface Decoration {
+  readonly marks: readonly (readonly [elementId: string, mark: Mark])[];
+  readonly badges: readonly { elementId: string; kind: 'active' | 'failed'; text: string }[];
+}
+
+const PADDING = 44;
+/** Below this the labels cannot be read, so a wide diagram is panned instead. */
+const MIN_FITTED_SCALE = 0.55;
+const MAX_FITTED_SCALE = 1.1;
+
+export class DiagramViewer {
+  readonly #viewer: Viewer;
+  readonly #canvas: Canvas;
+  readonly #elements: ElementRegistry;
+  #marks: Decoration['marks'] = [];
+
+  constructor(container: HTMLElement, onClick: (elementId: string) => void) {
+    const font = { fontFamily: getComputedStyle(container).fontFamily, fontSize: 12 };
+    this.#viewer = new Viewer({
+      container,
+      bpmnRenderer: {
+        defaultFillColor: 'var(--surface)',
+        defaultStrokeColor: 'var(--diagram-line)',
+        defaultLabelColor: 'var(--text)',
+      },
+      textRenderer: { defaultStyle: font, externalStyle: font },
+    });
+    this.#canvas = this.#viewer.get<Canvas>('canvas');
+    this.#elements = this.#viewer.get<ElementRegistry>('elementRegistry');
+    this.#viewer.on<{ element: { id: string; labelTarget?: { id: string } } }>(
+      'element.click',
+      ({ element }) => onClick((element.labelTarget ?? element).id),
+    );
+  }
+
+  /** A file may have a diagram for each of its processes. The one that has `elementId` is shown. */
+  async open(xml: string, elementId: string): Promise<void> {
+    await this.#viewer.importXML(xml);
+    const { diagrams = [] } = this.#viewer.getDefinitions() as { diagrams?: { id: string }[] };
+    for (const { id } of diagrams) {
+      if (this.#elements.get(elementId) === undefined) await this.#viewer.open(id);
+    }
+  }
+
+  decorate({ marks, badges }: Decoration): void {
+    const overlays = this.#viewer.get<Overlays>('overlays');
+    const isDrawn = (id: string): boolean => this.#elements.get(id) !== undefined;
+    for (const [id, mark] of this.#marks) this.#canvas.removeMarker(id, `is-${mark}`);
+    this.#marks = marks.filter(([id]) => isDrawn(id));
+    for (const [id, mark] of this.#marks) this.#canvas.addMarker(id, `is-${mark}`);
+    overlays.remove({ type: 'badge' });
+    for (const { elementId, kind, text } of badges.filter((badge) => isDrawn(badge.elementId))) {
+      const html = Object.assign(document.createElement('span'), {
+        className: `diagram-badge is-${kind}`,
+        textContent: text,
+      });
+      const position = kind === 'active' ? { top: -12, left: -10 } : { top: -12, right: 14 };
+      overlays.add(elementId, 'badge', { position, html, scale: { min: 0.85, max: 1 } });
+    }
+  }
+
+  /** The height at which the diagram fits the container's width. */
+  naturalHeight(): number {
+    const { inner, outer } = this.#canvas.viewbox();
+    const scale = Math.min(MAX_FITTED_SCALE, outer.width / (inner.width + 2 * PADDING));
+    return (inner.height + 2 * PADDING) * Math.max(MIN_FITTED_SCALE, scale);
+  }
+
+  /** Unless `isWhole`, it keeps the labels readable and shows the part where the instances are. */
+  fit(isWhole: boolean): void {
+    this.#canvas.resized();
+    const { inner, outer } = this.#canvas.viewbox();
+    if (outer.width === 0) return;
+    const fitting = Math.min(
+      MAX_FITTED_SCALE,
+      outer.width / (inner.width + 2 * PADDING),
+      outer.height / (inner.height + 2 * PADDING),
+    );
+    const scale = isWhole ? fitting : Math.max(MIN_FITTED_SCALE, fitting);
+    const [width, height] = [outer.width / scale, outer.height / scale];
+    const focusId = this.#marks.find(([, mark]) => mark === 'failed' || mark === 'active')?.[0];
+    const focus = (this.#elements.get(focusId ?? '') ?? inner) as { x?: number; y?: number };
+    this.#canvas.viewbox({
+      x: edgeOf(inner.x, inner.width, width, focus.x ?? 0),
+      y: edgeOf(inner.y, inner.height, height, focus.y ?? 0),
+      width,
+      height,
+    });
+  }
+
+  zoom(factor: number): void {
+    this.#canvas.zoom(Math.min(3, Math.max(0.1, this.#canvas.zoom() * factor)));
+  }
+
+  pan(dx: number, dy: number): void {
+    this.#canvas.scroll({ dx, dy });
+  }
+
+  destroy(): void {
+    this.#viewer.destroy();
+  }
+}
+
+/** Where the view begins on one axis. It is centred on the diagram if that fits, and otherwise on the focus. */
+function edgeOf(start: number, size: number, shown: number, focus: number): number {
+  if (shown >= size + PADDING) return start + (size - shown) / 2;
+  return Math.min(Math.max(focus + PADDING - shown / 2, start - PADDING), start + size + PADDING - shown);
+}

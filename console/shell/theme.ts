@@ -1,0 +1,14 @@
+/** Light or dark: the system's choice, until the user makes one. */
+const THEME = 'sutra.theme';
+
+export function applyTheme(): void {
+  document.documentElement.style.colorScheme = localStorage.getItem(THEME) ?? '';
+}
+
+export function toggleTheme(): void {
+  const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
+  const next = (localStorage.getItem(THEME) ?? system) === 'dark' ? 'light' : 'dark';
+  if (next === system) localStorage.removeItem(THEME);
+  else localStorage.setItem(THEME, next);
+  applyTheme();
+}

@@ -1,0 +1,42 @@
+/** The console's views, in the order of the menu. A view's address is `/console/<segment>/<id>/<part>`. */
+import type { ComponentType } from 'preact';
+import type { Permission } from '../api/session.ts';
+import type { IconName } from '../components/icon.tsx';
+import { Audit } from '../views/audit.tsx';
+import { DeadLetterPage, DeadLetters } from '../views/dead-letters.tsx';
+import { DeploymentPage, Deployments } from '../views/deployments.tsx';
+import { Incidents } from '../views/incidents.tsx';
+import { InstancePage } from '../views/instance/instance.tsx';
+import { Instances } from '../views/instances.tsx';
+import { Overview } from '../views/overview.tsx';
+import { PrincipalPage, Principals } from '../views/principals.tsx';
+import { ProcessPage } from '../views/process.tsx';
+import { Processes } from '../views/processes.tsx';
+import { QueuePage, Queues } from '../views/queues.tsx';
+import { Settings } from '../views/settings.tsx';
+import { Start } from '../views/start.tsx';
+
+export interface View {
+  readonly group: 'Monitor' | 'Work' | 'Manage';
+  readonly segment: string;
+  readonly label: string;
+  readonly icon: IconName;
+  readonly needs: readonly Permission[];
+  readonly List: ComponentType;
+  readonly Detail?: ComponentType<{ id: string; part: string }>;
+}
+
+// prettier-ignore
+export const views: readonly View[] = [
+  { group: 'Monitor', segment: '', label: 'Overview', icon: 'overview', needs: ['read'], List: Overview },
+  { group: 'Monitor', segment: 'processes', label: 'Processes', icon: 'process', needs: ['read'], List: Processes, Detail: ProcessPage },
+  { group: 'Monitor', segment: 'instances', label: 'Instances', icon: 'list', needs: ['read'], List: Instances, Detail: InstancePage },
+  { group: 'Monitor', segment: 'incidents', label: 'Incidents', icon: 'alert', needs: ['read'], List: Incidents },
+  { group: 'Monitor', segment: 'dead-letters', label: 'Dead letters', icon: 'letter', needs: ['operate'], List: DeadLetters, Detail: DeadLetterPage },
+  { group: 'Monitor', segment: 'queues', label: 'Queues', icon: 'queue', needs: ['read'], List: Queues, Detail: QueuePage },
+  { group: 'Work', segment: 'start', label: 'Start', icon: 'start', needs: ['read', 'messages:send'], List: Start },
+  { group: 'Manage', segment: 'deployments', label: 'Deployments', icon: 'package', needs: ['deployments:read'], List: Deployments, Detail: DeploymentPage },
+  { group: 'Manage', segment: 'principals', label: 'Principals', icon: 'key', needs: ['admin'], List: Principals, Detail: PrincipalPage },
+  { group: 'Manage', segment: 'audit', label: 'Audit log', icon: 'audit', needs: ['admin'], List: Audit },
+  { group: 'Manage', segment: 'settings', label: 'Settings', icon: 'settings', needs: ['admin', 'metrics:read'], List: Settings },
+];

@@ -1,0 +1,63 @@
+/** Who asked for which change, and how it ended. */
+import type { Variables } from '../api/responses.ts';
+import { Field, Filters } from '../components/fields.tsx';
+import { formatInstant } from '../components/format.ts';
+import { Card, Page } from '../components/layout.tsx';
+import { PagedTable } from '../components/table.tsx';
+import { Status, TwoLines } from '../components/values.tsx';
+import { query } from '../shell/location.ts';
+
+interface AuditEntry {
+  id: string;
+  at: string;
+  actor: { name: string } | null;
+  action: string;
+  target: string;
+  status: number | null;
+  code: string | null;
+  detail: Variables;
+}
+
+function Outcome({ status, code }: AuditEntry) {
+  if (status === null) return <Status value="unknown" tone="warn" />;
+  return (
+    <TwoLines below={code}>
+      <Status value={status < 400 ? 'done' : 'refused'} tone={status < 400 ? 'good' : 'bad'} />
+    </TwoLines>
+  );
+}
+
+export function Audit() {
+  const { actor, target } = query();
+  return (
+    <Page title="Audit log">
+      <Card>
+        <Filters>
+          <Field label="Actor" name="actor" initial={actor} />
+          <Field label="Target contains" name="target" initial={target} />
+        </Filters>
+        <PagedTable<AuditEntry>
+          url="/admin/audit"
+          field="entries"
+          filter={{ actor, target }}
+          empty="No entry matches."
+          columns={[
+            [
+              'Request',
+              (row) => (
+                <TwoLines below={Object.keys(row.detail).length > 0 && JSON.stringify(row.detail)}>
+                  <code>
+                    {row.action.split(' ')[0]} {row.target}
+                  </code>
+                </TwoLines>
+              ),
+            ],
+            ['Actor', (row) => row.actor?.name ?? <span class="muted">anonymous</span>],
+            ['Outcome', (row) => <Outcome {...row} />],
+            ['Time', ({ at }) => <time dateTime={at}>{formatInstant(at)}</time>],
+          ]}
+        />
+      </Card>
+    </Page>
+  );
+}

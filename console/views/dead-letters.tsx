@@ -1,0 +1,126 @@
+/** Inputs that the engine refused permanently: look at one, correct it, and replay or discard it. */
+import { path, post, request } from '../api/client.ts';
+import { formatJson, hasWithheldPart } from '../api/json.ts';
+import type { DeadLetter, Payload } from '../api/responses.ts';
+import { useApi } from '../api/use-api.ts';
+import { Action } from '../components/action.tsx';
+import { jsonOf, TextArea, type FormValues } from '../components/fields.tsx';
+import { Card, Facts, Notice, Page } from '../components/layout.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { PagedTable } from '../components/table.tsx';
+import { Body, ownerOf, Time, TwoLines } from '../components/values.tsx';
+import { navigate } from '../shell/location.ts';
+
+function titleOf({ kind, channel, signalName, processId }: DeadLetter): string {
+  return kind === 'message'
+    ? `Message on ${channel ?? ''}`
+    : kind === 'signal'
+      ? `Signal ${signalName ?? ''}`
+      : `Timer of ${processId ?? ''}`;
+}
+
+export function DeadLetters() {
+  return (
+    <Page
+      title="Dead letters"
+      summary="Messages, signals and timers that the engine refused, kept so that you can replay them."
+    >
+      <Card>
+        <PagedTable<DeadLetter>
+          url="/admin/dead-letters"
+          field="deadLetters"
+          empty="No dead letters."
+          columns={[
+            [
+              'Input',
+              (row) => (
+                <TwoLines below={ownerOf(row)}>
+                  <a class="strong" href={path`/console/dead-letters/${row.id}`}>
+                    {titleOf(row)}
+                  </a>
+                </TwoLines>
+              ),
+            ],
+            [
+              'Refusal',
+              ({ code, message }) => (
+                <TwoLines below={message}>
+                  <code>{code}</code>
+                </TwoLines>
+              ),
+            ],
+            ['Received', ({ createdAt }) => <Time at={createdAt} />],
+            ['Attempts', ({ attempts }) => attempts, 'number'],
+          ]}
+        />
+      </Card>
+    </Page>
+  );
+}
+
+export function DeadLetterPage({ id }: { id: string }) {
+  return (
+    <Loaded of={useApi<DeadLetter & Payload>(path`/admin/dead-letters/${id}`, false)}>
+      {(letter) => (
+        <Page
+          title={titleOf(letter)}
+          parent={['Dead letters', '/console/dead-letters']}
+          actions={<Actions letter={letter} />}
+        >
+          <Notice tone="bad">
+            <p>{letter.message}</p>
+            <code>{letter.code}</code>
+          </Notice>
+          <Card>
+            <Facts
+              facts={{
+                Module: ownerOf(letter),
+                Received: <Time at={letter.createdAt} />,
+                Attempts: letter.attempts,
+                'Content type': letter.contentType,
+              }}
+            />
+          </Card>
+          <Card>
+            <Body of={letter} />
+          </Card>
+        </Page>
+      )}
+    </Loaded>
+  );
+}
+
+function Actions({ letter }: { letter: DeadLetter & Payload }) {
+  const url = path`/admin/dead-letters/${letter.id}`;
+  const original =
+    letter.kind === 'message' && typeof letter.body === 'object' && !hasWithheldPart(letter.body)
+      ? formatJson(letter.body)
+      : undefined;
+  const replay = async ({ body }: FormValues): Promise<string> => {
+    const correction = body === original ? {} : { body: jsonOf('The body', body) };
+    const { instanceId, duplicate } = await post<{ instanceId: string; duplicate: boolean }>(
+      `${url}/replay`,
+      correction,
+    );
+    navigate(path`/console/instances/${instanceId}`);
+    return duplicate ? 'This message had already been accepted.' : 'Replayed.';
+  };
+  const discard = async (): Promise<string> => {
+    await request('DELETE', url);
+    navigate('/console/dead-letters');
+    return 'Discarded.';
+  };
+  return (
+    <>
+      <Action label="Discard" title="Discard this dead letter" isDanger run={discard}>
+        <p>It is deleted permanently.</p>
+      </Action>
+      <Action label="Replay" title="Replay this dead letter" look="primary" run={replay}>
+        <p>The engine treats it as if it had just arrived.</p>
+        {original !== undefined && (
+          <TextArea label="Body" name="body" initial={original} hint="You can correct it first." />
+        )}
+      </Action>
+    </>
+  );
+}

@@ -1,0 +1,126 @@
+/** Open incidents: grouped by cause, and one by one. */
+import { path, withQuery } from '../api/client.ts';
+import type {
+  Incident,
+  IncidentCause,
+  IncidentGroup,
+  IncidentSummary,
+  ProcessList,
+} from '../api/responses.ts';
+import { useApi } from '../api/use-api.ts';
+import { plural } from '../components/format.ts';
+import { Card, CutNotice, Empty, Page } from '../components/layout.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { PagedTable, Table } from '../components/table.tsx';
+import { Count, ElementName, InstanceLink, ownerOf, Time, TwoLines } from '../components/values.tsx';
+import { query } from '../shell/location.ts';
+import { RetryAll } from './retry-all.tsx';
+
+const KINDS: Readonly<Record<IncidentCause['kind'], string>> = {
+  'instance-failed': 'Instance failed',
+  'task-terminal': 'Task out of retries',
+  'delivery-poisoned': 'Delivery given up',
+  'dead-letter': 'Dead letter',
+};
+
+export function Incidents() {
+  const { kind, code, processId, elementId } = query();
+  const filter = { kind, code, processId, elementId };
+  const summary = useApi<IncidentSummary>(withQuery('/sutra/incidents/summary', filter));
+  const processes = useApi<ProcessList>('/sutra/processes', false).data;
+  const isFiltered = Object.values(filter).some(Boolean);
+  return (
+    <Page
+      title="Incidents"
+      summary={
+        summary.data &&
+        `${plural(summary.data.incidentCount, 'open incident')}${isFiltered ? ' with this cause' : ''}`
+      }
+      actions={
+        isFiltered && (
+          <a class="button" href="/console/incidents">
+            Show all causes
+          </a>
+        )
+      }
+    >
+      <CutNotice isCut={summary.data?.isCut} />
+      <Card title="By cause">
+        <Loaded of={summary}>{({ groups }) => <CauseTable groups={groups} processes={processes} />}</Loaded>
+      </Card>
+      <Card title="Oldest first">
+        <PagedTable<Incident>
+          url="/sutra/incidents"
+          field="incidents"
+          filter={filter}
+          empty="No open incident."
+          columns={[
+            [
+              'Subject',
+              (row) => (
+                <TwoLines below={ownerOf(row)}>
+                  <Subject {...row} />
+                </TwoLines>
+              ),
+            ],
+            ['Problem', (row) => <TwoLines below={row.message}>{KINDS[row.kind]}</TwoLines>],
+            ['Where', (row) => <Where cause={row} processes={processes} />],
+            ['Raised', ({ createdAt }) => <Time at={createdAt} />],
+          ]}
+        />
+      </Card>
+    </Page>
+  );
+}
+
+function Subject({ instanceId, businessKey, subjectId }: Incident) {
+  if (instanceId !== null) return <InstanceLink id={instanceId} label={businessKey} />;
+  return (
+    <a class="strong" href={path`/console/dead-letters/${subjectId ?? ''}`}>
+      Dead letter
+    </a>
+  );
+}
+
+function Where({ cause, processes }: { cause: IncidentCause; processes: ProcessList | undefined }) {
+  if (cause.processId === null) return <span class="muted">–</span>;
+  const process = processes?.processes.find(({ id }) => id === cause.processId);
+  return (
+    <TwoLines below={process?.name ?? cause.processId}>
+      <ElementName deploymentId={process?.deploymentId} {...cause} />
+    </TwoLines>
+  );
+}
+
+export function CauseTable({
+  groups,
+  processes,
+}: {
+  groups: readonly IncidentGroup[];
+  processes: ProcessList | undefined;
+}) {
+  if (groups.length === 0) return <Empty>Nothing needs attention.</Empty>;
+  const linkOf = ({ count: _, ...cause }: IncidentGroup): string => withQuery('/console/incidents', cause);
+  return (
+    <Table
+      rows={groups}
+      keyOf={linkOf}
+      empty=""
+      columns={[
+        [
+          'Cause',
+          (row) => (
+            <TwoLines below={row.code}>
+              <a class="strong" href={linkOf(row)}>
+                {KINDS[row.kind]}
+              </a>
+            </TwoLines>
+          ),
+        ],
+        ['Where', (row) => <Where cause={row} processes={processes} />],
+        ['Incidents', ({ count }) => <Count value={count} isBad />, 'number'],
+        ['Actions', (row) => <RetryAll group={row} />, 'actions'],
+      ]}
+    />
+  );
+}

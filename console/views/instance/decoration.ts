@@ -1,0 +1,55 @@
+/** What the diagram of an instance shows: its state now, or after a step of its history. */
+import type { HistoryEntry, InstanceDetail, ProcessDiagram, Token } from '../../api/responses.ts';
+import type { Decoration, Mark } from '../../diagram/viewer.ts';
+
+/** The tokens of the instance's own process. Those of a called process are on another diagram. */
+export function ownTokens({ tokens, scopes }: InstanceDetail): readonly Token[] {
+  const called = new Set<number | null>();
+  for (const scope of scopes) if (scope.called !== null || called.has(scope.parentId)) called.add(scope.id);
+  return tokens.filter(({ scopeId }) => !called.has(scopeId));
+}
+
+const FAILURES = new Set(['failed', 'taskFailed', 'deliveryPoisoned']);
+const LEAVING = new Set(['completed', 'interrupted', 'moved', 'flowTaken']);
+
+/** @param step how many entries have happened; null: all, and the tokens are the instance's own */
+export function decorationOf(
+  instance: InstanceDetail,
+  diagram: ProcessDiagram | undefined,
+  entries: readonly HistoryEntry[],
+  step: number | null,
+): Decoration {
+  const marks = new Map<string, Mark>();
+  const outgoing = new Map(diagram?.elements.map((element) => [element.id, element.outgoing]));
+  for (const { event, elementId, detail } of entries.slice(0, step ?? undefined)) {
+    // The history names a sequence flow only where the element has several.
+    const [only, other] = event === 'completed' ? (outgoing.get(elementId ?? '') ?? []) : [];
+    if (only !== undefined && other === undefined) marks.set(only, 'taken');
+    if (typeof detail['flowId'] === 'string') marks.set(detail['flowId'], 'taken');
+    if (event === 'ended' || event === 'cancelled') for (const id of marks.keys()) marks.set(id, 'taken');
+    if (elementId === null) continue;
+    if (FAILURES.has(event)) marks.set(elementId, step === null ? 'taken' : 'failed');
+    else if (LEAVING.has(event)) marks.set(elementId, 'taken');
+    else if (event === 'entered' || event === 'retried')
+      marks.set(elementId, step === null ? 'taken' : 'active');
+  }
+  if (step !== null)
+    return { marks: [...marks, [entries[step - 1]?.elementId ?? '', 'selected']], badges: [] };
+  const failedIds = new Set([
+    instance.failure?.elementId,
+    ...instance.tokens.filter(({ state }) => state === 'failed').map(({ elementId }) => elementId),
+    ...[...instance.openTasks, ...instance.deliveries]
+      .filter(({ state }) => state !== 'open')
+      .map(({ elementId }) => elementId),
+  ]);
+  const tokens = ownTokens(instance);
+  const badges = [...new Set(tokens.map(({ elementId }) => elementId))].map((elementId) => {
+    const here = tokens.filter((token) => token.elementId === elementId);
+    const loop = here.find((token) => token.loop !== null)?.loop;
+    const kind = failedIds.has(elementId) ? ('failed' as const) : ('active' as const);
+    const count = loop ? `${loop.completed}/${loop.total ?? '?'}` : String(here.length);
+    marks.set(elementId, kind);
+    return { elementId, kind, text: kind === 'failed' && count === '1' ? '!' : count };
+  });
+  return { marks: [...marks], badges };
+}

@@ -1,0 +1,124 @@
+/** One instance: where it is, how it got there, its data, and the repairs. */
+import { useState } from 'preact/hooks';
+import { path } from '../../api/client.ts';
+import { namesOf, useDiagram, type NameOf } from '../../api/models.ts';
+import type { InstanceDetail } from '../../api/responses.ts';
+import { useApi } from '../../api/use-api.ts';
+import { Legend } from '../../components/charts.tsx';
+import { formatInstant, shortId } from '../../components/format.ts';
+import { Card, Facts, Notice, Page } from '../../components/layout.tsx';
+import { Loaded } from '../../components/loaded.tsx';
+import { ownerOf, Status } from '../../components/values.tsx';
+import { Diagram } from '../../diagram/diagram.tsx';
+import { query } from '../../shell/location.ts';
+import { durationOf } from '../instances.tsx';
+import { decorationOf } from './decoration.ts';
+import { describeEntry } from './describe-entry.ts';
+import { History, Stepper, useHistory } from './history.tsx';
+import { OpenWork } from './open-work.tsx';
+import { Repairs } from './repairs.tsx';
+import { Variables } from './variables.tsx';
+
+export function InstancePage({ id }: { id: string }) {
+  return (
+    <Loaded of={useApi<InstanceDetail>(path`/sutra/instances/${id}`)}>
+      {(instance) => <Instance instance={instance} />}
+    </Loaded>
+  );
+}
+
+const LEGEND = [
+  { label: 'Path taken', tone: 'good' },
+  { label: 'Token', tone: 'info' },
+  { label: 'Failure', tone: 'bad' },
+] as const;
+
+function Instance({ instance }: { instance: InstanceDetail }) {
+  const { deploymentId, processId } = instance;
+  const diagram = useDiagram(deploymentId, processId);
+  const history = useHistory(instance);
+  const [selected, select] = useState<string | null>(null);
+  const nameOf = namesOf(diagram.data);
+  const step = /^\d+$/.test(query()['step'] ?? '') ? Number(query()['step']) : null;
+  const entry = history.data?.entries[(step ?? 0) - 1];
+  const { marks, badges } = decorationOf(instance, diagram.data, history.data?.entries ?? [], step);
+  return (
+    <Page
+      title={instance.businessKey ?? `Instance ${shortId(instance.id)}`}
+      parent={[diagram.data?.name ?? processId, path`/console/processes/${deploymentId}/${processId}`]}
+      badge={<Status value={instance.status} />}
+      actions={<Repairs instance={instance} diagram={diagram.data} selected={selected} />}
+    >
+      <Summary instance={instance} nameOf={nameOf} />
+      <Card
+        title={
+          entry === undefined
+            ? 'Diagram'
+            : [nameOf(entry.elementId), describeEntry(entry).text].filter(Boolean).join(': ')
+        }
+        actions={
+          <>
+            <Legend items={LEGEND} />
+            <Stepper history={history} step={step} />
+          </>
+        }
+      >
+        <Loaded of={diagram}>
+          {(data) => (
+            <Diagram
+              diagram={data}
+              marks={[...marks, [selected ?? '', 'selected']]}
+              badges={badges}
+              onSelect={select}
+            />
+          )}
+        </Loaded>
+      </Card>
+      <div class="columns">
+        <History history={history} step={step} nameOf={nameOf} startedAt={instance.createdAt} />
+        <div class="stack">
+          <OpenWork instance={instance} nameOf={nameOf} />
+          <Variables instance={instance} nameOf={nameOf} />
+        </div>
+      </div>
+    </Page>
+  );
+}
+
+function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {
+  const { failure, aliases } = instance;
+  const stuck = [...instance.openTasks, ...instance.deliveries].find(({ state }) => state !== 'open');
+  return (
+    <>
+      {failure && (
+        <Notice tone="bad">
+          <strong>Failed at {nameOf(failure.elementId)}</strong>
+          <p>{failure.message}</p>
+          <code>{failure.code}</code>
+        </Notice>
+      )}
+      {!failure && stuck && (
+        <Notice tone="bad">
+          <strong>Stuck at {nameOf(stuck.elementId)}</strong>
+          <p>{stuck.lastError}</p>
+        </Notice>
+      )}
+      <Card>
+        <Facts
+          facts={{
+            Id: <code>{instance.id}</code>,
+            Module: <a href={path`/console/deployments/${instance.deploymentId}`}>{ownerOf(instance)}</a>,
+            Started: formatInstant(instance.createdAt),
+            Duration: durationOf(instance),
+            Aliases:
+              aliases.length > 0 &&
+              aliases
+                .slice(0, 10)
+                .map(({ name, value }) => `${name} = ${value}`)
+                .join(', ') + (aliases.length > 10 ? ', …' : ''),
+          }}
+        />
+      </Card>
+    </>
+  );
+}

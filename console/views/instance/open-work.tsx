@@ -1,0 +1,87 @@
+/** What an instance is waiting for: tasks, deliveries, timers, messages and people. */
+import { path, post } from '../../api/client.ts';
+import type { NameOf } from '../../api/models.ts';
+import type { Delivery, InstanceDetail, Wait } from '../../api/responses.ts';
+import { useCan } from '../../api/session.ts';
+import { Action } from '../../components/action.tsx';
+import { formatRelative, plural } from '../../components/format.ts';
+import { Card } from '../../components/layout.tsx';
+import { Status, TwoLines } from '../../components/values.tsx';
+import { TaskActions, TaskState } from '../task.tsx';
+
+const TIMERS: Readonly<Record<string, string>> = { 'call-timeout': 'Timeout', 'call-retry': 'Next attempt' };
+
+function describeWait({ kind, channel = '', dueAt = '', purpose = '', name = '' }: Wait): string {
+  if (kind === 'timer') return `${TIMERS[purpose] ?? 'Timer'} ${formatRelative(dueAt)}`;
+  if (kind === 'message') return `A message on ${channel}`;
+  if (kind === 'call') return `A response on ${channel}`;
+  if (kind === 'signal') return `The signal ${name}`;
+  return kind === 'user-task' ? 'A person' : kind === 'condition' ? 'A condition' : 'A command';
+}
+
+export function OpenWork({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {
+  const { openTasks, deliveries, parts } = instance;
+  const waits = instance.waits.filter(
+    ({ kind, elementId }) => kind !== 'call' || !openTasks.some((task) => task.elementId === elementId),
+  );
+  if (openTasks.length + deliveries.length + waits.length === 0) return null;
+  return (
+    <Card title="Waiting for">
+      <ul class="items">
+        {openTasks.map((task) => (
+          <li key={task.id}>
+            <div>
+              <TwoLines below={`Task on ${task.channel}, ${plural(task.attempts, 'attempt')}`}>
+                <strong>{nameOf(task.elementId)}</strong>
+              </TwoLines>
+            </div>
+            <div>
+              <TaskState task={task} />
+            </div>
+            <TaskActions task={task} />
+          </li>
+        ))}
+        {deliveries.map((delivery) => (
+          <DeliveryItem key={delivery.id} delivery={delivery} name={nameOf(delivery.elementId)} />
+        ))}
+        {waits.map((wait) => (
+          <li key={wait.id}>
+            <div>
+              <TwoLines below={describeWait(wait)}>
+                <strong>{nameOf(wait.elementId)}</strong>
+              </TwoLines>
+            </div>
+          </li>
+        ))}
+        {parts.open > parts.listed && (
+          <li class="muted">And {plural(parts.open - parts.listed, 'more parallel iteration')}.</li>
+        )}
+      </ul>
+    </Card>
+  );
+}
+
+function DeliveryItem({ delivery, name }: { delivery: Delivery; name: string }) {
+  const canRequeue = useCan('operate') && delivery.state === 'poisoned';
+  const requeue = () =>
+    post(path`/admin/deliveries/${delivery.id}/requeue`).then(() => 'The delivery is on its way again.');
+  return (
+    <li>
+      <div>
+        <TwoLines below={`Delivery to ${delivery.channel}, ${plural(delivery.attempts, 'attempt')}`}>
+          <strong>{name}</strong>
+        </TwoLines>
+      </div>
+      <div>
+        <TwoLines below={delivery.lastError}>
+          <Status value={delivery.state} />
+        </TwoLines>
+      </div>
+      {canRequeue && (
+        <Action label="Send again" title={`Send the delivery to ${delivery.channel} again`} run={requeue}>
+          <p>It is sent at once, with the same idempotency key.</p>
+        </Action>
+      )}
+    </li>
+  );
+}

@@ -1,0 +1,86 @@
+/** A command to an instance. The engine first computes it as a dry run, and the user confirms what they have seen. */
+import type { ComponentChildren } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { post } from '../../api/client.ts';
+import type { NameOf } from '../../api/models.ts';
+import type { CommandResult, Preview } from '../../api/responses.ts';
+import { useLoad } from '../../api/use-api.ts';
+import { CommandForm } from '../../components/action.tsx';
+import { Field, type FormValues } from '../../components/fields.tsx';
+import { Facts, Notice } from '../../components/layout.tsx';
+import { Loaded } from '../../components/loaded.tsx';
+import { Status } from '../../components/values.tsx';
+
+interface PreviewedProps {
+  url: string;
+  /** A string says what the form still lacks. */
+  body: object | string;
+  submit: string;
+  nameOf: NameOf;
+  onClose: () => void;
+  isDanger?: boolean;
+  children?: ComponentChildren;
+}
+
+/** A dry run locks the instance, so it waits for a pause in the typing. */
+const TYPING_PAUSE_MS = 250;
+
+export function PreviewedCommand({ url, body, nameOf, children, ...form }: PreviewedProps) {
+  const key = typeof body === 'string' ? null : JSON.stringify(body);
+  const [settledKey, settle] = useState(key);
+  useEffect(() => {
+    const timer = setTimeout(() => settle(key), TYPING_PAUSE_MS);
+    return () => clearTimeout(timer);
+  }, [key]);
+  const fields = typeof body === 'string' ? {} : body;
+  const preview = useLoad(
+    key === settledKey ? key : null,
+    () => post<Preview>(url, { ...fields, dryRun: true }),
+    false,
+  );
+  const run = async ({ reason }: FormValues): Promise<string> => {
+    const { status } = await post<CommandResult>(url, { ...fields, ...(reason?.trim() ? { reason } : {}) });
+    return status === 'failed' ? 'Done. The instance is still failed.' : `Done. The instance is ${status}.`;
+  };
+  return (
+    <CommandForm {...form} run={run} isDisabled={preview.data === undefined}>
+      {children}
+      <section class="preview" aria-label="Preview" aria-live="polite">
+        <h3>Preview</h3>
+        {typeof body === 'string' ? (
+          <p class="muted">{body}</p>
+        ) : (
+          <Loaded of={preview}>{(data) => <Outcome {...data} nameOf={nameOf} />}</Loaded>
+        )}
+      </section>
+      <Field label="Reason" name="reason" hint="Optional. It is recorded in the history." />
+    </CommandForm>
+  );
+}
+
+function Outcome({ status, preview, nameOf }: Preview & { nameOf: NameOf }) {
+  const list = (items: readonly string[]) => items.length > 0 && [...new Set(items)].join(', ');
+  const { failure, deadJoins } = preview;
+  return (
+    <>
+      <Facts
+        facts={{
+          'State afterwards': <Status value={status} />,
+          'Tokens at': list(preview.tokens.map(({ elementId }) => nameOf(elementId))),
+          'Stops waiting at': list(preview.endedWaits.map(({ elementId }) => nameOf(elementId))),
+          'Sends on': list(preview.sends.map(({ channel }) => channel)),
+          'Throws signals': list(preview.signals.map(({ name }) => name)),
+          'Writes to': list(preview.stores),
+        }}
+      />
+      {failure && (
+        <Notice tone="warn">
+          It remains failed at {nameOf(failure.elementId)}: {failure.message}
+        </Notice>
+      )}
+      {deadJoins.length > 0 && (
+        <Notice tone="warn">These joins would wait for ever: {list(deadJoins.map(nameOf))}</Notice>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,134 @@
+/** Searching for instances. */
+import { useEffect } from 'preact/hooks';
+import { get, path, withQuery, type Query } from '../api/client.ts';
+import { namesOf, useDiagram } from '../api/models.ts';
+import type { Instance, ProcessList } from '../api/responses.ts';
+import { useApi } from '../api/use-api.ts';
+import { Field, Filters, Select } from '../components/fields.tsx';
+import { formatDuration, shortId } from '../components/format.ts';
+import { Card, Page } from '../components/layout.tsx';
+import { PagedTable } from '../components/table.tsx';
+import { InstanceLink, ownerOf, ProcessName, Status, Time, TwoLines } from '../components/values.tsx';
+import { linkWith, navigate, query } from '../shell/location.ts';
+
+export const STATUSES = [
+  ['', 'All'],
+  ['running', 'Running'],
+  ['failed', 'Failed'],
+  ['completed', 'Completed'],
+  ['terminated', 'Terminated'],
+] as const;
+
+const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
+
+export function Instances() {
+  const { key, status = '', processId = '', elementId = '', from, to, deploymentId } = query();
+  const processes = useApi<ProcessList>('/sutra/processes', false).data?.processes ?? [];
+  const diagram = useDiagram(processes.find(({ id }) => id === processId)?.deploymentId, processId).data;
+  const names = new Map([
+    ['', 'All'],
+    [processId, processId || 'All'],
+    ...processes.map(({ id, name }) => [id, name ?? id] as const),
+  ]);
+  useEffect(() => {
+    if (key !== undefined && UUID.test(key)) void openUnlessKey(key);
+  }, [key]);
+  return (
+    <Page title="Instances">
+      <Card>
+        <Filters>
+          <Field label="Business key or id" name="key" initial={key} />
+          <Select
+            label="State"
+            value={status}
+            options={STATUSES}
+            onChange={(value) => navigate(linkWith({ status: value }))}
+          />
+          <Select
+            label="Process"
+            value={processId}
+            options={[...names]}
+            onChange={(value) => navigate(linkWith({ processId: value, elementId: null }))}
+          />
+          {diagram && (
+            <Select
+              label="At element"
+              value={elementId}
+              options={[['', 'Any'], ...diagram.elements.map(({ id, name }) => [id, name || id] as const)]}
+              onChange={(value) => navigate(linkWith({ elementId: value }))}
+            />
+          )}
+          <Field label="Started after" name="from" type="datetime-local" initial={from} />
+          <Field label="Started before" name="to" type="datetime-local" initial={to} />
+        </Filters>
+        <InstanceTable
+          filter={{
+            key,
+            status,
+            processId,
+            elementId,
+            deploymentId,
+            createdAfter: instantOf(from),
+            createdBefore: instantOf(to),
+          }}
+        />
+      </Card>
+    </Page>
+  );
+}
+
+/** A business key may be a UUID too. Any other UUID is taken for an instance's id. */
+async function openUnlessKey(uuid: string): Promise<void> {
+  const url = withQuery('/sutra/instances', { key: uuid, limit: 1 });
+  const found = await get<{ instances: unknown[] }>(url).catch(() => null);
+  if (found?.instances.length === 0 && query()['key'] === uuid)
+    navigate(path`/console/instances/${uuid}`, true);
+}
+
+/** The engine refuses a string that is no time, and says why. */
+function instantOf(localTime: string | undefined): string | undefined {
+  const ms = Date.parse(localTime ?? '');
+  return Number.isNaN(ms) ? localTime : new Date(ms).toISOString();
+}
+
+export function durationOf({ createdAt, endedAt }: Instance): string {
+  return formatDuration((endedAt === null ? Date.now() : Date.parse(endedAt)) - Date.parse(createdAt));
+}
+
+function Position({ deploymentId, processId, elementIds, failure }: Instance) {
+  const nameOf = namesOf(useDiagram(deploymentId, processId).data);
+  return <TwoLines below={failure?.code}>{elementIds?.slice(0, 5).map(nameOf).join(', ') || '–'}</TwoLines>;
+}
+
+export function InstanceTable({ filter }: { filter: Query }) {
+  return (
+    <PagedTable<Instance>
+      url="/sutra/instances"
+      field="instances"
+      filter={filter}
+      empty="No instance matches."
+      columns={[
+        [
+          'Instance',
+          ({ id, businessKey }) => (
+            <TwoLines below={businessKey && shortId(id)}>
+              <InstanceLink id={id} label={businessKey} />
+            </TwoLines>
+          ),
+        ],
+        [
+          'Process',
+          (row) => (
+            <TwoLines below={ownerOf(row)}>
+              <ProcessName {...row} />
+            </TwoLines>
+          ),
+        ],
+        ['State', ({ status }) => <Status value={status} />],
+        ['At', (row) => <Position {...row} />],
+        ['Started', ({ createdAt }) => <Time at={createdAt} />],
+        ['Duration', durationOf, 'number'],
+      ]}
+    />
+  );
+}

@@ -1,0 +1,117 @@
+/** What needs a person now, and how the work flows. */
+import { withQuery } from '../api/client.ts';
+import type { IncidentSummary, ProcessList, QueueList, Throughput } from '../api/responses.ts';
+import { useApi, type Resource } from '../api/use-api.ts';
+import { TimeChart } from '../components/charts.tsx';
+import { formatCount, formatDuration, sum } from '../components/format.ts';
+import { Card, CutNotice, Page, Tabs } from '../components/layout.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { query } from '../shell/location.ts';
+import { CauseTable } from './incidents.tsx';
+import { QueueTable } from './queues.tsx';
+
+const PERIODS = [
+  ['5', '5 min'],
+  ['', '30 min'],
+  ['360', '6 h'],
+  ['1440', '24 h'],
+] as const;
+const SHOWN_CAUSES = 5;
+
+export function Overview() {
+  const incidents = useApi<IncidentSummary>('/sutra/incidents/summary');
+  const processes = useApi<ProcessList>('/sutra/processes');
+  const queues = useApi<QueueList>('/sutra/queues');
+  const throughput = useApi<Throughput>(
+    withQuery('/sutra/throughput', { minutes: query()['minutes'] ?? 30 }),
+  );
+  return (
+    <Page title="Overview" actions={<Tabs name="minutes" label="Period" tabs={PERIODS} />}>
+      <CutNotice isCut={[processes, queues].some(({ data }) => data?.isCut)} />
+      <Figures incidents={incidents.data} processes={processes.data} queues={queues.data} />
+      <Card title="Needs attention" actions={<a href="/console/incidents">All incidents</a>}>
+        <Loaded of={incidents}>
+          {({ groups }) => <CauseTable groups={groups.slice(0, SHOWN_CAUSES)} processes={processes.data} />}
+        </Loaded>
+      </Card>
+      <Charts throughput={throughput} />
+      <Card title="Channels" actions={<a href="/console/queues">All queues</a>}>
+        <Loaded of={queues}>
+          {(data) => <QueueTable queues={data.queues} throughput={throughput.data} />}
+        </Loaded>
+      </Card>
+    </Page>
+  );
+}
+
+function Figures(props: {
+  incidents: IncidentSummary | undefined;
+  processes: ProcessList | undefined;
+  queues: QueueList | undefined;
+}) {
+  const { incidents, processes, queues } = props;
+  const ages = queues?.queues.flatMap(({ oldestReadyAt }) =>
+    oldestReadyAt === null ? [] : [Date.now() - Date.parse(oldestReadyAt)],
+  );
+  const total = <Row,>(rows: readonly Row[] | undefined, of: (row: Row) => number) =>
+    rows && formatCount(sum(rows.map(of)));
+  const figures = [
+    ['Open incidents', 'incidents', incidents && formatCount(incidents.incidentCount)],
+    ['Running instances', 'instances?status=running', total(processes?.processes, ({ running }) => running)],
+    ['Tasks waiting for a worker', 'queues', total(queues?.queues, ({ ready }) => ready)],
+    [
+      'Longest wait for a worker',
+      'queues',
+      ages && (ages.length === 0 ? 'None' : formatDuration(Math.max(...ages))),
+    ],
+  ] as const;
+  return (
+    <div class="figures">
+      {figures.map(([label, view, value]) => (
+        <a class="card" href={`/console/${view}`}>
+          <span class="muted">{label}</span>
+          <strong class={view === 'incidents' && incidents?.incidentCount ? 'bad-text' : undefined}>
+            {value ?? '…'}
+          </strong>
+        </a>
+      ))}
+    </div>
+  );
+}
+
+function Charts({ throughput }: { throughput: Resource<Throughput> }) {
+  return (
+    <Loaded of={throughput}>
+      {(data) => (
+        <>
+          <CutNotice isCut={data.isCut} />
+          <div class="columns">
+            <Card title="Instances">
+              <TimeChart
+                {...data}
+                series={[
+                  { label: 'started', tone: 'info', values: data.started },
+                  { label: 'ended', tone: 'good', values: data.ended },
+                ]}
+              />
+            </Card>
+            <Card title="Tasks">
+              <TimeChart
+                {...data}
+                series={[
+                  {
+                    label: 'completed',
+                    tone: 'good',
+                    values: data.started.map((_, slot) =>
+                      sum(data.channels.map(({ completed }) => completed[slot] ?? 0)),
+                    ),
+                  },
+                ]}
+              />
+            </Card>
+          </div>
+        </>
+      )}
+    </Loaded>
+  );
+}

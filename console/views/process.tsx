@@ -1,0 +1,150 @@
+/** One version of a process: where its instances are, on the diagram and in a list. */
+import { path, withQuery } from '../api/client.ts';
+import { namesOf, useDiagram } from '../api/models.ts';
+import type { Deployment, ElementStatistics, Page as ListPage, ProcessDiagram } from '../api/responses.ts';
+import { useCan } from '../api/session.ts';
+import { useApi } from '../api/use-api.ts';
+import { Legend } from '../components/charts.tsx';
+import { Select } from '../components/fields.tsx';
+import { formatCount, formatRelative, plural } from '../components/format.ts';
+import { Card, CutNotice, Notice, Page, Tabs } from '../components/layout.tsx';
+import { Loaded, Problem } from '../components/loaded.tsx';
+import { ownerOf, Status } from '../components/values.tsx';
+import { Diagram } from '../diagram/diagram.tsx';
+import { linkWith, navigate, query } from '../shell/location.ts';
+import { DrainAction } from './deployments.tsx';
+import { InstanceTable, STATUSES } from './instances.tsx';
+
+export function ProcessPage({ id: deploymentId, part: processId }: { id: string; part: string }) {
+  const diagram = useDiagram(deploymentId, processId);
+  const deployment = useApi<Deployment>(path`/sutra/deployments/${deploymentId}`).data;
+  const canStart = useCan('messages:send') && deployment?.state === 'active';
+  const { elementId, status } = query();
+  return (
+    <Page
+      title={diagram.data?.name ?? processId}
+      parent={['Processes', '/console/processes']}
+      badge={deployment && <Status value={deployment.state} />}
+      summary={
+        deployment && (
+          <a href={path`/console/deployments/${deploymentId}`}>
+            {ownerOf(deployment)} {deployment.version}
+          </a>
+        )
+      }
+      actions={
+        deployment && (
+          <>
+            <Versions deployment={deployment} processId={processId} />
+            <DrainAction deployment={deployment} />
+            {canStart && (
+              <a class="button primary" href={withQuery('/console/start', { deploymentId, processId })}>
+                Start
+              </a>
+            )}
+          </>
+        )
+      }
+    >
+      <Loaded of={diagram}>
+        {(data) => (
+          <>
+            <LiveDiagram
+              diagram={data}
+              url={path`/sutra/deployments/${deploymentId}/processes/${processId}/statistics`}
+            />
+            <Card
+              title={elementId === undefined ? 'Instances' : `Instances at ${namesOf(data)(elementId)}`}
+              actions={<Tabs name="status" label="State" tabs={STATUSES} />}
+            >
+              <InstanceTable filter={{ deploymentId, processId, elementId, status }} />
+            </Card>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function LiveDiagram({ diagram, url }: { diagram: ProcessDiagram; url: string }) {
+  const statistics = useApi<ElementStatistics>(url);
+  const { elements = [], uncounted = 0, isCut } = statistics.data ?? {};
+  const { elementId: selected = '' } = query();
+  const select = (elementId: string | null): void => navigate(linkWith({ elementId }), true);
+  const counts = new Map(
+    elements.map(({ elementId, instances }) => [elementId, ` (${formatCount(instances)})`]),
+  );
+  const options = diagram.elements.map(
+    ({ id, name }) => [id, (name || id) + (counts.get(id) ?? '')] as const,
+  );
+  const badges = elements.flatMap(({ elementId, instances, incidents }) => [
+    ...(instances > 0 ? [{ elementId, kind: 'active', text: formatCount(instances) } as const] : []),
+    ...(incidents > 0 ? [{ elementId, kind: 'failed', text: formatCount(incidents) } as const] : []),
+  ]);
+  return (
+    <>
+      {statistics.error && <Problem error={statistics.error} note="The counts may be out of date." />}
+      <CutNotice isCut={isCut} />
+      {uncounted > 0 && (
+        <Notice>
+          The counts leave out {plural(uncounted, 'instance')} from an earlier release, until they next move.
+        </Notice>
+      )}
+      <Card
+        title="Diagram"
+        actions={
+          <>
+            <Legend
+              items={[
+                { label: 'Instances', tone: 'info' },
+                { label: 'Incidents', tone: 'bad' },
+              ]}
+            />
+            <Select
+              label="Element"
+              value={selected}
+              options={[['', 'All elements'], ...options]}
+              onChange={select}
+            />
+          </>
+        }
+      >
+        <Diagram
+          diagram={diagram}
+          badges={badges}
+          marks={[...badges.map(({ elementId, kind }) => [elementId, kind] as const), [selected, 'selected']]}
+          onSelect={select}
+        />
+      </Card>
+    </>
+  );
+}
+
+/** The deployments of the same module, newest first. */
+export function useVersions({
+  tenant,
+  module,
+}: {
+  tenant: string;
+  module: string;
+}): readonly Deployment[] | undefined {
+  const url = withQuery('/sutra/deployments', { tenant, module, limit: 200 });
+  return useApi<ListPage<'deployments', Deployment>>(url).data?.deployments;
+}
+
+export function versionOption({ id, version, state, deployedAt }: Deployment) {
+  return [id, `${version}, ${state}, deployed ${formatRelative(deployedAt)}`] as const;
+}
+
+function Versions({ deployment, processId }: { deployment: Deployment; processId: string }) {
+  const versions = useVersions(deployment) ?? [];
+  if (versions.length < 2) return null;
+  return (
+    <Select
+      label="Version"
+      value={deployment.id}
+      options={versions.map(versionOption)}
+      onChange={(id) => navigate(path`/console/processes/${id}/${processId}`)}
+    />
+  );
+}

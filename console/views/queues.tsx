@@ -1,0 +1,152 @@
+/** The tasks that wait for workers, by channel: who holds them, and why they do not move. */
+import { path } from '../api/client.ts';
+import type { Queue, QueueList, Task, Throughput } from '../api/responses.ts';
+import { useApi } from '../api/use-api.ts';
+import { Meter, Sparkline } from '../components/charts.tsx';
+import { formatCount, formatDuration, sum } from '../components/format.ts';
+import { Card, CutNotice, Page, Tabs } from '../components/layout.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { PagedTable, Table } from '../components/table.tsx';
+import { Count, InstanceLink, ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
+import { query } from '../shell/location.ts';
+import { TaskActions, TaskState } from './task.tsx';
+
+/** A worker that polls takes a ready task within milliseconds. */
+const UNATTENDED_MS = 10_000;
+
+export function Queues() {
+  const queues = useApi<QueueList>('/sutra/queues');
+  const throughput = useApi<Throughput>('/sutra/throughput?minutes=30');
+  return (
+    <Page title="Queues" summary="Channels that have tasks, or that completed some in the last 30 minutes.">
+      <CutNotice isCut={queues.data?.isCut} />
+      <Card>
+        <Loaded of={queues}>
+          {(data) => <QueueTable queues={data.queues} throughput={throughput.data} />}
+        </Loaded>
+      </Card>
+    </Page>
+  );
+}
+
+function ageOf({ oldestReadyAt }: Queue): number {
+  return oldestReadyAt === null ? 0 : Date.now() - Date.parse(oldestReadyAt);
+}
+
+function Health({ queue }: { queue: Queue }) {
+  const isLate = ageOf(queue) > UNATTENDED_MS;
+  if (isLate) return <Status tone="warn" value={queue.locked === 0 ? 'no worker' : 'workers busy'} />;
+  if (queue.ready + queue.locked > 0) return <Status tone="good" value="working" />;
+  if (queue.delayed > 0) return <Status tone="warn" value="retrying" />;
+  return <Status value="idle" />;
+}
+
+const keyOf = ({ tenant, module, channel }: Pick<Queue, 'tenant' | 'module' | 'channel'>) =>
+  JSON.stringify([channel, tenant, module]);
+
+const NO_TASKS = { ready: 0, locked: 0, delayed: 0, held: 0, failed: 0, oldestReadyAt: null };
+
+function Completed({ values }: { values: readonly number[] }) {
+  return (
+    <span class="gauge">
+      <Sparkline values={values} />
+      {formatCount(sum(values))}
+    </span>
+  );
+}
+
+export function QueueTable({
+  queues,
+  throughput,
+}: {
+  queues: readonly Queue[];
+  throughput: Throughput | undefined;
+}) {
+  const completed = new Map(throughput?.channels.map((row) => [keyOf(row), row.completed]));
+  const idle = throughput?.channels.map((row): Queue => ({ ...row, ...NO_TASKS })) ?? [];
+  const rows = [...new Map([...idle, ...queues].map((row) => [keyOf(row), row])).values()];
+  const [longest, oldest] = [Math.max(...rows.map(({ ready }) => ready)), Math.max(...rows.map(ageOf))];
+  return (
+    <Table
+      rows={rows.toSorted((one, other) => keyOf(one).localeCompare(keyOf(other)))}
+      keyOf={keyOf}
+      empty="No task is waiting."
+      columns={[
+        [
+          'Channel',
+          (row) => (
+            <TwoLines below={ownerOf(row)}>
+              <a class="strong" href={path`/console/queues/${row.channel}`}>
+                {row.channel}
+              </a>
+            </TwoLines>
+          ),
+        ],
+        ['State', (row) => <Health queue={row} />],
+        ['Completed', (row) => <Completed values={completed.get(keyOf(row)) ?? []} />],
+        [
+          'Backlog',
+          ({ ready }) => (
+            <span class="gauge">
+              <Meter of={longest} parts={[['info', ready]]} />
+              <Count value={ready} />
+            </span>
+          ),
+        ],
+        [
+          'Oldest',
+          (row) => (
+            <span class="gauge">
+              <Meter of={Math.max(oldest, UNATTENDED_MS)} parts={[['warn', ageOf(row)]]} />
+              {row.oldestReadyAt === null ? '–' : formatDuration(ageOf(row))}
+            </span>
+          ),
+        ],
+        ['Locked', ({ locked }) => <Count value={locked} />, 'number'],
+        ['Delayed', ({ delayed, held }) => <Count value={delayed + held} />, 'number'],
+        ['Failed', ({ failed }) => <Count value={failed} isBad />, 'number'],
+      ]}
+    />
+  );
+}
+
+const SHOWN = [
+  ['', 'All'],
+  ['locked', 'Locked'],
+  ['failed', 'Failed'],
+] as const;
+
+export function QueuePage({ id: channel }: { id: string }) {
+  const { show } = query();
+  return (
+    <Page
+      title={channel}
+      parent={['Queues', '/console/queues']}
+      actions={<Tabs name="show" label="Tasks" tabs={SHOWN} />}
+    >
+      <Card>
+        <PagedTable<Task>
+          url="/sutra/external-tasks"
+          field="tasks"
+          filter={{ channel, locked: show === 'locked' || null, state: show === 'failed' ? show : null }}
+          empty="No task here."
+          columns={[
+            [
+              'Instance',
+              (row) => (
+                <TwoLines below={ownerOf(row)}>
+                  <InstanceLink id={row.instanceId} />
+                </TwoLines>
+              ),
+            ],
+            ['State', (row) => <TaskState task={row} />],
+            ['Created', ({ createdAt }) => <Time at={createdAt} />],
+            ['Attempts', ({ attempts }) => attempts, 'number'],
+            ['Retries left', ({ retries }) => retries, 'number'],
+            ['Actions', (row) => <TaskActions task={row} />, 'actions'],
+          ]}
+        />
+      </Card>
+    </Page>
+  );
+}

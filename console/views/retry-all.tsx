@@ -1,0 +1,158 @@
+/**
+ * Retries the incidents of one cause, each by its own request. The dialog belongs to the shell, because a cause's row
+ * disappears when its last incident does.
+ */
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { get, path, post, refresh, withQuery } from '../api/client.ts';
+import type { CommandResult, Incident, IncidentGroup, Page } from '../api/responses.ts';
+import { useCan } from '../api/session.ts';
+import { asError } from '../api/use-api.ts';
+import { Dialog } from '../components/action.tsx';
+import { formatCount, plural } from '../components/format.ts';
+import { Notice } from '../components/layout.tsx';
+
+/** The most incidents of one run. */
+const MAX_INCIDENTS = 10_000;
+const CONCURRENCY = 4;
+
+const RETRIES: Readonly<
+  Record<Incident['kind'], readonly [effect: string, urlOf: (incident: Incident) => string]>
+> = {
+  'instance-failed': [
+    'Each instance runs its failed elements again.',
+    ({ instanceId }) => path`/admin/instances/${instanceId ?? ''}/retry`,
+  ],
+  'task-terminal': [
+    'Each task gets new retries, and workers can fetch it again.',
+    ({ subjectId }) => path`/admin/external-tasks/${subjectId ?? ''}/retries`,
+  ],
+  'delivery-poisoned': [
+    'Each delivery is sent again, with the same idempotency key.',
+    ({ subjectId }) => path`/admin/deliveries/${subjectId ?? ''}/requeue`,
+  ],
+  'dead-letter': [
+    'Each dead letter is replayed as if it had just arrived.',
+    ({ subjectId }) => path`/admin/dead-letters/${subjectId ?? ''}/replay`,
+  ],
+};
+
+interface Progress {
+  total: number;
+  retried: number;
+  failed: number;
+  lastError: string | null;
+  isOver: boolean;
+}
+
+export function RetryAll({ group }: { group: IncidentGroup }) {
+  if (!useCan('operate')) return null;
+  return (
+    <button type="button" onClick={() => dispatchEvent(new CustomEvent('retry-all', { detail: group }))}>
+      Retry all
+    </button>
+  );
+}
+
+export function RetryAllDialog() {
+  const [group, setGroup] = useState<IncidentGroup>();
+  useEffect(
+    () => addEventListener('retry-all', (event) => setGroup((event as CustomEvent<IncidentGroup>).detail)),
+    [],
+  );
+  return group ? <Retrying group={group} onClose={() => setGroup(undefined)} /> : null;
+}
+
+function Retrying({ group, onClose }: { group: IncidentGroup; onClose: () => void }) {
+  const [progress, setProgress] = useState<Progress>();
+  const stopping = useRef(new AbortController());
+  useEffect(() => () => stopping.current.abort(), []);
+  const isRunning = progress?.isOver === false;
+  return (
+    <Dialog title={`Retry ${plural(Math.min(group.count, MAX_INCIDENTS), 'incident')}`} onClose={onClose}>
+      <div class="stack">
+        <p>
+          <code>{group.code}</code>
+          {group.elementId !== null && (
+            <>
+              {' '}
+              at <code>{group.elementId}</code>
+            </>
+          )}
+        </p>
+        <p>{RETRIES[group.kind][0]} Remove the cause first, and keep this dialog open until the end.</p>
+        {progress && (
+          <>
+            <progress aria-label="Progress" max={progress.total} value={progress.retried + progress.failed} />
+            <p role="status">
+              {progress.isOver && 'Finished. '}
+              {formatCount(progress.retried)} of {formatCount(progress.total)} retried,{' '}
+              {formatCount(progress.failed)} failed again.
+            </p>
+            {progress.lastError !== null && <Notice tone="warn">{progress.lastError}</Notice>}
+          </>
+        )}
+        <div class="row end">
+          <button type="button" onClick={isRunning ? () => stopping.current.abort() : onClose}>
+            {isRunning ? 'Stop' : 'Close'}
+          </button>
+          {!progress && (
+            <button
+              type="button"
+              class="primary"
+              onClick={() => void retryAll(group, setProgress, stopping.current.signal)}
+            >
+              Retry
+            </button>
+          )}
+        </div>
+      </div>
+    </Dialog>
+  );
+}
+
+async function retryAll(
+  group: IncidentGroup,
+  report: (progress: Progress) => void,
+  signal: AbortSignal,
+): Promise<void> {
+  const progress: Progress = { total: group.count, retried: 0, failed: 0, lastError: null, isOver: false };
+  report({ ...progress });
+  const note = (thrown: unknown): null => {
+    progress.lastError = asError(thrown).message;
+    return null;
+  };
+  const incidents = (await incidentsOf(group).catch(note)) ?? [];
+  progress.total = incidents.length;
+  const pending = incidents.values();
+  const work = async (): Promise<void> => {
+    for (const incident of pending) {
+      if (signal.aborted) return;
+      const result = await post<CommandResult>(RETRIES[incident.kind][1](incident)).catch(note);
+      progress[result === null || result.status === 'failed' ? 'failed' : 'retried'] += 1;
+      report({ ...progress });
+    }
+  };
+  await Promise.all(Array.from({ length: CONCURRENCY }, work));
+  report({ ...progress, isOver: true });
+  refresh();
+}
+
+/** The whole list is read first, and no more than were confirmed. An incident that comes back is then not retried twice. */
+async function incidentsOf({ count, ...cause }: IncidentGroup): Promise<Incident[]> {
+  const wanted = Math.min(count, MAX_INCIDENTS);
+  const found: Incident[] = [];
+  let cursor: string | null = null;
+  do {
+    const page: Page<'incidents', Incident> = await get(
+      withQuery('/sutra/incidents', { ...cause, cursor, limit: 200 }),
+    );
+    // The API cannot filter for a missing process or element.
+    found.push(
+      ...page.incidents.filter(
+        (each) => each.processId === cause.processId && each.elementId === cause.elementId,
+      ),
+    );
+    cursor = page.nextCursor;
+  } while (cursor !== null && found.length < wanted);
+  return found.slice(0, wanted);
+}

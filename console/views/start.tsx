@@ -1,0 +1,142 @@
+/** Starting a process by its id, and sending a message to an HTTP channel. */
+import { useRef } from 'preact/hooks';
+import { ApiError, path, randomText, request, withQuery } from '../api/client.ts';
+import type { DeploymentDetail, Process, ProcessList } from '../api/responses.ts';
+import { useApi } from '../api/use-api.ts';
+import { CommandForm } from '../components/action.tsx';
+import { Field, jsonOf, Select, TextArea, type FormValues } from '../components/fields.tsx';
+import { Card, Empty, Page } from '../components/layout.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { ownerOf } from '../components/values.tsx';
+import { linkWith, navigate, query } from '../shell/location.ts';
+
+export function Start() {
+  return (
+    <Page title="Start" summary="Start a process, or send it a message.">
+      <Loaded of={useApi<ProcessList>('/sutra/processes', false)}>
+        {({ processes }) => <Forms processes={processes.filter(({ state }) => state === 'active')} />}
+      </Loaded>
+    </Page>
+  );
+}
+
+function Forms({ processes }: { processes: readonly Process[] }) {
+  const { deploymentId, processId } = query();
+  const process =
+    processes.find((each) => each.deploymentId === deploymentId && each.id === processId) ?? processes[0];
+  if (process === undefined)
+    return (
+      <Card>
+        <Empty icon="package">No process is active. Deploy a package first.</Empty>
+      </Card>
+    );
+  const linkOf = (each: Process): string => linkWith({ deploymentId: each.deploymentId, processId: each.id });
+  return (
+    <>
+      <div class="row">
+        <Select
+          label="Process"
+          value={linkOf(process)}
+          options={processes.map((each) => [linkOf(each), `${each.name ?? each.id} (${ownerOf(each)})`])}
+          onChange={(link) => navigate(link, true)}
+        />
+      </div>
+      <div class="columns" key={linkOf(process)}>
+        {process.startsById && <StartForm process={process} />}
+        <MessageForm process={process} />
+      </div>
+    </>
+  );
+}
+
+/** Sends with an idempotency key, which stays the same until the engine has answered. A second click then starts nothing twice. */
+function useSend(): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
+  const key = useRef(randomText());
+  return async (url, body, headers) => {
+    try {
+      const { instanceId } = await request<{ instanceId?: string }>('POST', url, {
+        body,
+        headers: { 'idempotency-key': key.current, ...headers },
+      });
+      key.current = randomText();
+      if (typeof instanceId === 'string') navigate(path`/console/instances/${instanceId}`);
+    } catch (error) {
+      if (error instanceof ApiError && error.status >= 400 && error.status < 500) key.current = randomText();
+      throw error;
+    }
+  };
+}
+
+function StartForm({ process }: { process: Process }) {
+  const send = useSend();
+  const start = async ({ businessKey, variables }: FormValues): Promise<string> => {
+    const url = withQuery(path`/sutra/processes/${process.id}/start`, {
+      tenant: process.tenant,
+      module: process.module,
+    });
+    await send(url, { variables: jsonOf('Variables', variables), ...(businessKey ? { businessKey } : {}) });
+    return 'Started.';
+  };
+  return (
+    <Card title="Start an instance">
+      <div class="boxed">
+        <CommandForm submit="Start" run={start}>
+          <Field
+            label="Business key"
+            name="businessKey"
+            hint="Optional. You can search for the instance by it."
+          />
+          <TextArea label="Variables" name="variables" initial="{}" hint="A JSON object." />
+        </CommandForm>
+      </div>
+    </Card>
+  );
+}
+
+const CONTENT_TYPES = ['application/json', 'application/xml', 'application/yaml', 'text/csv', 'text/plain'];
+
+function MessageForm({ process }: { process: Process }) {
+  const send = useSend();
+  const deployment = useApi<DeploymentDetail>(path`/sutra/deployments/${process.deploymentId}`, false);
+  const channels = (deployment.data?.channels ?? [])
+    // A path that begins with two slashes would be another host's address.
+    .filter(({ bind }) => /^POST \/(?![/\\])/.test(bind))
+    .toSorted(
+      (one, other) =>
+        Number(process.startChannels.includes(other.name)) - Number(process.startChannels.includes(one.name)),
+    );
+  const run = async ({ url = '', type = '', body = '' }: FormValues): Promise<string> => {
+    await send(url, new Blob([body]), { 'content-type': type });
+    return 'The message was accepted.';
+  };
+  return (
+    <Card title="Send a message">
+      <Loaded of={deployment}>
+        {() =>
+          channels.length === 0 ? (
+            <Empty icon="letter">This module has no HTTP channel for incoming messages.</Empty>
+          ) : (
+            <div class="boxed">
+              <CommandForm submit="Send" run={run}>
+                <Select
+                  label="Channel"
+                  name="url"
+                  options={channels.map(({ name, bind }) => [
+                    bind.slice('POST '.length),
+                    process.startChannels.includes(name) ? `${name} (starts this process)` : name,
+                  ])}
+                />
+                <Select
+                  label="Content type"
+                  name="type"
+                  options={CONTENT_TYPES.map((type) => [type, type])}
+                />
+                <TextArea label="Body" name="body" initial="{}" />
+              </CommandForm>
+            </div>
+          )
+        }
+      </Loaded>
+    </Card>
+  );
+}

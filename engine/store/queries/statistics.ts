@@ -1,0 +1,239 @@
+/**
+ * Counts for dashboards. They are computed from the rows when they are asked for, so no turn pays for them.
+ *
+ * S1 A count reads at most `MAX_COUNTED_ROWS` rows. If there may be more, its result says so in `isCut`.
+ */
+import type { Knex } from 'knex';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { Scope } from '../../ports/scope.ts';
+import type { Database } from '../driver/database.ts';
+import { runComposed } from './list.ts';
+import { inScopeSql, rowsInScope } from './scope.ts';
+
+/** A guess at what a database counts within a second. */
+export const MAX_COUNTED_ROWS = 250_000;
+
+export interface Counted<Row> {
+  readonly rows: readonly Row[];
+  readonly isCut: boolean;
+}
+
+/** Runs `SELECT columns FROM (rows) GROUP BY keys` over the first `MAX_COUNTED_ROWS` of `rows`. */
+async function countBy<Row extends object>(
+  database: Database,
+  name: string,
+  rows: Knex.QueryBuilder,
+  { keys, columns }: { readonly keys: string; readonly columns: string },
+): Promise<Counted<Row>> {
+  const { knex } = database;
+  const builder = knex
+    .from(rows.limit(MAX_COUNTED_ROWS).as('counted'))
+    .select(knex.raw(`${keys}, ${columns}, count(*) AS "rowCount"`))
+    .groupByRaw(keys)
+    .orderByRaw(keys);
+  const groups = await runComposed<Row & { rowCount: number }>(database, name, builder);
+  return {
+    rows: groups.map(({ rowCount: _, ...row }) => row as Row),
+    isCut: groups.reduce((sum, { rowCount }) => sum + rowCount, 0) >= MAX_COUNTED_ROWS,
+  };
+}
+
+export interface ProcessCount {
+  readonly deploymentId: string;
+  readonly processId: string;
+  readonly running: number;
+  readonly failed: number;
+}
+
+/** COUNT_LIVE_INSTANCES. Uses `instance_live`. */
+export function countLiveInstances(
+  database: Database,
+  deploymentIds: readonly string[],
+): Promise<Counted<ProcessCount>> {
+  const live = database
+    .knex('instance')
+    .select('status', { deploymentId: 'deployment_id', processId: 'process_id' })
+    .whereRaw('ended_at IS NULL AND deployment_id = ANY(?::text[])', [[...deploymentIds]]);
+  return countBy(database, 'count_live_instances', live, {
+    keys: '"deploymentId", "processId"',
+    columns: `count(*) FILTER (WHERE status = 'running') AS running, count(*) FILTER (WHERE status = 'failed') AS failed`,
+  });
+}
+
+export interface ElementCounts {
+  readonly elements: readonly { elementId: string; instances: number; incidents: number }[];
+  /** Instances whose row an earlier release wrote last. */
+  readonly uncounted: number;
+  readonly isCut: boolean;
+}
+
+/** COUNT_ACTIVE_ELEMENTS uses `instance_live`. COUNT_ELEMENT_INCIDENTS uses `incident_open`. */
+export async function countByElement(
+  database: Database,
+  deploymentId: string,
+  processId: string,
+): Promise<ElementCounts> {
+  const { knex } = database;
+  const ofProcess = { 'instance.deployment_id': deploymentId, 'instance.process_id': processId };
+  const live = knex('instance').select({ ids: 'active_elements' }).where(ofProcess).whereNull('ended_at');
+  const open = knex('incident')
+    .join('instance', 'instance.id', 'incident.instance_id')
+    .select({ ids: 'incident.element_id' })
+    .where({ ...ofProcess, 'incident.process_id': processId })
+    .whereNull('incident.resolved_at');
+  const count = (name: string, rows: Knex.QueryBuilder) =>
+    countBy<{ ids: string | null; count: number }>(database, name, rows, {
+      keys: 'ids',
+      columns: 'count(*) AS count',
+    });
+  const [instances, incidents] = await Promise.all([
+    count('count_active_elements', live),
+    count('count_element_incidents', open),
+  ]);
+  const elements = new Map<string, ElementCounts['elements'][number]>();
+  for (const [field, { rows }] of [
+    ['instances', instances],
+    ['incidents', incidents],
+  ] as const) {
+    for (const { ids, count: added } of rows) {
+      for (const elementId of ids?.match(/[^ ]+/g) ?? []) {
+        const element = elements.get(elementId) ?? { elementId, instances: 0, incidents: 0 };
+        element[field] += added;
+        elements.set(elementId, element);
+      }
+    }
+  }
+  return {
+    elements: [...elements.values()],
+    uncounted: instances.rows.find(({ ids }) => ids === null)?.count ?? 0,
+    isCut: instances.isCut || incidents.isCut,
+  };
+}
+
+interface ChannelName {
+  readonly tenant: string;
+  readonly module: string;
+  readonly channel: string;
+}
+
+export interface QueueCount extends ChannelName {
+  readonly ready: number;
+  readonly locked: number;
+  readonly delayed: number;
+  readonly held: number;
+  readonly failed: number;
+  readonly oldestReadyAt: Date | null;
+}
+
+const TASK_PHASE = `CASE
+  WHEN state = 'failed' THEN 'failed'
+  WHEN visible_at > now() AND lock_owner IS NOT NULL THEN 'locked'
+  WHEN held THEN 'held'
+  WHEN visible_at > now() THEN 'delayed'
+  ELSE 'ready'
+END AS phase`;
+
+/** COUNT_QUEUES. A scan of the tasks. */
+export function countQueues(database: Database, scope: Scope): Promise<Counted<QueueCount>> {
+  const { knex } = database;
+  const tasks = rowsInScope(database, 'external_task', scope).select(
+    'tenant',
+    'module',
+    'channel',
+    'visible_at',
+    knex.raw(TASK_PHASE),
+  );
+  const phases = ['ready', 'locked', 'delayed', 'held', 'failed'].map(
+    (phase) => `count(*) FILTER (WHERE phase = '${phase}') AS ${phase}`,
+  );
+  return countBy(database, 'count_queues', tasks, {
+    keys: 'tenant, module, channel',
+    columns: `${phases.join(', ')}, min(visible_at) FILTER (WHERE phase = 'ready') AS "oldestReadyAt"`,
+  });
+}
+
+/** How many intervals a period is divided into. */
+export const INTERVAL_COUNT = 30;
+
+export interface Throughput {
+  readonly from: Date;
+  readonly intervalMs: number;
+  readonly started: readonly number[];
+  readonly ended: readonly number[];
+  readonly channels: readonly (ChannelName & { readonly completed: readonly number[] })[];
+  readonly isCut: boolean;
+}
+
+/** An id is drawn by a replica's clock, which may be behind the database's. */
+const CLOCK_SLACK_MS = 600_000;
+
+/** The lowest UUID of version 7 that is drawn at that time. */
+function firstIdAt(ms: number): string {
+  return ms.toString(16).padStart(12, '0').padEnd(32, '0');
+}
+
+/**
+ * COUNT_STARTED uses the primary key, COUNT_ENDED `instance_ended`, and COUNT_COMPLETED `receipt_created`. The intervals
+ * begin at multiples of their length, so that a chart's bars keep their heights as it moves.
+ */
+export async function countThroughput(
+  database: Database,
+  scope: Scope,
+  periodMs: number,
+): Promise<Throughput> {
+  const { knex } = database;
+  const [clock] = await runComposed<{ now: Date }>(database, 'read_clock', knex.select(knex.raw('now()')));
+  const intervalMs = periodMs / INTERVAL_COUNT;
+  const fromMs = (Math.floor((clock?.now.getTime() ?? 0) / intervalMs) + 1) * intervalMs - periodMs;
+  const from = new Date(fromMs);
+  const since = (rows: Knex.QueryBuilder, column: string): Knex.QueryBuilder => {
+    const slot = `floor((date_part('epoch', ${column}) * 1000 - ?::float8) / ?::float8)::integer AS slot`;
+    return rows.select(knex.raw(slot, [fromMs, intervalMs])).where(column, '>=', from);
+  };
+  const instances = (): Knex.QueryBuilder => rowsInScope(database, 'instance', scope);
+  const started = since(instances(), 'created_at').where('id', '>', firstIdAt(fromMs - CLOCK_SLACK_MS));
+  const ended = since(instances(), 'ended_at');
+  const completed = since(completions(database, scope), 'created_at').select('tenant', 'module', 'channel');
+  const count = (name: string, rows: Knex.QueryBuilder, keys = 'slot') =>
+    countBy<SlotCount & ChannelName>(database, name, rows, { keys, columns: 'count(*) AS count' });
+  const counts = await Promise.all([
+    count('count_started', started),
+    count('count_ended', ended),
+    count('count_completed', completed, 'tenant, module, channel, slot'),
+  ]);
+  const channels = new Map<string, ChannelName & { completed: number[] }>();
+  for (const { slot, count: added, ...name } of counts[2].rows) {
+    const { completed: series } = getOrAdd(channels, JSON.stringify(name), () => ({
+      ...name,
+      completed: seriesOf([]),
+    }));
+    if (slot < INTERVAL_COUNT) series[slot] = added;
+  }
+  return {
+    from,
+    intervalMs,
+    started: seriesOf(counts[0].rows),
+    ended: seriesOf(counts[1].rows),
+    channels: [...channels.values()],
+    isCut: counts.some(({ isCut }) => isCut),
+  };
+}
+
+/** A receipt has no tenant, so it is counted only while its instance is kept. */
+function completions({ knex }: Database, scope: Scope): Knex.QueryBuilder {
+  const receipts = knex('receipt')
+    .join('instance', 'instance.id', 'receipt.instance_id')
+    .select('instance.tenant', 'instance.module', 'receipt.channel', 'receipt.created_at')
+    .where('receipt.outcome', 'completed');
+  const rows = knex.from(receipts.as('completion'));
+  return scope === null ? rows : rows.whereRaw(inScopeSql('?', 'completion', true), [JSON.stringify(scope)]);
+}
+
+interface SlotCount {
+  readonly slot: number;
+  readonly count: number;
+}
+
+function seriesOf(rows: readonly SlotCount[]): number[] {
+  return Array.from({ length: INTERVAL_COUNT }, (_, at) => rows.find(({ slot }) => slot === at)?.count ?? 0);
+}

@@ -1,0 +1,105 @@
+/**
+ * Serves the files of the web console. They hold no data, so they are public: the page gets everything from the API, with
+ * its user's credentials. Every page of the console is the same HTML file.
+ */
+import { existsSync } from 'node:fs';
+import { readdir, readFile } from 'node:fs/promises';
+import { extname } from 'node:path';
+import { promisify } from 'node:util';
+import { gzip } from 'node:zlib';
+import { z } from 'zod';
+import { EngineError } from '../../../base/engine-error.ts';
+import { bytesAnswer, type Answer } from '../http/answer.ts';
+import { nativeProtocol } from '../http/protocol.ts';
+import type { Call, Route } from '../http/route.ts';
+import type { Services } from '../services.ts';
+
+/** `dist/console/`, seen from `dist/bin/`, from `dist/server/api/console/` and from `server/api/console/`. */
+const PLACES = ['../console/', '../../../console/', '../../../dist/console/'];
+const PAGES = [
+  '/console',
+  '/console/',
+  '/console/{view}',
+  '/console/{view}/{id}',
+  '/console/{view}/{id}/{part}',
+];
+
+const CONTENT_TYPES: Readonly<Record<string, string>> = {
+  '.html': 'text/html; charset=utf-8',
+  '.js': 'text/javascript; charset=utf-8',
+  '.css': 'text/css; charset=utf-8',
+  '.svg': 'image/svg+xml',
+};
+
+/** It ends with `connect-src`, to which the identity provider is added. */
+const POLICY = [
+  "default-src 'none'",
+  "script-src 'self'",
+  "style-src 'self'",
+  "img-src 'self' data:",
+  "base-uri 'none'",
+  "form-action 'none'",
+  "frame-ancestors 'none'",
+  "connect-src 'self'",
+].join('; ');
+
+interface ConsoleFile {
+  readonly bytes: Buffer;
+  gzipped?: Promise<Buffer>;
+}
+
+export function consoleRoutes({
+  settings,
+  identity,
+}: Pick<Services, 'settings' | 'identity'>): readonly Route[] {
+  if (settings.console?.isEnabled === false) return [];
+  let files: Promise<ReadonlyMap<string, ConsoleFile>> | undefined;
+  const serve = async (name: string, call: Call, headers: Answer['headers']): Promise<Answer> => {
+    const file = (await (files ??= readFiles())).get(name);
+    if (file === undefined) throw nativeProtocol.noRoute('GET', `/console/assets/${name}`, []);
+    const type = CONTENT_TYPES[extname(name)] ?? 'text/plain; charset=utf-8';
+    const varying = { ...headers, vary: 'accept-encoding' };
+    if (!/\bgzip\b(?!;q=0(?:\.0*)?(?:,|$))/.test(call.headers['accept-encoding'] ?? '')) {
+      return bytesAnswer(200, type, file.bytes, varying);
+    }
+    file.gzipped ??= promisify(gzip)(file.bytes);
+    return bytesAnswer(200, type, await file.gzipped, { ...varying, 'content-encoding': 'gzip' });
+  };
+  const row = { method: 'GET', grant: 'public', protocol: nativeProtocol, query: null, body: null } as const;
+  const page = async (call: Call): Promise<Answer> => {
+    // The page must load while the provider is down. It then shows why single sign-on is unavailable.
+    const oidc = (await identity.login().catch(() => null))?.oidc ?? null;
+    const policy = oidc === null ? POLICY : `${POLICY} ${new URL(oidc.tokenEndpoint).origin}`;
+    return serve('index.html', call, { 'content-security-policy': policy, 'referrer-policy': 'no-referrer' });
+  };
+  const asset: Route<{ file: string }> = {
+    ...row,
+    path: '/console/assets/{file}',
+    params: z.object({ file: z.string() }),
+    // The name of an asset has the hash of its content.
+    handle: (call) =>
+      serve(call.params.file, call, {
+        'cache-control': 'public, max-age=31536000, immutable',
+      }),
+  };
+  const pages = PAGES.map((path): Route => ({
+    ...row,
+    path,
+    params: z.unknown(),
+    handle: page,
+  }));
+  return [asset, ...pages];
+}
+
+/** Requests are answered from this map, so no path of a request reaches the file system. */
+async function readFiles(): Promise<ReadonlyMap<string, ConsoleFile>> {
+  const folder = PLACES.map((place) => new URL(place, import.meta.url)).find((url) =>
+    existsSync(new URL('index.html', url)),
+  );
+  if (folder === undefined) {
+    throw new EngineError('SUTRA.HTTP.ROUTE_UNKNOWN', 'the console is not built; run `npm run build`');
+  }
+  const files = new Map<string, ConsoleFile>();
+  for (const name of await readdir(folder)) files.set(name, { bytes: await readFile(new URL(name, folder)) });
+  return files;
+}

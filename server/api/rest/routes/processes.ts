@@ -1,0 +1,127 @@
+/** Routes that show deployed processes: their list, their diagrams, and where their instances are. */
+import { z } from 'zod';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { getOrAdd } from '../../../../base/get-or-add.ts';
+import type { ProcessDiagram } from '../../../../definitions/diagram/process-diagram.ts';
+import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
+import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { isInScope } from '../../../../engine/ports/scope.ts';
+import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
+import { countByElement, countLiveInstances } from '../../../../engine/store/queries/statistics.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { deploymentParams } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { processView } from './deployments.ts';
+
+type ProcessDeps = Pick<Services, 'database' | 'deployments'>;
+
+export const MAX_LISTED_PROCESSES = 2_000;
+
+const params = { ...deploymentParams, processId: z.string() };
+const codes = ['SUTRA.PROCESS.NOT_FOUND', 'SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
+
+export function processRoutes(deps: ProcessDeps): readonly RestRoute[] {
+  return [listRoute(deps), diagramRoute(deps), statisticsRoute(deps)];
+}
+
+function listRoute({ database, deployments }: ProcessDeps): RestRoute {
+  return defineRoute({
+    method: 'GET',
+    path: '/sutra/processes',
+    grant: 'read',
+    operationId: 'listProcesses',
+    tag: 'deployments',
+    summary: 'The processes of active and draining deployments, with the numbers of their live instances.',
+    query: { tenant: q.text('Only of this tenant.'), module: q.text('Only of this module.') },
+    answers: { 200: jsonDoc('The processes.', 'ProcessList') },
+    handle: async ({ scope, query }) => {
+      const live = (await listLiveDeployments(database)).filter(
+        (row) => isInScope(scope, row) && isInScope([{ ...query, channels: null }], row),
+      );
+      const counts = await countLiveInstances(
+        database,
+        live.map(({ id }) => id),
+      );
+      const countOf = new Map(counts.rows.map((row) => [`${row.deploymentId} ${row.processId}`, row]));
+      const processes = [];
+      for (const { id: deploymentId, tenant, module, version, state } of live) {
+        for (const process of (await deployments.model(deploymentId))?.processes.values() ?? []) {
+          const { running = 0, failed = 0 } = countOf.get(`${deploymentId} ${process.id}`) ?? {};
+          processes.push({
+            tenant,
+            module,
+            version,
+            deploymentId,
+            state,
+            running,
+            failed,
+            ...processView(process),
+          });
+        }
+      }
+      return jsonAnswer(200, {
+        processes: processes.slice(0, MAX_LISTED_PROCESSES),
+        isCut: counts.isCut || processes.length > MAX_LISTED_PROCESSES,
+      });
+    },
+  });
+}
+
+function diagramRoute(deps: ProcessDeps): RestRoute {
+  const diagrams = new WeakMap<ProcessDefinition, Promise<ProcessDiagram>>();
+  return defineRoute({
+    method: 'GET',
+    path: '/sutra/deployments/{id}/processes/{processId}/diagram',
+    grant: 'deployments:read',
+    operationId: 'getProcessDiagram',
+    tag: 'deployments',
+    summary: 'A process as BPMN with a diagram. Flows, and files without a diagram, are laid out.',
+    params,
+    answers: { 200: jsonDoc('The diagram and the elements.', 'ProcessDiagram') },
+    codes,
+    handle: async (call) => {
+      const { model, process } = await requireProcess(deps, call.params);
+      // An engine that is never asked for a diagram does not load the layout library.
+      const { diagramOf, labelOf } = await import('../../../../definitions/diagram/process-diagram.ts');
+      const diagram = await getOrAdd(diagrams, process, () => diagramOf(process, model.files));
+      const elements = [...process.nodes.values()].map((node) => {
+        const { id, kind, parentId, outgoing } = node;
+        return { id, name: labelOf(node), kind, parentId, outgoing };
+      });
+      return jsonAnswer(200, { name: process.name, elements, ...diagram });
+    },
+  });
+}
+
+function statisticsRoute(deps: ProcessDeps): RestRoute {
+  return defineRoute({
+    method: 'GET',
+    path: '/sutra/deployments/{id}/processes/{processId}/statistics',
+    grant: 'read',
+    operationId: 'getElementStatistics',
+    tag: 'statistics',
+    summary: 'For each element of a process: the instances that have a token there, and the open incidents.',
+    params,
+    answers: { 200: jsonDoc('The elements that have either.', 'ElementStatistics') },
+    codes,
+    handle: async (call) => {
+      const { process } = await requireProcess(deps, call.params);
+      return jsonAnswer(200, await countByElement(deps.database, call.params.id, process.id));
+    },
+  });
+}
+
+async function requireProcess(
+  { deployments }: ProcessDeps,
+  { id, processId }: { readonly id: string; readonly processId: string },
+): Promise<{ model: PackageModel; process: ProcessDefinition }> {
+  const model = await deployments.model(id);
+  const process = model?.processes.get(processId);
+  if (model !== null && process !== undefined) return { model, process };
+  throw new EngineError(
+    'SUTRA.PROCESS.NOT_FOUND',
+    `there is no process ${JSON.stringify(processId.slice(0, 100))} in deployment ${id}`,
+  );
+}

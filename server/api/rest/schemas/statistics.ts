@@ -1,0 +1,74 @@
+/** JSON Schemas of the responses about processes, queues, throughput and settings. */
+import { count, flag, instant, listOf, object, oneOf, orNull, text, type Schema } from './parts.ts';
+
+const isCut: Schema = {
+  ...flag,
+  description: 'There were too many rows to count. The real numbers are higher.',
+};
+const series: Schema = { ...listOf(count), description: 'A count for each interval, oldest first.' };
+
+export const statisticsSchemas: Readonly<Record<string, Schema>> = {
+  ProcessList: object({
+    processes: listOf(
+      object({
+        id: text,
+        name: orNull(text),
+        tenant: text,
+        module: text,
+        version: text,
+        deploymentId: text,
+        state: oneOf(['active', 'draining']),
+        startChannels: listOf(text),
+        startsById: flag,
+        running: count,
+        failed: count,
+      }),
+    ),
+    isCut,
+  }),
+  ProcessDiagram: object({
+    name: orNull(text),
+    xml: { ...orNull(text), description: 'BPMN with a diagram. Null: none could be laid out.' },
+    isLaidOut: { ...flag, description: 'The engine made the layout, because the file has none.' },
+    elements: listOf(
+      object({ id: text, name: orNull(text), kind: text, parentId: text, outgoing: listOf(text) }),
+    ),
+  }),
+  ElementStatistics: object({
+    elements: listOf(object({ elementId: text, instances: count, incidents: count })),
+    uncounted: { ...count, description: 'Instances that have not moved since release 0.1.0 stored them.' },
+    isCut,
+  }),
+  QueueList: object({
+    queues: listOf(
+      object({
+        tenant: text,
+        module: text,
+        channel: text,
+        ready: { ...count, description: 'Tasks that wait for a worker.' },
+        locked: count,
+        delayed: { ...count, description: 'Tasks that wait for the time of their next attempt.' },
+        held: { ...count, description: 'Tasks of failed instances.' },
+        failed: { ...count, description: 'Terminal tasks.' },
+        oldestReadyAt: orNull(instant),
+      }),
+    ),
+    isCut,
+  }),
+  Throughput: object({
+    from: instant,
+    intervalMs: count,
+    started: series,
+    ended: series,
+    channels: listOf(object({ tenant: text, module: text, channel: text, completed: series })),
+    isCut,
+  }),
+  SettingList: object({
+    settings: {
+      ...orNull(
+        listOf(object({ key: text, value: orNull(text), source: oneOf(['default', 'file', 'environment']) })),
+      ),
+      description: 'Null: the program that embeds the engine built the settings itself.',
+    },
+  }),
+};

@@ -1,0 +1,56 @@
+/** Builds the web console into `dist/console/`, with the licences of the libraries that it contains. */
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { build } from 'esbuild';
+
+const outdir = 'dist/console';
+
+rmSync(outdir, { recursive: true, force: true });
+const { metafile } = await build({
+  entryPoints: ['console/app.tsx'],
+  bundle: true,
+  splitting: true,
+  minify: true,
+  format: 'esm',
+  target: ['chrome123', 'firefox135', 'safari18.4'],
+  loader: { '.svg': 'file' },
+  outdir,
+  entryNames: '[name]-[hash]',
+  chunkNames: '[name]-[hash]',
+  legalComments: 'none',
+  metafile: true,
+  logLevel: 'warning',
+});
+
+function asset(pattern) {
+  return `/console/assets/${Object.keys(metafile.outputs)
+    .map((path) => basename(path))
+    .find((name) => pattern.test(name))}`;
+}
+
+writeFileSync(
+  `${outdir}/index.html`,
+  `<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>Sutra</title>
+<link rel="icon" href="${asset(/^icon-.*\.svg$/)}">
+<link rel="stylesheet" href="${asset(/^app-.*\.css$/)}">
+<script type="module" src="${asset(/^app-.*\.js$/)}"></script>
+<body><noscript>The console needs JavaScript.</noscript></body>
+</html>
+`,
+);
+
+const packages = new Set(
+  Object.keys(metafile.inputs).flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []),
+);
+const licences = [...packages]
+  .toSorted((one, other) => one.localeCompare(other))
+  .map((folder) => {
+    const { name, version, license } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
+    const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
+    return `${name} ${version}\n\n${file === undefined ? license : readFileSync(`${folder}/${file}`, 'utf8')}`;
+  });
+writeFileSync(`${outdir}/licences.txt`, licences.join(`\n${'-'.repeat(80)}\n`));
