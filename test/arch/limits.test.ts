@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { maxHeaderSize } from 'node:http';
 import { test } from 'node:test';
+import * as encryption from '../../base/encryption-keys.ts';
 import { heapLimitsOf } from '../../base/heap-limits.ts';
 import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
 import { DEFAULT_MAX_WAITING } from '../../channels/pull/dispatch/dispatcher.ts';
@@ -116,6 +117,7 @@ const values: Record<string, string> = {
   'Expressions in a BPMN or DMN': count(MAX_EXPRESSIONS),
   'Characters of all expressions': count(heap.expressionLength),
   'Size of the configuration': `${size(configFile.MAX_FILE_BYTES)}, ${size(MAX_SECRET_BYTES)}`,
+  'Entries of `sutra.encryption.keys`': count(encryption.MAX_KEYS),
   Boolean: count(MEMORY_SIZES.scalar),
   String: count(MEMORY_SIZES.string),
   'Key of an object': count(MEMORY_SIZES.key),

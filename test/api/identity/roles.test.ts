@@ -24,17 +24,20 @@ const nameOf = ({ method, path }): string => `${method} ${path}`;
 const ALLOWED: [RegExp, string][] = [
   [/^GET \/(sutra\/(health\/|login$)|console\b)/, 'anybody'],
   [/^GET \/(sutra\/me|openapi.json|v2\/topology|engine-rest\/(version|engine))$/, ROLES.join(' ')],
-  [/^\w+ \/admin\/(principals|audit)/, ''],
-  [/^\w+ \/admin\/deployments|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],
+  [/^\w+ \/admin\/(principals|audit|instances\/\{id\}\/block)/, ''],
+  [/^\w+ \/admin\/(deployments|releases)|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],
   [
-    /^\w+ \/admin\/(instances|external-tasks|deliveries|dead-letters|buffered-messages|data-stores)/,
+    /^\w+ \/admin\/(instances|external-tasks|deliveries|dead-letters|buffered-messages|data-stores|workers)/,
     'operator',
   ],
-  [/^GET \/(sutra\/deployments|engine-rest\/(deployment|process-definition))/, 'viewer operator deployer'],
+  [
+    /^GET \/(sutra\/(deployments|releases)|engine-rest\/(deployment|process-definition))/,
+    'viewer operator deployer',
+  ],
   [/^GET |^POST \/engine-rest\/(external-task|process-instance)(\/count)?$/, 'viewer operator'],
   [/\/user-tasks\//, 'user operator'],
   [/^PUT \/engine-rest\/external-task\/.*(retries|priority)$/, 'operator'],
-  [/\/(external-tasks?|jobs)\//, 'worker'],
+  [/\/(external-tasks?|jobs)\/|\/sutra\/workers/, 'worker'],
   [
     /\/start$|\/(signals|channels|messages)\/|\/(conditions|message|v2\/process-instances)$/,
     'producer operator',
