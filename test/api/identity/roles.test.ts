@@ -23,6 +23,7 @@ const nameOf = ({ method, path }): string => `${method} ${path}`;
  */
 const ALLOWED: [RegExp, string][] = [
   [/^GET \/(sutra\/(health\/|login$)|console\b)/, 'anybody'],
+  [/\/statistics$/, 'viewer operator'],
   [/^GET \/(sutra\/me|openapi.json|v2\/topology|engine-rest\/(version|engine))$/, ROLES.join(' ')],
   [/^\w+ \/admin\/(principals|audit|settings|instances\/\{id\}\/block)/, ''],
   [/^\w+ \/admin\/(deployments|releases)|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],
