@@ -92,6 +92,9 @@ export interface Settings {
   readonly compat: {
     readonly camunda7: boolean;
     readonly camunda8: boolean;
+    readonly weave?: boolean;
+    /** The name of this installation in the paths of the Weave worker protocol. Absent: `default`. */
+    readonly environment?: string;
     readonly runsCodeAsTasks?: boolean;
     readonly ignoresListeners?: boolean;
   };

@@ -79,6 +79,8 @@ function compatSettings(values: SettingValues): Settings['compat'] {
   return {
     camunda7: values['sutra.compat.camunda7'],
     camunda8: values['sutra.compat.camunda8'],
+    weave: values['sutra.compat.weave'],
+    environment: values['sutra.environment'],
     runsCodeAsTasks: values['sutra.compat.code-as-tasks'],
     ignoresListeners: values['sutra.compat.ignore-listeners'],
   };

@@ -244,15 +244,16 @@ export class TaskService {
     const { database } = this.#options;
     const lockToken = newToken();
     const tokenHash = hashToken(lockToken);
-    await checkPin(database, this.#options.dispatcher, taskId, release);
-    // Twice: the obstacle may have gone by the time we ask what it was.
+    let checkedDeploymentId: string | null = null;
+    // Twice: the obstacle may have gone by the time we ask what it was, or it was the unchecked pin of a contract.
     for (let attempt = 1; attempt <= 2; attempt += 1) {
       const held = await withinCapacity(database, workerId, taskId, (connection) =>
-        lockTask(connection, { taskId, workerId, tokenHash, lockDurationMs }),
+        lockTask(connection, { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId }),
       );
       if (held !== null) return { lockToken, ...held };
       const verdict = await explainRefusal(database, taskId, workerId, null);
       if (verdict !== 'HOLDS_LOCK' && verdict !== 'LOCK_LOST') throw taskRefusal(verdict, taskId);
+      checkedDeploymentId ??= await checkPin(database, this.#options.dispatcher, taskId, release);
     }
     const why =
       'cannot be locked now: its instance has failed, its deadline has passed, or its contract does not allow another attempt yet';

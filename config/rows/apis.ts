@@ -24,6 +24,21 @@ export const apiRows = {
     default: 'false',
     meaning: 'Serve what clients of the Camunda 8 REST API call, under `/v2`.',
   },
+  'sutra.compat.weave': {
+    kind: 'boolean',
+    default: 'false',
+    meaning: 'Serve the Weave worker protocol, under `/api/v1/tenants`. Its calls always need a principal.',
+  },
+  'sutra.environment': {
+    kind: 'text',
+    default: 'default',
+    form: 'a name',
+    check: (text) =>
+      /^[\w][\w.-]{0,99}$/.test(text)
+        ? null
+        : 'must be a name of at most 100 letters, digits, dots, hyphens and underscores',
+    meaning: 'The name of this installation in the paths of the Weave worker protocol.',
+  },
   'sutra.compat.code-as-tasks': {
     kind: 'boolean',
     default: 'false',

@@ -112,6 +112,10 @@ export class CallerTasks {
     return this.#one(lock, (owned) => this.#deps.tasks.unlock(owned));
   }
 
+  readHeld(lock: LockProof, options?: { readonly hasBody: boolean }): ReturnType<TaskService['readHeld']> {
+    return this.#one(lock, (owned) => this.#deps.tasks.readHeld(owned, options));
+  }
+
   credential(proof: LockProof, slot: string): Promise<CredentialLease> {
     return this.#one(proof, async (lock) => {
       const worker = isRegistrationId(lock.workerId) ? await this.#identify(lock.workerId) : null;

@@ -31,14 +31,16 @@ import { lockRoutes } from './rest/tasks/lock-routes.ts';
 import { outcomeRoutes } from './rest/tasks/outcome-routes.ts';
 import { guardScope } from './scope-guard.ts';
 import type { Services } from './services.ts';
+import { weaveRoutes } from './weave/index.ts';
 
 export function routeTable(services: Services): readonly Route[] {
-  const { camunda7, camunda8 } = services.settings.compat;
+  const { camunda7, camunda8, weave = false } = services.settings.compat;
   return [
     ...restRoutes(services),
     ...consoleRoutes(services),
     ...(camunda7 ? camunda7Routes(services) : []),
     ...(camunda8 ? camunda8Routes(services) : []),
+    ...(weave ? weaveRoutes(services) : []),
   ].map((route) => guardScope(hideSensitive(services, route), services.database));
 }
 

@@ -95,6 +95,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/api/identity': { ours: [...api, 'server/api/http'], packages: ['jose', 'uuid', 'zod', 'node:'] },
   'server/api/views': { ours: [...api, 'server/api/http/media-type.ts'], packages: ['node:'] },
   'server/api/camunda': { ours: protocol, packages: ['zod', 'node:'] },
+  'server/api/weave': { ours: protocol, packages: ['zod'] },
   'server/api/console': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api/rest': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api': { ours: [...api, 'server/api'], packages: [] },

@@ -92,7 +92,14 @@ describe('settings from their sources', () => {
       admin: { apiKey: null, isOpen: false },
       auth: { mode: 'off', oidc: null },
       audit: { retentionMs: 400 * 86_400_000 },
-      compat: { camunda7: false, camunda8: false, runsCodeAsTasks: false, ignoresListeners: false },
+      compat: {
+        camunda7: false,
+        camunda8: false,
+        weave: false,
+        environment: 'default',
+        runsCodeAsTasks: false,
+        ignoresListeners: false,
+      },
     });
     assert.deepEqual(
       entries.map((entry) => [entry.key, entry.source]),

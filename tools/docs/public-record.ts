@@ -17,7 +17,7 @@ export const RECORD_DIR = join(ROOT_DIR, 'test/public');
 const UNRELEASED = 'unreleased.txt';
 
 export async function currentEntries(): Promise<string[]> {
-  const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' };
+  const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true', SUTRA_COMPAT_WEAVE: 'true' };
   const { settings } = loadSettings({ env, cwd: RECORD_DIR });
   // No handler runs, so every service but the settings can be a placeholder that accepts any use.
   const placeholder: unknown = new Proxy(() => {}, {

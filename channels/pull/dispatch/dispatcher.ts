@@ -298,10 +298,11 @@ export class TaskDispatcher implements Service {
   ): void {
     const list = this.#lists.of(demand.channels, demand.access);
     const { queues } = list;
-    const { waitMs } = demand;
+    const { waitMs, isPolling = false } = demand;
+    const nowMs = performance.now();
+    if (isPolling && this.#empty.without(queues, nowMs).length === 0) return resolve([]);
     const isBehindOthers = waitMs > 0 && queues.every((key) => this.#waiting.idleCount(key) > 0);
     const onGone = (): void => this.#hungUp(fetch);
-    const nowMs = performance.now();
     const timer = startLongTimer(waitLengthMs(waitMs, this.#waiting.size, nowMs), () => this.#expire(fetch));
     const finish = (): void => {
       timer.cancel();

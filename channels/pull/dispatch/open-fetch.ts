@@ -12,6 +12,8 @@ export interface FetchDemand extends FetchTerms {
   readonly access: QueueAccess;
   /** How long to wait when there is nothing; 0 looks once. */
   readonly waitMs: number;
+  /** The worker asks again within moments, so queues that were just found empty are not read for it. */
+  readonly isPolling?: boolean;
 }
 
 /** A fetch that waits, until it is answered. */

@@ -4,16 +4,21 @@ import type { TaskDispatcher } from '../dispatch/dispatcher.ts';
 import { isOpenTo } from '../dispatch/queue.ts';
 import { workerError } from './codes.ts';
 
-/** Applies a channel's release pin to a lock by id, which passes no queue. @throws EngineError RELEASE_REQUIRED */
+/**
+ * Applies a channel's release pin to a lock by id, which passes no queue.
+ * @returns the deployment whose pin was checked; null if this replica does not have it
+ * @throws EngineError SUTRA.WORKER.RELEASE_REQUIRED
+ */
 export async function checkPin(
   database: Database,
   dispatcher: TaskDispatcher,
   taskId: string,
   release: string | undefined,
-): Promise<void> {
+): Promise<string | null> {
   const pair = await readTaskPair(database, taskId);
   const queue = pair === null ? undefined : dispatcher.queueOf(pair);
-  if (queue === undefined || isOpenTo(queue, release)) return;
+  if (pair === null || queue === undefined) return null;
+  if (isOpenTo(queue, release)) return pair.deploymentId;
   const message = `External task ${taskId} is only for workers of the release that its channel pins.`;
   throw workerError('SUTRA.WORKER.RELEASE_REQUIRED', message, { taskId });
 }

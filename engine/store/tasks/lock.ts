@@ -112,6 +112,7 @@ WHERE t.id = $1::uuid
   AND (t.deadline IS NULL OR t.deadline > now())
   AND ${IS_SETTLED}
   AND (t.visible_at <= now() OR t.policy -> 'contract' IS NULL)
+  AND (t.deployment_id = $5::text OR t.policy -> 'contract' IS NULL)
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
@@ -137,9 +138,17 @@ export async function lockTask(
     readonly workerId: string;
     readonly tokenHash: Uint8Array;
     readonly lockDurationMs: number;
+    /** A contract may pin a release, so its task is locked only in the deployment for which the caller has checked that. */
+    readonly checkedDeploymentId?: string | null;
   },
 ): Promise<HeldLock | null> {
-  const { taskId, workerId, tokenHash, lockDurationMs } = lock;
-  const [row] = await connection.run<HeldLock>(LOCK_TASK, [taskId, workerId, tokenHash, lockDurationMs]);
+  const { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId = null } = lock;
+  const [row] = await connection.run<HeldLock>(LOCK_TASK, [
+    taskId,
+    workerId,
+    tokenHash,
+    lockDurationMs,
+    checkedDeploymentId,
+  ]);
   return row ?? null;
 }

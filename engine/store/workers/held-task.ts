@@ -1,5 +1,6 @@
 /** Reads a task for the holder of its lock. */
 import type { Connection, Statement } from '../driver/database.ts';
+import { attemptEnd } from '../tasks/contract-rules.ts';
 import { HELD } from '../tasks/lock.ts';
 import type { TaskClaimant } from '../tasks/tasks.ts';
 
@@ -30,7 +31,7 @@ export const READ_HELD_TASK: Statement = {
 SELECT t.tenant, t.module, t.channel, t.deployment_id AS "deploymentId", t.idempotency_key AS "idempotencyKey",
   t.content_type AS "contentType", CASE WHEN $4::boolean THEN t.body ELSE '' END AS body, t.generation,
   (t.policy ->> 'lockDurationMs')::double precision AS "lockDurationMs", t.locked_at AS "lockedAt",
-  t.visible_at AS "lockExpiresAt", t.deadline, now() AS "readAt"
+  t.visible_at AS "lockExpiresAt", LEAST(t.deadline, ${attemptEnd('t.locked_at')}) AS deadline, now() AS "readAt"
 FROM external_task AS t
 WHERE ${HELD}`,
 };

@@ -4,6 +4,7 @@ import { Retention } from '../../../engine/scheduler/retention.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
 import { checkedCall, testSettings } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
+import { eventually } from '../../support/eventually.ts';
 import { principalWith, startSecured } from '../../support/principals.ts';
 import {
   admit,
@@ -281,6 +282,19 @@ for (const target of testDatabases()) {
         409,
         'SUTRA.WORKER.REVOKED',
       );
+    });
+
+    it('does not hand out a task with effect once again when its worker is revoked', async () => {
+      await admin.deploy(shop({ module: 'paid', task: 'effect: once' }));
+      const release = await admit(admin, 'paid', { capabilities: [{ channel: CHANNEL, effect: 'once' }] });
+      const [workerId, next] = [await register(worker, release.id), await register(worker, release.id)];
+      await order(admin, 'paid');
+      const task = await worker.fetchTask(CHANNEL, { workerId, lockDuration: 'PT1H' });
+      await admin.call('POST', `/admin/workers/${workerId}/revoke`);
+      await eventually(
+        async () => (await admin.get(`/sutra/external-tasks/${task.id}`)).body.state === 'failed',
+      );
+      assert.deepEqual(await worker.fetchTasks(CHANNEL, { workerId: next, ...AT_ONCE }), []);
     });
 
     it('revokes the workers of a withdrawn release, and takes no new one', async () => {

@@ -1,13 +1,11 @@
 /**
- * Serialises fetched tasks. The stored bytes of a JSON body are copied into the response, which keeps numbers exact and
- * avoids parsing them only to write them again.
+ * Serialises fetched tasks.
  *
  * J1 The response is always valid JSON. A body that does not match its JSON or text type is sent as `bodyBase64`.
  */
-import { isUtf8 } from 'node:buffer';
 import { instantText } from '../../../../base/instant-text.ts';
 import { attemptDeadlineOf, type LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
-import { bodyFormOf } from '../../http/media-type.ts';
+import { bodyJson } from '../../views/task-body.ts';
 
 const HEAD = Buffer.from('{"tasks":[');
 const TAIL = Buffer.from(']}');
@@ -47,22 +45,7 @@ export function encodeTask(task: LockedTask): string {
   return `${before.slice(0, -1)},${bodyField(task)}}`;
 }
 
-function bodyField({ contentType, body }: LockedTask): string {
-  const bytes = Buffer.isBuffer(body) ? body : Buffer.from(body);
-  const form = bodyFormOf(contentType);
-  if ((form === 'json' || form === 'text') && isUtf8(bytes)) {
-    const text = bytes.toString();
-    if (form === 'text') return `"body":${JSON.stringify(text)}`;
-    if (isJson(text)) return `"body":${text}`;
-  }
-  return `"bodyBase64":"${bytes.toString('base64')}"`;
-}
-
-function isJson(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
+function bodyField(task: LockedTask): string {
+  const json = bodyJson(task);
+  return json === null ? `"bodyBase64":"${Buffer.from(task.body).toString('base64')}"` : `"body":${json}`;
 }

@@ -1,0 +1,23 @@
+/** A task's body inside a JSON answer. The stored bytes are copied, which keeps numbers exact and saves writing them again. */
+import { isUtf8 } from 'node:buffer';
+import { bodyFormOf } from '../http/media-type.ts';
+
+/** A JSON value or a string, as JSON text. Null: the body is of another type, or does not match its type. */
+export function bodyJson({
+  contentType,
+  body,
+}: {
+  readonly contentType: string;
+  readonly body: Uint8Array;
+}): string | null {
+  const form = bodyFormOf(contentType);
+  if ((form !== 'json' && form !== 'text') || !isUtf8(body)) return null;
+  const text = (Buffer.isBuffer(body) ? body : Buffer.from(body)).toString();
+  if (form === 'text') return JSON.stringify(text);
+  try {
+    JSON.parse(text);
+    return text;
+  } catch {
+    return null;
+  }
+}

@@ -1,0 +1,40 @@
+/** A lease proof, and the worker that it names. */
+import type { LockProof } from '../../../channels/pull/task-service.ts';
+import { workerError } from '../../../channels/pull/workers/codes.ts';
+import { taskRefusal } from '../../../engine/store/tasks/verdict.ts';
+import type { Registration } from '../../../engine/store/workers/workers.ts';
+import { callerOf } from '../caller-tasks.ts';
+import type { Services } from '../services.ts';
+import type { WeaveCall } from './protocol.ts';
+import type { Proof } from './requests.ts';
+
+/** The token carries its generation, so that a proof with another generation is refused without a query. */
+export function proofOf(taskId: string, generation: number, owner: string, lockToken: string): Proof {
+  return { task_id: taskId, generation, owner, token: `${generation}.${lockToken}` };
+}
+
+/** @throws EngineError unless the caller registered this worker for the path's tenant and project */
+export async function workerOf(
+  { workers }: Pick<Services, 'workers'>,
+  call: WeaveCall<unknown>,
+  workerId: string,
+): Promise<Registration> {
+  const worker = await workers.identify(workerId, callerOf(call));
+  if (worker.tenant === call.params.tenant && worker.module === call.params.module) return worker;
+  throw workerError(
+    'SUTRA.WORKER.FORBIDDEN',
+    `Worker ${workerId} is not registered for this tenant and project.`,
+  );
+}
+
+/** Checks the owner, and translates the proof. Whether the lock is live is the task service's question. */
+export async function readProof(
+  services: Pick<Services, 'workers'>,
+  call: WeaveCall<unknown>,
+  { task_id: taskId, generation, owner, token }: Proof,
+): Promise<{ readonly worker: Registration; readonly lock: LockProof }> {
+  const worker = await workerOf(services, call, owner);
+  const prefix = `${generation}.`;
+  if (!token.startsWith(prefix)) throw taskRefusal('LOCK_LOST', taskId);
+  return { worker, lock: { taskId, workerId: owner, lockToken: token.slice(prefix.length) } };
+}
