@@ -36,6 +36,13 @@ const RETRIES: Readonly<
   ],
 };
 
+/** The work of such a task may have been done, so a person must look at each. A retry repairs neither of the other two. */
+const ONE_BY_ONE = new Set([
+  'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
+  'SUTRA.CORE.SUSPENDED',
+  'SUTRA.CORE.BLOCKED',
+]);
+
 interface Progress {
   total: number;
   retried: number;
@@ -46,6 +53,7 @@ interface Progress {
 
 export function RetryAll({ group }: { group: IncidentGroup }) {
   if (!useCan('operate')) return null;
+  if (ONE_BY_ONE.has(group.code)) return <small class="muted">Decide one by one</small>;
   return (
     <button type="button" onClick={() => dispatchEvent(new CustomEvent('retry-all', { detail: group }))}>
       Retry all
