@@ -29,8 +29,16 @@ export interface PackageAccess {
   destinationRefusal(owner: Owner, url: URL, isFromData?: boolean): string | null;
 }
 
-/** The database driver and the HTTP client read these by themselves. */
-const OWN_VARIABLES = ['PGPASSWORD', 'HTTPS_PROXY', 'HTTP_PROXY', 'https_proxy', 'http_proxy'];
+/** The database driver, the HTTP client and the trace exporter read these by themselves. */
+const OWN_VARIABLES = [
+  'PGPASSWORD',
+  'HTTPS_PROXY',
+  'HTTP_PROXY',
+  'https_proxy',
+  'http_proxy',
+  'OTEL_EXPORTER_OTLP_HEADERS',
+  'OTEL_EXPORTER_OTLP_TRACES_HEADERS',
+];
 
 /** A shorter secret, such as the password `postgres`, is a part of too many unrelated values. A guess. */
 const MIN_PART_LENGTH = 12;

@@ -34,6 +34,7 @@ import { isDeploymentKnown } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log, Meter } from '../engine/telemetry/observe.ts';
+import type { Tracer } from '../engine/telemetry/tracer.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import { Identity } from './api/identity/identity.ts';
 import type { Services } from './api/services.ts';
@@ -51,6 +52,7 @@ export interface EngineDeps {
   readonly functions: Readonly<Record<string, RegisteredFunction>>;
   readonly database: Database;
   readonly log: Log;
+  readonly tracer: Tracer | null;
   readonly isReady: () => boolean;
 }
 
@@ -86,7 +88,7 @@ export function assemble(deps: EngineDeps): Components {
   const registry = createRegistry(deps, () => transports);
   const committed = (written: Written): void => wakeAfter(written, loops, pull.dispatcher);
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
-  const intake = new Intake({ ...intakeParts, sinks: () => sinks });
+  const intake = new Intake({ ...intakeParts, tracer: deps.tracer, sinks: () => sinks });
   const pull = createPullTransport({ database, settings, completions: intake, meter, log, replicaId });
   const access = packageAccess(settings, deps.secrets);
   const http = httpTransport(deps, access, meter);
@@ -141,7 +143,7 @@ type Loops = Pick<
 
 /** The loops that turn the rows written by commits into further turns. */
 function createLoops(
-  { settings, database, log }: EngineDeps,
+  { settings, database, tracer, log }: EngineDeps,
   {
     intake,
     registry,
@@ -152,7 +154,15 @@ function createLoops(
 ): Loops {
   const isInUse = (): boolean => settings.compat.camunda8 || bufferingOf(registry.live()).size > 0;
   return {
-    relay: new Relay({ database, transports, loopback: intake, settings: settings.outbox, meter, log }),
+    relay: new Relay({
+      database,
+      transports,
+      loopback: intake,
+      settings: settings.outbox,
+      tracer,
+      meter,
+      log,
+    }),
     timerLoop: new TimerLoop({ database, timers: intake, meter, log }),
     startTimerLoop: new StartTimerLoop({ database, starts: intake.starts, meter, log }),
     signals: new SignalLoop({ database, signals: intake.starts, meter, log }),

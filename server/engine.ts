@@ -2,6 +2,7 @@
  * A whole engine in this process. Start order: database, migrations, encryption keys, deployments, transports, intake, relay and timers,
  * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
  */
+import { processEnvironment } from '../config/load.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
 import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
@@ -14,6 +15,8 @@ import { migrate } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
+import { openTracer } from '../engine/telemetry/open-tracer.ts';
+import type { Tracer } from '../engine/telemetry/tracer.ts';
 import { assemble, type Components } from './assemble.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { RegisteredFunction } from './registered-function.ts';
@@ -63,13 +66,15 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
   let isStarted = false;
   const isReady = (): boolean => isStarted && !lifecycle.isStopping;
   let components: Components;
+  let tracer: Tracer | null;
   try {
-    components = assemble({ settings, secrets, functions, database, log, isReady });
+    tracer = await openTracer(processEnvironment(), log);
+    components = assemble({ settings, secrets, functions, database, tracer, log, isReady });
   } catch (error) {
     await database.close();
     throw error;
   }
-  const lifecycle = new Lifecycle({ log, steps: stopSteps(components, database) });
+  const lifecycle = new Lifecycle({ log, steps: stopSteps(components, database, tracer) });
   try {
     const port = await start(components, database);
     isStarted = true;
@@ -108,7 +113,7 @@ async function start(components: Components, database: Database): Promise<number
   return server.start();
 }
 
-function stopSteps(components: Components, database: Database): ShutdownStep[] {
+function stopSteps(components: Components, database: Database, tracer: Tracer | null): ShutdownStep[] {
   const { registry, transports, intake, relay, timerLoop, startTimerLoop, signals } = components;
   const { folderWatch, registeredWorker, retention, vacuum, server } = components;
   const each = (act: (transport: Transport) => Promise<void> | undefined) => async (): Promise<void> => {
@@ -140,6 +145,7 @@ function stopSteps(components: Components, database: Database): ShutdownStep[] {
     { name: 'sockets', run: () => server.close() },
     { name: 'identity', run: () => components.identity.stop() },
     { name: 'database', run: () => database.close() },
+    { name: 'traces', run: () => tracer?.stop() ?? Promise.resolve() },
   ];
 }
 

@@ -28,8 +28,8 @@ export function startCommands({
       ? registry.live()
       : registry.live().filter(({ model }) => isInScope(scope, model.identity));
   return {
-    startProcess: async (request, variables, idempotencyKey, scope, actor) =>
-      starts.startProcess(processToStart(live(scope), request), variables, idempotencyKey, actor),
+    startProcess: async (request, variables, idempotencyKey, scope, requester) =>
+      starts.startProcess(processToStart(live(scope), request), variables, idempotencyKey, requester),
     startByConditions: async (tenant, variables, idempotencyKey, scope) => {
       const deployments = live(scope);
       const whose = tenantOf(deployments, tenant);

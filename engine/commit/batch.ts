@@ -22,6 +22,7 @@ import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances
 import { isWriteConflict } from '../store/instances/writes.ts';
 import { graceRejectedTasks } from '../store/tasks/settle.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
+import type { Tracer } from '../telemetry/tracer.ts';
 import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 import { applyTurns, type Applied } from './apply/apply.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
@@ -39,6 +40,7 @@ import {
   type LockedSettlements,
 } from './read/read.ts';
 import type { RowCache } from './read/row-cache.ts';
+import { traceInstance, type OpenSpan } from './tracing.ts';
 import { afterTurn, Triage } from './triage.ts';
 import type { OutboxRowOf } from './write/outbox-row.ts';
 import type { DirectSinks } from './write/outgoing.ts';
@@ -88,6 +90,7 @@ export interface BatchOptions {
   readonly graceMs: number;
   readonly retryDefaults: RetryDefaults;
   readonly committed: (written: Written, instances: readonly InstanceAfterTurn[]) => void;
+  readonly tracer: Tracer | null;
   readonly meter: Meter;
   readonly log: Log;
 }
@@ -112,6 +115,7 @@ interface Outcome {
   readonly answers: TurnAnswer[];
   readonly written: Written;
   readonly instances: readonly InstanceAfterTurn[];
+  readonly spans: readonly OpenSpan[];
 }
 
 /** Runs the batch to its end. Answers in the order of `turns`; never rejects. */
@@ -126,7 +130,7 @@ export async function runBatch(
     const parkings: Parking[] = [];
     const calls = conflicts === 0 ? remembered.take(known) : null;
     try {
-      const { answers, written, instances } = await database.transaction((transaction) => {
+      const { answers, written, instances, spans } = await database.transaction((transaction) => {
         const attempt = {
           transaction,
           turns,
@@ -142,6 +146,7 @@ export async function runBatch(
         written.waiting,
       );
       for (const parking of parkings) parking.settled(true);
+      for (const [span, error] of spans) span.end(error);
       meter.add('sutra_batches_total', 1, calls === null ? READ : REMEMBERED);
       meter.record('sutra_batch_turns', turns.length);
       meter.record('sutra_batch_seconds', (performance.now() - startedAt) / 1000);
@@ -271,7 +276,10 @@ async function carry(
   if (state.time.wasAsked) options.remembered.timeAsked();
   const { answers, settled, rejectedTaskIds } = sorting.settle(applied, state.models);
   if (rejectedTaskIds.length > 0) await graceRejectedTasks(transaction, rejectedTaskIds, options.graceMs);
-  const instances = [...applied.works.values()].filter((work) => work.hasChanged).map(afterTurn);
+  const changed = [...applied.works.values()].filter((work) => work.hasChanged);
+  const spans: OpenSpan[] = [];
+  for (const work of changed) traceInstance(work, options.tracer, spans);
+  const instances = changed.map(afterTurn);
   const writing = writeBatch(transaction, applied, settled, {
     models: state.models,
     outboxRowOf: options.outboxRowOf,
@@ -286,7 +294,7 @@ async function carry(
     buffering: bufferingOf(options.liveDeployments()),
   });
   // Not awaited here, where all that was read and applied would stay alive.
-  return writing.then((written) => ({ answers, written, instances }));
+  return writing.then((written) => ({ answers, written, instances, spans }));
 }
 
 /** A late report is searched for secrets by the schema of the deployment that its task came from. */

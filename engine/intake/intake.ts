@@ -48,6 +48,7 @@ import type { Database } from '../store/driver/database.ts';
 import { readInboxReply, type InboxKey } from '../store/instances/inbox.ts';
 import { readInstanceStates } from '../store/instances/instances.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
+import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { CallFailurePort, LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
@@ -81,6 +82,7 @@ export interface IntakeOptions {
   readonly sinks?: () => DirectSinks;
   /** Called after each commit: wake the relay and the clock. */
   readonly committed: (written: Written) => void;
+  readonly tracer?: Tracer | null;
   readonly meter: Meter;
   readonly log: Log;
   /** What `now()` is in the expressions that run before a turn. Default: this machine's clock. */
@@ -154,6 +156,7 @@ export class Intake
         this.deadLetters.counted(written.letters);
         options.committed(written);
       },
+      tracer: options.tracer ?? null,
       meter: options.meter,
       log: options.log,
     };

@@ -3,6 +3,7 @@
  * and by a signal, which is also delivered here to those who wait. BPMN 2.0.2 §13.2.
  */
 import { newId } from '../../base/new-id.ts';
+import type { TraceContext } from '../../base/trace-context.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
 import { parseWithValues } from '../../definitions/values/value-codec.ts';
 import { ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
@@ -46,6 +47,12 @@ export interface FailedCondition extends ProcessAddress {
   readonly message: string;
 }
 
+/** Who asks for a start, and in which trace. */
+export interface Requester {
+  readonly actor: Actor;
+  readonly trace: TraceContext | null;
+}
+
 type StartStimulus = Extract<Stimulus, { readonly kind: 'start' }>;
 
 export class ProcessStarts implements StartTimerPort, SignalPort {
@@ -62,13 +69,14 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     process: ProcessAddress,
     variables: Context,
     idempotencyKey: string | null,
-    actor: Actor = null,
+    { actor, trace }: Requester = { actor: null, trace: null },
   ): Promise<StartedProcess> {
     const { tenant, module, processId } = process;
     // A path, which no channel can have as its name: the key is of this door alone.
     const channel = `/sutra/processes/${processId}/start`;
     const dedup = idempotencyKey === null ? null : { tenant, module, channel, dedupKey: idempotencyKey };
-    const answer = await this.#start([startTarget(process, startOf(null, { variables }))], dedup, actor);
+    const stimulus = startOf(null, trace === null ? { variables } : { variables, trace });
+    const answer = await this.#start([startTarget(process, stimulus)], dedup, actor);
     if (answer.kind === 'duplicate') return { instanceId: answer.instanceId, isDuplicate: true };
     const [first] = answer.instances;
     if (first === undefined) throw new Error('a start was applied to no instance');
@@ -181,7 +189,12 @@ export function startOf(
   {
     variables = {},
     ...more
-  }: { readonly trigger?: number; readonly signal?: Value; readonly variables?: Context },
+  }: {
+    readonly trigger?: number;
+    readonly signal?: Value;
+    readonly variables?: Context;
+    readonly trace?: TraceContext;
+  },
 ): StartStimulus {
   return { kind: 'start', startEventId, message: null, variables, replyTo: null, ...more };
 }

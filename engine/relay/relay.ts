@@ -21,11 +21,13 @@ import { errorLabel } from '../scheduler/refusal.ts';
 import { WakeLoop } from '../scheduler/wake-loop.ts';
 import { nextOutboxDue } from '../store/outbox/delivery.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
+import type { Tracer } from '../telemetry/tracer.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { defaultDialLimits, type DialLimits } from './network-pass.ts';
 import { passOf } from './pass-of.ts';
 import { Settlement } from './settlement.ts';
+import { tracedSink } from './traced-sink.ts';
 
 /** When rows are due but a pass found none: others hold them. The cap is reached after a few looks. */
 const HELD_ROWS_BACKOFF = { baseDelayMs: 50, maxDelayMs: 1_000, jitter: true } as const;
@@ -35,6 +37,7 @@ export interface RelayOptions {
   readonly transports: readonly Transport[];
   readonly loopback: LoopbackPort;
   readonly settings: Settings['outbox'];
+  readonly tracer?: Tracer | null;
   readonly meter: Meter;
   readonly log: Log;
   /** Spreads delays. Default: `Math.random`. */
@@ -126,7 +129,9 @@ export class Relay implements Service {
       wake: () => loop.wake(),
       wakeIn: (delayMs) => loop.wakeIn(delayMs),
     };
-    const pass = passOf(sink, options, this.#options.dialLimits ?? defaultDialLimits);
+    const { tracer } = this.#options;
+    const traced = tracer && sink.kind === 'network' ? tracedSink(sink, transport, tracer) : sink;
+    const pass = passOf(traced, options, this.#options.dialLimits ?? defaultDialLimits);
     return { loop, pass, heldLooks: 0 };
   }
 

@@ -7,6 +7,7 @@
  *    that it needs (S6 of `engine/core/state/snapshot.ts`).
  * W3 Maps and sets are null until their first entry, because most instances need none of them.
  */
+import { traceOf, type TraceContext } from '../../base/trace-context.ts';
 import type { Value } from '../../definitions/values/value.ts';
 import { encodeBody } from '../codec/codec.ts';
 import type { AliasEffect, Effect, HistoryEffect, SendEffect } from '../core/state/effect.ts';
@@ -58,6 +59,8 @@ export class InstanceWork {
   /** What it has thrown, for everyone else. */
   readonly signals: Extract<Effect, { readonly kind: 'signalThrown' }>[] = [];
   readonly journal: { turn: number; entries: JournalEntry[] }[] = [];
+  /** By turn: the trace of the sender whose message or request caused it. */
+  inboundTraces: Map<number, TraceContext> | null = null;
   /** By a person: nothing that it has not got rid of leaves any more, not even what it only sent. */
   isCancelled = false;
   /** The first reply of this batch; an earlier turn's reply stays (the writes see to it). */
@@ -122,6 +125,16 @@ export class InstanceWork {
     const isCall = (wait: Wait): boolean => wait.kind === 'call' && wait.idempotencyKey === key;
     const [part] = this.parts.chosen(partOfKey(key));
     if (this.snapshot?.waits.some(isCall) === true || part?.waits.some(isCall) === true) this.#withdraw(key);
+  }
+
+  /** To be called after `apply`. The answer to a call is part of the instance's own trace, and brings none. */
+  noteTrace(stimulus: Stimulus): void {
+    if (stimulus.kind !== 'start' && (stimulus.kind !== 'message' || stimulus.key !== null)) return;
+    const { message } = stimulus;
+    const given = stimulus.kind === 'start' ? stimulus.trace : undefined;
+    // A CloudEvent may have it as an attribute.
+    const trace = given ?? (message && (traceOf(message.headers) ?? traceOf(message.event)));
+    if (trace !== null) (this.inboundTraces ??= new Map()).set(this.turn, trace);
   }
 
   /** To be called after `apply`: nothing is sent after a cancellation. */

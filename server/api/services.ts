@@ -18,7 +18,7 @@ import type { Actor } from '../../engine/intake/command-cause.ts';
 import type { LetterCorrection, ReplayedLetter } from '../../engine/intake/dead-letters.ts';
 import type { CommandStimulus } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
-import type { StartedByConditions, StartedProcess } from '../../engine/intake/process-starts.ts';
+import type { Requester, StartedByConditions, StartedProcess } from '../../engine/intake/process-starts.ts';
 import type { ThrownFromOutside } from '../../engine/intake/throw-signal.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
 import type { AddressedInboundPort, Transport } from '../../engine/ports/transport.ts';
@@ -89,7 +89,7 @@ export interface StartCommands {
     variables: Context,
     idempotencyKey: string | null,
     scope: Scope,
-    actor: Actor,
+    requester: Requester,
   ): Promise<StartedProcess>;
   startByConditions(
     tenant: string | null,

@@ -52,8 +52,18 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ],
   },
   'engine/ports': { ours: [], packages: [] },
-  'engine/telemetry': { ours: ['base'], packages: ['pino', 'prom-client', 'node:'] },
-  'engine/core': { ours: ['base/invariant-error.ts', 'definitions'], packages: [] },
+  'engine/telemetry': {
+    ours: ['base'],
+    packages: [
+      'pino',
+      'prom-client',
+      'node:',
+      ...['api', 'resources', 'sdk-trace-base', 'exporter-trace-otlp-http', 'exporter-trace-otlp-proto'].map(
+        (name) => `@opentelemetry/${name}`,
+      ),
+    ],
+  },
+  'engine/core': { ours: ['base/invariant-error.ts', 'base/trace-context.ts', 'definitions'], packages: [] },
   'engine/store': {
     ours: [
       'base',

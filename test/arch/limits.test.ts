@@ -5,6 +5,7 @@ import { maxHeaderSize } from 'node:http';
 import { test } from 'node:test';
 import * as encryption from '../../base/encryption-keys.ts';
 import { heapLimitsOf } from '../../base/heap-limits.ts';
+import { MAX_TRACESTATE_CHARACTERS } from '../../base/trace-context.ts';
 import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
 import { DEFAULT_MAX_WAITING } from '../../channels/pull/dispatch/dispatcher.ts';
 import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../channels/pull/task-service.ts';
@@ -80,6 +81,7 @@ const values: Record<string, string> = {
   'Characters of a YAML body': count(yamlBody.MAX_CHARACTERS),
   'Depth of a YAML body': count(yamlBody.MAX_DEPTH),
   'Processor time to check': `${SCHEMA_CHECK_MS} ms`,
+  'Characters of a `tracestate`': count(MAX_TRACESTATE_CHARACTERS),
   'Characters of a dedup key': count(maxKeyLength),
   'Characters of an alias': count(MAX_ALIAS_LENGTH),
   '[Variables of one instance]': size(heap.instanceBytes),

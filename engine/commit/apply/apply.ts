@@ -343,6 +343,7 @@ class ApplyPass implements TurnSteps {
       }
       if (!turn.settlesDelivery) work.withdrawAnswered(stimulus);
       work.apply(result.snapshot, result.effects, turn.cause, choice);
+      work.noteTrace(stimulus);
       if (stimulus.kind === 'cancel') work.cancel();
       this.works.set(work.origin.id, work);
     }

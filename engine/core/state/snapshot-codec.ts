@@ -75,6 +75,7 @@ function textOf(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     aliases: snapshot.aliases,
     replyTo: snapshot.replyTo,
     failure: snapshot.failure,
+    trace: snapshot.trace,
   } satisfies Record<keyof StoredSnapshot, unknown>);
 }
 

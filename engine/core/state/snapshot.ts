@@ -12,6 +12,7 @@
  *    that it concerns, and a wide multi-instance activity costs no more a turn than a narrow one.
  * Optional properties are absent, not null, when they say nothing: most snapshots have none of them.
  */
+import type { TraceContext } from '../../../base/trace-context.ts';
 import type { Schedule } from '../../../definitions/time/timer-times.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { InboundMessage } from './inbound-message.ts';
@@ -41,6 +42,8 @@ export interface Snapshot {
   readonly replyTo: ReplyAddress | null;
   /** Set while `failed`: the first unrepaired failure. */
   readonly failure: Failure | null;
+  /** The distributed trace that the instance belongs to. The core neither reads nor returns it: the commit carries it on. */
+  readonly trace?: TraceContext;
 }
 
 /** A place where tokens live: the process itself (`parentId` null, id 0), or one of the kinds below. */

@@ -1,4 +1,5 @@
 /** What `advance` takes: the one thing that happened to one instance. */
+import type { TraceContext } from '../../../base/trace-context.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CompiledExpression, CostLimits } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
@@ -29,6 +30,8 @@ export type Stimulus =
       readonly replyTo: ReplyAddress | null;
       /** A unique alias to register. While the instance runs, it keeps a second one with this key from starting. */
       readonly startKey?: AliasValue;
+      /** Of the request that starts it without a message. Only the commit reads it. */
+      readonly trace?: TraceContext;
     }
   /**
    * A message for a wait on `channel`, found by `key` (implicit) or by `aliases` (evaluated over the message). An

@@ -3,6 +3,7 @@ import type { Context } from '../../../../definitions/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import { requesterOf } from '../../http/requester.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
@@ -255,7 +256,7 @@ async function start(
     variables,
     idempotencyHeaderOf(request.headers),
     request.scope,
-    request.caller.principal,
+    requesterOf(request),
   );
   const view = await afterCommit(startedView(services, request, { definition, instanceId, variables }));
   return jsonAnswer(200, view);

@@ -11,6 +11,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import { traceOf } from '../../../../base/trace-context.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
 import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
@@ -69,7 +70,7 @@ async function correlate(
   services: Services,
   { body: fields, headers, caller, scope }: CamundaCall<CamundaFields>,
 ): Promise<Answer> {
-  const wanted = { scope, ...readCorrelation(fields, idempotencyHeaderOf(headers)) };
+  const wanted = { scope, trace: traceOf(headers), ...readCorrelation(fields, idempotencyHeaderOf(headers)) };
   requireChannel(scope, wanted.channel);
   const isResultWanted = fields.flag('resultEnabled') === true;
   const { areVariablesWanted } = wanted;
@@ -86,7 +87,10 @@ async function correlate(
   return jsonAnswer(200, views);
 }
 
-function readCorrelation(fields: CamundaFields, idempotencyKey: string | null): Omit<Correlation, 'scope'> {
+function readCorrelation(
+  fields: CamundaFields,
+  idempotencyKey: string | null,
+): Omit<Correlation, 'scope' | 'trace'> {
   const messageName = fields.text('messageName');
   if (messageName === null) throw requestInvalid('messageName', 'is required');
   for (const name of ['localCorrelationKeys', 'processVariablesLocal', 'processVariablesToTriggeredScope']) {
@@ -167,9 +171,12 @@ function checkAnswerSize(waits: readonly FoundWait[], startCount: number, variab
 async function deliverToWait(
   services: Services,
   { instanceId, tenant, module }: FoundWait,
-  { channel, variables }: Correlation,
+  { channel, variables, trace }: Correlation,
 ): Promise<Result> {
-  await services.inbound.deliverTo(instanceId, deliveryOf({ tenant, module, channel }, variables, null));
+  await services.inbound.deliverTo(
+    instanceId,
+    deliveryOf({ tenant, module, channel }, variables, { ...trace }),
+  );
   return { kind: 'Execution', instanceId, tenant };
 }
 
@@ -177,10 +184,11 @@ async function deliverToWait(
 async function deliverToStart(
   services: Services,
   { row: { tenant, module } }: LiveModel,
-  { channel, keys, variables, businessKey, idempotencyKey }: Correlation,
+  { channel, keys, variables, businessKey, idempotencyKey, trace }: Correlation,
 ): Promise<Result> {
   const all = withBusinessKey({ ...keys, ...variables }, businessKey);
-  const delivery = deliveryOf({ tenant, module, channel }, all, idempotencyKey);
+  const headers = { ...(idempotencyKey === null ? {} : { 'idempotency-key': idempotencyKey }), ...trace };
+  const delivery = deliveryOf({ tenant, module, channel }, all, headers);
   const { instanceId }: InboundOutcome = await services.inbound.deliverNow(delivery);
   return { kind: 'ProcessDefinition', instanceId, tenant };
 }
@@ -188,11 +196,11 @@ async function deliverToStart(
 function deliveryOf(
   address: Pick<InboundDelivery, 'tenant' | 'module' | 'channel'>,
   payload: Context,
-  idempotencyKey: string | null,
+  headers: InboundDelivery['headers'],
 ): InboundDelivery {
   return {
     ...address,
-    headers: idempotencyKey === null ? {} : { 'idempotency-key': idempotencyKey },
+    headers,
     contentType: 'application/json',
     body: Buffer.from(toPlainJson(payload)),
   };

@@ -1,4 +1,5 @@
 /** Finds the possible receivers of a message: the waits of live instances, and message start events. */
+import type { TraceContext } from '../../../../base/trace-context.ts';
 import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
@@ -29,6 +30,7 @@ export interface Correlation {
   readonly areVariablesWanted: boolean;
   readonly idempotencyKey: string | null;
   readonly scope: Scope;
+  readonly trace: TraceContext | null;
 }
 
 export interface LiveModel {

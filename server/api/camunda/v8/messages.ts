@@ -12,6 +12,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import { newId } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
+import { traceOf } from '../../../../base/trace-context.ts';
 import { channelNameFault } from '../../../../definitions/bpmn/q-values.ts';
 import { LABEL } from '../../../../definitions/package/identity.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
@@ -111,6 +112,7 @@ function messageOf({ body, headers }: CamundaCall<RequestBody>, messageId: strin
       // Models without Zeebe's subscription find theirs by a business key.
       ...(correlationKey === '' ? {} : { 'correlation-key': correlationKey, 'business-key': correlationKey }),
       ...(messageId === '' ? {} : { 'idempotency-key': messageId }),
+      ...traceOf(headers),
     },
     body: Buffer.from(toPlainJson(body.variables())),
     requestHeaders: headers,

@@ -6,13 +6,14 @@
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
-import type { Actor } from '../../../../engine/intake/command-cause.ts';
+import type { Requester } from '../../../../engine/intake/process-starts.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { readInstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
 import { readDeployment } from '../../../../engine/store/queries/deployments.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import { requesterOf } from '../../http/requester.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
@@ -60,7 +61,7 @@ export function startProcessRoute(services: Services, definitions: Definitions):
 async function start(
   services: Services,
   definitions: Definitions,
-  { body, caller, scope, signal }: CamundaCall<RequestBody>,
+  { body, caller, headers, scope, signal }: CamundaCall<RequestBody>,
 ): Promise<Answer> {
   refuseWhatIsNotDone(body);
   const variables = body.variables();
@@ -69,7 +70,7 @@ async function start(
   const wanted = body.has('processDefinitionKey')
     ? await byKey(services, definitions, body, scope)
     : await byId(services, body, scope);
-  const instanceId = await startWanted(services, wanted, variables, caller.principal);
+  const instanceId = await startWanted(services, wanted, variables, requesterOf({ caller, headers }));
   const definition = await afterCommit(definitionStarted(services, definitions, wanted, instanceId));
   if (waitMs === null) return started(instanceId, definition, {});
   await afterCommit(awaitEnd(services, instanceId, waitMs, signal));
@@ -147,15 +148,16 @@ async function startWanted(
   services: Services,
   wanted: Wanted,
   variables: Context,
-  actor: Actor,
+  requester: Requester,
 ): Promise<string> {
   try {
-    return (await services.starts.startProcess(wanted, variables, null, wanted.scope, actor)).instanceId;
+    return (await services.starts.startProcess(wanted, variables, null, wanted.scope, requester)).instanceId;
   } catch (error) {
     if (!(error instanceof EngineError) || error.code !== 'SUTRA.PROCESS.AMBIGUOUS') throw error;
     const module = (await latestOf(services, wanted))?.model.identity.module ?? null;
-    return (await services.starts.startProcess({ ...wanted, module }, variables, null, wanted.scope, actor))
-      .instanceId;
+    return (
+      await services.starts.startProcess({ ...wanted, module }, variables, null, wanted.scope, requester)
+    ).instanceId;
   }
 }
 

@@ -4,6 +4,7 @@ import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import type { Context, Value } from '../../../../definitions/values/value.ts';
 import { idempotencyKeyOf } from '../../../../engine/codec/dedup.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import { requesterOf } from '../../http/requester.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { nameOf } from '../path-parameters.ts';
@@ -72,7 +73,7 @@ function startProcessRoute({ starts }: StartDeps): RestRoute {
         body,
         keyOf(headers),
         scope,
-        caller.principal,
+        requesterOf({ caller, headers }),
       );
       return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
     },

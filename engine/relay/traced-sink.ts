@@ -1,0 +1,31 @@
+/** Records a span for each attempt to deliver, and makes it the parent of the remote service's spans. */
+import { traceOf } from '../../base/trace-context.ts';
+import type { NetworkSink } from '../ports/transport.ts';
+import type { Tracer } from '../telemetry/tracer.ts';
+
+export function tracedSink(sink: NetworkSink, transport: string, tracer: Tracer): NetworkSink {
+  return {
+    kind: 'network',
+    deliver: async (delivery, signal) => {
+      const { channel, instanceId, attempt, headers } = delivery;
+      const parent = traceOf(headers);
+      if (parent === null) return sink.deliver(delivery, signal);
+      const attributes = {
+        'sutra.transport': transport,
+        'sutra.channel': channel,
+        'sutra.instance.id': instanceId,
+        'sutra.attempt': attempt,
+      };
+      const span = tracer.start({ name: `deliver ${channel}`, kind: 'client', parent, attributes });
+      // Only the kind of failure: its text may quote the remote service's answer.
+      let error: string | null = 'retry';
+      try {
+        const result = await sink.deliver({ ...delivery, headers: { ...headers, ...span.context } }, signal);
+        error = 'error' in result ? result.kind : null;
+        return result;
+      } finally {
+        span.end(error);
+      }
+    },
+  };
+}

@@ -1,0 +1,30 @@
+/** How the engine's parts record spans. They get null instead of a tracer while no exporter is configured. */
+import type { TraceContext } from '../../base/trace-context.ts';
+
+/** Ids, names and codes. Never a payload, a header value or an error message. */
+export type SpanAttributes = Readonly<Record<string, string | number | undefined>>;
+
+export interface SpanStart {
+  readonly name: string;
+  readonly kind: 'internal' | 'consumer' | 'producer' | 'client';
+  /** Null: the span begins a trace. */
+  readonly parent: TraceContext | null;
+  /** A span of another trace that has caused this one. */
+  readonly link?: TraceContext | undefined;
+  readonly attributes: SpanAttributes;
+  /** Since the epoch. Default: now. */
+  readonly startedAtMs?: number | undefined;
+}
+
+export interface Span {
+  /** What makes another span its child. */
+  readonly context: TraceContext;
+  /** A span that is never ended is never exported. @param error a code; null: it succeeded */
+  end(error: string | null): void;
+}
+
+export interface Tracer {
+  start(span: SpanStart): Span;
+  /** Exports the spans that are left, within the exporter's timeout. Never rejects. */
+  stop(): Promise<void>;
+}
