@@ -28,7 +28,7 @@ A build is a checkout that is installed and built. The others are compared with 
 options of Node, and numbers of peers/settings.ts: ". --max-semi-space-size=64 maxTasks=20". With "channels=1000"
 the orders go to so many processes in turn, each with a pull channel that one worker serves.
 With "encrypted=1" the engine encrypts its payloads. With "auth=1" it requires authentication, and the load
-comes from a principal of one tenant.
+comes from a principal of one tenant. With "gated=500" the workers' channel has a circuit and that limit on its locks.
 In the place of a build may stand a peer: ${QUEUES.join(', ')}.
 
   --workers N   1 sends one order at a time (64)
@@ -65,6 +65,8 @@ class Side {
   readonly #isSecured: boolean;
   readonly #settings: SettingsOf;
   readonly #postmaster: number | null;
+  /** Null: the channel has no gate. */
+  readonly #maxConcurrent: number | null;
   /** The peer that stands in the place of a build. */
   readonly #queue: string | null;
   #engine: MeasuredEngine | null = null;
@@ -78,13 +80,14 @@ class Side {
     this.#queue = QUEUES.includes(checkout) ? checkout : null;
     this.#command = [...words.filter((word) => word.startsWith('-')), resolve(checkout, 'dist/bin/sutra.js')];
     this.#workers = workers;
-    const { auth, channels, encrypted, ...ofPeer } = Object.fromEntries(overrides);
+    const { auth, channels, encrypted, gated, ...ofPeer } = Object.fromEntries(overrides);
     this.#settings = {
       ...settingsOf(this.#queue ?? peer, workers, ofPeer),
       ...(channels === undefined ? {} : { channels }),
     };
     this.#postmaster = postmaster;
     this.#isSecured = auth === 1;
+    this.#maxConcurrent = gated ?? null;
     const keys = `bench:${randomBytes(32).toString('base64')}`;
     this.#keysEnv = encrypted === 1 ? { SUTRA_ENCRYPTION_KEYS: 'env:KEYS', KEYS: keys } : {};
   }
@@ -152,6 +155,10 @@ class Side {
       await deploy(engine, await channelPackages(count, Math.ceil(count / CHANNELS_OF_A_PACKAGE)));
     } else {
       await runCommand('deploy', join(root, 'bench/package'), '--url', engine.url);
+      if (this.#maxConcurrent !== null) {
+        const rules = ['--max-concurrent', String(this.#maxConcurrent), '--circuit', '5,PT1M'];
+        await runCommand('service-policy', 'bench-score', ...rules, '--url', engine.url);
+      }
     }
     return this.#engine.url;
   }

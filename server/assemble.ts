@@ -44,6 +44,7 @@ import { deadLetterCommands } from './dead-letter-commands.ts';
 import { deliveryCommands } from './delivery-commands.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
+import { serviceCommands } from './service-commands.ts';
 import { startCommands } from './start-commands.ts';
 
 export interface EngineDeps {
@@ -82,14 +83,14 @@ export function assemble(deps: EngineDeps): Components {
   const { settings, database, log, isReady } = deps;
   const metrics = createMetrics({ log });
   const { meter } = metrics;
-  const replicaId = randomUUID();
   meter.gauge('sutra_database_statements', () => database.statementCount());
 
   const registry = createRegistry(deps, () => transports);
   const committed = (written: Written): void => wakeAfter(written, loops, pull.dispatcher);
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
   const intake = new Intake({ ...intakeParts, tracer: deps.tracer, sinks: () => sinks });
-  const pull = createPullTransport({ database, settings, completions: intake, meter, log, replicaId });
+  const pullParts = { completions: intake, serviceList: registry.services, replicaId: randomUUID() };
+  const pull = createPullTransport({ ...intakeParts, ...pullParts });
   const access = packageAccess(settings, deps.secrets);
   const http = httpTransport(deps, access, meter);
   const transports: readonly Transport[] = [http.transport, pull.transport, createLocalTransport()];
@@ -104,6 +105,7 @@ export function assemble(deps: EngineDeps): Components {
     identity: new Identity({ settings, database, fetch: proxiedFetch(deps.secrets), log }),
     tasks: pull.tasks,
     workers: pull.workers,
+    policies: serviceCommands({ database, registry, log }),
     credentials: credentialLeases(deps, pull),
     instances: intake.commands,
     starts: startCommands({ database, registry, starts: intake.starts, wakeSignals: () => signals.wake() }),
@@ -129,7 +131,7 @@ export function assemble(deps: EngineDeps): Components {
     registeredWorker: createRegisteredWorker(
       deps,
       { tasks: pull.tasks, failures: intake, deployments: registry },
-      replicaId,
+      pullParts.replicaId,
     ),
     transports,
     server: createHttpServer(services),
@@ -169,7 +171,8 @@ function createLoops(
     bufferLoop: new BufferLoop({ database, buffer: intake.buffer, isInUse, meter, log }),
     lostLockLoop: createLostLockLoop({
       settle: (taskId) => tasks.settleLostLock(taskId),
-      isInUse: () => registry.live().some(({ model }) => hasContracts(model)),
+      isInUse: () =>
+        registry.live().some(({ model }) => hasContracts(model)) || registry.services.mayHaveGivenTerms(),
       database,
       meter,
       log,
@@ -181,6 +184,7 @@ function wakeAfter(written: Written, loops: Loops, dispatcher: PullTransport['di
   if (written.transports.size > 0) loops.relay.wake(written.transports);
   if (written.earliestTimerMs !== null) loops.timerLoop.noticeTimer(written.earliestTimerMs);
   if (written.fetchable.size > 0) dispatcher.parked(written.fetchable);
+  for (const origin of written.withdrawnFrom) dispatcher.services.withdrawn(origin);
   if (written.hasSignals) loops.signals.wake();
   if (written.hasBufferChecks) loops.bufferLoop.wake();
 }
@@ -237,7 +241,7 @@ function createRegistry(
     pollIntervalMs: settings.deployments.pollIntervalMs,
     log,
     prepare: (deployments) => ceilings.check(deployments),
-    changed: (deployments) => bindTransports(transports(), deployments, registeredNames),
+    changed: (deployments, services) => bindTransports(transports(), deployments, registeredNames, services),
   });
 }
 

@@ -1,18 +1,21 @@
 /** Tells each transport which of its channels are live. */
 import { transportKindOf } from '../definitions/channels/transports.ts';
 import { statusRuleOf } from '../definitions/model/connector.ts';
-import type { TaskPolicy } from '../definitions/model/package-model.ts';
+import type { ChannelDefinition, PackageModel, TaskPolicy } from '../definitions/model/package-model.ts';
+import { isGated } from '../definitions/model/service-policy.ts';
 import type { LiveDeployment } from '../engine/deployments/routing.ts';
+import type { ServiceCatalog } from '../engine/deployments/service-catalog.ts';
 import type { ChannelEndpoint, Transport } from '../engine/ports/transport.ts';
 
 export function bindTransports(
   transports: readonly Transport[],
   deployments: readonly LiveDeployment[],
   registeredNames: readonly string[],
+  services: ServiceCatalog,
 ): void {
   for (const transport of transports) {
     transport.bind(
-      deployments.flatMap((deployment) => endpointsOf(deployment, transport.name, registeredNames)),
+      deployments.flatMap((deployment) => endpointsOf(deployment, transport.name, registeredNames, services)),
     );
   }
 }
@@ -22,12 +25,14 @@ function endpointsOf(
   deployment: LiveDeployment,
   transport: string,
   registeredNames: readonly string[],
+  services: ServiceCatalog,
 ): ChannelEndpoint[] {
   const { tenant, module, version } = deployment.model.identity;
   const base = { deploymentId: deployment.id, tenant, module, version };
   const declared = [...deployment.model.channels.values()]
     .filter((channel) => channel.transport === transport)
-    .map(({ name, direction, bind, ackMode, payloadCapBytes, auth, task, connector }) => ({
+    .map((channel) => [channel, sharingOf(deployment.model, channel, services)] as const)
+    .map(([{ name, direction, bind, ackMode, payloadCapBytes, auth, task, connector }, sharing]) => ({
       name,
       direction,
       bind,
@@ -35,6 +40,7 @@ function endpointsOf(
       payloadCapBytes,
       auth,
       ...(task === null ? {} : { task: workerRulesOf(task) }),
+      ...sharing,
       ...base,
       ...(connector && {
         connector: {
@@ -47,6 +53,19 @@ function endpointsOf(
   const fixed = { direction: 'both', ackMode: 'on-persist', payloadCapBytes: null, auth: null } as const;
   const registered = registeredNames.map((name) => `registered:${name}`);
   return [...declared, ...registered.map((name) => ({ name, bind: name, ...fixed, ...base }))];
+}
+
+function sharingOf(
+  model: PackageModel,
+  channel: ChannelDefinition,
+  services: ServiceCatalog,
+): Pick<ChannelEndpoint, 'gate' | 'isFair'> {
+  const fairness = channel.task?.fairnessKey === undefined ? {} : ({ isFair: true } as const);
+  const service = services.ofChannel(model, channel);
+  if (service === undefined || !isGated(service)) return fairness;
+  const { id, tenant, module, name, policy } = service;
+  const rules = { hasLimit: policy.maxConcurrent !== null, hasCircuit: policy.circuit !== null };
+  return { gate: { id, tenant, module, name, ...rules }, ...fairness };
 }
 
 function workerRulesOf({ release, credentials, contract }: TaskPolicy): NonNullable<ChannelEndpoint['task']> {

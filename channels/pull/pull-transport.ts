@@ -10,6 +10,9 @@ import { parkTasks } from '../../engine/store/tasks/tasks.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import { TaskDispatcher } from './dispatch/dispatcher.ts';
 import { HandOff } from './dispatch/hand-off.ts';
+import type { ServiceList } from './dispatch/service-gates.ts';
+import { Circuits } from './services/circuits.ts';
+import { ServiceRules } from './services/service-rules.ts';
 import { TaskService } from './task-service.ts';
 import { capacityGate } from './workers/capacity-gate.ts';
 import { WorkerRegistry } from './workers/worker-registry.ts';
@@ -20,6 +23,8 @@ export interface PullTransportOptions {
   readonly completions: TaskCompletionPort;
   readonly meter: Meter;
   readonly log: Log;
+  /** Default: always current. */
+  readonly serviceList?: ServiceList;
   /** Unique among the replicas that share the database. */
   readonly replicaId: string;
 }
@@ -32,7 +37,7 @@ export interface PullTransport {
 }
 
 export function createPullTransport(options: PullTransportOptions): PullTransport {
-  const { database, settings, completions, meter, log, replicaId } = options;
+  const { database, settings, completions, meter, log, replicaId, serviceList } = options;
   const { defaultLockDurationMs, maxAttempts } = settings.externalTask;
   const dispatcher = new TaskDispatcher({
     database,
@@ -40,16 +45,19 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     maxAttempts,
     replicaId,
     gates: [capacityGate],
+    serviceList,
     meter,
     log,
   });
   const handOff = new HandOff({ dispatcher, defaultLockDurationMs, meter });
   const workers = new WorkerRegistry({ database, dispatcher, log });
+  const circuits = new Circuits({ database, meter, log });
   const tasks = new TaskService({
     database,
     settings: settings.externalTask,
     completions,
     dispatcher,
+    services: new ServiceRules(database, dispatcher, circuits),
     meter,
     log,
   });
@@ -66,7 +74,7 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
       source: { open: () => {}, drain: () => dispatcher.stop() },
       bind: (endpoints) => dispatcher.bind(endpoints),
       start: () => dispatcher.start(),
-      stop: () => dispatcher.stop(),
+      stop: () => dispatcher.stop().then(() => circuits.stop()),
       health: () =>
         dispatcher.isStopped
           ? { isUp: false, detail: 'it hands out no more tasks' }

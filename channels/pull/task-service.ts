@@ -47,6 +47,7 @@ import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 import type { FetchDemand } from './dispatch/open-fetch.ts';
 import { failMany, failOne, type RoutedFailure } from './report-failures.ts';
+import type { ServiceRules } from './services/service-rules.ts';
 import {
   checkField,
   lengthViolation,
@@ -122,6 +123,7 @@ export interface TaskServiceOptions {
   readonly settings: Settings['externalTask'];
   readonly completions: TaskCompletionPort;
   readonly dispatcher: TaskDispatcher;
+  readonly services: ServiceRules;
   readonly meter: Meter;
   readonly log: Log;
 }
@@ -144,20 +146,20 @@ export class TaskService {
   }
 
   complete(completion: TaskCompletion): Promise<TaskCompleted> {
-    return this.#options.completions.completeTask(completion);
+    return this.#options.services.answered(this.#options.completions.completeTask(completion));
   }
 
   /** Each task once. The outcomes are in the same order; one refusal fails no other task. */
   completeMany(
     completions: readonly TaskCompletion[],
   ): Promise<readonly PromiseSettledResult<TaskCompleted>[]> {
-    return this.#options.completions.completeTasks(completions);
+    return this.#options.services.answeredEach(this.#options.completions.completeTasks(completions));
   }
 
   /** Ends the work in a BPMN error of the call that waits for the task. */
   async raiseError(error: TaskBpmnError): Promise<TaskCompleted> {
     checkBpmnError(error);
-    return this.#options.completions.raiseBpmnError(error);
+    return this.#options.services.answered(this.#options.completions.raiseBpmnError(error));
   }
 
   async fail(failure: Failure): Promise<FailureOutcome> {
@@ -188,6 +190,7 @@ export class TaskService {
     const { completions, dispatcher, meter } = this.#options;
     const ended = await completions.contracts.settleLostLock(taskId);
     if (typeof ended === 'string') return ended;
+    await this.#options.services.ended(ended, 'failure');
     if (!ended.isTerminal) dispatcher.deferred(ended.channel, ended.delayMs);
     meter.add('sutra_task_lost_locks_total', 1, { status: ended.isTerminal ? 'TERMINAL' : 'PENDING' });
     return 'done';
@@ -244,6 +247,11 @@ export class TaskService {
     const { database } = this.#options;
     const lockToken = newToken();
     const tokenHash = hashToken(lockToken);
+    const service = await this.#options.services.gatedBy(taskId);
+    if (service !== null) {
+      const why = `can only be fetched, because its service ${service} is paused or has limits`;
+      throw taskError('SUTRA.EXTERNAL_TASK.NOT_LOCKABLE', taskId, why);
+    }
     let checkedDeploymentId: string | null = null;
     // Twice: the obstacle may have gone by the time we ask what it was, or it was the unchecked pin of a contract.
     for (let attempt = 1; attempt <= 2; attempt += 1) {
@@ -381,8 +389,9 @@ export class TaskService {
     };
   }
 
-  #failed(failed: TaskFailed, { message, details }: Failure): FailureOutcome {
-    const { dispatcher, meter } = this.#options;
+  async #failed(failed: TaskFailed, { message, details, retryable }: Failure): Promise<FailureOutcome> {
+    const { dispatcher, meter, services } = this.#options;
+    if (services.isInUse) await services.ended(failed, retryable === false ? 'neutral' : 'failure');
     if (!failed.isTerminal) dispatcher.deferred(failed.channel, failed.delayMs);
     meter.add('sutra_task_failures_total', 1, { status: failed.isTerminal ? 'TERMINAL' : 'PENDING' });
     const isTruncated = message.length > MAX_MESSAGE_LENGTH || (details ?? '').length > MAX_DETAILS_LENGTH;

@@ -95,6 +95,10 @@ export class EngineClient {
     return this.#request({ method: 'POST', path, body, timeoutMs });
   }
 
+  put(path: string, body: Row): Promise<Row> {
+    return this.#request({ method: 'PUT', path, body });
+  }
+
   patch(path: string, body: Row): Promise<Row> {
     return this.#request({ method: 'PATCH', path, body });
   }

@@ -7,6 +7,7 @@ import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
 import { principalCommands } from './principal-commands.ts';
 import { releaseCommands } from './release-commands.ts';
+import { serviceCommands } from './service-commands.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
 
 export function operateCommands(): readonly Command[] {
@@ -21,5 +22,6 @@ export function operateCommands(): readonly Command[] {
     ...principalCommands(),
     ...releaseCommands(),
     ...contractCommands(),
+    ...serviceCommands(),
   ];
 }

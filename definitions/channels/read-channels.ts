@@ -14,12 +14,19 @@ import { messageNames } from '../expression-check/payload-types.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { checkExpression } from '../feel/check/check-expression.ts';
 import { anyType } from '../feel/check/static-type.ts';
-import type { ChannelDefinition, Codec, PackageFile, PackageIdentity } from '../model/package-model.ts';
+import type {
+  ChannelDefinition,
+  Codec,
+  PackageFile,
+  PackageIdentity,
+  ServiceSeed,
+} from '../model/package-model.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { readAuth } from './auth.ts';
 import { resolveBind } from './bind.ts';
 import { readConnector } from './read-connector.ts';
 import { readDuration } from './read-duration.ts';
+import { readServices } from './read-services.ts';
 import { schemaNameOf } from './task-contract.ts';
 import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
 import { transportKindOf, transportKinds, type TransportKind } from './transports.ts';
@@ -28,6 +35,8 @@ export type { TaskCeilings } from './task-policy.ts';
 
 export interface ChannelsReading {
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
+  /** Absent: none. */
+  readonly services?: readonly ServiceSeed[];
   readonly findings: readonly Finding[];
   /** False when the file declares a channel that could not be read: then models cannot be held against it. */
   readonly isComplete: boolean;
@@ -83,7 +92,7 @@ export function readChannels(
   const channels = new Map<string, ChannelDefinition>();
   const root = yaml.root('channels.yaml');
   if (root === null) return { channels, findings: yaml.findings, isComplete: false, expressions: [] };
-  root.refuseUnknownKeys(['channels']);
+  root.refuseUnknownKeys(['channels', 'services']);
   if (!root.has('channels')) root.missing('channels');
   const findingCount = yaml.findings.length;
   const entries = root.entries('channels', (index) => `channel ${index + 1}`) ?? [];
@@ -112,7 +121,8 @@ export function readChannels(
     channels.set(channel.name, channel);
     expressions.push(...expressionsOf(entry, channel));
   }
-  return { channels, findings: yaml.findings, isComplete, expressions };
+  const services = readServices(root, isComplete ? channels : null, ceilings?.maxRetries);
+  return { channels, services, findings: yaml.findings, isComplete, expressions };
 }
 
 function expressionsOf(entry: YamlEntry, { name, dedupKey, task }: ChannelDefinition): ChannelExpression[] {
@@ -129,6 +139,7 @@ function expressionsOf(entry: YamlEntry, { name, dedupKey, task }: ChannelDefini
   };
   place('dedupKey', dedupKey, entry, 'dedup-key');
   if (task !== null) place('priority', task.priority, entry.entry('task', 'task'), 'priority');
+  if (task?.fairnessKey) place('fairnessKey', task.fairnessKey, entry.entry('task', 'task'), 'fairness-key');
   return placed;
 }
 

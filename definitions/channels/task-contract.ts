@@ -1,7 +1,7 @@
 /** Reads the keys of `task:` that make a channel a contract, and reports those that contradict each other. */
 import { formatDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { BACKOFF_PRESETS, MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../model/backoff.ts';
+import { BACKOFF_PRESETS, MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS, MAX_MULTIPLIER } from '../model/backoff.ts';
 import { DEFAULT_TERMS, TASK_EFFECTS, type Backoff, type TaskContract } from '../model/task-contract.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
@@ -21,7 +21,6 @@ export const CONTRACT_KEYS = [
 
 const BACKOFF_KEYS = ['max-attempts', 'initial', 'multiplier', 'max', 'jitter'] as const;
 const PRESET_NAMES = ['standard', 'aggressive', 'relaxed'] as const;
-const MAX_MULTIPLIER = 10;
 
 /** Null: `task` has none of the keys. Errors are noted in the entry's file. */
 export function readContract(task: YamlEntry, maxRetries: number | undefined): TaskContract | null {
@@ -64,7 +63,7 @@ function readInput(task: YamlEntry): string | null {
   return null;
 }
 
-function readBackoff(task: YamlEntry): Backoff | null {
+export function readBackoff(task: YamlEntry): Backoff | null {
   const entry = task.isMapping('backoff') ? task.entry('backoff', 'backoff') : undefined;
   if (entry === undefined) {
     const name = task.choice('backoff', PRESET_NAMES);

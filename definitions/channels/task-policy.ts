@@ -2,6 +2,7 @@
  * `task:` of a pull channel: what holds for its parked tasks. A value over the operator's ceiling refuses
  * the deployment; nothing is lowered silently.
  */
+import { channelNameFault } from '../bpmn/q-values.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { constantOf } from '../lint-checks/constant-values.ts';
 import type { TaskPolicy } from '../model/package-model.ts';
@@ -20,7 +21,15 @@ export interface TaskCeilings {
   readonly maxBufferMs?: number;
 }
 
-const taskKeys = ['lock-duration', 'retries', 'retry-timeout', 'priority', ...CONTRACT_KEYS] as const;
+const taskKeys = [
+  'lock-duration',
+  'retries',
+  'retry-timeout',
+  'priority',
+  'service',
+  'fairness-key',
+  ...CONTRACT_KEYS,
+] as const;
 /** The largest failure budget that the operator's own key takes. */
 const MAX_RETRIES = 1_000_000;
 
@@ -35,6 +44,7 @@ export function readTaskPolicy(channel: YamlEntry, ceilings: TaskCeilings | null
     retries: readRetries(entry, ceilings?.maxRetries),
     retryTimeoutMs: readDuration(entry, 'retry-timeout', ' of task', 0, ceilings?.maxRetryTimeoutMs),
     priority: readPriority(entry),
+    ...readSharing(entry),
     ...readWorkerRules(entry),
     ...(contract === null ? {} : { contract }),
   };
@@ -53,6 +63,18 @@ function readPriority(entry: YamlEntry): CompiledExpression | null {
   const message = `priority of task ${fault}; it must be a whole number from ${MIN_TASK_PRIORITY} to ${MAX_TASK_PRIORITY}`;
   entry.error('SUTRA.CHANNELS.VALUE_INVALID', message, 'priority');
   return null;
+}
+
+function readSharing(entry: YamlEntry): Pick<TaskPolicy, 'service' | 'fairnessKey'> {
+  const [service, fairnessKey] = [entry.text('service'), entry.expression('fairness-key')];
+  if (service !== undefined && channelNameFault(service) !== null) {
+    const message = 'service of task must be a name of 1 to 255 characters without spaces';
+    entry.error('SUTRA.CHANNELS.VALUE_INVALID', message, 'service');
+  }
+  return {
+    ...(service === undefined ? {} : { service }),
+    ...(fairnessKey === undefined ? {} : { fairnessKey }),
+  };
 }
 
 function readRetries(entry: YamlEntry, ceiling: number | undefined): number | null {

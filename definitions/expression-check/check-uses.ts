@@ -52,11 +52,11 @@ function checkChannelExpression(use: ChannelExpression, payloads: PayloadTypes):
   const { role, channel, expression } = use;
   const payload = role === 'dedupKey' ? payloads.of(channel, null) : anyType;
   const names = messageNames(payload);
-  // A priority is that of a request, which is no event.
-  if (role === 'priority') names.delete('event');
+  // The others are over a request, which is no event.
+  if (role !== 'dedupKey') names.delete('event');
   const scope = { names, unknownNames: 'error' } as const;
   const { findings } = checkExpression(expression.tree, scope, expectations[role]);
-  const key = role === 'dedupKey' ? 'dedup-key' : 'priority';
+  const key = { dedupKey: 'dedup-key', priority: 'priority', fairnessKey: 'fairness-key' }[role];
   return findings.map(({ code, severity, message, from }) => ({
     code,
     severity,

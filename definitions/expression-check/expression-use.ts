@@ -21,7 +21,7 @@ export interface ModelExpression extends PlacedExpression {
 
 /** One expression of `channels.yaml`. */
 export interface ChannelExpression extends PlacedExpression {
-  readonly role: 'dedupKey' | 'priority';
+  readonly role: 'dedupKey' | 'priority' | 'fairnessKey';
   readonly channel: string;
 }
 
@@ -84,7 +84,7 @@ const data: Expectation = {
   wanted: 'something that a variable can hold',
 };
 
-export const expectations: Readonly<Record<ExpressionRole | 'priority', Expectation>> = {
+export const expectations: Readonly<Record<ExpressionRole | ChannelExpression['role'], Expectation>> = {
   activationCondition: condition,
   alias: { what: 'the value of the alias', ...key },
   calledElement: { what: 'the id of the called process', ...text },
@@ -108,6 +108,7 @@ export const expectations: Readonly<Record<ExpressionRole | 'priority', Expectat
     wanted: 'a string, a number, a boolean, a date, a time or a duration',
   },
   loopCondition: condition,
+  fairnessKey: { what: 'the fairness key', kinds: ['string', 'number'], wanted: 'a string or a number' },
   priority: { what: 'the priority', kinds: ['number'], wanted: 'a number' },
   recordKey: { what: 'the key of the record', ...key },
   value: data,

@@ -4,6 +4,7 @@ import type { Backoff } from './task-contract.ts';
 /** No delay between two attempts is longer. */
 export const MAX_BACKOFF_MS = 86_400_000;
 export const MAX_BACKOFF_ATTEMPTS = 10;
+export const MAX_MULTIPLIER = 10;
 
 const preset = (maxAttempts: number, initialMs: number): Backoff => ({
   maxAttempts,

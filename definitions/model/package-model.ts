@@ -7,6 +7,7 @@ import type { CompiledExpression } from '../feel.ts';
 import type { PackageFile } from '../package-file.ts';
 import type { Connector } from './connector.ts';
 import type { ProcessDefinition } from './model.ts';
+import type { ServicePolicy } from './service-policy.ts';
 import type { TaskContract } from './task-contract.ts';
 import { ANY_JOB_TYPE } from './vendor-model.ts';
 
@@ -36,6 +37,9 @@ export interface TaskPolicy {
   readonly retries: number | null;
   readonly retryTimeoutMs: number | null;
   readonly priority: CompiledExpression | null;
+  /** Absent: the channel's name says its service. */
+  readonly service?: string;
+  readonly fairnessKey?: CompiledExpression;
   /** The digest of the only release whose workers get the tasks. Absent: any worker does. */
   readonly release?: string;
   /** The operator's handle for each slot whose secret a worker may lease. */
@@ -72,11 +76,20 @@ export interface ChannelDefinition {
   readonly place: Place;
 }
 
+/** An entry of `services:`. */
+export interface ServiceSeed {
+  readonly name: string;
+  readonly policy: ServicePolicy;
+  readonly place: Place;
+}
+
 export interface PackageModel {
   readonly identity: PackageIdentity;
   /** `dep-` and the first 24 hex digits of the SHA-256 over the sorted (path, SHA-256) list. */
   readonly deploymentId: string;
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
+  /** Absent: none. */
+  readonly services?: readonly ServiceSeed[];
   readonly processes: ReadonlyMap<string, ProcessDefinition>;
   readonly decisions: DecisionDirectory;
   /** JSON Schemas by folder name under `schemas/`, then by file name without ending. */
@@ -89,7 +102,8 @@ export function channelOfTask(model: PackageModel | undefined, name: string): Ch
   return model?.channels.get(name) ?? model?.channels.get(ANY_JOB_TYPE);
 }
 
-export function hasContracts({ channels }: PackageModel): boolean {
+export function hasContracts({ channels, services = [] }: PackageModel): boolean {
+  if (services.some(({ policy }) => (policy.backoff ?? policy.timeoutMs) !== null)) return true;
   for (const { task } of channels.values()) if (task?.contract !== undefined) return true;
   return false;
 }

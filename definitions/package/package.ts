@@ -112,6 +112,7 @@ export function* packageSteps(
     identity,
     deploymentId: deploymentIdOf(allFiles),
     channels,
+    ...(reading.services?.length ? { services: reading.services } : {}),
     processes: withSensitiveNames(withOrigins(processes, labels.deployedWith)),
     decisions,
     schemas: schemas.schemas,

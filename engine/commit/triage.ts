@@ -232,7 +232,7 @@ export class Triage {
       const { settles } = turn;
       const task = settles?.kind === 'task' ? this.#locked.tasks.get(settles.taskId) : undefined;
       const step = this.#steps.get(index);
-      const facts = step?.facts ?? (task === undefined ? null : factsOf(task));
+      const facts = task === undefined ? (step?.facts ?? null) : factsOf(task, step?.facts);
       const result = applied.answers.get(index);
       if (result === undefined || result.kind === 'busy') return { kind: 'busy' };
       if (result.kind === 'previewed') return result;
@@ -335,8 +335,13 @@ function instancesOf(ids: readonly string[], applied: Applied): InstanceAfterTur
     .map(afterTurn);
 }
 
-function factsOf(task: TaskForCompletion): TaskFacts {
-  return { taskId: task.id, channel: task.channel, instanceId: task.instanceId };
+function factsOf(
+  { id, channel, instanceId, deploymentId }: TaskForCompletion,
+  ofStep?: TaskFacts,
+): TaskFacts {
+  return ofStep === undefined
+    ? { taskId: id, channel, instanceId, deploymentId }
+    : { deploymentId, ...ofStep };
 }
 
 function receiptOf(

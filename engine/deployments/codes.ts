@@ -84,6 +84,13 @@ export const deploymentCodes = {
     meaning: 'The process has no start event that its id could begin at; nothing was started.',
     remedy: 'Send its message or throw its signal, or give the process a start event without a trigger.',
   },
+  'SUTRA.SERVICE.POLICY_KEPT': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning:
+      'A warning: the package gives a service another policy than it has. A package sets only the first one.',
+    remedy: 'The package is deployed, and the policy is unchanged. Change it with `sutra service-policy`.',
+  },
   'SUTRA.TENANT.NOT_FOUND': {
     httpStatus: 404,
     retry: 'after-change',

@@ -30,6 +30,7 @@ import { checkAccess } from './check-access.ts';
 import { recordContracts } from './contract-versions.ts';
 import type { DeploymentRegistry } from './registry.ts';
 import { requirePlace } from './scope-checks.ts';
+import { seedServices } from './service-catalog.ts';
 import { startTriggersOf } from './start-points.ts';
 import { editionOf } from './stored-edition.ts';
 
@@ -95,14 +96,18 @@ export class Deployer {
     this.#checkBinds(model, scope);
     const triggersAt = startTriggersOf(model);
     const stored = { ...model.identity, id: model.deploymentId, files: model.files, edition };
-    const alongside: Alongside = (connection) => recordContracts(connection, model);
+    const warnings = [...findings];
+    const alongside: Alongside = async (connection) => {
+      await recordContracts(connection, model);
+      warnings.push(...(await seedServices(connection, model)));
+    };
     const isNew = await insertDeployment(database, stored, triggersAt, succession, alongside);
     if (!isNew) await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
     this.#options.registry.keep(model);
     this.#options.activated();
     await this.#published();
     this.#options.log.info('deployed', { deploymentId: model.deploymentId, ...model.identity, isNew });
-    return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings: findings };
+    return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
   }
 
   /** It starts no more instances and retires when nothing of it is left. @throws SUTRA.DEPLOYMENT.NOT_FOUND */

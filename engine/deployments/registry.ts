@@ -26,6 +26,7 @@ import type { Database } from '../store/driver/database.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { BoundVersions } from './bound-versions.ts';
 import { buildRoutingTable, type ChannelRoute, type LiveDeployment, type RoutingTable } from './routing.ts';
+import { ServiceCatalog } from './service-catalog.ts';
 import { editionOf } from './stored-edition.ts';
 
 export interface RegistryOptions {
@@ -34,7 +35,8 @@ export interface RegistryOptions {
   readonly log: Log;
   /** Runs before a changed set is published. If it throws, the next poll tries again. */
   readonly prepare?: (deployments: readonly LiveDeployment[]) => Promise<void>;
-  readonly changed: (deployments: readonly LiveDeployment[]) => void;
+  /** Also called when the settings of a service have changed. */
+  readonly changed: (deployments: readonly LiveDeployment[], services: ServiceCatalog) => void;
   /**
    * How long a deployment drains at least. Longer than any replica's poll, which is assumed to be as this one's.
    * Default: three polls and a second. Shorter: late starts are likelier, and reopen what was retired.
@@ -58,6 +60,7 @@ function defaultGraceMs(pollIntervalMs: number): number {
 }
 
 export class DeploymentRegistry implements Service {
+  readonly services: ServiceCatalog;
   readonly #options: RegistryOptions;
   readonly #models = new Map<string, PackageModel>();
   readonly #broken = new Set<string>();
@@ -75,6 +78,7 @@ export class DeploymentRegistry implements Service {
 
   constructor(options: RegistryOptions) {
     this.#options = options;
+    this.services = new ServiceCatalog(options.database, () => options.changed(this.#live, this.services));
     this.#bound = new BoundVersions(options.database, (deploymentId) => this.model(deploymentId));
   }
 
@@ -179,7 +183,10 @@ export class DeploymentRegistry implements Service {
   }
 
   async #syncOnce(): Promise<void> {
+    const askedAt = performance.now();
     const rows = await listLiveDeployments(this.#options.database);
+    // Before a new deployment is published: its tasks must not get past a gate that came with it.
+    await (rows[0] === undefined ? null : this.services.polled(rows[0].servicesRevision, askedAt));
     const signature = JSON.stringify(rows.map((row) => [row.id, row.state]));
     if (signature === this.#signature) return;
     this.#noticeRetired(new Set(rows.map((row) => row.id)));
@@ -200,7 +207,7 @@ export class DeploymentRegistry implements Service {
       active: live.filter((deployment) => deployment.state === 'active').length,
       draining: live.filter((deployment) => deployment.state === 'draining').length,
     });
-    this.#options.changed(live);
+    this.#options.changed(live, this.services);
   }
 
   #noticeRetired(liveIds: ReadonlySet<string>): void {

@@ -76,7 +76,7 @@ import { completedOf, ContractTurns, taskTurn } from './task-turns.ts';
 
 export interface IntakeOptions {
   readonly database: Database;
-  readonly deployments: Pick<DeploymentRegistry, 'route' | 'model' | 'loadedModel' | 'live'>;
+  readonly deployments: Pick<DeploymentRegistry, 'route' | 'model' | 'loadedModel' | 'live' | 'services'>;
   readonly settings: Settings;
   /** Asked at each batch, because the transports need the intake before. Default: none, all rows go into the outbox. */
   readonly sinks?: () => DirectSinks;
@@ -138,7 +138,7 @@ export class Intake
       loadModel: (id: string, runner: StatementRunner) => options.deployments.model(id, runner),
       liveDeployments: () => options.deployments.live(),
       planCompletion: planCompletion(options.deployments, this.#validator, options.settings.feel),
-      outboxRowOf: outboxRows(options.settings),
+      outboxRowOf: outboxRows(options.settings, options.deployments.services),
       sinks: options.sinks ?? ((): DirectSinks => noSinks),
       dropsEnded: options.settings.instance.retentionMs === 0,
       keepsHistory: options.settings.history.retentionMs > 0,

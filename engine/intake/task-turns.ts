@@ -23,9 +23,9 @@ export function taskTurn(settles: TaskSettlement, shardKey = settles.taskId): Tu
 
 /** @throws EngineError of a turn that was refused, or whose rows stayed locked */
 export function completedOf(taskId: string, answer: TurnAnswer): TaskCompleted {
-  const { channel, instanceId, receipt } = taskOf(taskId, answer);
+  const { channel, instanceId, deploymentId, receipt } = taskOf(taskId, answer);
   const outcome = answer.kind === 'duplicate' ? 'DUPLICATE' : 'ACCEPTED';
-  const completed = { outcome, taskId, channel, instanceId } as const;
+  const completed = { outcome, taskId, channel, instanceId, deploymentId } as const;
   return receipt === undefined ? completed : { receipt, ...completed };
 }
 

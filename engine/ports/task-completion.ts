@@ -92,6 +92,8 @@ export interface TaskCompleted {
   readonly taskId: string;
   readonly channel: string;
   readonly instanceId: string;
+  /** Undefined: the report repeated an earlier one, or the task had gone. */
+  readonly deploymentId?: string | undefined;
   /** `DUPLICATE`: the same outcome was recorded before, under another completion id or through another door. */
   readonly outcome: 'ACCEPTED' | 'DUPLICATE';
   /** Under a contract. The instance has received the outcome only if its status is `completed`. */

@@ -106,6 +106,17 @@ export interface LoopbackSink {
 
 export type Sink = NetworkSink | TransactionalSink | LoopbackSink;
 
+/** A service that is paused or has a limit, so that its tasks are handed out only by a claim that asks its gate. */
+export interface ServiceGate {
+  readonly id: string;
+  readonly tenant: string;
+  readonly module: string;
+  readonly name: string;
+  /** On the number of locks. */
+  readonly hasLimit: boolean;
+  readonly hasCircuit: boolean;
+}
+
 /** What a transport must know of a channel to serve it. */
 export interface ChannelEndpoint {
   readonly deploymentId: string;
@@ -122,6 +133,9 @@ export interface ChannelEndpoint {
     readonly reference: string;
     readonly name: string | null;
   } | null;
+  readonly gate?: ServiceGate;
+  /** Its tasks have a fairness key. */
+  readonly isFair?: true;
   /** Of a channel with a `task:` block: what decides which workers may serve it. */
   readonly task?: {
     /** The digest of the only release that may. Null: any worker may. */

@@ -38,6 +38,7 @@ import * as encryption from './migrations/0013-encryption.ts';
 import * as releasesAndWorkers from './migrations/0014-releases-and-workers.ts';
 import * as contracts from './migrations/0015-contracts.ts';
 import * as instanceSearch from './migrations/0016-instance-search.ts';
+import * as services from './migrations/0017-services.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -64,6 +65,7 @@ export const migrations: readonly Migration[] = [
   releasesAndWorkers,
   contracts,
   instanceSearch,
+  services,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -126,6 +126,16 @@ export const metricTable = {
     help: 'Tasks that were unlocked because the worker had disconnected.',
     labels: [],
   },
+  sutra_service_gate_checks_total: {
+    kind: 'counter',
+    help: 'Claims that asked the gate of a service.',
+    labels: [],
+  },
+  sutra_service_circuit_opened_total: {
+    kind: 'counter',
+    help: 'Times that the circuit of a service opened, also after a failed probe.',
+    labels: [],
+  },
   sutra_task_failures_total: {
     kind: 'counter',
     help: 'Failures that workers reported, by the resulting status of the task: PENDING or TERMINAL.',

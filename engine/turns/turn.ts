@@ -190,6 +190,8 @@ export interface TaskFacts {
   readonly taskId: string;
   readonly channel: string;
   readonly instanceId: string;
+  /** Absent: the turn repeated an earlier one, or the task had gone. */
+  readonly deploymentId?: string;
   readonly receipt?: TaskReceipt;
   /** Of a task that the turn has left without a lock. */
   readonly standing?: TaskStanding;

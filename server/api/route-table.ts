@@ -21,6 +21,7 @@ import { loginRoutes } from './rest/routes/login.ts';
 import { principalRoutes } from './rest/routes/principals.ts';
 import { processRoutes } from './rest/routes/processes.ts';
 import { releaseRoutes } from './rest/routes/releases.ts';
+import { servicePolicyRoutes } from './rest/routes/service-policies.ts';
 import { serviceRoutes } from './rest/routes/service.ts';
 import { startRoutes } from './rest/routes/starts.ts';
 import { statisticsRoutes } from './rest/routes/statistics.ts';
@@ -52,6 +53,7 @@ export function restRoutes(services: Services): readonly RestRoute[] {
     ...lockRoutes(services),
     credentialRoute(services),
     ...externalTaskRoutes(services),
+    ...servicePolicyRoutes(services),
     ...releaseRoutes(services),
     ...workerRoutes(services),
     ...instanceRoutes(services),

@@ -9,6 +9,7 @@ import type { WorkerRegistry } from '../../channels/pull/workers/worker-registry
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import type { ServicePolicy } from '../../definitions/model/service-policy.ts';
 import type { Context, Value } from '../../definitions/values/value.ts';
 import type { Move } from '../../engine/core/state/stimulus.ts';
 import type { Deployed } from '../../engine/deployments/deployer.ts';
@@ -28,6 +29,7 @@ import type { Metrics } from '../../engine/telemetry/metrics.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
 import type { TurnPreview } from '../../engine/turns/turn-preview.ts';
 import type { Identity } from './identity/identity.ts';
+import type { ServiceReading } from './views/service-view.ts';
 
 /** Commands to one instance, each a turn, resolved once committed. @throws SUTRA.INSTANCE.NOT_FOUND, refusals. */
 export interface InstanceCommands {
@@ -152,6 +154,27 @@ export interface DeadLetterCommands {
   discard(deadLetterId: string): Promise<void>;
 }
 
+/** Null: any. */
+export interface ServiceFilter {
+  readonly scope: Scope;
+  readonly tenant: string | null;
+  readonly module: string | null;
+}
+
+/** The services of docs/policies.md. A change resolves when every replica obeys it. @throws SUTRA.SERVICE.* */
+export interface ServiceCommands {
+  list(filter: ServiceFilter): Promise<readonly ServiceReading[]>;
+  get(name: string, filter: ServiceFilter): Promise<ServiceReading>;
+  setPolicy(
+    name: string,
+    filter: ServiceFilter,
+    policy: ServicePolicy,
+    expectedVersion: number,
+  ): Promise<ServiceReading>;
+  pause(name: string, filter: ServiceFilter, reason: string | null): Promise<ServiceReading>;
+  resume(name: string, filter: ServiceFilter): Promise<ServiceReading>;
+}
+
 export interface Services {
   readonly settings: Settings;
   readonly packageAccess: PackageAccess;
@@ -160,6 +183,7 @@ export interface Services {
   readonly tasks: Pick<TaskService, keyof TaskService>;
   readonly workers: Pick<WorkerRegistry, keyof WorkerRegistry>;
   readonly credentials: Pick<CredentialLeases, keyof CredentialLeases>;
+  readonly policies: ServiceCommands;
   readonly instances: InstanceCommands;
   readonly starts: StartCommands;
   readonly deployments: DeploymentCommands;

@@ -119,7 +119,8 @@ export class ScenarioEngine {
       database,
       pollIntervalMs: settings.deployments.pollIntervalMs,
       log: silentLog,
-      changed: (deployments) => bindTransports(this.transports, deployments, this.#registeredNames),
+      changed: (deployments, services) =>
+        bindTransports(this.transports, deployments, this.#registeredNames, services),
     });
   }
 }

@@ -98,6 +98,7 @@ export class ScenarioRun {
     this.#workers = new ScriptedWorkers({
       database,
       tasks: pull.tasks,
+      gates: pull.dispatcher.services,
       failures: intake,
       book,
       model,

@@ -7,6 +7,7 @@
  */
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
 import { ANY_RELEASE } from '../../channels/pull/dispatch/queue.ts';
+import type { ServiceGates } from '../../channels/pull/dispatch/service-gates.ts';
 import { checkField, countViolation, durationViolation } from '../../channels/pull/task-limits.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
 import { type LockProof } from '../../channels/pull/task-service.ts';
@@ -26,6 +27,7 @@ import { answerRefused, type Mismatch } from './mismatch.ts';
 export interface ScriptedWorkersOptions {
   readonly database: Database;
   readonly tasks: TaskService;
+  readonly gates: ServiceGates;
   readonly book: AnswerBook;
   readonly failures: CallFailurePort;
   readonly model: PackageModel;
@@ -68,7 +70,10 @@ export class ScriptedWorkers {
   /** In how many milliseconds there is a task to fetch, or a lock runs out; null: none that is known of. */
   async nextDueInMs(): Promise<number | null> {
     const due = await nextVisibleAt(this.#options.database, this.#pairs());
-    const delays = [...due.values()];
+    // A task that is due and was not fetched waits at a gate.
+    const delays = [...due.values()].filter((delayMs) => delayMs > 0);
+    if (delays.length < due.size)
+      delays.push(...(await this.#options.gates.opensInMs(this.#options.database)));
     const expiry = hasContracts(this.#options.model) ? await nextLockExpiry(this.#options.database) : null;
     if (expiry !== null && expiry.nextDueAtMs !== null) delays.push(expiry.nextDueAtMs - expiry.nowMs);
     return delays.length === 0 ? null : Math.min(...delays);

@@ -67,6 +67,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'engine/store': {
     ours: [
       'base',
+      'definitions/model/service-policy.ts',
       'definitions/model/task-contract.ts',
       'engine/ports',
       'engine/telemetry/observe.ts',

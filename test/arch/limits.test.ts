@@ -19,6 +19,7 @@ import { MAX_EXPRESSIONS } from '../../definitions/expression-count.ts';
 import * as feel from '../../definitions/feel/check-text.ts';
 import { MAX_PATTERN_LENGTH } from '../../definitions/feel/pattern.ts';
 import * as flow from '../../definitions/flows/read/read-flow.ts';
+import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../definitions/model/service-policy.ts';
 import { packageLimits } from '../../definitions/package/layout.ts';
 import { defaultJsonLimits } from '../../definitions/values/exact-json.ts';
 import { MEMORY_SIZES } from '../../definitions/values/memory-size.ts';
@@ -37,6 +38,7 @@ import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
 import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
 import { MAX_HISTORY_PAGE_BYTES } from '../../engine/store/queries/instances.ts';
 import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
+import { MAX_FAIR_TASKS } from '../../engine/store/tasks/fair-claim.ts';
 import * as multipart from '../../server/api/camunda/shared/multipart.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
@@ -101,6 +103,8 @@ const values: Record<string, string> = {
   'Credential slots': count(MAX_CREDENTIAL_SLOTS),
   'Fetches that wait': count(DEFAULT_MAX_WAITING),
   "Characters of a failure's": count(MAX_MESSAGE_LENGTH, MAX_DETAILS_LENGTH),
+  "A service's": count(MAX_CONCURRENT, MAX_PER_MINUTE),
+  'Tasks of a channel with': count(MAX_FAIR_TASKS),
   'Progress note': size(MAX_PROGRESS_BYTES),
   'Principals, and keys': count(MAX_PRINCIPALS, MAX_KEYS),
   'Grants or groups': count(MAX_ENTRIES),

@@ -62,7 +62,12 @@ describe('docs/cli.md, for a running engine,', () => {
         });
       }
     }
-    const taken = commands.flatMap((command) =>
+    const isInTable = (command) => head.includes(`\`${command.name()}\``);
+    for (const command of commands.filter((each) => !isInTable(each))) {
+      for (const { long } of command.options.filter((option) => !otherOptions.has(option.long)))
+        assert.ok(section.includes(`\`${long}`), `${command.name()} ${long} is documented`);
+    }
+    const taken = commands.filter(isInTable).flatMap((command) =>
       command.options
         .map(({ long }) => long ?? '')
         .filter((long) => !otherOptions.has(long))

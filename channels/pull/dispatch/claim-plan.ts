@@ -13,6 +13,7 @@ import type {
   FetchRequest,
   FetchShare,
   FetchSlot,
+  QueueLimit,
 } from '../../../engine/store/tasks/fetch.ts';
 import type { TermsByChannel } from './channel-terms.ts';
 import type { LiveQueues } from './live-queues.ts';
@@ -110,6 +111,7 @@ export function hashToken(token: string): Buffer {
  * @param fetches oldest first
  * @param askedOf which of a fetch's queues are asked for
  * @param maxTasksOf how many tasks a fetch may get, where a gate allows fewer than it asked for
+ * @param limitOf null: the queue has neither a gate nor fairness keys
  */
 export function planClaim<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
@@ -117,6 +119,7 @@ export function planClaim<Fetch extends WaitingFetch>(
   options: Pick<FetchRequest, 'exceptIds' | 'defaultLockDurationMs' | 'maxBodyBytes' | 'maxAttempts'>,
   askedOf: (queues: readonly string[]) => readonly string[] = (queues) => queues,
   maxTasksOf: (fetch: Fetch) => number = ({ maxTasks }) => maxTasks,
+  limitOf: (queue: Queue) => QueueLimit | null = () => null,
 ): ClaimPlan<Fetch> | null {
   const groups = groupFetches(fetches, (keys) => askedOf(keys).flatMap((key) => live.get(key) ?? []));
   if (groups.length === 0) {
@@ -144,7 +147,11 @@ export function planClaim<Fetch extends WaitingFetch>(
       shares.push(terms === undefined ? share : { terms, ...share });
       wanted += Math.min(room, terms?.maxTasks ?? room);
     });
-    for (const { deploymentId } of endpoints) pairs.push({ queue: key, channel, deploymentId, wanted });
+    const limit = limitOf(queue);
+    for (const { deploymentId } of endpoints) {
+      const pair = { queue: key, channel, deploymentId, wanted: Math.min(wanted, limit?.count ?? wanted) };
+      pairs.push(limit === null ? pair : { limit, ...pair });
+    }
   }
   const incidentIds = options.maxAttempts === null ? [] : slots.map(() => newId());
   return { request: { pairs, shares, slots, incidentIds, ...options }, owners };

@@ -3,12 +3,16 @@
  * the rows that it picked. The next round skips those rows, so every round makes progress.
  */
 import type { Database } from '../../../engine/store/driver/database.ts';
+import { MAX_FAIR_TASKS } from '../../../engine/store/tasks/fair-claim.ts';
+import type { QueueLimit } from '../../../engine/store/tasks/fetch.ts';
 import type { Meter } from '../../../engine/telemetry/observe.ts';
 import { planClaim, shareOut } from './claim-plan.ts';
 import type { LockedTask } from './claim-plan.ts';
 import type { EmptyQueues } from './empty-queues.ts';
-import { claimThrough, type Gate, type Stop } from './gates.ts';
+import { claimThrough, type Gate, type GatedClaim, type Stop } from './gates.ts';
 import type { LiveQueues } from './live-queues.ts';
+import { gateOf, type Queue } from './queue.ts';
+import type { ServiceGates } from './service-gates.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
 
 /** A guess: two replicas that race seldom meet twice, and a third round is for a third replica. */
@@ -18,6 +22,9 @@ export interface ClaimOptions {
   readonly database: Database;
   readonly meter: Meter;
   readonly gates: readonly Gate[];
+  readonly services: ServiceGates;
+  /** By fair queue that has a backlog: the fairness key whose turn is next. */
+  readonly nextKeys: Map<string, string>;
   /** Is told what each round has seen, before anybody is answered who might come back at once. */
   readonly empty: EmptyQueues;
   readonly defaultLockDurationMs: number;
@@ -39,7 +46,7 @@ export interface ClaimOutcome<Fetch> {
 
 /**
  * @param hand gets each fetch's tasks as soon as they are locked, also when a later round fails
- * @param trustsEmpty queues that were just found empty are not asked for
+ * @param trustsEmpty queues that were just found empty or closed are not asked for
  */
 export async function claimRounds<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
@@ -48,7 +55,8 @@ export async function claimRounds<Fetch extends WaitingFetch>(
   hand: (fetch: Fetch, tasks: readonly LockedTask[]) => void,
   trustsEmpty: boolean,
 ): Promise<ClaimOutcome<Fetch>> {
-  const { database, meter, gates, empty, ...limits } = options;
+  const { meter, empty, services, nextKeys } = options;
+  if (!services.list.isCurrent()) await services.list.catchUp();
   const stopped = new Map<Fetch, Stop>();
   const exceptIds: string[] = [];
   let unserved = fetches;
@@ -58,11 +66,8 @@ export async function claimRounds<Fetch extends WaitingFetch>(
   let isContended = false;
   for (let round = 1; round <= MAX_ROUNDS; round += 1) {
     const askedAt = performance.now();
-    const askedOf = (queues: readonly string[]): readonly string[] =>
-      trustsEmpty ? empty.without(queues, askedAt) : queues;
-    const passed = await claimThrough(database, gates, unserved, (passing, maxTasksOf) =>
-      planClaim(passing, live, { exceptIds, ...limits }, askedOf, maxTasksOf),
-    );
+    const notEmpty = (queues: readonly string[]): readonly string[] => empty.without(queues, askedAt);
+    const passed = await claimOnce(unserved, live, options, exceptIds, trustsEmpty ? notEmpty : null);
     for (const [fetch, stop] of passed.stopped) stopped.set(fetch, stop);
     if (passed.claim === null) {
       break;
@@ -72,6 +77,9 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     for (const { queue } of plan.request.pairs) {
       if (hasSeenAll && !result.leftover.has(queue)) empty.foundEmpty(queue, askedAt);
       else empty.heard(queue, performance.now());
+      const nextKey = result.nextKeys?.get(queue);
+      if (nextKey !== undefined) nextKeys.set(queue, nextKey);
+      else if (!result.leftover.has(queue)) nextKeys.delete(queue);
     }
     meter.add('sutra_fetch_claims_total', 1);
     meter.add('sutra_fetch_tasks_total', result.tasks.length);
@@ -84,7 +92,9 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     for (const { lockMs } of result.tasks) {
       firstExpiryMs = Math.min(firstExpiryMs ?? lockMs, lockMs);
     }
-    leftover = result.leftover;
+    leftover = services.isInUse
+      ? new Map([...result.leftover].filter(([key]) => !services.isClosed(key)))
+      : result.leftover;
     isContended = result.contendedIds.length > 0;
     if (!isContended || unserved.length === 0) {
       break;
@@ -92,4 +102,54 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     exceptIds.push(...result.contendedIds);
   }
   return { stopped, taskCount, leftover, isContended, firstExpiryMs };
+}
+
+/** @param notEmpty null: what is remembered of the queues is not trusted */
+function claimOnce<Fetch extends WaitingFetch>(
+  fetches: readonly Fetch[],
+  live: LiveQueues,
+  options: ClaimOptions,
+  exceptIds: readonly string[],
+  notEmpty: ((queues: readonly string[]) => readonly string[]) | null,
+): Promise<GatedClaim<Fetch>> {
+  const { services, nextKeys, defaultLockDurationMs, maxAttempts, maxBodyBytes } = options;
+  const gateIdOf = (key: string): string | undefined => gateOf(live.get(key))?.id;
+  const serviceIds = new Set<string>();
+  for (const queues of services.isInUse ? new Set(fetches.map((fetch) => fetch.queues)) : []) {
+    for (const key of notEmpty?.(queues) ?? queues) {
+      const id = gateIdOf(key);
+      if (id !== undefined && (notEmpty === null || !services.isClosed(key))) serviceIds.add(id);
+    }
+  }
+  const request = { exceptIds, defaultLockDurationMs, maxAttempts, maxBodyBytes };
+  return claimThrough(
+    options,
+    fetches,
+    [...serviceIds],
+    (passing, roomOf = ({ maxTasks }) => maxTasks, allowed) => {
+      const countOf = (id: string | undefined): number =>
+        id === undefined ? Infinity : (allowed?.get(id) ?? 0);
+      const askedOf = (queues: readonly string[]): readonly string[] => {
+        const asked = notEmpty?.(queues) ?? queues;
+        return services.isInUse ? asked.filter((key) => countOf(gateIdOf(key)) > 0) : asked;
+      };
+      // Each slot costs a token, so a fetch gets no more of them than its gates can fill.
+      const maxTasksOf = (fetch: Fetch): number =>
+        Math.min(
+          roomOf(fetch),
+          fetch.queues.reduce((sum, key) => sum + countOf(gateIdOf(key)), 0),
+        );
+      const limitOf = (queue: Queue): QueueLimit | null => {
+        const id = gateOf(queue)?.id;
+        if (queue.endpoints[0]?.isFair !== true)
+          return id === undefined ? null : { group: id, count: countOf(id), nextKey: null };
+        return {
+          group: id ?? queue.key,
+          count: Math.min(countOf(id), MAX_FAIR_TASKS),
+          nextKey: nextKeys.get(queue.key) ?? '',
+        };
+      };
+      return planClaim(passing, live, request, askedOf, allowed === undefined ? roomOf : maxTasksOf, limitOf);
+    },
+  );
 }

@@ -4,7 +4,7 @@
  * A fetch waits on the queues that it may take from (`queue.ts`); they are resolved again when deployments change.
  * A new fetch polls at once, unless older fetches are already idle on all its queues or those queues were just found
  * empty (`empty-queues.ts`). An idle fetch costs only memory and one timer. It is woken when a task is parked here or on
- * another replica, a lock expires or is released, a retry is due, a deployment arrives, or the wake timer ticks.
+ * another replica, a lock expires or is released, a retry is due, a deployment arrives, or the wake timer ticks (`wake-ups.ts`).
  *
  * A task is locked in three ways: by a claim, by a hand-off in the commit that parks it (`hand-off.ts`), and by its id
  * (`TaskService.lock`). Any rule about who may lock a task, or when, must cover all three.
@@ -20,13 +20,14 @@
  * D7 Every fetch is answered: with tasks, with none at its timeout or when the dispatcher stops, or with the claim's
  *    error. A failed claim fails only its own fetches.
  * D8 A fetch that a gate stops (`gates.ts`) passes its wake-up on, and takes no other until the gate may have opened.
+ * D9 A queue whose service is closed (`service-gates.ts`) wakes nobody until it may have opened.
  */
 import { setImmediate } from 'node:timers';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Service } from '../../../engine/ports/service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { nextVisibleAt, type LivePair } from '../../../engine/store/tasks/fetch.ts';
+import type { LivePair } from '../../../engine/store/tasks/fetch.ts';
 import { releaseLocks } from '../../../engine/store/tasks/tasks.ts';
 import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
 import type { PullCode } from '../codes.ts';
@@ -40,14 +41,13 @@ import { EmptyQueues } from './empty-queues.ts';
 import type { Gate, Stop } from './gates.ts';
 import { LiveQueues } from './live-queues.ts';
 import { startLongTimer } from './long-timer.ts';
-import { TaskNotifier } from './notifier.ts';
 import { openFetch, type FetchDemand, type OpenFetch } from './open-fetch.ts';
 import { QueueLists } from './queue-lists.ts';
-import { splitQueueKey, type Queue, type QueueEndpoint } from './queue.ts';
+import { gateOf, type Queue, type QueueEndpoint } from './queue.ts';
+import { ServiceGates, type ServiceList } from './service-gates.ts';
 import { waitLengthMs } from './wait-length.ts';
 import { WaitingFetches } from './waiting-fetches.ts';
-import { WakeTimer } from './wake-timer.ts';
-import { Wakes } from './wakes.ts';
+import { FIRST_LOOK_DELAY_MS, WakeUps } from './wake-ups.ts';
 
 export interface TaskDispatcherOptions {
   readonly database: Database;
@@ -57,6 +57,8 @@ export interface TaskDispatcherOptions {
   readonly replicaId: string;
   /** Default: none. */
   readonly gates?: readonly Gate[];
+  /** Default: always current. */
+  readonly serviceList?: ServiceList | undefined;
   readonly meter: Meter;
   readonly log: Log;
   /** Default: 20,000, of which each costs about 4.5 KB. */
@@ -75,21 +77,8 @@ const MAX_BATCH = 250;
 /** After a claim that found rows held by others to the end: look again, less and less often. */
 const CONTENTION_DELAY_MS = 50;
 
-/**
- * The first fetch to go idle on a channel does not know when its next lock or retry comes due. Asked for
- * a little later, because under load most waits have ended by then.
- */
-const FIRST_LOOK_DELAY_MS = 50;
-
-/**
- * A notification of several tasks is of a burst that goes on while it travels. A claim for no more fetches than it says would leave tasks
- * behind, for a second claim. In `npm run bench:waiting` a claim found up to 2.5 times as many.
- */
-function withThoseBehind(counts: ReadonlyMap<string, number>): ReadonlyMap<string, number> {
-  return new Map([...counts].map(([key, count]) => [key, count === 1 ? 1 : 2 * count + 8]));
-}
-
 export class TaskDispatcher implements Service {
+  readonly services: ServiceGates;
   readonly #options: TaskDispatcherOptions;
   readonly #claimOptions: ClaimOptions;
   readonly #live = new LiveQueues();
@@ -97,10 +86,8 @@ export class TaskDispatcher implements Service {
   readonly #waiting = new WaitingFetches<OpenFetch>();
   readonly #due = new Set<OpenFetch>();
   readonly #empty = new EmptyQueues();
-  readonly #wakes = new Wakes();
   readonly #closed = new ClosedGates<OpenFetch>((fetch) => this.#retry(fetch));
-  readonly #wakeTimer: WakeTimer;
-  readonly #notifier: TaskNotifier;
+  readonly #wakeUps: WakeUps;
   #endpoints: readonly QueueEndpoint[] = [];
   /** A fetch with a scope has come, so tenants and modules have queues of their own. */
   #isScoped = false;
@@ -112,40 +99,47 @@ export class TaskDispatcher implements Service {
 
   constructor(options: TaskDispatcherOptions) {
     this.#options = options;
-    const { database, replicaId, log, meter, tickMs, defaultLockDurationMs, maxAttempts } = options;
+    const { database, meter, defaultLockDurationMs, maxAttempts, serviceList } = options;
     const { gates = [], maxBodyBytes = MAX_BODY_BYTES } = options;
+    const services = new ServiceGates({
+      live: this.#live,
+      list: serviceList,
+      meter,
+      wake: (counts, origin) => this.#wakeUps.add(counts, origin),
+    });
+    this.services = services;
     this.#claimOptions = {
       database,
       meter,
       gates,
+      services,
+      nextKeys: new Map(),
       empty: this.#empty,
       defaultLockDurationMs,
       maxAttempts,
       maxBodyBytes,
     };
-    this.#wakeTimer = new WakeTimer({
-      look: () => this.#look(),
-      hasIdleFetches: () => this.#waiting.size > 0,
-      log,
-      ...(tickMs === undefined ? {} : { tickMs }),
-    });
-    this.#notifier = new TaskNotifier({
-      database,
-      replicaId,
-      log,
-      heard: (counts) => this.#wakeNamed(withThoseBehind(counts), 'elsewhere'),
+    this.#wakeUps = new WakeUps({
+      ...options,
+      live: this.#live,
+      waiting: this.#waiting,
+      empty: this.#empty,
+      services,
+      work: () => this.#work(),
+      retryDelayMs: () => FIRST_LOOK_DELAY_MS * 2 ** Math.min(this.#fruitlessCount, 5),
     });
     meter.gauge('sutra_fetches_waiting', () => this.#waiting.size);
   }
 
   /** Listens to the other replicas. Fetching works before, and without, this. */
   start(): Promise<void> {
-    return this.#notifier.start();
+    return this.#wakeUps.start();
   }
 
   /** Answers all waiting fetches with no tasks, after the claim that is under way. */
   async stop(): Promise<void> {
     this.#isStopped = true;
+    this.#wakeUps.close();
     for (const fetch of [...this.#waiting.live()]) {
       if (fetch.state !== 'claiming') {
         this.#answer(fetch, []);
@@ -153,8 +147,9 @@ export class TaskDispatcher implements Service {
     }
     await this.#working;
     this.#closed.stop();
+    this.services.stop();
     await Promise.all(this.#releasing);
-    await Promise.all([this.#wakeTimer.stop(), this.#notifier.stop()]);
+    await this.#wakeUps.stop();
   }
 
   get isStopped(): boolean {
@@ -186,15 +181,16 @@ export class TaskDispatcher implements Service {
     this.#endpoints = endpoints;
     const gained = this.#live.bind(endpoints, this.#isScoped);
     this.#lists.clear();
+    this.services.bind();
     this.#empty.bind(this.#live.declared().keys(), performance.now());
     this.#waiting.requeue((fetch) => {
       const list = this.#lists.of(fetch.channels, fetch.access);
       fetch.queues = list.queues;
       fetch.groupKey = groupKeyOf(list, fetch.terms, fetch.sequence);
     });
-    this.#wake(new Map([...gained].map((key) => [key, 1])), 'elsewhere');
+    this.#wakeUps.add(new Map([...gained].map((key) => [key, 1])), 'elsewhere');
     // For the names that only a deployment with computed job types has.
-    this.#wakeTimer.expect(FIRST_LOOK_DELAY_MS);
+    this.#wakeUps.timer.expect(FIRST_LOOK_DELAY_MS);
   }
 
   queueOf({ channel, deploymentId }: LivePair): Queue | undefined {
@@ -212,25 +208,28 @@ export class TaskDispatcher implements Service {
 
   /** Tasks were parked, let go or released by this replica; by channel. */
   parked(counts: ReadonlyMap<string, number>): void {
-    this.#wakeNamed(counts, 'here');
+    this.#wakeUps.addNamed(counts, 'here');
   }
 
   /** As `parked`, by the key of the queue. */
   parkedIn(counts: ReadonlyMap<string, number>): void {
-    this.#wake(counts, 'here');
+    this.#wakeUps.add(counts, 'here');
   }
 
-  /** Takes at most `count` idle fetches of a queue, oldest first: to be handed over to, or given up. */
+  /** Takes at most `count` idle fetches of a queue, oldest first: to be handed over to, or given up. A gated queue has none. */
   reserve(key: string, count: number): readonly OpenFetch[] {
     const isGated = (fetch: OpenFetch): boolean =>
       this.#claimOptions.gates.some((gate) => gate.concerns(fetch));
-    return this.#isStopped ? [] : this.#waiting.reserve(key, count, isGated);
+    const { services } = this;
+    const needsClaim =
+      !services.list.isCurrent() || (services.isInUse && gateOf(this.#live.get(key)) !== undefined);
+    return this.#isStopped || needsClaim ? [] : this.#waiting.reserve(key, count, isGated);
   }
 
   /** Answers a reserved fetch with tasks that were locked for it; if it has gone, the locks are given back. */
   handOver(fetch: OpenFetch, tasks: readonly LockedTask[]): void {
     this.#hand(fetch, tasks);
-    this.#wakeTimer.expect(Math.min(...tasks.map(({ lockMs }) => lockMs)));
+    this.#wakeUps.timer.expect(Math.min(...tasks.map(({ lockMs }) => lockMs)));
   }
 
   /** The tasks of reserved fetches do not come: they look for themselves. */
@@ -244,7 +243,7 @@ export class TaskDispatcher implements Service {
     if (delayMs <= 0) {
       this.parked(new Map([[channel, 1]]));
     } else if (this.#live.ofChannel(channel).some(({ key }) => this.#waiting.idleCount(key) > 0)) {
-      this.#wakeTimer.expect(delayMs);
+      this.#wakeUps.timer.expect(delayMs);
     }
   }
 
@@ -347,7 +346,7 @@ export class TaskDispatcher implements Service {
     const isWakeStanding = fetch.state === 'due' && fetch.isWoken;
     this.#answer(fetch, []);
     if (isWakeStanding) {
-      this.#wake(new Map(fetch.queues.map((key) => [key, 1])), 'elsewhere');
+      this.#wakeUps.add(new Map(fetch.queues.map((key) => [key, 1])), 'elsewhere');
     }
   }
 
@@ -355,39 +354,6 @@ export class TaskDispatcher implements Service {
     this.#due.delete(fetch);
     this.#waiting.move(fetch, 'answered');
     fetch.settle(tasks);
-  }
-
-  /**
-   * Wakes by a queue's key, or by a channel's name alone. If the name has several queues, one poll finds out which of them
-   * has the tasks. Waking a fetch in each would cost a claim for every tenant.
-   */
-  #wakeNamed(counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere'): void {
-    const known = new Map<string, number>();
-    for (const [named, count] of counts) {
-      const [channel, partition] = splitQueueKey(named);
-      const exact = partition === '' ? undefined : this.#live.get(named);
-      const queues = exact === undefined ? this.#live.ofChannel(channel) : [exact];
-      if (queues.length <= 1) {
-        const key = queues[0]?.key ?? channel;
-        known.set(key, (known.get(key) ?? 0) + count);
-        continue;
-      }
-      for (const { key } of queues) this.#empty.heard(key, performance.now());
-      this.#wakeTimer.expect(0);
-      if (origin === 'here') this.#notifier.notify(channel, count);
-    }
-    this.#wake(known, origin);
-  }
-
-  #wake(counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere'): void {
-    if (this.#isStopped || counts.size === 0) {
-      return;
-    }
-    for (const [queue, count] of counts) {
-      this.#wakes.add(queue, count, origin);
-      this.#empty.heard(queue, performance.now());
-    }
-    this.#work();
   }
 
   /** Starts claiming unless it is under way. What comes in the same turn of the event loop goes together. */
@@ -400,7 +366,7 @@ export class TaskDispatcher implements Service {
       })
       .finally(() => {
         this.#working = null;
-        if (this.#due.size > 0 || this.#wakes.size > 0) {
+        if (this.#due.size > 0 || this.#wakeUps.isPending) {
           this.#work();
         }
       });
@@ -416,26 +382,7 @@ export class TaskDispatcher implements Service {
 
   /** The fetches to claim for: those that are due, oldest first, with those that the wakes are for. */
   #takeBatch(): OpenFetch[] {
-    if (this.#isStopped) {
-      this.#wakes.clear();
-    }
-    for (const { queue, total, here } of this.#wakes.all()) {
-      const room = Math.max(MAX_BATCH - this.#due.size, 0);
-      const woken = this.#waiting.wake(queue, Math.min(total, room));
-      for (const fetch of woken) {
-        fetch.isWoken = true;
-        this.#due.add(fetch);
-      }
-      if (this.#waiting.idleCount(queue) > 0 && woken.length < total) {
-        this.#wakes.spend(queue, woken.length);
-        continue;
-      }
-      this.#wakes.drop(queue);
-      const surplus = Math.min(here, total - woken.length);
-      if (surplus > 0) {
-        this.#notifier.notify(queue, surplus);
-      }
-    }
+    this.#wakeUps.spend(this.#due, MAX_BATCH);
     const batch = [...this.#due].sort((left, right) => left.sequence - right.sequence).slice(0, MAX_BATCH);
     for (const fetch of batch) {
       this.#due.delete(fetch);
@@ -466,15 +413,15 @@ export class TaskDispatcher implements Service {
     for (const [fetch, stop] of stopped) this.#stopAtGate(fetch, stop);
     const unserved = batch.filter(isUnserved);
     this.#fruitlessCount = taskCount > 0 ? 0 : this.#fruitlessCount + 1;
-    this.#wakeForLeftover(leftover, batch.length - unserved.length - stopped.size);
+    this.#wakeUps.addLeftover(leftover, batch.length - unserved.length - stopped.size);
     const hasMore = (fetch: OpenFetch): boolean =>
       taskCount > 0 && !isContended && fetch.queues.some((queue) => leftover.has(queue));
     this.#putBack(unserved, hasMore);
     if (firstExpiryMs !== null) {
-      this.#wakeTimer.expect(firstExpiryMs);
+      this.#wakeUps.timer.expect(firstExpiryMs);
     }
     if (isContended) {
-      this.#wakeTimer.expect(CONTENTION_DELAY_MS * 2 ** Math.min(this.#fruitlessCount, 5));
+      this.#wakeUps.timer.expect(CONTENTION_DELAY_MS * 2 ** Math.min(this.#fruitlessCount, 5));
     } else {
       this.#spare(
         new Set(unserved.filter((fetch) => !hasMore(fetch)).map(({ groupKey }) => groupKey)),
@@ -487,7 +434,7 @@ export class TaskDispatcher implements Service {
     const isNext = stop.kind === 'closed' && stop.forMs <= 0;
     if (fetch.isWoken && !isNext) {
       fetch.isWoken = false;
-      this.#wake(new Map(fetch.queues.map((key) => [key, 1])), 'here');
+      this.#wakeUps.add(new Map(fetch.queues.map((key) => [key, 1])), 'here');
     }
     if (stop.kind === 'refused') this.#failAll([fetch], stop.error);
     else if (fetch.isGone || this.#isStopped || (fetch.isExpired && !isNext)) this.#answer(fetch, []);
@@ -532,7 +479,7 @@ export class TaskDispatcher implements Service {
     const isFirst = fetch.queues.some((queue) => this.#waiting.idleCount(queue) === 0);
     this.#waiting.move(fetch, 'idle');
     if (isFirst) {
-      this.#wakeTimer.expect(FIRST_LOOK_DELAY_MS);
+      this.#wakeUps.timer.expect(FIRST_LOOK_DELAY_MS);
     }
   }
 
@@ -557,42 +504,12 @@ export class TaskDispatcher implements Service {
     }
   }
 
-  /** More tasks than were picked: wake twice as many as were served, so that a burst is met in few claims. */
-  #wakeForLeftover(leftover: ReadonlyMap<string, number>, servedCount: number): void {
-    for (const [queue, count] of leftover) {
-      this.#wakes.add(queue, Math.max(count, 2 * servedCount), 'elsewhere');
-    }
-  }
-
   #failAll(fetches: readonly OpenFetch[], error: unknown): void {
     for (const fetch of fetches) {
       this.#waiting.move(fetch, 'answered');
       fetch.fail(error);
     }
     // Their wakes are spent; the look finds what they were for.
-    this.#wakeTimer.expect(Infinity);
-  }
-
-  /** One statement for all idle fetches: wakes one on each queue that has a task to fetch. */
-  async #look(): Promise<number | null> {
-    const pairs = this.#live.pairsOf(this.#waiting.awaitedQueues());
-    if (pairs.length === 0) {
-      return null;
-    }
-    const askedAt = performance.now();
-    const delays = await nextVisibleAt(this.#options.database, pairs);
-    for (const { queue } of pairs) {
-      if (delays.get(queue) !== 0) this.#empty.foundEmpty(queue, askedAt);
-    }
-    this.#options.meter.add('sutra_fetch_looks_total', 1);
-    const visible = [...delays].filter(([, delayMs]) => delayMs === 0).map(([queue]) => queue);
-    this.#wake(new Map(visible.map((queue) => [queue, 1])), 'elsewhere');
-    const ahead = [...delays.values()].filter((delayMs) => delayMs > 0);
-    // What is visible hides what comes after it on the same queue: look again soon, but do not spin on a
-    // task that stays visible because somebody holds its row.
-    if (visible.length > 0) {
-      ahead.push(FIRST_LOOK_DELAY_MS * 2 ** Math.min(this.#fruitlessCount, 5));
-    }
-    return ahead.length === 0 ? null : Math.min(...ahead);
+    this.#wakeUps.timer.expect(Infinity);
   }
 }

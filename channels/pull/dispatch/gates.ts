@@ -5,10 +5,12 @@
  * A1 A gate knows from memory which fetches it concerns.
  * A2 Tasks are handed to their fetches only after the commit.
  * A3 A hand-off passes no gate, so it never serves a fetch that a gate concerns.
+ * A4 The gates of services (`service-gates.ts`) limit queues instead of fetches. They share the transaction.
  */
 import type { Connection, Database } from '../../../engine/store/driver/database.ts';
-import { fetchAndLock, type FetchResult } from '../../../engine/store/tasks/fetch.ts';
+import { fetchAndLock, type FetchedTask, type FetchResult } from '../../../engine/store/tasks/fetch.ts';
 import type { ClaimPlan } from './claim-plan.ts';
+import type { ServiceGates, ServicePassage } from './service-gates.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
 
 export interface Gate {
@@ -37,31 +39,34 @@ export interface GatedClaim<Fetch> {
   readonly stopped: ReadonlyMap<Fetch, Stop>;
 }
 
-/** @param maxTasksOf how many tasks a fetch may get; at least 1 */
+/** @param maxTasksOf how many tasks a fetch may get; at least 1. @param allowed by the id of a service's gate */
 type Planner<Fetch> = (
   fetches: readonly Fetch[],
   maxTasksOf?: (fetch: Fetch) => number,
+  allowed?: ServicePassage['allowed'],
 ) => ClaimPlan<Fetch> | null;
 
 const NOBODY: ReadonlyMap<never, never> = new Map<never, never>();
 
 export async function claimThrough<Fetch extends WaitingFetch>(
-  database: Database,
-  gates: readonly Gate[],
+  { database, gates, services }: { database: Database; gates: readonly Gate[]; services: ServiceGates },
   fetches: readonly Fetch[],
+  serviceIds: readonly string[],
   planFor: Planner<Fetch>,
 ): Promise<GatedClaim<Fetch>> {
   const met = gates.filter((gate) => fetches.some((fetch) => gate.concerns(fetch)));
-  if (met.length === 0) return { claim: await run(database, planFor(fetches)), stopped: NOBODY };
+  if (met.length + serviceIds.length === 0)
+    return { claim: await run(database, planFor(fetches)), stopped: NOBODY };
   return database.transaction(async (transaction) => {
-    const passages = await Promise.all(
-      met.map((gate) =>
-        gate.enter(
-          transaction,
-          fetches.filter((fetch) => gate.concerns(fetch)),
-        ),
-      ),
-    );
+    const enter = (gate: Gate): Promise<Passage> =>
+      gate.enter(
+        transaction,
+        fetches.filter((fetch) => gate.concerns(fetch)),
+      );
+    const [passages, passage] = await Promise.all([
+      Promise.all(met.map(enter)),
+      serviceIds.length === 0 ? null : services.enter(transaction, serviceIds),
+    ]);
     const room = new Map(fetches.map((fetch) => [fetch, fetch.maxTasks]));
     const stopped = new Map<Fetch, Stop>();
     for (const fetch of fetches) {
@@ -72,9 +77,25 @@ export async function claimThrough<Fetch extends WaitingFetch>(
       }
     }
     const passing = fetches.filter((fetch) => !stopped.has(fetch));
-    const plan = planFor(passing, (fetch) => room.get(fetch) ?? 0);
-    return { claim: await run(transaction, plan), stopped };
+    const claim = await run(
+      transaction,
+      planFor(passing, (fetch) => room.get(fetch) ?? 0, passage?.allowed),
+    );
+    const debited = passage?.debit((id) => (claim === null ? [] : tasksOfGate(claim, id)));
+    transaction.commitBehind();
+    await debited;
+    return { claim, stopped };
   });
+}
+
+function tasksOfGate(
+  { plan, result }: NonNullable<GatedClaim<unknown>['claim']>,
+  id: string,
+): readonly FetchedTask[] {
+  const pairs = plan.request.pairs.filter(({ limit }) => limit?.group === id);
+  return result.tasks.filter((task) =>
+    pairs.some(({ channel, deploymentId }) => channel === task.channel && deploymentId === task.deploymentId),
+  );
 }
 
 async function run<Fetch>(

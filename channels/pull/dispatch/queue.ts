@@ -8,9 +8,12 @@
  *    An installation without scopes then pays nothing for having many tenants.
  */
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
-import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
+import type { ChannelEndpoint, ServiceGate } from '../../../engine/ports/transport.ts';
 
-export type QueueEndpoint = Pick<ChannelEndpoint, 'name' | 'deploymentId' | 'tenant' | 'module' | 'task'>;
+export type QueueEndpoint = Pick<
+  ChannelEndpoint,
+  'name' | 'deploymentId' | 'tenant' | 'module' | 'task' | 'gate' | 'isFair'
+>;
 
 export interface Queue {
   /** The same on every replica, and from one deployment of a module to the next. */
@@ -31,8 +34,17 @@ export interface QueueAccess {
 export const ANY_RELEASE = '*';
 
 /** Endpoints of one channel with the same partition share a queue. */
-export function partitionOf({ tenant, module, task }: QueueEndpoint, isScoped: boolean): string {
-  return `${isScoped ? JSON.stringify([tenant, module]) : ''}${task?.release ?? ''}`;
+export function partitionOf(
+  { tenant, module, task, gate, isFair }: QueueEndpoint,
+  isScoped: boolean,
+): string {
+  const place = isScoped || isFair === true ? JSON.stringify([tenant, module]) : '';
+  return `${place}${task?.release ?? ''}${gate?.id ?? ''}${isFair === true ? 'fair' : ''}`;
+}
+
+/** The gate of its service. Undefined: its tasks pass none. */
+export function gateOf(queue: Queue | undefined): ServiceGate | undefined {
+  return queue?.endpoints[0]?.gate;
 }
 
 export function admits(queue: Queue, { scope, release }: QueueAccess): boolean {

@@ -9,7 +9,11 @@ import { transportKindOf } from '../../../definitions/channels/transports.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
+import {
+  channelOfTask,
+  type ChannelDefinition,
+  type PackageModel,
+} from '../../../definitions/model/package-model.ts';
 import { tagIn, type CalledKind } from '../../../definitions/package/calls.ts';
 import { inputViolation } from '../../codec/contract-checks.ts';
 import type { Scope, Snapshot } from '../../core/state/snapshot.ts';
@@ -84,6 +88,7 @@ export class CallTargets implements CallDirectory {
     return {
       has: (name) => isSendable(channels.get(name)),
       taskPriorityOf: (name) => channels.get(name)?.task?.priority ?? null,
+      fairnessKeyOf: (name) => channelOfTask(model, name)?.task?.fairnessKey ?? null,
       connectorOf: (name) => channels.get(name)?.connector,
       inputViolation: (name, body) => inputViolation(model, name, body),
       acceptsJobs: (name) => acceptsJobs(channels.get(name)),

@@ -3,11 +3,19 @@
  * and policy as they are now.
  */
 import { newId } from '../../../base/new-id.ts';
+import { sha256 } from '../../../base/sha256.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { pull } from '../../../definitions/channels/transports.ts';
-import { channelOfTask, type PackageModel } from '../../../definitions/model/package-model.ts';
+import {
+  channelOfTask,
+  type PackageModel,
+  type TaskPolicy,
+} from '../../../definitions/model/package-model.ts';
+import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
+import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
 import { encodeBody } from '../../codec/codec.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
+import type { ServiceCatalog } from '../../deployments/service-catalog.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
 import type { InstanceOrigin } from '../../turns/instance-work.ts';
 
@@ -18,7 +26,10 @@ export type OutboxRowOf = (
   model: PackageModel | undefined,
 ) => OutboxRow;
 
-export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): OutboxRowOf {
+export function outboxRows(
+  { externalTask }: Pick<Settings, 'externalTask'>,
+  services: Pick<ServiceCatalog, 'ofChannel'>,
+): OutboxRowOf {
   return (origin, send, model) => {
     const channel = send.registeredName === null ? channelOfTask(model, send.channel) : undefined;
     // `registered:` functions fetch tasks like any worker.
@@ -30,12 +41,15 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
     }
     const encoded = encodeBody(send.contentType, send.body);
     const task = channel?.task ?? null;
-    const terms = task?.contract?.terms;
+    const service = channel && transport === pull.name ? services.ofChannel(model, channel) : undefined;
+    const terms = termsOf(task, service?.policy);
     const delays = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
       retryTimeoutMs: atMost(task?.retryTimeoutMs, externalTask.maxRetryTimeoutMs),
     };
-    const policy = terms === undefined ? delays : { contract: terms, ...delays };
+    const agreed = terms === undefined ? delays : { contract: terms, ...delays };
+    const policy =
+      send.fairnessKey === undefined ? agreed : { fairnessKey: keyHash(send.fairnessKey), ...agreed };
     return {
       id: newId(),
       transport,
@@ -62,6 +76,20 @@ export function outboxRows({ externalTask }: Pick<Settings, 'externalTask'>): Ou
       deadlineMs: send.deadlineMs,
     };
   };
+}
+
+/** The channel's own terms go before its service's. Undefined: there are none, and the task has no contract. */
+function termsOf(task: TaskPolicy | null, service: ServicePolicy | undefined): TaskTerms | undefined {
+  const own = task?.contract?.terms;
+  if (service === undefined) return own;
+  const backoff = own?.backoff ?? ((task?.retryTimeoutMs ?? null) === null ? service.backoff : null);
+  const timeoutMs = own?.timeoutMs ?? service.timeoutMs;
+  return (backoff ?? timeoutMs) === null ? own : { ...(own ?? DEFAULT_TERMS), backoff, timeoutMs };
+}
+
+/** Short enough for an index, and not the customer's id in plain. Two keys with one hash would only share their turns. */
+function keyHash(key: string): string {
+  return sha256(key).toString('hex', 0, 8);
 }
 
 /** A ceiling may have been lowered since the deployment. `engine/deployments/ceiling-check.ts` has logged that. */

@@ -29,7 +29,7 @@ import {
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/outbox/outbox.ts';
 import type { Receipt } from '../../store/tasks/settle.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
-import type { InstanceWork } from '../../turns/instance-work.ts';
+import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts';
 import type { Applied } from '../apply/apply.ts';
 import { inboxText } from '../apply/key-texts.ts';
 import type { ContractStep } from '../contracts/decide.ts';
@@ -91,6 +91,8 @@ export interface Written {
   readonly hasBufferChecks: boolean;
   /** Tasks that went to another deployment, or whose instance was repaired, per channel. */
   readonly fetchable: ReadonlyMap<string, number>;
+  /** The instances whose tasks were withdrawn, which may have ended locks. */
+  readonly withdrawnFrom: readonly InstanceOrigin[];
   /** Starts that were given up. */
   readonly letters: LetterCounts;
   /** Instances that wait for a call, as they were written. */
@@ -125,6 +127,7 @@ export function writeBatch(
     ...writeBlocks(transaction, changed),
   ];
   const withdrawals = writeWithdrawals(transaction, changed);
+  const withdrawnFrom = withdrawals.length === 0 ? [] : changed.filter(withdraws).map((work) => work.origin);
   const timerWrites = writeTimers(transaction, timers);
   const { writes: held, released } = writeFailures(transaction, changed);
   const migrations = writeMigrations(transaction, changed, options.models);
@@ -150,6 +153,7 @@ export function writeBatch(
         released === null
           ? await migrations.fetchable
           : new Map([...(await migrations.fetchable), ...(await released)]),
+      withdrawnFrom,
       letters: await letters.counts,
       waiting,
     }),
@@ -380,9 +384,13 @@ function writeDeliveries(
   return writes;
 }
 
+function withdraws(work: InstanceWork): boolean {
+  return work.isCancelled || work.withdrawnKeys.length > 0;
+}
+
 /** Asks again for what was withdrawn, so COMMIT waits for it. */
 function writeWithdrawals(runner: StatementRunner, works: readonly InstanceWork[]): Promise<unknown>[] {
-  if (!works.some((work) => work.isCancelled || work.withdrawnKeys.length > 0)) return [];
+  if (!works.some(withdraws)) return [];
   const cancelledIds = works.filter((work) => work.isCancelled).map((work) => work.origin.id);
   const withdrawn = works
     .filter((work) => !work.isCancelled && work.withdrawnKeys.length > 0)

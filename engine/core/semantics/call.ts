@@ -12,6 +12,7 @@ import { isCamunda7, loopCounts } from '../data/camunda7-variables.ts';
 import { connectorRequest } from '../data/connector-request.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
+import { taskFairnessKey } from '../data/fairness-key.ts';
 import { jobRetries, jobType } from '../data/job.ts';
 import { assign, assignAll, visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
@@ -62,7 +63,7 @@ function sendRequest(
   next: CallAttempt | null,
 ): void {
   const request = requestOf(step, token, node, target);
-  const { channel, headers, contentType, body, priority, retries } = request;
+  const { channel, headers, contentType, body, priority, retries, fairnessKey } = request;
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);
   const idempotencyKey = next?.key ?? newIdempotencyKey(step, token.scope, 'call');
@@ -106,13 +107,15 @@ function sendRequest(
     terminalWait: terminalWaitOf(token, waitId),
   };
   const audited = auditRequest(step, token.scope, node, request.input, node.params);
-  emitSend(step, retries === null ? effect : { retries, ...effect }, audited);
+  const keyed = fairnessKey === null ? effect : { fairnessKey, ...effect };
+  emitSend(step, retries === null ? keyed : { retries, ...keyed }, audited);
 }
 
 interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'contentType' | 'body' | 'priority'> {
   /** The body, before a connector has made its request from it. */
   readonly input: Context;
   readonly retries: number | null;
+  readonly fairnessKey: string | null;
 }
 
 /** @throws ElementFailure */
@@ -128,7 +131,8 @@ function requestOf(step: Step, token: LiveToken, node: ServiceTask, target: Call
   checkTaskInput(token, channels, channel, body);
   const retries = job?.retries ? jobRetries(step, token, channels, job.retries) : null;
   const contentType = node.contentType ?? 'application/json';
-  const request = { channel, headers, contentType, body, input: body, priority, retries };
+  const fairnessKey = taskFairnessKey(step, token, channels, { channel, body, headers });
+  const request = { channel, headers, contentType, body, input: body, priority, retries, fairnessKey };
   const connector = channels?.connectorOf?.(channel);
   return connector === undefined ? request : { ...request, ...connectorRequest(step, connector, request) };
 }

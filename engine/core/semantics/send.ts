@@ -5,6 +5,7 @@ import { auditSend } from '../data/audit.ts';
 import { connectorRequest } from '../data/connector-request.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
+import { taskFairnessKey } from '../data/fairness-key.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
@@ -51,6 +52,7 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
   const channels = channelsAt(step, scope);
   checkTaskInput(token, channels, channel, body);
   const priority = taskPriority(step, token, channels, { channel, body, headers });
+  const fairnessKey = taskFairnessKey(step, token, channels, { channel, body, headers });
   const effect: SendEffect = {
     kind: 'send',
     deploymentId: scope.deploymentId,
@@ -69,7 +71,11 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
   };
   const connector = channelsAt(step, scope)?.connectorOf?.(channel);
   const sent = connector === undefined ? effect : { ...effect, ...connectorRequest(step, connector, effect) };
-  emitSend(step, sent, auditSend(step, scope, scope.graph.node(elementId), body, definition.body));
+  emitSend(
+    step,
+    fairnessKey === null ? sent : { fairnessKey, ...sent },
+    auditSend(step, scope, scope.graph.node(elementId), body, definition.body),
+  );
 }
 
 function destinationOf(step: Step, token: LiveToken, definition: SendDefinition): string {

@@ -53,6 +53,13 @@ export const coreCodes = {
     meaning: 'The instance has ended.',
     remedy: 'Nothing was changed, and nothing is to be done.',
   },
+  'SUTRA.CORE.FAIRNESS_KEY_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The fairness key of a channel (task: fairness-key) gave a task neither a string nor a number.',
+    remedy:
+      'The instance is kept at the element, and nothing was sent. Correct what the expression reads, and retry it.',
+  },
   'SUTRA.CORE.TASK_PRIORITY_INVALID': {
     httpStatus: 422,
     retry: 'after-change',

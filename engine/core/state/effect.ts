@@ -65,6 +65,8 @@ export interface SendEffect {
   readonly expectsAnswer: boolean;
   /** Of the task that it becomes, where workers take it: higher first. Else 0, which means nothing. */
   readonly priority: number;
+  /** Tasks with different keys take turns. */
+  readonly fairnessKey?: string;
   /** The attempts that the model gives the task. */
   readonly retries?: number;
   /** The name when the task is a `registered:` function, else null. */

@@ -153,6 +153,8 @@ export interface ChannelDirectory {
   taskPriorityOf?(name: string): CompiledExpression | null;
   /** Undefined: the channel is no HTTP connector. */
   connectorOf?(name: string): Connector | undefined;
+  /** As that, of `task: fairness-key`. */
+  fairnessKeyOf?(name: string): CompiledExpression | null;
   /** Why `task: input` of the channel rules the body out; null: it does not. */
   inputViolation?(name: string, body: Value): string | null;
   /** Whether a computed job type may be this name: a pull channel that takes answers, or none of the package. */

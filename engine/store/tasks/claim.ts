@@ -2,6 +2,7 @@
  * The text of the claim: what is fetchable, who gets it, and the locks. What it must do is in `fetch.ts`.
  */
 import { IS_SETTLED, lockEnd } from './contract-rules.ts';
+import { fairCandidates, withinAllowance } from './fair-claim.ts';
 import { terminalTasks } from './terminal.ts';
 
 /**
@@ -48,28 +49,34 @@ level (queue, channel, deployment_id, wanted, priority, depth) AS (
   WHERE level.depth < ${maxLevels}
 )`;
 
-/** The fetchable tasks of one level, in the order of the index; one more than wanted, to know of more. */
-const readyTasks = (priorities: string): string => `
-    SELECT t.id, t.ctid AS address, t.priority, t.visible_at, octet_length(t.body) AS size_bytes
-    FROM external_task AS t
-    WHERE ${isQueuedOn('level')}
-      AND t.priority ${priorities} level.priority
+/** Of a task `t`: it is queued on `pair`, and may be handed out now. */
+const isReady = (pair: string): string => `${isQueuedOn(pair)}
       AND t.visible_at <= now()
       AND (t.deadline IS NULL OR t.deadline > now())
       AND ${IS_SETTLED}
-      AND t.id <> ALL ($1::uuid[])
+      AND t.id <> ALL ($1::uuid[])`;
+
+/** The fetchable tasks of one level, in the order of the index; one more than wanted, to know of more. */
+const readyTasks = (priorities: string, moreColumns = ''): string => `
+    SELECT t.id, t.ctid AS address, t.priority, t.visible_at, octet_length(t.body) AS size_bytes${moreColumns}
+    FROM external_task AS t
+    WHERE ${isReady('level')}
+      AND t.priority ${priorities} level.priority
     ORDER BY t.priority DESC, t.visible_at, t.id
     LIMIT level.wanted + 1`;
 
-const CANDIDATES = `
+const ASKED = `
 pair (channel, deployment_id, wanted, queue) AS (
   SELECT unnest($4::text[]), unnest($5::text[]), unnest($6::integer[]), unnest($14::integer[])
 ),
 slot (group_no, position, worker_id, token_hash, lock_ms) AS (
   SELECT unnest($7::integer[]), unnest($8::integer[]), unnest($9::text[]), unnest($10::bytea[]),
     unnest($11::double precision[])
-),${LEVELS},
-candidate AS (
+),${LEVELS}`;
+
+/** The oldest tasks of each level. */
+const oldestAs = (name: string): string => `
+${name} AS (
   SELECT ready.id, ready.address, level.queue, level.channel, level.deployment_id, ready.priority, ready.visible_at,
     ready.size_bytes
   FROM level
@@ -208,21 +215,30 @@ spent AS (
 )}`;
 
 /** The tasks; then a row for each that was picked in vain, and one for what is left of each queue. */
-const ANSWER = `
+const answer = (moreColumns: string, left: string): string => `
 SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::integer AS "leftoverQueue", g.channel,
   g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
   g.deployment_id AS "deploymentId", g.process_id AS "processId", g.element_id AS "elementId",
   g.instance_id AS "instanceId", g.idempotency_key AS "idempotencyKey", g.headers,
   g.content_type AS "contentType", g.body, g.generation, g.retries, g.priority,
   g.visible_at AS "lockExpiresAt", round(date_part('epoch', g.visible_at - now()) * 1e6) / 1000 AS "lockMs",
-  g.created_at AS "createdAt", g.deadline, g.terms
+  g.created_at AS "createdAt", g.deadline, g.terms${moreColumns}
 FROM granted AS g
 UNION ALL
 SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.queue, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
-  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL
-FROM weighed AS w
+  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL${left}
 WHERE w.id NOT IN (SELECT g.id FROM granted AS g)
 GROUP BY 1, w.queue`;
+
+const ANSWER = answer('', `\nFROM weighed AS w`);
+
+/** The rows `found`, with those that an allowance has kept out. */
+const allFound = (moreColumns: string): string => `
+FROM (
+  SELECT f.id, f.queue, f.priority, f.visible_at${moreColumns},
+    f.id IN (SELECT picked.id FROM weighed AS picked WHERE picked.is_picked) AS is_picked
+  FROM found AS f
+) AS w`;
 
 /**
  * Uses `external_task_fetch` to find, the row's address to lock and to update. A row that has changed since the statement
@@ -233,8 +249,23 @@ GROUP BY 1, w.queue`;
  * usual one has no steps for shared queues, their terms, and a ceiling on attempts.
  */
 export const CLAIM = `
-WITH RECURSIVE${CANDIDATES},${OFFERED_WHOLE},${WEIGHED},${granted('false')}${ANSWER}`;
+WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_WHOLE},${WEIGHED},${granted('false')}${ANSWER}`;
 
 /** With all of these: six parameters more. Uses `external_task_pkey` for what turns terminal. */
 export const CLAIM_IN_FULL = `
-WITH RECURSIVE${CANDIDATES},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)},${SPENT}${ANSWER}`;
+WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)},${SPENT}${ANSWER}`;
+
+const LIMITED = `${withinAllowance('$21', '$22')},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)},${SPENT}`;
+
+/** The full claim within the allowances of services: two parameters more. */
+export const CLAIM_WITHIN_LIMITS = `
+WITH RECURSIVE${ASKED},${oldestAs('found')},${LIMITED}${answer('', allFound(''))}`;
+
+const NEXT_KEY = `(array_agg(w.key ORDER BY w.priority DESC, w.visible_at) FILTER (WHERE w.key IS NOT NULL))[1]`;
+
+/** That with fairness keys: one parameter more. Uses `external_task_fair`. The first key that is left has the next turn. */
+export const FAIR_CLAIM = `
+WITH RECURSIVE${ASKED},${fairCandidates({ isReady, readyTasks, maxLevels, nextKeys: '$23' })},${LIMITED}${answer(
+  ', NULL::text AS "nextKey"',
+  `,\n  ${NEXT_KEY}${allFound(', f.key')}`,
+)}`;

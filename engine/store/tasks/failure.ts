@@ -30,6 +30,8 @@ export interface TaskFailed {
   readonly taskId: string;
   readonly channel: string;
   readonly instanceId: string;
+  /** As of a completion. */
+  readonly deploymentId?: string | undefined;
   readonly retries: number;
   readonly isTerminal: boolean;
   /** How long until it can be fetched again; meaningless when terminal. */
@@ -69,7 +71,7 @@ failed AS (
   WHERE t.id = ANY ($1::uuid[])
     AND t.id = b.id
   RETURNING t.id, t.tenant, t.module, t.process_id, t.channel, t.instance_id, t.element_id, t.retries, t.state,
-    t.policy, t.last_error, b.delay_ms, b.incident_id
+    t.deployment_id, t.policy, t.last_error, b.delay_ms, b.incident_id
 ),${terminalTasks(
     'failed',
     `
@@ -79,7 +81,7 @@ failed AS (
   WHERE f.state = 'failed'`,
   )}
 SELECT f.id AS "taskId", f.channel, f.instance_id AS "instanceId", f.retries, f.state = 'failed' AS "isTerminal",
-  f.delay_ms AS "delayMs"
+  f.delay_ms AS "delayMs", f.deployment_id AS "deploymentId"
 FROM failed AS f`;
 }
 

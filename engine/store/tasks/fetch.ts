@@ -15,13 +15,22 @@
  *    handed to nobody. It is answered as `contended`: another task may take its place.
  * F7 A lock never outlives the task's deadline, and a new one begins without a progress note.
  * F8 The usual claim has a cheaper statement, which gives what the full one would.
+ * F9 The queues of one limit get no more tasks together than it allows. Fairness keys take turns (`fair-claim.ts`).
  *
  * Within a group: priority first, then turn by turn across deployments, then the longest waiting.
  */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
-import { CLAIM, CLAIM_IN_FULL, isQueuedOn, LEVELS, maxLevels } from './claim.ts';
+import {
+  CLAIM,
+  CLAIM_IN_FULL,
+  CLAIM_WITHIN_LIMITS,
+  FAIR_CLAIM,
+  isQueuedOn,
+  LEVELS,
+  maxLevels,
+} from './claim.ts';
 
 export interface LivePair {
   readonly channel: string;
@@ -33,7 +42,19 @@ export interface QueuePair extends LivePair {
   readonly queue: string;
 }
 
+/** The same for all pairs of a queue. */
+export interface QueueLimit {
+  /** Queues of the same group share the count. */
+  readonly group: string;
+  /** May be Infinity. */
+  readonly count: number;
+  /** The fairness key whose turn is next, or any text before it. Null: the queue has no keys. */
+  readonly nextKey: string | null;
+}
+
 export interface FetchPair extends QueuePair {
+  /** Absent: the queue has neither a gate nor fairness keys. */
+  readonly limit?: QueueLimit;
   /** How many tasks the claim could use of it. */
   readonly wanted: number;
 }
@@ -119,6 +140,8 @@ export interface FetchResult {
   readonly contendedIds: readonly string[];
   /** Queues that have more than was picked. A count of at least 1; not the size of the backlog. */
   readonly leftover: ReadonlyMap<string, number>;
+  /** Of those among them that have fairness keys. */
+  readonly nextKeys?: ReadonlyMap<string, string>;
 }
 
 /** The text says what it uses, and why. */
@@ -126,6 +149,15 @@ export const FETCH_AND_LOCK: Statement = { name: 'fetch_and_lock', text: CLAIM }
 
 /** For claims in which groups share a queue or have terms for one, and under a ceiling on attempts. */
 export const FETCH_AND_LOCK_IN_FULL: Statement = { name: 'fetch_and_lock_in_full', text: CLAIM_IN_FULL };
+
+/** For claims in which a gate allows only so many tasks. */
+export const FETCH_AND_LOCK_WITHIN_LIMITS: Statement = {
+  name: 'fetch_and_lock_within_limits',
+  text: CLAIM_WITHIN_LIMITS,
+};
+
+/** For claims that have a queue with fairness keys. */
+export const FETCH_AND_LOCK_FAIRLY: Statement = { name: 'fetch_and_lock_fairly', text: FAIR_CLAIM };
 
 const openTasks = opening<FetchedTask>((task) => task.id, ['body'], ['headers']);
 
@@ -137,16 +169,15 @@ type FetchRow =
       /** The index of the first pair of the queue. */
       readonly leftoverQueue: number;
       readonly leftoverCount: number;
+      readonly nextKey?: string | null;
     };
 
 /** Claims for all slots at once. Tasks come in no order: `group` and `position` say whose they are. */
 export async function fetchAndLock(connection: Connection, request: FetchRequest): Promise<FetchResult> {
   const { pairs, shares, slots } = request;
   const numbers = queueNumbers(pairs);
-  const isUsual =
-    request.maxAttempts === null &&
-    shares.every(({ terms, shareCount }) => terms === undefined && shareCount === 1);
-  const rows = await connection.run<FetchRow>(isUsual ? FETCH_AND_LOCK : FETCH_AND_LOCK_IN_FULL, [
+  const [statement, moreValues] = statementFor(request);
+  const rows = await connection.run<FetchRow>(statement, [
     request.exceptIds,
     request.maxBodyBytes,
     request.defaultLockDurationMs,
@@ -161,21 +192,49 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
     shares.map((share) => numbers.get(share.queue)),
     shares.map((share) => share.group),
     pairs.map((pair) => numbers.get(pair.queue)),
-    ...(isUsual ? [] : furtherValues(request)),
+    ...moreValues,
   ]);
   const tasks: FetchedTask[] = [];
   const contendedIds: string[] = [];
   const leftover = new Map<string, number>();
+  const nextKeys = statement === FETCH_AND_LOCK_FAIRLY ? new Map<string, string>() : null;
   for (const row of rows) {
     if (row.id !== null) {
       tasks.push(row);
     } else if (row.contendedId !== null) {
       contendedIds.push(row.contendedId);
     } else {
-      leftover.set(pairs[row.leftoverQueue]?.queue ?? '', row.leftoverCount);
+      const queue = pairs[row.leftoverQueue]?.queue ?? '';
+      leftover.set(queue, row.leftoverCount);
+      if (typeof row.nextKey === 'string') nextKeys?.set(queue, row.nextKey);
     }
   }
-  return { tasks: withoutDamaged(openTasks, connection.cipher, tasks), contendedIds, leftover };
+  const result = { tasks: withoutDamaged(openTasks, connection.cipher, tasks), contendedIds, leftover };
+  return nextKeys === null ? result : { nextKeys, ...result };
+}
+
+/** The cheapest statement that can do the claim, and the values that it takes beyond those of the usual one. */
+function statementFor(request: FetchRequest): readonly [Statement, readonly unknown[]] {
+  const { pairs, shares, maxAttempts } = request;
+  // A claim with no more slots than a gate allows cannot exceed it.
+  if (
+    pairs.some(
+      ({ limit }) => limit !== undefined && (limit.nextKey !== null || limit.count < request.slots.length),
+    )
+  ) {
+    const groups = [...new Set(pairs.map(({ limit }) => limit?.group))];
+    const values = [
+      ...furtherValues(request),
+      pairs.map(({ limit }) => groups.indexOf(limit?.group)),
+      pairs.map(({ limit }) => (limit === undefined || limit.count === Infinity ? null : limit.count)),
+    ];
+    const nextKeys = pairs.map(({ limit }) => limit?.nextKey ?? null);
+    if (nextKeys.every((key) => key === null)) return [FETCH_AND_LOCK_WITHIN_LIMITS, values];
+    return [FETCH_AND_LOCK_FAIRLY, [...values, nextKeys.map((key) => key ?? '')]];
+  }
+  const isUsual =
+    maxAttempts === null && shares.every(({ terms, shareCount }) => terms === undefined && shareCount === 1);
+  return isUsual ? [FETCH_AND_LOCK, []] : [FETCH_AND_LOCK_IN_FULL, furtherValues(request)];
 }
 
 /** In SQL a queue is the index of its first pair. */

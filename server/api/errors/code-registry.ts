@@ -3,6 +3,7 @@ import type { CodeRow, CodeTable } from '../../../base/engine-error.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { httpChannelCodes } from '../../../channels/http/codes.ts';
 import { pullCodes } from '../../../channels/pull/codes.ts';
+import { serviceCodes } from '../../../channels/pull/services/codes.ts';
 import { workerCodes } from '../../../channels/pull/workers/codes.ts';
 import { configCodes } from '../../../config/codes.ts';
 import { bpmnCodes } from '../../../definitions/bpmn/codes.ts';
@@ -40,6 +41,7 @@ export const codeTables: ReadonlyArray<readonly [folder: string, table: CodeTabl
   ['engine/relay', relayCodes],
   ['engine/deployments', deploymentCodes],
   ['channels/pull', pullCodes],
+  ['channels/pull/services', serviceCodes],
   ['channels/pull/workers', workerCodes],
   ['server/api/errors', compatCodes],
   ['channels/http', httpChannelCodes],

@@ -27,6 +27,7 @@ const READABLE = {
   principal: 'subject grants groups',
   principal_key: 'hash',
   receipt: 'completion_id token_hash',
+  service: 'policy pause_reason starts',
   schema_migration: 'checksum',
   worker: 'principal_id channels',
   worker_release: 'digest capabilities metadata',

@@ -12,12 +12,15 @@ import {
   WITHDRAW_DELIVERIES,
   WITHDRAW_INSTANCES,
 } from '../../../engine/store/instances/withdrawals.ts';
+import { FIND_LOCKED_TASKS } from '../../../engine/store/services/gates.ts';
 import { ADJUST_TASK } from '../../../engine/store/tasks/adjust.ts';
 import { FIND_ATTEMPTS } from '../../../engine/store/tasks/attempts.ts';
 import { REPORT_FAILURE, REPORT_FAILURES } from '../../../engine/store/tasks/failure.ts';
 import {
   FETCH_AND_LOCK,
+  FETCH_AND_LOCK_FAIRLY,
   FETCH_AND_LOCK_IN_FULL,
+  FETCH_AND_LOCK_WITHIN_LIMITS,
   NEXT_VISIBLE_AT,
 } from '../../../engine/store/tasks/fetch.ts';
 import { EXTEND_LOCK, LOCK_TASK, NOTE_PROGRESS, UNLOCK_TASK } from '../../../engine/store/tasks/lock.ts';
@@ -74,11 +77,16 @@ const CLAIM_VALUES = `'{}', 1000000, 30000, '{c0,c1}', '{dep-0,dep-1}', '{5,5}',
 const CLAIM = `(${CLAIM_VALUES})`;
 const CLAIM_IN_FULL = `(${CLAIM_VALUES}, '{0,0}', '{1,1}', '{1000,NULL}', '{NULL,1}', 3, ${IDS})`;
 
+const LIMITED = `${CLAIM_IN_FULL.slice(0, -1)}, '{0,1}', '{3,NULL}'`;
+
 /** Statement, its arguments as SQL, the indexes it names. */
 const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [PARK_TASKS, '(100)', ['outbox_due', 'outbox_pkey']],
   [FETCH_AND_LOCK, CLAIM, ['external_task_fetch', 'Tid Scan']],
   [FETCH_AND_LOCK_IN_FULL, CLAIM_IN_FULL, ['external_task_fetch', 'external_task_pkey']],
+  [FETCH_AND_LOCK_WITHIN_LIMITS, `${LIMITED})`, ['external_task_fetch']],
+  [FETCH_AND_LOCK_FAIRLY, `${LIMITED}, '{k,""}')`, ['external_task_fetch', 'external_task_fair']],
+  [FIND_LOCKED_TASKS, `('{c0,c1}', '{dep-0,dep-1}')`, ['external_task_fetch']],
   [EXTEND_LOCK, `(${ID}, 'w', '\\x01', 1000)`, ['external_task_pkey']],
   [UNLOCK_TASK, `(${ID}, 'w', NULL)`, ['external_task_pkey']],
   [NOTE_PROGRESS, `(${ID}, 'w', '\\x01', '1')`, ['external_task_pkey']],
@@ -138,6 +146,8 @@ for (const target of testDatabases()) {
         for (const [statement, values] of [
           [FETCH_AND_LOCK, CLAIM],
           [FETCH_AND_LOCK_IN_FULL, CLAIM_IN_FULL],
+          [FETCH_AND_LOCK_WITHIN_LIMITS, `${LIMITED})`],
+          [FETCH_AND_LOCK_FAIRLY, `${LIMITED}, '{k,""}')`],
           [NEXT_VISIBLE_AT, `('{c0,c1}', '{dep-0,dep-1}', '{0,1}')`],
         ] as const) {
           await sql(`PREPARE kept AS ${statement.text}`);

@@ -22,6 +22,7 @@ import {
   type Schema,
 } from './parts.ts';
 import { releaseSchemas } from './releases.ts';
+import { serviceSchemas } from './services.ts';
 import { statisticsSchemas } from './statistics.ts';
 import { workerSchemas } from './worker.ts';
 
@@ -508,6 +509,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...tasks,
   ...workerSchemas,
   ...releaseSchemas,
+  ...serviceSchemas,
   ...deliveries,
   ...deadLetters,
   ...incidents,

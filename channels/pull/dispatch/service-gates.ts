@@ -1,0 +1,195 @@
+/**
+ * The gates of services, as one replica's dispatcher sees them. They close queues, not fetches: a worker that also asks for
+ * other channels goes on getting those. The database decides in every claim; memory only spares claims that would be in vain.
+ *
+ * S1 A closed queue wakes no fetch and is not polled. When it may have opened, its fetches are woken.
+ * S2 A gate that a task's end can open is tried again after one tick at the latest, because not every end is announced.
+ * S3 An opening during a claim is not lost: that claim may have counted before it, and so does not close the gate.
+ */
+import { clearTimeout, setTimeout } from 'node:timers';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { ServiceGate } from '../../../engine/ports/transport.ts';
+import type { Connection } from '../../../engine/store/driver/database.ts';
+import { readGates, tryLockGates, writeGate, type GateState } from '../../../engine/store/services/gates.ts';
+import type { FetchedTask } from '../../../engine/store/tasks/fetch.ts';
+import type { Meter } from '../../../engine/telemetry/observe.ts';
+import { afterClaim, allowanceOf } from '../services/allowance.ts';
+import type { LiveQueues } from './live-queues.ts';
+import { gateOf, type Queue } from './queue.ts';
+import { TICK_MS } from './wake-timer.ts';
+
+/** While another replica's claim has the row: about as long as a claim takes, and random, so that replicas take turns. */
+const busyDelayMs = (): number => 1 + 4 * Math.random();
+
+/** A guess at how many tasks a gate lets through when it opens. A claim that leaves tasks behind wakes more fetches. */
+const FETCHES_AT_OPENING = 32;
+
+/** This replica's list of the services that have a gate. No task is handed out while it is too old. */
+export interface ServiceList {
+  isCurrent(): boolean;
+  /** Reads it again, and binds the endpoints anew if it has changed. */
+  catchUp(): Promise<void>;
+}
+
+const ALWAYS_CURRENT: ServiceList = { isCurrent: () => true, catchUp: () => Promise.resolve() };
+
+export interface ServiceGatesOptions {
+  readonly list: ServiceList | undefined;
+  readonly meter: Meter;
+  readonly live: LiveQueues;
+  /** By the key of the queue. */
+  readonly wake: (counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere') => void;
+}
+
+/** What the gates allow in one claim. */
+export interface ServicePassage {
+  /** By the id of the gate; may be Infinity. A gate that is absent allows nothing. */
+  readonly allowed: ReadonlyMap<string, number>;
+  /** Sends the statements that debit the tasks. @param tasksOf those that passed a gate, by its id */
+  debit(tasksOf: (id: string) => readonly FetchedTask[]): Promise<unknown>;
+}
+
+interface Memory {
+  readonly gate: ServiceGate;
+  readonly queues: string[];
+  /** `isUntilEnd`: the end of a task can open it. */
+  closed: { readonly isUntilEnd: boolean; readonly timer: NodeJS.Timeout | null } | null;
+  endCount: number;
+}
+
+export class ServiceGates {
+  readonly list: ServiceList;
+  readonly #options: ServiceGatesOptions;
+  #byId: ReadonlyMap<string, Memory> = new Map();
+
+  constructor(options: ServiceGatesOptions) {
+    this.#options = options;
+    this.list = options.list ?? ALWAYS_CURRENT;
+  }
+
+  get isInUse(): boolean {
+    return this.#byId.size > 0;
+  }
+
+  /** The live queues, or a service's settings, have changed: any gate may be open now. */
+  bind(): void {
+    const closed = [...this.#byId.values()].filter((memory) => memory.closed !== null);
+    this.stop();
+    const byId = new Map<string, Memory>();
+    for (const queue of this.#options.live.declared().values()) {
+      const gate = gateOf(queue);
+      if (gate === undefined) continue;
+      getOrAdd(byId, gate.id, () => ({ gate, queues: [], closed: null, endCount: 0 })).queues.push(queue.key);
+    }
+    this.#byId = byId;
+    for (const memory of closed) this.#wake(memory, FETCHES_AT_OPENING, 'elsewhere');
+  }
+
+  stop(): void {
+    for (const memory of this.#byId.values()) this.#open(memory);
+    this.#byId = new Map();
+  }
+
+  isClosed(key: string): boolean {
+    return this.isInUse && (this.#of(this.#options.live.get(key))?.closed ?? null) !== null;
+  }
+
+  /** A lock of the queue may have ended, here or on another replica. */
+  ended(queue: Queue | undefined, origin: 'here' | 'elsewhere'): void {
+    const memory = this.#of(queue);
+    if (memory !== undefined) this.#ended(memory, origin);
+  }
+
+  /** Tasks of the module were withdrawn. */
+  withdrawn({ tenant, module }: Pick<ServiceGate, 'tenant' | 'module'>): void {
+    for (const memory of this.#byId.values()) {
+      if (memory.gate.tenant === tenant && memory.gate.module === module) this.#ended(memory, 'here');
+    }
+  }
+
+  /** Locks the rows of the gates without waiting, and then counts. */
+  async enter(transaction: Connection, ids: readonly string[]): Promise<ServicePassage> {
+    const { live, meter } = this.#options;
+    meter.add('sutra_service_gate_checks_total', 1);
+    const entered = new Map(
+      ids.map((id) => [id, { memory: this.#byId.get(id), endCount: this.#byId.get(id)?.endCount }]),
+    );
+    const pairsOf = (id: string): ReturnType<LiveQueues['pairsOf']> =>
+      live.pairsOf(entered.get(id)?.memory?.queues ?? []);
+    const [locked, read] = await Promise.all([
+      tryLockGates(transaction, ids),
+      readGates(transaction, ids, pairsOf),
+    ]);
+    const states = read.filter(({ id }) => locked.has(id));
+    for (const [id, { memory }] of entered) {
+      if (!locked.has(id) && memory?.closed === null) this.#close(memory, busyDelayMs(), false);
+    }
+    const debit = (state: GateState, own: readonly FetchedTask[]): Promise<void> | null => {
+      const next = afterClaim(state, own);
+      const { memory, endCount } = entered.get(state.id) ?? {};
+      if (memory !== undefined) this.#remember(memory, next, memory.endCount !== endCount);
+      const isTracked = (next.policy.maxConcurrent ?? next.policy.perMinute ?? next.probeId) !== null;
+      return (own.length > 0 && isTracked) || state.needsRecount ? writeGate(transaction, next) : null;
+    };
+    return {
+      allowed: new Map(states.map((state) => [state.id, allowanceOf(state).count])),
+      debit: (tasksOf) => Promise.all(states.flatMap((state) => debit(state, tasksOf(state.id)) ?? [])),
+    };
+  }
+
+  /** For each gate that time alone will open: in how many milliseconds, by the database's clock. */
+  async opensInMs(connection: Connection): Promise<readonly number[]> {
+    const states = this.isInUse ? await readGates(connection, [...this.#byId.keys()], () => []) : [];
+    return states.flatMap((state) => {
+      const { opensAtMs } = allowanceOf(state);
+      return opensAtMs === null ? [] : [opensAtMs - state.nowMs];
+    });
+  }
+
+  #of(queue: Queue | undefined): Memory | undefined {
+    const id = gateOf(queue)?.id;
+    return id === undefined ? undefined : this.#byId.get(id);
+  }
+
+  #ended(memory: Memory, origin: 'here' | 'elsewhere'): void {
+    if (!memory.gate.hasLimit && !memory.gate.hasCircuit) return;
+    memory.endCount += 1;
+    const isOpened = memory.closed?.isUntilEnd === true;
+    if (isOpened) this.#open(memory);
+    // The replica at which the gate is closed may be another one.
+    if (isOpened || origin === 'here') this.#wake(memory, 1, origin);
+  }
+
+  #remember(memory: Memory, state: GateState, hasEndedMeanwhile: boolean): void {
+    const { count, status, opensAtMs } = allowanceOf(state);
+    const isUntilEnd = status === 'at-capacity' || status === 'half-open';
+    const isStale = this.#byId.get(state.id) !== memory || (isUntilEnd && hasEndedMeanwhile);
+    if (count === 0 && !isStale) {
+      const forMs = opensAtMs === null ? Infinity : opensAtMs - state.nowMs;
+      this.#close(memory, isUntilEnd ? Math.min(forMs, TICK_MS) : forMs, isUntilEnd);
+    } else if (count === 0 || memory.closed !== null) {
+      this.#open(memory);
+      this.#wake(memory, 1, 'elsewhere');
+    }
+  }
+
+  #close(memory: Memory, forMs: number, isUntilEnd: boolean): void {
+    this.#open(memory);
+    const reopen = (): void => {
+      this.#open(memory);
+      this.#wake(memory, FETCHES_AT_OPENING, 'elsewhere');
+    };
+    // A timer may fire a fraction of a millisecond early.
+    const timer = forMs === Infinity ? null : setTimeout(reopen, Math.ceil(forMs) + 1).unref();
+    memory.closed = { isUntilEnd, timer };
+  }
+
+  #open(memory: Memory): void {
+    clearTimeout(memory.closed?.timer ?? undefined);
+    memory.closed = null;
+  }
+
+  #wake({ queues }: Memory, count: number, origin: 'here' | 'elsewhere'): void {
+    this.#options.wake(new Map(queues.map((key) => [key, count])), origin);
+  }
+}

@@ -1,0 +1,168 @@
+/**
+ * Finds out which queues may have tasks, and wakes idle fetches for them. It learns of tasks from this replica, from the
+ * notifications of others, and from the polls of the wake timer. The rules D2 and D4 of `dispatcher.ts` apply.
+ */
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { nextVisibleAt } from '../../../engine/store/tasks/fetch.ts';
+import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
+import type { EmptyQueues } from './empty-queues.ts';
+import type { LiveQueues } from './live-queues.ts';
+import { TaskNotifier } from './notifier.ts';
+import type { OpenFetch } from './open-fetch.ts';
+import { splitQueueKey } from './queue.ts';
+import type { ServiceGates } from './service-gates.ts';
+import type { WaitingFetches } from './waiting-fetches.ts';
+import { WakeTimer } from './wake-timer.ts';
+import { Wakes } from './wakes.ts';
+
+/**
+ * The first fetch to go idle on a channel does not know when its next lock or retry comes due. Asked for
+ * a little later, because under load most waits have ended by then.
+ */
+export const FIRST_LOOK_DELAY_MS = 50;
+
+export interface WakeUpsOptions {
+  readonly database: Database;
+  readonly replicaId: string;
+  readonly meter: Meter;
+  readonly log: Log;
+  readonly tickMs?: number;
+  readonly live: LiveQueues;
+  readonly waiting: WaitingFetches<OpenFetch>;
+  readonly empty: EmptyQueues;
+  readonly services: ServiceGates;
+  /** Called when wake-ups are pending. */
+  readonly work: () => void;
+  /** When to look again for a task that stays visible. */
+  readonly retryDelayMs: () => number;
+}
+
+/**
+ * A notification of several tasks is of a burst that goes on while it travels. A claim for no more fetches than it says would leave tasks
+ * behind, for a second claim. In `npm run bench:waiting` a claim found up to 2.5 times as many.
+ */
+function withThoseBehind(counts: ReadonlyMap<string, number>): ReadonlyMap<string, number> {
+  return new Map([...counts].map(([key, count]) => [key, count === 1 ? 1 : 2 * count + 8]));
+}
+
+export class WakeUps {
+  readonly timer: WakeTimer;
+  readonly #options: WakeUpsOptions;
+  readonly #wakes = new Wakes();
+  readonly #notifier: TaskNotifier;
+  #isClosed = false;
+
+  constructor(options: WakeUpsOptions) {
+    this.#options = options;
+    const { database, replicaId, log, tickMs, waiting } = options;
+    this.timer = new WakeTimer({
+      look: () => this.#look(),
+      hasIdleFetches: () => waiting.size > 0,
+      log,
+      ...(tickMs === undefined ? {} : { tickMs }),
+    });
+    const heard = (counts: ReadonlyMap<string, number>): void =>
+      this.addNamed(withThoseBehind(counts), 'elsewhere');
+    this.#notifier = new TaskNotifier({ database, replicaId, log, heard });
+  }
+
+  start(): Promise<void> {
+    return this.#notifier.start();
+  }
+
+  /** Wakes nobody from now on. */
+  close(): void {
+    this.#isClosed = true;
+    this.#wakes.clear();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all([this.timer.stop(), this.#notifier.stop()]);
+  }
+
+  get isPending(): boolean {
+    return this.#wakes.size > 0;
+  }
+
+  /** By the key of the queue. */
+  add(counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere'): void {
+    if (this.#isClosed || counts.size === 0) return;
+    for (const [queue, count] of counts) {
+      this.#wakes.add(queue, count, origin);
+      this.#options.empty.heard(queue, performance.now());
+    }
+    this.#options.work();
+  }
+
+  /**
+   * By a queue's key, or by a channel's name alone. If the name has several queues, one poll finds out which of them has the
+   * tasks. Waking a fetch in each would cost a claim for every tenant. The cause may be a lock that has ended.
+   */
+  addNamed(counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere'): void {
+    const { live, empty, services } = this.#options;
+    const known = new Map<string, number>();
+    for (const [named, count] of counts) {
+      const [channel, partition] = splitQueueKey(named);
+      const exact = partition === '' ? undefined : live.get(named);
+      const queues = exact === undefined ? live.ofChannel(channel) : [exact];
+      if (services.isInUse) for (const queue of queues) services.ended(queue, origin);
+      if (queues.length <= 1) {
+        const key = queues[0]?.key ?? channel;
+        known.set(key, (known.get(key) ?? 0) + count);
+        continue;
+      }
+      for (const { key } of queues) empty.heard(key, performance.now());
+      this.timer.expect(0);
+      if (origin === 'here') this.#notifier.notify(channel, count);
+    }
+    this.add(known, origin);
+  }
+
+  /** A claim left tasks behind: wakes twice as many as were served, so that a burst is met in few claims. */
+  addLeftover(leftover: ReadonlyMap<string, number>, servedCount: number): void {
+    if (this.#isClosed) return;
+    for (const [queue, count] of leftover)
+      this.#wakes.add(queue, Math.max(count, 2 * servedCount), 'elsewhere');
+  }
+
+  /** Moves idle fetches into `due`, until it has `maxCount`. Other replicas are notified of what nobody here waits for. */
+  spend(due: Set<OpenFetch>, maxCount: number): void {
+    const { waiting, services } = this.#options;
+    for (const { queue, total, here } of this.#wakes.all()) {
+      const isOpen = !services.isClosed(queue);
+      const woken = isOpen ? waiting.wake(queue, Math.min(total, Math.max(maxCount - due.size, 0))) : [];
+      for (const fetch of woken) {
+        fetch.isWoken = true;
+        due.add(fetch);
+      }
+      if (isOpen && waiting.idleCount(queue) > 0 && woken.length < total) {
+        this.#wakes.spend(queue, woken.length);
+        continue;
+      }
+      this.#wakes.drop(queue);
+      const surplus = Math.min(here, total - woken.length);
+      if (surplus > 0) this.#notifier.notify(queue, surplus);
+    }
+  }
+
+  /** One statement for all idle fetches: wakes one on each queue that has a task to fetch. */
+  async #look(): Promise<number | null> {
+    const { database, meter, live, waiting, empty, services, retryDelayMs } = this.#options;
+    if (!services.list.isCurrent()) await services.list.catchUp();
+    const pairs = live.pairsOf(waiting.awaitedQueues().filter((queue) => !services.isClosed(queue)));
+    if (pairs.length === 0) return null;
+    const askedAt = performance.now();
+    const delays = await nextVisibleAt(database, pairs);
+    for (const { queue } of pairs) {
+      if (delays.get(queue) !== 0) empty.foundEmpty(queue, askedAt);
+    }
+    meter.add('sutra_fetch_looks_total', 1);
+    const visible = [...delays].filter(([, delayMs]) => delayMs === 0).map(([queue]) => queue);
+    this.add(new Map(visible.map((queue) => [queue, 1])), 'elsewhere');
+    const ahead = [...delays.values()].filter((delayMs) => delayMs > 0);
+    // What is visible hides what comes after it on the same queue: look again soon, but do not spin on a
+    // task that stays visible because somebody holds its row.
+    if (visible.length > 0) ahead.push(retryDelayMs());
+    return ahead.length === 0 ? null : Math.min(...ahead);
+  }
+}

@@ -1,0 +1,86 @@
+/** What the gates of services need of the task service: to hear how attempts end, and to refuse locks by id. */
+import { clearTimeout, setTimeout } from 'node:timers';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { readTaskPair } from '../../../engine/store/tasks/lock.ts';
+import type { TaskDispatcher } from '../dispatch/dispatcher.ts';
+import { gateOf } from '../dispatch/queue.ts';
+import type { Circuits } from './circuits.ts';
+
+/** A report waits this long at most for its outcome to be recorded. A guess: far longer than a claim has the row. */
+const MAX_RECORDING_WAIT_MS = 250;
+
+export interface EndedAttempt {
+  readonly taskId: string;
+  readonly channel: string;
+  /** Absent: the report was a repetition, and ended nothing. */
+  readonly deploymentId?: string | undefined;
+}
+
+/** `neutral`: the attempt says nothing about the service, as when the task's own input was wrong. */
+export type AttemptResult = 'success' | 'failure' | 'neutral';
+
+export class ServiceRules {
+  readonly #database: Database;
+  readonly #dispatcher: TaskDispatcher;
+  readonly #circuits: Circuits;
+
+  constructor(database: Database, dispatcher: TaskDispatcher, circuits: Circuits) {
+    this.#database = database;
+    this.#dispatcher = dispatcher;
+    this.#circuits = circuits;
+  }
+
+  get isInUse(): boolean {
+    return this.#dispatcher.services.isInUse;
+  }
+
+  /** Notes a completion or a BPMN error once it is committed. The worker does not wait for that. */
+  answered<Ended extends EndedAttempt>(ending: Promise<Ended>): Promise<Ended> {
+    if (!this.isInUse) return ending;
+    return ending.then((ended) => {
+      void this.ended(ended, 'success');
+      return ended;
+    });
+  }
+
+  answeredEach<Ended extends EndedAttempt>(
+    ending: Promise<readonly PromiseSettledResult<Ended>[]>,
+  ): Promise<readonly PromiseSettledResult<Ended>[]> {
+    if (!this.isInUse) return ending;
+    return ending.then((outcomes) => {
+      for (const outcome of outcomes)
+        if (outcome.status === 'fulfilled') void this.ended(outcome.value, 'success');
+      return outcomes;
+    });
+  }
+
+  /**
+   * Records the result, and offers the free slot to waiting fetches. Never rejects. A failure is awaited, so that its
+   * worker's next fetch meets the circuit that it has opened.
+   */
+  async ended({ taskId, channel, deploymentId }: EndedAttempt, result: AttemptResult): Promise<void> {
+    const dispatcher = this.#dispatcher;
+    const queue = deploymentId === undefined ? undefined : dispatcher.queueOf({ channel, deploymentId });
+    const gate = gateOf(queue);
+    if (gate === undefined) return;
+    const offer = (): void => dispatcher.services.ended(queue, 'here');
+    if (!gate.hasCircuit || result === 'neutral') return offer();
+    const recorded = this.#circuits.record(gate, taskId, result === 'failure').then(offer);
+    if (result === 'success') return recorded;
+    await new Promise<void>((resolve) => {
+      const timer = setTimeout(resolve, MAX_RECORDING_WAIT_MS);
+      void recorded.then(() => {
+        clearTimeout(timer);
+        resolve();
+      });
+    });
+  }
+
+  /** The name of the service whose gate the task must pass; null: there is none. */
+  async gatedBy(taskId: string): Promise<string | null> {
+    const { services } = this.#dispatcher;
+    if (!services.list.isCurrent()) await services.list.catchUp();
+    const pair = services.isInUse ? await readTaskPair(this.#database, taskId) : null;
+    return pair === null ? null : (gateOf(this.#dispatcher.queueOf(pair))?.name ?? null);
+  }
+}

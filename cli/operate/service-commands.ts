@@ -1,0 +1,213 @@
+/** `sutra services`, `service-policy`, `pause` and `resume`. */
+import { InvalidArgumentError, type Command } from 'commander';
+import type { EngineClient } from '../client/engine-client.ts';
+import { numberOf, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import {
+  count,
+  note,
+  operateCommand,
+  print,
+  printJson,
+  runAgainstEngine,
+  terminalWidth,
+  type OperateOptions,
+} from './command.ts';
+import { formatSheet, formatTable, type Column } from './table.ts';
+
+interface ServiceOptions extends OperateOptions {
+  readonly tenant?: string;
+  readonly module?: string;
+  readonly reason?: string;
+}
+
+/** The word `none` removes a rule. */
+const NONE = 'none';
+
+interface PolicyOptions extends ServiceOptions {
+  readonly maxConcurrent?: number | typeof NONE;
+  readonly perMinute?: number | typeof NONE;
+  readonly circuit?: Row | typeof NONE;
+  readonly backoff?: Row;
+  readonly defaultTimeout?: string;
+}
+
+export function serviceCommands(): readonly Command[] {
+  const pause = ofService('pause', 'Stop handing out the tasks of a service. Locked ones may finish.')
+    .option('--reason <text>', 'why, for other operators')
+    .action((name: string, options: ServiceOptions) =>
+      showAfter(options, (client) => client.post(pathOf(name, 'pause', options), { reason: options.reason })),
+    );
+  const resume = ofService('resume', 'End the pause of a service, and close its circuit.').action(
+    (name: string, options: ServiceOptions) =>
+      showAfter(options, (client) => client.post(pathOf(name, 'resume', options))),
+  );
+  return [listCommand(), policyCommand(), pause, resume];
+}
+
+function withPlace(command: Command): Command {
+  return command
+    .option('--tenant <name>', 'only of this tenant')
+    .option('--module <name>', 'only of this module');
+}
+
+function ofService(name: string, description: string): Command {
+  return withPlace(
+    operateCommand(name).description(description).argument('<service>', 'as sutra services shows it'),
+  );
+}
+
+function pathOf(name: string, below: string, { tenant, module }: ServiceOptions): string {
+  const query = new URLSearchParams({
+    ...(tenant === undefined ? {} : { tenant }),
+    ...(module === undefined ? {} : { module }),
+  });
+  return `/admin/services/${encodeURIComponent(name)}/${below}${query.size === 0 ? '' : `?${query.toString()}`}`;
+}
+
+function usage(row: Row, used: string, limit: string): string {
+  return numberOf(row, used) === null
+    ? ''
+    : `${shown(row, used)}/${shown(rowOf(row, 'policy') ?? {}, limit)}`;
+}
+
+const columns: readonly Column<Row>[] = [
+  { title: 'SERVICE', value: (row) => shown(row, 'name'), isWhole: true },
+  { title: 'MODULE', value: (row) => `${shown(row, 'tenant')}/${shown(row, 'module')}` },
+  { title: 'STATUS', value: (row) => shown(row, 'status'), isWhole: true },
+  { title: 'LOCKED', value: (row) => usage(row, 'activeLocks', 'maxConcurrent'), isWhole: true },
+  {
+    title: 'PER MINUTE',
+    value: (row) => usage(row, 'startedLastMinute', 'rateLimitPerMinute'),
+    isWhole: true,
+  },
+  { title: 'OPENS AT', value: (row) => shown(row, 'opensAt') },
+  { title: 'WHY', value: (row) => textOf(row, 'pauseReason') ?? shown(row, 'reason') },
+];
+
+function showAfter(options: ServiceOptions, send: (client: EngineClient) => Promise<Row>): Promise<void> {
+  return runAgainstEngine(options, async (client) => {
+    const service = await send(client);
+    if (options.json === true) printJson(service);
+    else print(formatTable([service], columns, terminalWidth()));
+  });
+}
+
+function listCommand(): Command {
+  const command = operateCommand('services').description(
+    'List services, and why each does or does not hand out tasks.',
+  );
+  return withPlace(command).action((options: ServiceOptions) =>
+    runAgainstEngine(options, async (client) => {
+      const answer = await client.get('/sutra/services', { tenant: options.tenant, module: options.module });
+      const services = rowsOf(answer, 'services');
+      if (options.json === true) printJson(answer);
+      else if (services.length === 0) note('no services');
+      else print(formatTable(services, columns, terminalWidth()));
+    }),
+  );
+}
+
+function policyCommand(): Command {
+  const limit = (text: string): number | typeof NONE => (text === NONE ? NONE : count(text));
+  return ofService(
+    'service-policy',
+    "Show a service's policy, or change some of its rules. The value none removes a rule.",
+  )
+    .option('--max-concurrent <number>', 'the most tasks that are locked at once', limit)
+    .option('--per-minute <number>', 'the most tasks that are handed out in any minute', limit)
+    .option(
+      '--circuit <failures,open-for>',
+      'stop after so many failures in a row, such as 5,PT1M',
+      circuitOf,
+    )
+    .option(
+      '--backoff <preset>',
+      'standard, aggressive, relaxed, or max-attempts,initial,multiplier,max,jitter',
+      backoffOf,
+    )
+    .option('--default-timeout <duration>', 'the longest that an attempt may take, such as PT30S')
+    .action((name: string, options: PolicyOptions) =>
+      runAgainstEngine(options, async (client) => {
+        const path = pathOf(name, 'policy', options);
+        const before = await client.get(path);
+        const changes = changesOf(options);
+        const isChanged = Object.keys(changes).length > 0;
+        const policy = isChanged
+          ? await client.put(path, { ...requestOf(before, options), ...changes })
+          : before;
+        if (options.json === true) printJson(policy);
+        else print(policySheet(policy));
+      }),
+    );
+}
+
+function circuitOf(text: string): Row | typeof NONE {
+  if (text === NONE) return NONE;
+  const [failures = '', openFor, ...more] = text.split(',');
+  if (openFor !== undefined && more.length === 0) return { failures: count(failures), openFor };
+  throw new InvalidArgumentError('It must be a number and a duration, such as 5,PT1M, or none.');
+}
+
+function backoffOf(text: string): Row {
+  if (text === NONE) return { preset: null };
+  if (['standard', 'aggressive', 'relaxed'].includes(text)) return { preset: text.toUpperCase() };
+  const [, attempts, initialDelay, multiplier, maxDelay, jitter] =
+    /^(\d+),([^,]+),([\d.]+),([^,]+),([\d.]+)$/.exec(text) ?? [];
+  const numbers = {
+    maxAttempts: Number(attempts),
+    multiplier: Number(multiplier),
+    jitterPercent: Number(jitter),
+  };
+  if (Object.values(numbers).every(Number.isFinite))
+    return { preset: 'CUSTOM', initialDelay, maxDelay, ...numbers };
+  throw new InvalidArgumentError(
+    'It must be standard, aggressive, relaxed, none, or five values such as 6,PT10S,2,PT10M,20.',
+  );
+}
+
+function changesOf({ maxConcurrent, perMinute, circuit, defaultTimeout, backoff }: PolicyOptions): Row {
+  const given = Object.entries({ maxConcurrent, rateLimitPerMinute: perMinute, circuit, defaultTimeout });
+  const rules = given
+    .filter(([, value]) => value !== undefined)
+    .map(([name, value]) => [name, value === NONE ? null : value] as const);
+  return { ...Object.fromEntries(rules), ...backoff };
+}
+
+/** The request that would leave the policy as it was read. */
+function requestOf(read: Row, { backoff }: PolicyOptions): Row {
+  const { policyVersion, policyPreset, defaultTimeout, maxConcurrent, rateLimitPerMinute, circuit } = read;
+  const kept = backoff === undefined ? { preset: policyPreset, ...rowOf(read, 'retryPolicy') } : {};
+  return {
+    expectedVersion: policyVersion,
+    defaultTimeout,
+    maxConcurrent,
+    rateLimitPerMinute,
+    circuit,
+    ...kept,
+  };
+}
+
+function policySheet(policy: Row): string {
+  const listed = (row: Row | null, names: readonly string[]): string =>
+    row === null ? '' : names.map((name) => shown(row, name)).join(',');
+  const custom = listed(rowOf(policy, 'retryPolicy'), [
+    'maxAttempts',
+    'initialDelay',
+    'multiplier',
+    'maxDelay',
+    'jitterPercent',
+  ]);
+  const facts = {
+    service: `${shown(policy, 'name')} of ${shown(policy, 'tenant')}/${shown(policy, 'module')}`,
+    version: shown(policy, 'policyVersion'),
+    'max-concurrent': shown(policy, 'maxConcurrent'),
+    'per-minute': shown(policy, 'rateLimitPerMinute'),
+    circuit: listed(rowOf(policy, 'circuit'), ['failures', 'openFor']),
+    backoff: custom || shown(policy, 'policyPreset').toLowerCase(),
+    'default-timeout': shown(policy, 'defaultTimeout'),
+  };
+  return formatSheet(
+    Object.entries(facts).map(([name, value]) => [name, [value || NONE]]),
+    terminalWidth(),
+  );
+}

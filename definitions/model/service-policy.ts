@@ -1,0 +1,49 @@
+/** A service is the pull channels of one module that share a policy. See docs/policies.md. */
+import type { Backoff } from './task-contract.ts';
+
+export const POLICY_PRESETS = ['STANDARD', 'AGGRESSIVE', 'RELAXED', 'CUSTOM'] as const;
+
+/** Each claim looks up the service's locks one by one, so their number is bounded. */
+export const MAX_CONCURRENT = 10_000;
+export const MAX_PER_MINUTE = 1_000_000;
+export const MAX_CIRCUIT_FAILURES = 10_000;
+export const MAX_CIRCUIT_OPEN_MS = 86_400_000;
+
+export interface Circuit {
+  /** So many failures in a row open it. */
+  readonly failures: number;
+  readonly openMs: number;
+}
+
+/** Null in a field: the service has no such rule. */
+export interface ServicePolicy {
+  /** The name of `backoff`. */
+  readonly preset: (typeof POLICY_PRESETS)[number] | null;
+  readonly backoff: Backoff | null;
+  readonly timeoutMs: number | null;
+  readonly maxConcurrent: number | null;
+  readonly perMinute: number | null;
+  readonly circuit: Circuit | null;
+}
+
+export const NO_POLICY: ServicePolicy = {
+  preset: null,
+  backoff: null,
+  timeoutMs: null,
+  maxConcurrent: null,
+  perMinute: null,
+  circuit: null,
+};
+
+/** `task: service`, or else the channel's name without its version. */
+export function serviceOf(channel: {
+  readonly name: string;
+  readonly task: { readonly service?: string } | null;
+}): string {
+  return channel.task?.service ?? /^(.+?)@./.exec(channel.name)?.[1] ?? channel.name;
+}
+
+/** Whether tasks must pass a gate to be handed out. */
+export function isGated({ policy, pausedAt }: { policy: ServicePolicy; pausedAt: Date | null }): boolean {
+  return (pausedAt ?? policy.maxConcurrent ?? policy.perMinute ?? policy.circuit) !== null;
+}

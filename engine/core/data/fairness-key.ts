@@ -1,0 +1,31 @@
+/** The fairness key of a task: `task: fairness-key` of channels.yaml, evaluated over the request's `payload` and `header`. */
+import { toPlainJson } from '../../../definitions/values/plain-json.ts';
+import { ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
+import type { ChannelDirectory } from '../state/stimulus.ts';
+import { evaluateOver } from './evaluate.ts';
+import { kindOf } from './evaluate.ts';
+
+/**
+ * Null: the channel has none.
+ * @throws ElementFailure also for null. A misspelt name would otherwise put all tasks under one key, unnoticed.
+ */
+export function taskFairnessKey(
+  step: Step,
+  { elementId }: LiveToken,
+  channels: ChannelDirectory | undefined,
+  { channel, body, headers }: { channel: string; body: Value; headers: Readonly<Record<string, string>> },
+): string | null {
+  const expression = channels?.fairnessKeyOf?.(channel) ?? null;
+  if (expression === null) return null;
+  const names: Context = { payload: body, header: headers };
+  const value = evaluateOver(step, expression, (name) => ownProperty(names, name));
+  if (typeof value === 'string') return value;
+  if (kindOf(value) === 'number') return toPlainJson(value);
+  throw new ElementFailure(
+    'SUTRA.CORE.FAIRNESS_KEY_INVALID',
+    `the fairness key that channel ${channel} gives the task of ${elementId} is ${value === null ? 'null' : `a ${kindOf(value)}`}; it must be a string or a number (expression: ${expression.text})`,
+  );
+}

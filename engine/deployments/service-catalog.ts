@@ -1,0 +1,121 @@
+/**
+ * The services' settings as this replica knows them. The poll of the deployments says whether any has changed, so an
+ * installation without services runs no statement for them.
+ *
+ * V1 A gate is read live by each claim. This list only says which services have one, and what new tasks are parked with.
+ * V2 A replica whose list is older than `MAX_LIST_AGE_MS` reads it again before it hands out a task. So a new gate holds
+ *    everywhere after that time, also on a replica that was frozen or missed the notification.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import type { Finding } from '../../base/engine-error.ts';
+import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
+import { serviceOf } from '../../definitions/model/service-policy.ts';
+import type { Connection, Database } from '../store/driver/database.ts';
+import { refuseOldReplicas } from '../store/old-replicas.ts';
+import {
+  changeService,
+  listServices,
+  MAX_LIST_AGE_MS,
+  type ServiceName,
+  type ServiceRow,
+} from '../store/services/policies.ts';
+
+export const serviceKey = ({ tenant, module, name }: ServiceName): string => `${tenant}\0${module}\0${name}`;
+
+export class ServiceCatalog {
+  readonly #database: Database;
+  readonly #changed: () => void;
+  #rows: ReadonlyMap<string, ServiceRow> = new Map();
+  /** The sum of the rows' revisions. */
+  #revision = 0;
+  /** Monotonic: the list was right at this time. */
+  #rightAt = -Infinity;
+  #reading: Promise<unknown> = Promise.resolve();
+
+  constructor(database: Database, changed: () => void) {
+    this.#database = database;
+    this.#changed = changed;
+  }
+
+  get(service: ServiceName): ServiceRow | undefined {
+    return this.#rows.get(serviceKey(service));
+  }
+
+  ofChannel(
+    { identity: { tenant, module } }: PackageModel,
+    channel: ChannelDefinition,
+  ): ServiceRow | undefined {
+    return this.#rows.size === 0 ? undefined : this.get({ tenant, module, name: serviceOf(channel) });
+  }
+
+  /** Whether a task may have been parked with a service's backoff or timeout, under this policy or an earlier one. */
+  mayHaveGivenTerms(): boolean {
+    return [...this.#rows.values()].some(
+      ({ policyVersion, policy }) => policyVersion > 1 || (policy.backoff ?? policy.timeoutMs) !== null,
+    );
+  }
+
+  /** The embedded database has no other replica that could change a service. */
+  isCurrent(): boolean {
+    return this.#database.kind === 'embedded' || performance.now() - this.#rightAt < MAX_LIST_AGE_MS;
+  }
+
+  /** Resolves when `isCurrent` held. */
+  catchUp(): Promise<void> {
+    return this.#inTurn(() => !this.isCurrent());
+  }
+
+  /** Resolves when the list has everything that was committed before this call. */
+  refresh(): Promise<void> {
+    return this.#inTurn(() => true);
+  }
+
+  /** A poll that began at `askedAt` found this sum of revisions. */
+  async polled(revision: number, askedAt: number): Promise<void> {
+    if (revision === this.#revision) this.#rightAt = Math.max(this.#rightAt, askedAt);
+    else await this.refresh();
+  }
+
+  /** One read at a time, so that an older answer never replaces a newer one. */
+  #inTurn(isNeeded: () => boolean): Promise<void> {
+    const reading = this.#reading.then(() => (isNeeded() ? this.#read() : undefined));
+    this.#reading = reading.catch(() => undefined);
+    return reading;
+  }
+
+  async #read(): Promise<void> {
+    const askedAt = performance.now();
+    const rows = await listServices(this.#database);
+    const revision = rows.reduce((sum, row) => sum + row.revision, 0);
+    this.#rightAt = Math.max(this.#rightAt, askedAt);
+    if (revision === this.#revision) return;
+    this.#revision = revision;
+    this.#rows = new Map(rows.map((row) => [serviceKey(row), row]));
+    this.#changed();
+  }
+}
+
+/**
+ * Gives the package's services their first policy, in the transaction that deploys it. A policy that exists stays, so that a
+ * deployment never undoes what an operator has set.
+ * @returns a warning for each service whose policy differs from the package's
+ */
+export async function seedServices(
+  transaction: Connection,
+  model: PackageModel,
+): Promise<readonly Finding[]> {
+  const { tenant, module } = model.identity;
+  const { services = [] } = model;
+  if (services.length > 0) await refuseOldReplicas(transaction, 'services');
+  const warnings: Finding[] = [];
+  for (const { name, policy, place } of services) {
+    await changeService(transaction, { tenant, module, name }, (row) => {
+      if (row.policyVersion === 0) return { policyVersion: 1, policy };
+      if (isDeepStrictEqual(row.policy, policy)) return null;
+      const message = `The service ${name} has another policy already, and keeps it. Change it with sutra service-policy.`;
+      warnings.push({ code: 'SUTRA.SERVICE.POLICY_KEPT', severity: 'warning', message, place });
+      return null;
+    });
+  }
+  return warnings;
+}

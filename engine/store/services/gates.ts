@@ -1,0 +1,219 @@
+/**
+ * The state of services' gates: which tasks are locked, how many were handed out in the last minute, and the circuit.
+ *
+ * G1 A claim locks the service's row first and counts in a later statement. Counting in the same statement would use a
+ *    snapshot from before the lock, and two replicas could both take the last slot.
+ * G2 The row lists the tasks that its gate has handed out. Each is looked up, because a lock expires without a statement.
+ */
+import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
+import type { Connection, Statement } from '../driver/database.ts';
+import { isQueuedOn, LEVELS, maxLevels } from '../tasks/claim.ts';
+import type { LivePair } from '../tasks/fetch.ts';
+
+/** An extension that began just before a lock expired may commit just after it. So the lock counts a little longer. */
+export const EXPIRY_MARGIN_MS = 250;
+
+const IS_LOCKED = `t.lock_owner IS NOT NULL AND t.visible_at > now() - interval '${EXPIRY_MARGIN_MS} milliseconds'`;
+const epochMs = (instant: string): string => `(EXTRACT(EPOCH FROM ${instant}) * 1000)::double precision`;
+
+/** The time of the last hand-out within one second, and how many there were in that second. */
+export type Starts = readonly (readonly [atMs: number, count: number])[];
+
+/** Times are the database's, in milliseconds since the epoch. */
+export interface GateState {
+  readonly id: string;
+  readonly nowMs: number;
+  readonly policy: ServicePolicy;
+  readonly isPaused: boolean;
+  /** The locked tasks. Empty unless the policy limits them. */
+  readonly taskIds: readonly string[];
+  /** Of those locks; null without any. */
+  readonly firstExpiryMs: number | null;
+  /** Oldest first. Empty unless the policy has a rate. */
+  readonly starts: Starts;
+  readonly failures: number;
+  /** Null: the circuit is closed. Otherwise the earliest time for the next probe. */
+  readonly openUntilMs: number | null;
+  /** The last probe, until its outcome is recorded. */
+  readonly probeId: string | null;
+  readonly isProbeLocked: boolean;
+  /** Locks may exist that the row does not list, because they were taken without this limit. */
+  readonly needsRecount: boolean;
+}
+
+/** Uses the primary key. */
+export const TRY_LOCK_GATES: Statement = {
+  name: 'try_lock_gates',
+  text: `
+SELECT id
+FROM service
+WHERE id = ANY ($1::uuid[])
+FOR UPDATE SKIP LOCKED`,
+};
+
+/** Those that nobody else has locked. */
+export async function tryLockGates(
+  transaction: Connection,
+  ids: readonly string[],
+): Promise<ReadonlySet<string>> {
+  const rows = await transaction.run<{ readonly id: string }>(TRY_LOCK_GATES, [ids]);
+  return new Set(rows.map(({ id }) => id));
+}
+
+/** Uses the primary keys of `service` and `external_task`. */
+export const READ_GATES: Statement = {
+  name: 'read_gates',
+  text: `
+SELECT s.id, ${epochMs('now()')} AS "nowMs", s.policy, s.paused_at IS NOT NULL AS "isPaused",
+  locks.ids AS "taskIds", ${epochMs('locks.first_expiry')} AS "firstExpiryMs", s.starts, s.failures,
+  ${epochMs('s.open_until')} AS "openUntilMs", s.probe_id AS "probeId",
+  COALESCE((SELECT ${IS_LOCKED} FROM external_task AS t WHERE t.id = s.probe_id), false) AS "isProbeLocked",
+  COALESCE(s.recount_at <= now(), false) AS "needsRecount"
+FROM service AS s
+CROSS JOIN LATERAL (
+  SELECT COALESCE(jsonb_agg(found.id), '[]') AS ids, min(found.visible_at) AS first_expiry
+  FROM unnest(s.task_ids) AS listed (id)
+  CROSS JOIN LATERAL (
+    SELECT t.id, t.visible_at
+    FROM external_task AS t
+    WHERE t.id = listed.id AND ${IS_LOCKED}
+    LIMIT 1
+  ) AS found
+) AS locks
+WHERE s.id = ANY ($1::uuid[])`,
+};
+
+const lockedOfLevel = (priorities: string): string => `
+  SELECT t.id, t.visible_at
+  FROM external_task AS t
+  WHERE ${isQueuedOn('level')}
+    AND t.priority ${priorities} level.priority
+    AND ${IS_LOCKED}
+  OFFSET 0`;
+
+/** Uses `external_task_fetch`. It also reads the tasks that wait for their retry time, so it runs only after a change. */
+export const FIND_LOCKED_TASKS: Statement = {
+  name: 'find_locked_tasks',
+  text: `
+WITH RECURSIVE
+pair (channel, deployment_id, queue, wanted) AS (
+  SELECT p.channel, p.deployment_id, 0, 1
+  FROM unnest((SELECT $1::text[]), (SELECT $2::text[])) AS p (channel, deployment_id)
+),${LEVELS}
+SELECT locked.id, ${epochMs('locked.visible_at')} AS "expiryMs"
+FROM level
+CROSS JOIN LATERAL (${lockedOfLevel('=')}) AS locked
+WHERE level.depth < ${maxLevels}
+UNION ALL
+SELECT locked.id, ${epochMs('locked.visible_at')}
+FROM level
+CROSS JOIN LATERAL (${lockedOfLevel('<=')}) AS locked
+WHERE level.depth = ${maxLevels}`,
+};
+
+/** @param pairsOf the channels of a service, by its id */
+export async function readGates(
+  connection: Connection,
+  ids: readonly string[],
+  pairsOf: (id: string) => readonly LivePair[],
+): Promise<readonly GateState[]> {
+  const states = await connection.run<GateState>(READ_GATES, [ids]);
+  return Promise.all(
+    states.map(async (state) =>
+      state.needsRecount ? recounted(connection, state, pairsOf(state.id)) : state,
+    ),
+  );
+}
+
+async function recounted(
+  connection: Connection,
+  state: GateState,
+  pairs: readonly LivePair[],
+): Promise<GateState> {
+  const found = await connection.run<{ readonly id: string; readonly expiryMs: number }>(FIND_LOCKED_TASKS, [
+    pairs.map(({ channel }) => channel),
+    pairs.map(({ deploymentId }) => deploymentId),
+  ]);
+  return withLocks(state, found);
+}
+
+export function withLocks(
+  state: GateState,
+  locks: readonly { readonly id: string; readonly expiryMs: number }[],
+): GateState {
+  if (locks.length === 0) return state;
+  return {
+    ...state,
+    taskIds: [...new Set([...state.taskIds, ...locks.map(({ id }) => id)])],
+    firstExpiryMs: locks.reduce(
+      (first, { expiryMs }) => Math.min(first, expiryMs),
+      state.firstExpiryMs ?? Infinity,
+    ),
+  };
+}
+
+/** Uses the primary key. A recount is repeated once all replicas apply the gate. */
+export const WRITE_GATE: Statement = {
+  name: 'write_gate',
+  text: `
+UPDATE service
+SET task_ids = $2::uuid[], starts = $3::jsonb, open_until = to_timestamp($4::double precision / 1000),
+  probe_id = $5::uuid,
+  recount_at = CASE WHEN NOT $6::boolean THEN recount_at WHEN known_at > now() THEN known_at END
+WHERE id = $1::uuid`,
+};
+
+/** The transaction must hold the row's lock. */
+export async function writeGate(transaction: Connection, state: GateState): Promise<void> {
+  const { id, taskIds, starts, openUntilMs, probeId, needsRecount } = state;
+  await transaction.run(WRITE_GATE, [
+    id,
+    taskIds,
+    JSON.stringify(starts),
+    openUntilMs,
+    probeId,
+    needsRecount,
+  ]);
+}
+
+/** Uses the primary key. A closed circuit without failures is not even locked. */
+export const RECORD_SUCCESSES: Statement = {
+  name: 'record_successes',
+  text: `
+UPDATE service
+SET failures = 0, open_until = NULL, probe_id = NULL
+WHERE id = $1::uuid
+  AND ((open_until IS NULL AND failures > 0) OR probe_id = ANY ($2::uuid[]))
+RETURNING false AS "isOpen", failures`,
+};
+
+/** Uses the primary key. */
+export const RECORD_FAILURES: Statement = {
+  name: 'record_failures',
+  text: `
+UPDATE service
+SET failures = failures + CASE WHEN open_until IS NULL THEN cardinality($2::uuid[]) ELSE 1 END, probe_id = NULL,
+  open_until = CASE
+    WHEN open_until IS NOT NULL OR failures + cardinality($2::uuid[]) >= (policy -> 'circuit' ->> 'failures')::integer
+    THEN now() + (policy -> 'circuit' ->> 'openMs')::double precision * interval '1 millisecond'
+  END
+WHERE id = $1::uuid
+  AND policy ->> 'circuit' IS NOT NULL
+  AND (open_until IS NULL OR probe_id = ANY ($2::uuid[]))
+RETURNING open_until IS NOT NULL AS "isOpen", failures`,
+};
+
+/**
+ * Records attempts that ended alike, one after the other. Once a circuit is open, only its probe counts.
+ * @returns the circuit afterwards; null if nothing changed
+ */
+export async function recordOutcomes(
+  connection: Connection,
+  id: string,
+  isFailure: boolean,
+  taskIds: readonly string[],
+): Promise<{ readonly isOpen: boolean; readonly failures: number } | null> {
+  const statement = isFailure ? RECORD_FAILURES : RECORD_SUCCESSES;
+  const [row] = await connection.run<{ isOpen: boolean; failures: number }>(statement, [id, taskIds]);
+  return row ?? null;
+}

@@ -1,0 +1,106 @@
+/** The policies of services, and whether they are paused. A service has a row once it has had either. */
+import { newId } from '../../../base/new-id.ts';
+import { isGated, NO_POLICY, type ServicePolicy } from '../../../definitions/model/service-policy.ts';
+import type { Connection, Statement } from '../driver/database.ts';
+
+/** A replica hands out no task without a gate if its list of services is older than this. */
+export const MAX_LIST_AGE_MS = 3_000;
+
+/** After this long every replica applies a new gate. The margin is for a claim that was under way; a guess. */
+const SPREAD_MS = MAX_LIST_AGE_MS + 500;
+
+export interface ServiceName {
+  readonly tenant: string;
+  readonly module: string;
+  readonly name: string;
+}
+
+/** What packages and operators set. */
+export interface ServiceSettings {
+  /** 0: it has no policy yet. */
+  readonly policyVersion: number;
+  readonly policy: ServicePolicy;
+  readonly pausedAt: Date | null;
+  readonly pauseReason: string | null;
+}
+
+export interface ServiceRow extends ServiceName, ServiceSettings {
+  readonly id: string;
+  /** Grows with every change of the settings. */
+  readonly revision: number;
+}
+
+const COLUMNS = `id, tenant, module, name, revision, policy_version AS "policyVersion", policy, paused_at AS "pausedAt",
+  pause_reason AS "pauseReason"`;
+
+/** A scan: there are as many rows as services were given a policy or paused. */
+export const LIST_SERVICES: Statement = {
+  name: 'list_services',
+  text: `
+SELECT ${COLUMNS}
+FROM service`,
+};
+
+export function listServices(connection: Connection): Promise<readonly ServiceRow[]> {
+  return connection.run<ServiceRow>(LIST_SERVICES, []);
+}
+
+/** Uses `service_name`. The update changes nothing; it locks a row that exists. */
+export const LOCK_SERVICE: Statement = {
+  name: 'lock_service',
+  text: `
+INSERT INTO service AS s (id, tenant, module, name, policy)
+VALUES ($1::uuid, $2::text, $3::text, $4::text, $5::jsonb)
+ON CONFLICT (tenant, module, name) DO UPDATE SET revision = s.revision
+RETURNING ${COLUMNS}, now()`,
+};
+
+/** Uses the primary key. The state of a rule that is removed is forgotten. */
+export const UPDATE_SERVICE: Statement = {
+  name: 'update_service',
+  text: `
+UPDATE service
+SET revision = revision + 1, policy_version = $2::integer, policy = $3::jsonb, paused_at = $4::timestamptz,
+  pause_reason = $5::text,
+  known_at = CASE WHEN $6::boolean THEN clock_timestamp() + interval '${SPREAD_MS} milliseconds' ELSE known_at END,
+  recount_at = CASE WHEN $3::jsonb ->> 'maxConcurrent' IS NOT NULL THEN '-infinity'::timestamptz END,
+  task_ids = CASE WHEN $3::jsonb ->> 'maxConcurrent' IS NULL THEN '{}' ELSE task_ids END,
+  starts = CASE WHEN $3::jsonb ->> 'perMinute' IS NULL THEN '[]' ELSE starts END,
+  failures = CASE WHEN $7::boolean THEN 0 ELSE failures END,
+  open_until = CASE WHEN NOT $7::boolean THEN open_until END,
+  probe_id = CASE WHEN NOT $7::boolean THEN probe_id END
+WHERE id = $1::uuid
+RETURNING GREATEST(EXTRACT(EPOCH FROM known_at - clock_timestamp()) * 1000, 0)::double precision AS "spreadMs"`,
+};
+
+export interface ServiceChange extends Partial<ServiceSettings> {
+  readonly closesCircuit?: true;
+}
+
+/**
+ * Changes a service under the lock of its row, so a claim at its gate is wholly before or after the change.
+ * @param decide null: nothing is changed
+ * @returns in how many milliseconds every replica applies the service's gate
+ */
+export async function changeService(
+  transaction: Connection,
+  { tenant, module, name }: ServiceName,
+  decide: (row: ServiceSettings, now: Date) => ServiceChange | null,
+): Promise<number> {
+  const values = [newId(), tenant, module, name, JSON.stringify(NO_POLICY)];
+  const [row] = await transaction.run<ServiceRow & { readonly now: Date }>(LOCK_SERVICE, values);
+  if (row === undefined) throw new Error('an upsert gave no row');
+  const change = decide(row, row.now);
+  if (change === null) return 0;
+  const next = { ...row, ...change };
+  const [updated] = await transaction.run<{ readonly spreadMs: number }>(UPDATE_SERVICE, [
+    row.id,
+    next.policyVersion,
+    JSON.stringify(next.policy),
+    next.pausedAt,
+    next.pauseReason,
+    isGated(next) && !isGated(row),
+    change.closesCircuit === true || next.policy.circuit === null,
+  ]);
+  return isGated(next) ? (updated?.spreadMs ?? 0) : 0;
+}

@@ -1,0 +1,208 @@
+/** Routes that show services, set their policies, and pause and resume them. See docs/policies.md. */
+import { z } from 'zod';
+import { formatDuration } from '../../../../base/iso8601.ts';
+import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limits.ts';
+import {
+  BACKOFF_PRESETS,
+  MAX_BACKOFF_ATTEMPTS,
+  MAX_BACKOFF_MS,
+  MAX_MULTIPLIER,
+} from '../../../../definitions/model/backoff.ts';
+import {
+  MAX_CIRCUIT_FAILURES,
+  MAX_CIRCUIT_OPEN_MS,
+  MAX_CONCURRENT,
+  MAX_PER_MINUTE,
+  POLICY_PRESETS,
+  type ServicePolicy,
+} from '../../../../definitions/model/service-policy.ts';
+import type { Backoff } from '../../../../definitions/model/task-contract.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { policyView, serviceView, type ServiceReading } from '../../views/service-view.ts';
+import { nameOf } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { object, reason, refuse } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { count, duration } from '../tasks/task-requests.ts';
+
+type Deps = Pick<Services, 'policies' | 'settings'>;
+
+const upTo = (max: number, min = 1): Limit => ({ min, max, maxKey: null });
+
+/** Null is taken too, because a policy is read with nulls. */
+function optional<Value>(schema: z.ZodType<Value>): z.ZodType<Value | null> {
+  return schema.nullish().transform((value) => value ?? null);
+}
+
+const customFields = {
+  maxAttempts: optional(count(upTo(MAX_BACKOFF_ATTEMPTS))),
+  initialDelay: optional(duration(upTo(MAX_BACKOFF_MS))),
+  multiplier: optional(z.number().min(1).max(MAX_MULTIPLIER)),
+  maxDelay: optional(duration(upTo(MAX_BACKOFF_MS))),
+  jitterPercent: optional(z.number().min(0).max(100)),
+};
+
+const policyFields = object({
+  expectedVersion: count(upTo(2 ** 31 - 2, 0)).describe(
+    'The `policyVersion` that was read; 0 for the first policy.',
+  ),
+  preset: optional(z.enum(POLICY_PRESETS)).describe(
+    'CUSTOM needs the next five fields; the others take none of them.',
+  ),
+  ...customFields,
+  defaultTimeout: optional(duration(upTo(Number.MAX_SAFE_INTEGER))),
+  maxConcurrent: optional(count(upTo(MAX_CONCURRENT))),
+  rateLimitPerMinute: optional(count(upTo(MAX_PER_MINUTE))),
+  circuit: optional(
+    object({ failures: count(upTo(MAX_CIRCUIT_FAILURES)), openFor: duration(upTo(MAX_CIRCUIT_OPEN_MS)) }),
+  ),
+});
+
+const PRESETS = {
+  STANDARD: BACKOFF_PRESETS.standard,
+  AGGRESSIVE: BACKOFF_PRESETS.aggressive,
+  RELAXED: BACKOFF_PRESETS.relaxed,
+};
+
+function backoffOf(given: z.output<typeof policyFields>, context: z.core.ParsePayload): Backoff | null {
+  const { preset, maxAttempts, initialDelay: initialMs, multiplier, maxDelay: maxMs, jitterPercent } = given;
+  const fields = Object.entries(given).filter(([name]) => Object.hasOwn(customFields, name));
+  if (preset !== 'CUSTOM') {
+    const [extra] = fields.find(([, value]) => value !== null) ?? [];
+    if (extra !== undefined)
+      return refuse(context, { reason: 'is taken only with the preset CUSTOM' }, extra);
+    return preset === null ? null : PRESETS[preset];
+  }
+  if (
+    maxAttempts === null ||
+    initialMs === null ||
+    multiplier === null ||
+    maxMs === null ||
+    jitterPercent === null
+  ) {
+    const [missing = ''] = fields.find(([, value]) => value === null) ?? [];
+    return refuse(context, { reason: 'is required with the preset CUSTOM' }, missing);
+  }
+  if (maxMs >= initialMs) return { maxAttempts, initialMs, multiplier, maxMs, jitterPercent };
+  return refuse(
+    context,
+    { reason: `must be at least initialDelay, which is ${formatDuration(initialMs)}` },
+    'maxDelay',
+  );
+}
+
+function policyRequest(maxRetries: number): z.ZodType<{ expectedVersion: number; policy: ServicePolicy }> {
+  return policyFields.transform((given, context) => {
+    const { expectedVersion, preset, defaultTimeout, maxConcurrent, rateLimitPerMinute, circuit } = given;
+    const backoff = backoffOf(given, context);
+    const attempts = backoff?.maxAttempts ?? 0;
+    if (attempts > maxRetries) {
+      const why = `has ${attempts} attempts; at most ${maxRetries} are taken, as sutra.external-task.max-retries says`;
+      return refuse(context, { reason: why }, 'preset');
+    }
+    const policy = {
+      preset,
+      backoff,
+      timeoutMs: defaultTimeout,
+      maxConcurrent,
+      perMinute: rateLimitPerMinute,
+      circuit: circuit && { failures: circuit.failures, openMs: circuit.openFor },
+    };
+    return { expectedVersion, policy };
+  });
+}
+
+const CODES = ['SUTRA.SERVICE.NOT_FOUND', 'SUTRA.SERVICE.AMBIGUOUS', 'SUTRA.OPERATE.ID_INVALID'];
+const CHANGE_CODES = [...CODES, 'SUTRA.STORE.OLD_REPLICA_RUNNING'];
+
+const ofOne = {
+  grant: 'operate',
+  checksScope: true,
+  tag: 'services',
+  params: { name: nameOf("a service's name", MAX_NAME_LENGTH) },
+  query: {
+    tenant: q.text('Whose service, when several tenants have one of that name.'),
+    module: q.text('Whose service, when several modules have one of that name.'),
+  },
+} as const;
+
+export function servicePolicyRoutes(deps: Deps): readonly RestRoute[] {
+  const list = defineRoute({
+    method: 'GET',
+    path: '/sutra/services',
+    grant: 'read',
+    operationId: 'listServices',
+    tag: 'services',
+    summary: 'The services of the live deployments, and why each does or does not hand out tasks.',
+    query: { tenant: q.text('Only of this tenant.'), module: q.text('Only of this module.') },
+    answers: { 200: jsonDoc('The services, by tenant, module and name.', 'ServiceList') },
+    handle: async ({ query, scope }) =>
+      jsonAnswer(200, { services: (await deps.policies.list({ scope, ...query })).map(serviceView) }),
+  });
+  return [list, ...policyRoutes(deps), ...pauseRoutes(deps)];
+}
+
+function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
+  const path = '/admin/services/{name}/policy';
+  const answer = ({ tenant, module, name, settings: own }: ServiceReading): Answer =>
+    jsonAnswer(200, { tenant, module, name, ...policyView(own) });
+  return [
+    defineRoute({
+      ...ofOne,
+      method: 'GET',
+      path,
+      operationId: 'getServicePolicy',
+      summary: "A service's policy and its version.",
+      answers: { 200: jsonDoc('The policy.', 'ServicePolicyAnswer') },
+      codes: CODES,
+      handle: async ({ params, query, scope }) =>
+        answer(await policies.get(params.name, { scope, ...query })),
+    }),
+    defineRoute({
+      ...ofOne,
+      method: 'PUT',
+      path,
+      operationId: 'setServicePolicy',
+      summary:
+        "Replaces a service's policy; a rule that is left out is removed. Parked tasks keep their backoff and timeout.",
+      body: jsonBody('ServicePolicyRequest', policyRequest(settings.externalTask.maxRetries)),
+      answers: { 200: jsonDoc('In force on every replica.', 'ServicePolicyAnswer') },
+      codes: [...CHANGE_CODES, 'SUTRA.SERVICE.VERSION_CONFLICT'],
+      auditDetail: ({ query, body }) => ({ ...query, ...body }),
+      handle: async ({ params, query, body, scope }) =>
+        answer(await policies.setPolicy(params.name, { scope, ...query }, body.policy, body.expectedVersion)),
+    }),
+  ];
+}
+
+function pauseRoutes({ policies }: Deps): readonly RestRoute[] {
+  const common = { ...ofOne, method: 'POST', codes: CHANGE_CODES } as const;
+  return [
+    defineRoute({
+      ...common,
+      path: '/admin/services/{name}/pause',
+      operationId: 'pauseService',
+      summary: 'Hands out no more tasks of the service. New tasks are parked, and locked ones may finish.',
+      body: jsonBody(
+        'PauseServiceRequest',
+        object({ reason: reason.describe('Why, for other operators.') }),
+        OPTIONAL,
+      ),
+      answers: { 200: jsonDoc('Paused on every replica.', 'Service') },
+      auditDetail: ({ query, body }) => ({ ...query, ...body }),
+      handle: async ({ params, query, body, scope }) =>
+        jsonAnswer(200, serviceView(await policies.pause(params.name, { scope, ...query }, body.reason))),
+    }),
+    defineRoute({
+      ...common,
+      path: '/admin/services/{name}/resume',
+      operationId: 'resumeService',
+      summary: 'Ends the pause of a service, and closes its circuit.',
+      answers: { 200: jsonDoc('Resumed.', 'Service') },
+      auditDetail: ({ query }) => query,
+      handle: async ({ params, query, scope }) =>
+        jsonAnswer(200, serviceView(await policies.resume(params.name, { scope, ...query }))),
+    }),
+  ];
+}

@@ -1,0 +1,47 @@
+/** JSON Schemas of the responses about services. */
+import { GATE_STATUSES } from '../../../../channels/pull/services/allowance.ts';
+import { POLICY_PRESETS } from '../../../../definitions/model/service-policy.ts';
+import { count, instant, listOf, object, oneOf, orNull, schemaRef, text, type Schema } from './parts.ts';
+
+const number: Schema = { type: 'number' };
+const duration: Schema = { type: 'string', format: 'duration' };
+const name = { tenant: text, module: text, name: text };
+
+const policy = {
+  policyVersion: count,
+  policyPreset: orNull(oneOf(POLICY_PRESETS)),
+  retryPolicy: orNull(
+    object(
+      {
+        maxAttempts: count,
+        initialDelay: duration,
+        multiplier: number,
+        maxDelay: duration,
+        jitterPercent: number,
+      },
+      'Only of the preset CUSTOM.',
+    ),
+  ),
+  defaultTimeout: orNull(duration),
+  maxConcurrent: orNull(count),
+  rateLimitPerMinute: orNull(count),
+  circuit: orNull(object({ failures: count, openFor: duration })),
+};
+
+export const serviceSchemas: Readonly<Record<string, Schema>> = {
+  ServicePolicyAnswer: object({ ...name, ...policy }),
+  Service: object({
+    ...name,
+    channels: listOf(text),
+    status: oneOf(GATE_STATUSES),
+    reason: orNull(text),
+    opensAt: orNull(instant),
+    activeLocks: { ...orNull(count), description: 'Null without `maxConcurrent`.' },
+    startedLastMinute: { ...orNull(count), description: 'Null without `rateLimitPerMinute`.' },
+    consecutiveFailures: count,
+    pausedAt: orNull(instant),
+    pauseReason: orNull(text),
+    policy: orNull(object(policy)),
+  }),
+  ServiceList: object({ services: listOf(schemaRef('Service')) }),
+};

@@ -1,0 +1,76 @@
+/** A service as operators see it: its policy, and why it does or does not hand out tasks. */
+import { formatDuration } from '../../../base/iso8601.ts';
+import { allowanceOf, startedCount, type Allowance } from '../../../channels/pull/services/allowance.ts';
+import type { GateState } from '../../../engine/store/services/gates.ts';
+import type { ServiceName, ServiceSettings } from '../../../engine/store/services/policies.ts';
+
+export interface ServiceReading extends ServiceName {
+  readonly channels: readonly string[];
+  readonly settings: ServiceSettings;
+  /** Null: it has never had a policy or a pause. */
+  readonly gate: GateState | null;
+}
+
+const OPEN: Allowance = { count: Infinity, status: 'open', opensAtMs: null };
+
+export function serviceView({ tenant, module, name, channels, settings, gate }: ServiceReading): object {
+  const allowance = gate === null ? OPEN : allowanceOf(gate);
+  const { status, opensAtMs } = allowance;
+  const { maxConcurrent, perMinute } = settings.policy;
+  return {
+    tenant,
+    module,
+    name,
+    channels,
+    status,
+    reason: gate === null ? null : reasonOf(allowance, gate),
+    // A lock usually ends long before it would expire.
+    opensAt: opensAtMs === null || status === 'at-capacity' ? null : new Date(Math.ceil(opensAtMs)),
+    activeLocks: maxConcurrent === null ? null : (gate?.taskIds.length ?? 0),
+    startedLastMinute: perMinute === null || gate === null ? null : startedCount(gate),
+    consecutiveFailures: gate?.failures ?? 0,
+    pausedAt: settings.pausedAt,
+    pauseReason: settings.pauseReason,
+    policy: settings.policyVersion === 0 ? null : policyView(settings),
+  };
+}
+
+function reasonOf({ status, count }: Allowance, gate: GateState): string | null {
+  const { policy, failures } = gate;
+  switch (status) {
+    case 'open':
+      return null;
+    case 'paused':
+      return 'An operator has paused it.';
+    case 'circuit-open':
+      return `Its circuit is open: the last ${failures === 1 ? 'attempt' : `${failures} attempts`} failed.`;
+    case 'half-open':
+      return count > 0
+        ? 'The next task is a probe; its outcome decides.'
+        : 'It waits for the outcome of a probe.';
+    case 'at-capacity':
+      return `It has reached its limit of ${String(policy.maxConcurrent)} locked at once.`;
+    case 'rate-limited':
+      return `It has reached its limit of ${String(policy.perMinute)} a minute.`;
+  }
+}
+
+export function policyView({ policyVersion, policy }: ServiceSettings): object {
+  const { preset, backoff, timeoutMs, maxConcurrent, perMinute, circuit } = policy;
+  const custom = preset === 'CUSTOM' ? backoff : null;
+  return {
+    policyVersion,
+    policyPreset: preset,
+    retryPolicy: custom && {
+      maxAttempts: custom.maxAttempts,
+      initialDelay: formatDuration(custom.initialMs),
+      multiplier: custom.multiplier,
+      maxDelay: formatDuration(custom.maxMs),
+      jitterPercent: custom.jitterPercent,
+    },
+    defaultTimeout: timeoutMs === null ? null : formatDuration(timeoutMs),
+    maxConcurrent,
+    rateLimitPerMinute: perMinute,
+    circuit: circuit && { failures: circuit.failures, openFor: formatDuration(circuit.openMs) },
+  };
+}

@@ -1,0 +1,148 @@
+/** What operators see of services and change about them. A service exists while a live deployment has a pull channel of it. */
+import { setTimeout as delay } from 'node:timers/promises';
+import { EngineError } from '../base/engine-error.ts';
+import { getOrAdd } from '../base/get-or-add.ts';
+import { quoteText } from '../base/quote-text.ts';
+import { transportKindOf } from '../definitions/channels/transports.ts';
+import { NO_POLICY, serviceOf } from '../definitions/model/service-policy.ts';
+import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
+import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
+import { serviceKey } from '../engine/deployments/service-catalog.ts';
+import { isInScope } from '../engine/ports/scope.ts';
+import { afterCommit } from '../engine/store/driver/connection-errors.ts';
+import type { Database } from '../engine/store/driver/database.ts';
+import { refuseOldReplicas } from '../engine/store/old-replicas.ts';
+import { readGates } from '../engine/store/services/gates.ts';
+import { changeService, type ServiceName, type ServiceSettings } from '../engine/store/services/policies.ts';
+import type { LivePair } from '../engine/store/tasks/fetch.ts';
+import type { Log } from '../engine/telemetry/observe.ts';
+import type { ServiceCommands, ServiceFilter } from './api/services.ts';
+import type { ServiceReading } from './api/views/service-view.ts';
+
+export interface ServiceCommandOptions {
+  readonly database: Database;
+  readonly registry: Pick<DeploymentRegistry, 'live' | 'sync' | 'services'>;
+  readonly log: Log;
+}
+
+interface LiveService extends ServiceName {
+  readonly pairs: LivePair[];
+}
+
+const UNSET: ServiceSettings = { policyVersion: 0, policy: NO_POLICY, pausedAt: null, pauseReason: null };
+
+export function serviceCommands(options: ServiceCommandOptions): ServiceCommands {
+  return {
+    list: async (filter) => read(options, await findAll(options, filter)),
+    get: async (name, filter) => readOne(options, await findOne(options, name, filter)),
+    setPolicy: (name, filter, policy, expectedVersion) =>
+      change(options, name, filter, 'service.policy-set', ({ policyVersion }) => {
+        if (policyVersion === expectedVersion) return { policyVersion: policyVersion + 1, policy };
+        throw new EngineError(
+          'SUTRA.SERVICE.VERSION_CONFLICT',
+          `the policy of service ${quoteText(name)} has version ${policyVersion}, not ${expectedVersion}`,
+          { attributes: { policyVersion, expectedVersion } },
+        );
+      }),
+    pause: (name, filter, reason) =>
+      change(options, name, filter, 'service.paused', (row, now) => ({
+        pausedAt: row.pausedAt ?? now,
+        pauseReason: reason ?? row.pauseReason,
+      })),
+    resume: (name, filter) =>
+      change(options, name, filter, 'service.resumed', () => ({
+        pausedAt: null,
+        pauseReason: null,
+        closesCircuit: true,
+      })),
+  };
+}
+
+/** By tenant, module and name. */
+async function findAll(
+  { registry }: ServiceCommandOptions,
+  filter: ServiceFilter,
+): Promise<readonly LiveService[]> {
+  // The caller may just have deployed on another replica.
+  await registry.sync();
+  const services = new Map<string, LiveService>();
+  for (const { id: deploymentId, model } of registry.live()) {
+    const { tenant, module } = model.identity;
+    if ((filter.tenant ?? tenant) !== tenant || (filter.module ?? module) !== module) continue;
+    if (!isInScope(filter.scope, { tenant, module })) continue;
+    for (const channel of model.channels.values()) {
+      if (transportKindOf(channel)?.hasWorkers !== true) continue;
+      const service: LiveService = { tenant, module, name: serviceOf(channel), pairs: [] };
+      getOrAdd(services, serviceKey(service), () => service).pairs.push({
+        channel: channel.name,
+        deploymentId,
+      });
+    }
+  }
+  return [...services].sort(([left], [right]) => (left < right ? -1 : 1)).map(([, service]) => service);
+}
+
+async function findOne(
+  options: ServiceCommandOptions,
+  name: string,
+  filter: ServiceFilter,
+): Promise<LiveService> {
+  const found = (await findAll(options, filter)).filter((service) => service.name === name);
+  const [first] = found;
+  if (first === undefined) {
+    const message = `no live deployment has a pull channel of the service ${quoteText(name)}`;
+    throw new EngineError('SUTRA.SERVICE.NOT_FOUND', message, { attributes: { name } });
+  }
+  if (found.length === 1) return first;
+  const modules = found.slice(0, 10).map(({ tenant, module }) => `${tenant}/${module}`);
+  const message = `the service ${quoteText(name)} is in ${modules.join(', ')}; say which one with tenant and module`;
+  throw new EngineError('SUTRA.SERVICE.AMBIGUOUS', message, { attributes: { name, modules } });
+}
+
+async function read(
+  { database, registry: { services: catalog } }: ServiceCommandOptions,
+  services: readonly LiveService[],
+): Promise<ServiceReading[]> {
+  await catalog.refresh();
+  const rows = services.map((service) => catalog.get(service));
+  const pairs = new Map(
+    rows.flatMap((row, index) => (row === undefined ? [] : [[row.id, services[index]?.pairs ?? []]])),
+  );
+  const gates =
+    pairs.size === 0 ? [] : await readGates(database, [...pairs.keys()], (id) => pairs.get(id) ?? []);
+  const gateOf = new Map(gates.map((gate) => [gate.id, gate]));
+  return services.map(({ pairs: own, ...name }, index) => ({
+    ...name,
+    channels: [...new Set(own.map(({ channel }) => channel))].sort(),
+    settings: rows[index] ?? UNSET,
+    gate: gateOf.get(rows[index]?.id ?? '') ?? null,
+  }));
+}
+
+async function readOne(options: ServiceCommandOptions, service: LiveService): Promise<ServiceReading> {
+  const [reading] = await read(options, [service]);
+  if (reading === undefined) throw new Error('a service was read, and is not in the answer');
+  return reading;
+}
+
+/** Resolves when no replica can hand out a task against the change. */
+async function change(
+  options: ServiceCommandOptions,
+  name: string,
+  filter: ServiceFilter,
+  event: string,
+  decide: Parameters<typeof changeService>[2],
+): Promise<ServiceReading> {
+  const { database, registry, log } = options;
+  const service = await findOne(options, name, filter);
+  const spreadMs = await database.transaction(async (transaction) => {
+    await refuseOldReplicas(transaction, "a service's policy or pause");
+    return changeService(transaction, service, decide);
+  });
+  log.info(event, { tenant: service.tenant, module: service.module, service: name });
+  // Only a hint: the other replicas poll.
+  await database.notify(DEPLOYMENTS_CHANGED, '').catch(() => undefined);
+  await afterCommit(registry.services.refresh());
+  if (database.kind !== 'embedded') await delay(spreadMs);
+  return afterCommit(readOne(options, service));
+}
