@@ -32,23 +32,29 @@ function endpointsOf(
   const declared = [...deployment.model.channels.values()]
     .filter((channel) => channel.transport === transport)
     .map((channel) => [channel, sharingOf(deployment.model, channel, services)] as const)
-    .map(([{ name, direction, bind, ackMode, payloadCapBytes, auth, task, connector }, sharing]) => ({
-      name,
-      direction,
-      bind,
-      ackMode,
-      payloadCapBytes,
-      auth,
-      ...(task === null ? {} : { task: workerRulesOf(task) }),
-      ...sharing,
-      ...base,
-      ...(connector && {
-        connector: {
-          isAnyHost: connector.isAnyHost,
-          ruleOf: (status: number) => statusRuleOf(connector, status).kind,
-        },
+    .map(
+      ([
+        { name, direction, bind, ackMode, payloadCapBytes, auth, task, connector, cloudEvent },
+        sharing,
+      ]) => ({
+        name,
+        direction,
+        bind,
+        ackMode,
+        payloadCapBytes,
+        auth,
+        ...(task === null ? {} : { task: workerRulesOf(task) }),
+        ...sharing,
+        ...base,
+        ...(cloudEvent && { cloudEvent }),
+        ...(connector && {
+          connector: {
+            isAnyHost: connector.isAnyHost,
+            ruleOf: (status: number) => statusRuleOf(connector, status).kind,
+          },
+        }),
       }),
-    }));
+    );
   if (transportKindOf({ transport })?.hasWorkers !== true) return declared;
   const fixed = { direction: 'both', ackMode: 'on-persist', payloadCapBytes: null, auth: null } as const;
   const registered = registeredNames.map((name) => `registered:${name}`);

@@ -4,14 +4,22 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
+import { signatureHeaders, signingKey, type SigningKey } from './signatures.ts';
 
 /** Carries a channel's credentials when their usual header is taken by the caller's own key. */
 export const CHANNEL_AUTHORIZATION = 'sutra-channel-authorization';
 
-/** The header of an `api-key` channel that names none. */
-const DEFAULT_KEY_HEADER = 'x-api-key';
+/** Unless the channel names another. */
+const HEADERS = {
+  bearer: 'authorization',
+  basic: 'authorization',
+  'api-key': 'x-api-key',
+  github: 'x-hub-signature-256',
+  'standard-webhooks': 'webhook-signature',
+};
 
 export type Credentials =
+  | SigningKey
   | { readonly kind: 'none'; readonly headerName: null }
   /** Its secret is not set or not allowed: nobody is let in, nothing is sent. `reason` is for the operator. */
   | {
@@ -31,8 +39,7 @@ export type Credentials =
 export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAccess): Credentials {
   const { auth } = endpoint;
   if (auth === null) return { kind: 'none', headerName: null };
-  const headerName =
-    auth.kind === 'api-key' ? (auth.name ?? DEFAULT_KEY_HEADER).toLowerCase() : 'authorization';
+  const headerName = ((auth.kind === 'basic' ? null : auth.name) ?? HEADERS[auth.kind]).toLowerCase();
   const found = access.secret(endpoint, auth.reference);
   if (!found.ok)
     return { kind: 'unresolved', headerName, isForbidden: found.isForbidden, reason: found.message };
@@ -50,7 +57,27 @@ export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAcc
     }
     case 'api-key':
       return { kind: 'api-key', headerName, headerValue: wireText(secret) };
+    case 'github':
+    case 'standard-webhooks':
+      return (
+        signingKey(auth.kind, headerName, secret) ?? {
+          kind: 'unresolved',
+          headerName,
+          isForbidden: false,
+          reason: `${auth.reference} is not whsec_ followed by base64`,
+        }
+      );
   }
+}
+
+/** The headers by which a request with this body and id proves itself. */
+export function credentialHeaders(
+  credentials: Credentials,
+  body: Uint8Array,
+  id: string,
+): Readonly<Record<string, string>> {
+  if ('key' in credentials) return signatureHeaders(credentials, body, id);
+  return 'headerValue' in credentials ? { [credentials.headerName]: credentials.headerValue } : {};
 }
 
 /** Node and fetch read and write header values as Latin-1. */
@@ -67,6 +94,11 @@ export function checkCredentials(credentials: Credentials, headers: IncomingHttp
       'the channel declares auth, but the secret that it refers to is not set or not allowed',
     );
   }
+  if ('key' in credentials)
+    throw new EngineError(
+      'SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED',
+      'the channel takes only signed webhooks, on its own path',
+    );
   const attributes = { scheme: credentials.kind };
   const given = headers[CHANNEL_AUTHORIZATION] ?? headers[credentials.headerName];
   if (typeof given !== 'string' || given === '') {

@@ -3,7 +3,7 @@
  * becomes an answer. It knows paths and headers, and nothing of the server that reads and writes them.
  *
  * H1 Order: channel known, authenticated, room for it, body within the cap, delivered. What is refused early reads no
- *    body, so that an overloaded engine spends little on saying so.
+ *    body, so that an overloaded engine spends little on saying so. Only a signature is verified after the body.
  * H2 Credentials are compared in constant time, and never reach the delivery, a log or an answer.
  * H3 A channel whose secret cannot be resolved lets nobody in.
  */
@@ -23,6 +23,7 @@ import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindGuards, bindPaths, qualifiedName, type PathBinding } from './bindings.ts';
 import { checkCredentials, type Credentials } from './credentials.ts';
 import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';
+import { requireSignature, verifySignature } from './signatures.ts';
 
 /** What the server found under a path: hand it back to `handle`. */
 export interface HttpIntakeMatch {
@@ -134,18 +135,23 @@ export class BoundHttpIntake implements HttpIntake, Source {
       );
     }
     const { endpoint } = binding;
-    checkCredentials(binding.credentials, request.headers);
+    const signing = 'key' in binding.credentials ? binding.credentials : null;
+    if (signing === null) checkCredentials(binding.credentials, request.headers);
+    else requireSignature(signing, request.headers);
     const inbound = this.#inbound;
     if (inbound === null)
       throw new EngineError('SUTRA.SHUTTING_DOWN', 'this replica is stopping; send the request again');
     inbound.admit();
     const capBytes = Math.min(endpoint.payloadCapBytes ?? Infinity, this.#options.maxPayloadBytes);
     const body = await request.readBody(capBytes);
+    const headers = inboundHeaders(request.headers, binding.credentials.headerName);
+    const verified =
+      signing === null ? headers : { ...headers, ...verifySignature(signing, request.headers, body) };
     const outcome = await inbound.deliver({
       tenant: endpoint.tenant,
       module: endpoint.module,
       channel: endpoint.name,
-      headers: inboundHeaders(request.headers, binding.credentials.headerName),
+      headers: verified,
       contentType: request.headers['content-type'] ?? null,
       body,
     });

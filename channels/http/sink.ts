@@ -12,7 +12,8 @@ import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint, Delivery, DeliveryResult, NetworkSink } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindPeers, peerKey, type Peer } from './bindings.ts';
-import { resolveCredentials, type Credentials } from './credentials.ts';
+import { asCloudEvent } from './cloud-events.ts';
+import { credentialHeaders, resolveCredentials, type Credentials } from './credentials.ts';
 import { answerHeaders, HeaderUnsendableError, outboundHeaders } from './headers.ts';
 
 export interface HttpSinkOptions {
@@ -51,7 +52,7 @@ export class HttpSink implements NetworkSink {
       return retry(`channel ${delivery.channel} has no URL bound by a live deployment here`);
     }
     const { access } = this.#options;
-    const { connector } = peer.endpoint;
+    const { connector, cloudEvent } = peer.endpoint;
     const { ':method': method = 'POST', ':url': target = peer.url, ...headers } = delivery.headers;
     const url = new URL(target);
     const isOtherHost = url.origin !== peer.url.origin;
@@ -68,10 +69,12 @@ export class HttpSink implements NetworkSink {
     if (peer.url.username !== '' || peer.url.password !== '') {
       return refused('the URL of the channel carries credentials; declare them as auth');
     }
+    const plain = { ...delivery, headers };
+    const sent = cloudEvent === undefined ? plain : asCloudEvent(plain, cloudEvent.mode);
     try {
       const response = await this.#options.fetch(url, {
         signal,
-        ...requestOf({ ...delivery, headers }, method, credentials),
+        ...requestOf(sent, method, credentials),
       });
       return await this.#read(response, delivery, connector);
     } catch (error) {
@@ -129,9 +132,10 @@ function requestOf(delivery: Delivery, method: string, credentials: Credentials)
   const hasBody = delivery.body.length > 0 || method.startsWith('P');
   if (hasBody) headers.set('content-type', delivery.contentType);
   headers.set('idempotency-key', delivery.idempotencyKey);
-  if (credentials.kind !== 'none' && credentials.kind !== 'unresolved') {
-    headers.set(credentials.headerName, credentials.headerValue);
-  }
+  for (const [name, value] of Object.entries(
+    credentialHeaders(credentials, delivery.body, delivery.idempotencyKey),
+  ))
+    headers.set(name, value);
   return {
     method,
     headers,

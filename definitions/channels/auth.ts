@@ -6,7 +6,13 @@ import type { ChannelAuth } from '../model/package-model.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 
 const authKeys = ['kind', 'reference', 'name'] as const;
-const authKinds = ['bearer', 'basic', 'api-key'] as const satisfies readonly ChannelAuth['kind'][];
+const authKinds = [
+  'bearer',
+  'basic',
+  'api-key',
+  'github',
+  'standard-webhooks',
+] as const satisfies readonly ChannelAuth['kind'][];
 const REFERENCE = /^(?:env|secret):[A-Za-z_][A-Za-z0-9_.-]{0,199}$/;
 /** A header field name (RFC 9110). */
 export const HEADER_NAME = /^[A-Za-z0-9!#$%&'*+.^_`|~-]{1,100}$/;
@@ -32,20 +38,22 @@ export function readAuth(channel: YamlEntry): ChannelAuth | null {
 function readName(entry: YamlEntry, kind: ChannelAuth['kind'] | undefined): string | null {
   const name = entry.text('name');
   if (kind === undefined) return null;
-  if (kind === 'bearer') {
+  if (kind === 'bearer' || kind === 'standard-webhooks') {
     if (entry.has('name')) {
-      entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', 'name of auth is for basic and api-key', 'name');
+      entry.error(
+        'SUTRA.CHANNELS.KEY_NOT_APPLICABLE',
+        'name of auth is for basic and api-key, and may name the header of github',
+        'name',
+      );
     }
     return null;
   }
-  if (!entry.has('name')) entry.missing('name');
+  if (!entry.has('name') && kind !== 'github') entry.missing('name');
   if (name === undefined) return null;
-  const isRight = kind === 'api-key' ? HEADER_NAME.test(name) : /^[^\p{Cc}:]{1,200}$/u.test(name);
+  const isRight = kind !== 'basic' ? HEADER_NAME.test(name) : /^[^\p{Cc}:]{1,200}$/u.test(name);
   if (isRight) return name;
   const message =
-    kind === 'api-key'
-      ? 'name of auth must be a header name'
-      : 'name of auth must be a user name without ":"';
+    kind !== 'basic' ? 'name of auth must be a header name' : 'name of auth must be a user name without ":"';
   entry.error('SUTRA.CHANNELS.VALUE_INVALID', message, 'name');
   return null;
 }

@@ -26,8 +26,8 @@ export const channelsCodes = {
   },
   'SUTRA.CHANNELS.KEY_NOT_EXECUTED': {
     ...refused,
-    meaning: 'A channel has a key that this version knows and does not act on.',
-    remedy: 'Remove the key; the limit it stands for is not enforced.',
+    meaning: 'A channel has a key that has no effect on its transport or direction.',
+    remedy: 'Remove the key, or move it to the channel on which messages come in.',
   },
   'SUTRA.CHANNELS.KEYS_CONTRADICT': {
     ...refused,
@@ -82,12 +82,12 @@ export const channelsCodes = {
   'SUTRA.CHANNELS.CODEC_UNKNOWN': {
     ...refused,
     meaning: 'A channel names a codec that does not exist.',
-    remedy: 'Use json, yaml, text, bytes, or urn: and the name of a folder under schemas/.',
+    remedy: 'Use json, yaml, csv, xml, text, bytes, or urn: and the name of a folder under schemas/.',
   },
   'SUTRA.CHANNELS.CODEC_NOT_BUILT_IN': {
     ...refused,
     meaning: 'A channel names a codec that this build of the engine does not contain.',
-    remedy: 'Use json, yaml, text or bytes.',
+    remedy: 'Use bytes, and let a worker decode the body.',
   },
   'SUTRA.CHANNELS.DEDUP_KEY_INVALID': {
     ...refused,

@@ -26,6 +26,7 @@ import { readAuth } from './auth.ts';
 import { resolveBind } from './bind.ts';
 import { readConnector } from './read-connector.ts';
 import { readDuration } from './read-duration.ts';
+import { readCloudEvent, readCsvOptions } from './read-formats.ts';
 import { readServices } from './read-services.ts';
 import { schemaNameOf } from './task-contract.ts';
 import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
@@ -57,6 +58,9 @@ const channelKeys = [
   'direction',
   'bind',
   'codec',
+  'schema',
+  'csv',
+  'cloudevents',
   'ack-mode',
   'dedup-key',
   'broadcast',
@@ -73,8 +77,8 @@ const channelKeys = [
 /** Transports of the protocol that this build does not contain. */
 const notBuiltInTransports = ['file', 'amqp', 'mqtt', 'nats', 'kafka', 'jms', 'stomp', 'redis'];
 const codecs = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv'] as const satisfies readonly Codec[];
-/** Known to the protocol; the engine has no decoder for them. */
-const notBuiltInCodecs: readonly string[] = ['xml', 'csv'];
+/** Formats that people ask for, and for which the engine has no decoder. */
+const notBuiltInCodecs: readonly string[] = ['avro', 'protobuf', 'cbor', 'msgpack'];
 const CODEC_URN = 'urn:sutra:codec:';
 
 export const MAX_CHANNELS = 1_000;
@@ -190,11 +194,13 @@ class ChannelReader {
     const defaultAck = transport?.defaultAck ?? 'on-persist';
     const bufferMs = readDuration(entry, 'buffer', '', 1, this.#ceilings?.maxBufferMs);
     const connector = readConnector(entry, bound.bind);
+    const csv = readCsvOptions(entry);
+    const cloudEvent = readCloudEvent(entry, this.#identity);
     const channel = {
       direction: bound.direction,
       bind: bound.bind,
       codec,
-      schemaName,
+      schemaName: this.#schemaName(schemaName),
       ackMode: entry.choice('ack-mode', ['on-persist', 'on-complete'] as const) ?? defaultAck,
       dedupKey: this.#dedupKey(),
       isBroadcast: entry.boolean('broadcast') ?? false,
@@ -205,12 +211,13 @@ class ChannelReader {
       task: readTaskPolicy(entry, this.#ceilings),
       place: entry.place,
       ...(connector === null ? {} : { connector }),
+      ...(csv && { csv }),
+      ...(cloudEvent && { cloudEvent }),
       ...(bufferMs === null ? {} : { bufferMs }),
     } satisfies Omit<ChannelDefinition, 'name' | 'transport'>;
-    if (channel.maxConcurrentInstances !== null) {
-      const message = 'max-concurrent-instances is not enforced by this version';
-      entry.error('SUTRA.CHANNELS.KEY_NOT_EXECUTED', message, 'max-concurrent-instances');
-    }
+    if (csv !== undefined && codec !== 'csv')
+      entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', 'csv needs codec: csv', 'csv');
+    if (transport !== null) this.#warnOfIdleKeys(transport, channel);
     if (transport !== null) this.#refuseMisplacedKeys(transport, bound.direction);
     return name === null || transport === null ? null : { name, transport: transport.name, ...channel };
   }
@@ -269,9 +276,13 @@ class ChannelReader {
     if (text === undefined) return none;
     const name = text.startsWith(CODEC_URN) ? text.slice(CODEC_URN.length) : text;
     const codec = codecs.find((candidate) => candidate === name);
-    if (codec !== undefined) {
-      if (!notBuiltInCodecs.includes(codec)) return { codec, schemaName: null };
-      entry.error('SUTRA.CHANNELS.CODEC_NOT_BUILT_IN', `the codec ${codec} is not built in yet`, 'codec');
+    if (codec !== undefined) return { codec, schemaName: null };
+    if (notBuiltInCodecs.includes(name)) {
+      entry.error(
+        'SUTRA.CHANNELS.CODEC_NOT_BUILT_IN',
+        `the codec ${name} is not built in; use bytes`,
+        'codec',
+      );
       return none;
     }
     const schemaName = schemaNameOf(text);
@@ -279,6 +290,34 @@ class ChannelReader {
     const message = `there is no codec ${quoteText(text)}; the nearest is ${nearest(name, codecs) ?? ''}`;
     entry.error('SUTRA.CHANNELS.CODEC_UNKNOWN', message, 'codec');
     return none;
+  }
+
+  #schemaName(ofCodec: string | null): string | null {
+    const own = this.#entry.text('schema');
+    if (own !== undefined && ofCodec !== null)
+      this.#entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', 'the codec names a schema already', 'schema');
+    return ofCodec ?? own ?? null;
+  }
+
+  /** These were always accepted there, so they cannot be errors. */
+  #warnOfIdleKeys(
+    { name, isRemote, hasWorkers }: TransportKind,
+    { direction, ackMode }: Pick<ChannelDefinition, 'direction' | 'ackMode'>,
+  ): void {
+    const entry = this.#entry;
+    const idle = {
+      'ack-mode':
+        (!isRemote || direction === 'outbound') &&
+        ackMode === 'on-complete' &&
+        'no sender waits for an answer here',
+      'dedup-key': (hasWorkers || direction === 'outbound') && "an answer has its request's key",
+      'payload-cap-bytes': hasWorkers && 'only sutra.codec.max-payload-bytes bounds a result',
+    };
+    for (const [key, reason] of Object.entries(idle)) {
+      if (reason === false || !entry.has(key)) continue;
+      const message = `${key} has no effect on this ${name} channel: ${reason}; remove it`;
+      entry.file.note('warning', 'SUTRA.CHANNELS.KEY_NOT_EXECUTED', message, entry.at(key));
+    }
   }
 
   #dedupKey(): CompiledExpression | null {
@@ -308,18 +347,28 @@ class ChannelReader {
     const refuse = (key: string, reason: string): void => {
       if (entry.has(key)) entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', `${key} ${reason}`, key);
     };
-    for (const key of ['task', 'auth', 'dead-letters', 'buffer', 'request', 'response'] as const) {
+    for (const key of [
+      'task',
+      'auth',
+      'dead-letters',
+      'buffer',
+      'request',
+      'response',
+      'cloudevents',
+      'max-concurrent-instances',
+    ] as const) {
       const owners = transportKinds.flatMap((kind) => (kind.keys.includes(key) ? kind.name : [])).join(', ');
       const whom =
         key === 'dead-letters' ? `channels that take messages in over ${owners}` : `${owners} channels`;
       if (!keys.includes(key)) refuse(key, `is for ${whom}; this one is ${name}`);
     }
-    for (const key of ['request', 'response'] as const)
+    for (const key of ['request', 'response', 'cloudevents'] as const)
       if (direction === 'inbound' && keys.includes(key))
         refuse(key, 'is for channels that send to a URL; this one is inbound');
     if (direction !== 'outbound') return;
     const reason = 'is for channels that take messages in; this one is outbound';
     refuse('broadcast', reason);
-    for (const key of ['dead-letters', 'buffer'] as const) if (keys.includes(key)) refuse(key, reason);
+    for (const key of ['dead-letters', 'buffer', 'max-concurrent-instances'] as const)
+      if (keys.includes(key)) refuse(key, reason);
   }
 }

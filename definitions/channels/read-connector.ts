@@ -111,7 +111,7 @@ function readPath(request: YamlEntry): readonly Computed[] {
 }
 
 /** A value is an expression after `=`, and otherwise the text as written, so that `007` and `1.0` stay as they are. */
-function readValues(entry: YamlEntry | undefined): ReadonlyMap<string, Computed> {
+export function readValues(entry: YamlEntry | undefined): ReadonlyMap<string, Computed> {
   const values = new Map<string, Computed>();
   if (entry === undefined) return values;
   for (const name of entry.keys()) {

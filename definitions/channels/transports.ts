@@ -8,7 +8,16 @@ export interface TransportKind {
   readonly hasWorkers: boolean;
   readonly defaultAck: 'on-persist' | 'on-complete';
   /** The keys of `channels.yaml` that only some transports accept. */
-  readonly keys: readonly ('auth' | 'buffer' | 'dead-letters' | 'task' | 'request' | 'response')[];
+  readonly keys: readonly (
+    | 'auth'
+    | 'buffer'
+    | 'dead-letters'
+    | 'task'
+    | 'request'
+    | 'response'
+    | 'cloudevents'
+    | 'max-concurrent-instances'
+  )[];
   /** An HTTP path or URL, or derived from the package's labels; see bind.ts. */
   readonly bindForm: 'address' | 'derived';
 }
@@ -18,12 +27,17 @@ export const http: TransportKind = {
   isRemote: true,
   hasWorkers: false,
   defaultAck: 'on-complete',
-  keys: ['auth', 'buffer', 'dead-letters', 'request', 'response'],
+  keys: ['auth', 'buffer', 'dead-letters', 'request', 'response', 'cloudevents', 'max-concurrent-instances'],
   bindForm: 'address',
 };
 const internal = { isRemote: false, defaultAck: 'on-persist', bindForm: 'derived' } as const;
 export const pull: TransportKind = { name: 'pull', hasWorkers: true, keys: ['task'], ...internal };
-export const local: TransportKind = { name: 'local', hasWorkers: false, keys: ['buffer'], ...internal };
+export const local: TransportKind = {
+  name: 'local',
+  hasWorkers: false,
+  keys: ['buffer', 'max-concurrent-instances'],
+  ...internal,
+};
 export const transportKinds: readonly TransportKind[] = [http, pull, local];
 
 /** Undefined without a channel, or for an unknown transport. */

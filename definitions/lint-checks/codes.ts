@@ -67,6 +67,10 @@ export const lintCodes = {
     'A channel has a `buffer`, but no model waits for a message on it, so nothing is ever buffered.',
     'Put `buffer` on the channel that the instances wait on, or remove it.',
   ),
+  'SUTRA.LINT.ATTRIBUTE_WITHOUT_EFFECT': row(
+    'A `q:source` has `dataClass`, or has `dedupKey` or `ack` although it starts no process.',
+    'Remove the attribute. For a wait, write `dedup-key` or `ack-mode` on its channel.',
+  ),
   'SUTRA.LINT.CHANNEL_UNUSED': row(
     'channels.yaml declares a channel that no model uses.',
     'Use the channel or remove it.',

@@ -14,6 +14,7 @@ import { checkAliases } from './colliding-aliases.ts';
 import { checkConstantTimers } from './constant-timers.ts';
 import { checkDeadEnds } from './dead-ends.ts';
 import { checkDeadJoins } from './dead-joins.ts';
+import { checkIdleAttributes } from './idle-attributes.ts';
 import { checkCompensation } from './idle-compensation.ts';
 import type { LintCheck, LintContext, ProcessCheck } from './lint-check.ts';
 import { checkMessageWaits } from './message-waits.ts';
@@ -36,6 +37,7 @@ const processChecks: readonly ProcessCheck[] = [
   checkConstantTimers,
   checkTransientVariables,
   checkUnusedVariables,
+  checkIdleAttributes,
 ];
 
 const packageChecks: readonly LintCheck[] = [

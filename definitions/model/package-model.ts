@@ -4,8 +4,9 @@
 import type { Place } from '../../base/engine-error.ts';
 import type { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { CompiledExpression } from '../feel.ts';
+import type { CsvOptions } from '../formats/read-csv.ts';
 import type { PackageFile } from '../package-file.ts';
-import type { Connector } from './connector.ts';
+import type { Computed, Connector } from './connector.ts';
 import type { ProcessDefinition } from './model.ts';
 import type { ServicePolicy } from './service-policy.ts';
 import type { TaskContract } from './task-contract.ts';
@@ -24,10 +25,10 @@ export type Codec = 'json' | 'xml' | 'yaml' | 'csv' | 'text' | 'bytes';
 
 /** How an HTTP or other transport proves who calls. References only (`env:NAME`), never literals. */
 export interface ChannelAuth {
-  readonly kind: 'bearer' | 'basic' | 'api-key';
+  readonly kind: 'bearer' | 'basic' | 'api-key' | 'github' | 'standard-webhooks';
   /** `env:NAME` or `secret:NAME`. */
   readonly reference: string;
-  /** For `api-key`: the header's name. For `basic`: the user. */
+  /** For `api-key` and `github`: the header's name. For `basic`: the user. */
   readonly name: string | null;
 }
 
@@ -48,6 +49,11 @@ export interface TaskPolicy {
   readonly contract?: TaskContract;
 }
 
+export interface CloudEventDefinition {
+  readonly mode: 'binary' | 'structured';
+  readonly attributes: ReadonlyMap<string, Computed>;
+}
+
 export interface ChannelDefinition {
   readonly name: string;
   readonly transport: string;
@@ -56,8 +62,13 @@ export interface ChannelDefinition {
   readonly bind: string;
   /** Null: by the message's content type. */
   readonly codec: Codec | null;
-  /** Name of the folder under `schemas/` when the codec is a schema URN, else null. */
+  /** Name of the folder under `schemas/` that validates its messages, or null. */
   readonly schemaName: string | null;
+  /** That folder's schemas, if the codec needs them to tell types. */
+  readonly schemas?: ReadonlyMap<string, unknown> | undefined;
+  readonly csv?: CsvOptions;
+  /** Its messages leave as CloudEvents. */
+  readonly cloudEvent?: CloudEventDefinition;
   readonly ackMode: 'on-persist' | 'on-complete';
   readonly dedupKey: CompiledExpression | null;
   readonly isBroadcast: boolean;
@@ -106,4 +117,13 @@ export function hasContracts({ channels, services = [] }: PackageModel): boolean
   if (services.some(({ policy }) => (policy.backoff ?? policy.timeoutMs) !== null)) return true;
   for (const { task } of channels.values()) if (task?.contract !== undefined) return true;
   return false;
+}
+
+/** The file of a schema folder for a message: that of its type, else `default`, else the only one. */
+export function schemaFileOf(
+  folder: ReadonlyMap<string, unknown>,
+  messageType: string | null,
+): string | undefined {
+  if (messageType !== null && folder.has(messageType)) return messageType;
+  return folder.has('default') ? 'default' : folder.size === 1 ? [...folder.keys()][0] : undefined;
 }

@@ -111,7 +111,7 @@ export function* packageSteps(
   const model: PackageModel = {
     identity,
     deploymentId: deploymentIdOf(allFiles),
-    channels,
+    channels: withSchemas(channels, schemas.schemas),
     ...(reading.services?.length ? { services: reading.services } : {}),
     processes: withSensitiveNames(withOrigins(processes, labels.deployedWith)),
     decisions,
@@ -125,6 +125,19 @@ export function* packageSteps(
 export function packageIdOf(files: readonly PackageFile[], folderName?: string): string | null {
   const { identity } = readIdentity(files, folderName);
   return identity === null ? null : deploymentIdOf(withLabels(files, identity));
+}
+
+/** CSV and XML are read by their schema, so their channels carry it. */
+function withSchemas(
+  channels: PackageModel['channels'],
+  schemas: PackageModel['schemas'],
+): PackageModel['channels'] {
+  return new Map(
+    [...channels].map(([name, channel]) => {
+      const isTyped = channel.codec === 'csv' || channel.codec === 'xml';
+      return [name, isTyped ? { schemas: schemas.get(channel.schemaName ?? ''), ...channel } : channel];
+    }),
+  );
 }
 
 function isError({ severity }: Finding): boolean {

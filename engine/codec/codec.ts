@@ -6,16 +6,17 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { encodeText, toUtf8 } from '../../base/http/charset.ts';
-import type { ChannelDefinition, Codec } from '../../definitions/model/package-model.ts';
+import { schemaFileOf, type ChannelDefinition, type Codec } from '../../definitions/model/package-model.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
 import { isContext, type Context, type Value } from '../../definitions/values/value.ts';
+import { decodeTextFormat } from './text-formats.ts';
 import { yamlToJson } from './yaml-body.ts';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: false });
 
 /** What of a channel says how its bodies are read. */
-export type DecodedChannel = Pick<ChannelDefinition, 'name' | 'codec' | 'schemaName'>;
+export type DecodedChannel = Pick<ChannelDefinition, 'name' | 'codec' | 'schemaName' | 'schemas' | 'csv'>;
 
 /** The media type without parameters, in lower case. */
 export function mediaType(contentType: string | null): string | null {
@@ -29,14 +30,21 @@ export function isJsonType(type: string | null): boolean {
   return type !== null && (type === 'application/json' || type.endsWith('+json'));
 }
 
-function codecOf(channel: DecodedChannel, contentType: string | null): Codec {
+/** Null: neither the channel nor the content type names one. */
+export function codecFor(channel: DecodedChannel, contentType: string | null): Codec | null {
   if (channel.codec !== null) return channel.codec;
   if (channel.schemaName !== null) return 'json';
   const type = mediaType(contentType);
   if (type === null || isJsonType(type)) return 'json';
   if (type === 'application/yaml' || type === 'application/x-yaml' || type === 'text/yaml') return 'yaml';
   if (type.startsWith('text/')) return 'text';
-  if (type === 'application/octet-stream') return 'bytes';
+  return type === 'application/octet-stream' ? 'bytes' : null;
+}
+
+function codecOf(channel: DecodedChannel, contentType: string | null): Codec {
+  const codec = codecFor(channel, contentType);
+  if (codec !== null) return codec;
+  const type = mediaType(contentType) ?? '';
   throw new EngineError(
     'SUTRA.CODEC.CONTENT_TYPE_UNSUPPORTED',
     `Channel ${channel.name} has no codec for content type ${type}; send application/json, text/*, application/yaml or application/octet-stream, or set codec: in channels.yaml.`,
@@ -45,8 +53,17 @@ function codecOf(channel: DecodedChannel, contentType: string | null): Codec {
 }
 
 /** @throws EngineError SUTRA.CODEC.* when the body is not what the codec reads. */
-export function decodeBody(channel: DecodedChannel, contentType: string | null, given: Uint8Array): Value {
+export function decodeBody(
+  channel: DecodedChannel,
+  contentType: string | null,
+  given: Uint8Array,
+  messageType: string | null = null,
+): Value {
   const codec = codecOf(channel, contentType);
+  if (codec === 'csv' || codec === 'xml') {
+    const schema = channel.schemas?.get(schemaFileOf(channel.schemas, messageType) ?? '');
+    return decodeTextFormat(codec, channel, schema, contentType, given);
+  }
   if (codec === 'bytes') return Buffer.from(given).toString('base64');
   const body = inUtf8(given, contentType, channel.name);
   if (codec === 'json') {
@@ -56,14 +73,7 @@ export function decodeBody(channel: DecodedChannel, contentType: string | null, 
   }
   const text = decodeText(body, channel.name);
   if (codec === 'text') return text;
-  if (codec === 'yaml') {
-    return decodeJson(Buffer.from(yamlToJson(text, channel.name)), `the body on channel ${channel.name}`);
-  }
-  throw new EngineError(
-    'SUTRA.CODEC.CONTENT_TYPE_UNSUPPORTED',
-    `Codec ${codec} of channel ${channel.name} is not built in.`,
-    { attributes: { channel: channel.name, codec } },
-  );
+  return decodeJson(Buffer.from(yamlToJson(text, channel.name)), `the body on channel ${channel.name}`);
 }
 
 function inUtf8(body: Uint8Array, contentType: string | null, channel: string): Uint8Array {

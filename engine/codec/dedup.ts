@@ -3,6 +3,7 @@
  * `Idempotency-Key` header, the CloudEvent's source and id, else none.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import { sha256 } from '../../base/sha256.ts';
 import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
 import type { SourceDefinition } from '../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
@@ -63,7 +64,12 @@ export function dedupKeyOf(
   if (header !== null) return header;
   const { source, id } = message.event;
   if (typeof id === 'string') {
-    return checkKey(typeof source === 'string' ? `${source} ${id}` : id, "The CloudEvent's source and id");
+    const key = typeof source === 'string' ? `${source} ${id}` : id;
+    // The specification gives neither a maximal length.
+    return checkKey(
+      key.length > maxKeyLength ? `sha256:${sha256(key).toString('hex')}` : key,
+      "The CloudEvent's source and id",
+    );
   }
   return null;
 }

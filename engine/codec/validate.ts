@@ -6,7 +6,7 @@
  */
 import type { ValidateFunction } from 'ajv';
 import { EngineError } from '../../base/engine-error.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { schemaFileOf, type PackageModel } from '../../definitions/model/package-model.ts';
 import { schemaCompiler } from '../../definitions/package/compile-schema.ts';
 import { withDoubles } from '../../definitions/values/plain-json.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
@@ -70,15 +70,6 @@ export class PayloadValidator {
     }
     return validator;
   }
-}
-
-/** The name of the folder's schema that applies to a message of this type. */
-export function schemaFileOf(
-  folder: ReadonlyMap<string, unknown>,
-  messageType: string | null,
-): string | undefined {
-  if (messageType !== null && folder.has(messageType)) return messageType;
-  return folder.has('default') ? 'default' : folder.size === 1 ? [...folder.keys()][0] : undefined;
 }
 
 function tooCostly({ name, schemaName }: DecodedChannel): EngineError {

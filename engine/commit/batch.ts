@@ -306,7 +306,9 @@ function revokedDeploymentIds({ receipts }: LockedSettlements): string[] {
 
 /** Applies, looks up what turned out to be missing, and applies again until nothing is. */
 async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): Promise<Applied> {
-  const { instanceIds, aliasKeys, deploymentIds, migrationTargetIds, parts, bufferPlans } = readSetOf(ready);
+  const { instanceIds, aliasKeys, deploymentIds, migrationTargetIds, parts, bufferPlans, placeKeys } =
+    readSetOf(ready);
+  if (placeKeys.length > 0) await state.readPlaces(placeKeys);
   if (aliasKeys.length + bufferPlans.length > 0) {
     const [holders] = await Promise.all([state.readAliases(aliasKeys), state.readBuffer(bufferPlans)]);
     instanceIds.push(...holders);

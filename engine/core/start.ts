@@ -74,12 +74,16 @@ function begin(
   }
   const event = triggerOf(node, trigger);
   if (event?.kind === 'signal') takePayload(token, event, stimulus.signal ?? null);
-  const { startKey } = stimulus;
+  const { startKey, countedAs } = stimulus;
   if (startKey !== undefined) {
     const definition = { name: startKey.name, isUnique: true, onConflict: 'reject' } as const;
     registerAliases(step, token.scope, node.id, [definition], [startKey]);
   }
   register(step, token, node, trigger);
+  if (countedAs !== undefined) {
+    const definition = { name: countedAs.name, isUnique: false, onConflict: 'reject' } as const;
+    registerAliases(step, token.scope, node.id, [definition], [countedAs]);
+  }
   armNewScope(step, step.root, [node.id]);
 }
 

@@ -1,6 +1,7 @@
 /** Turns the response to a connector's request into the answer of its call, or into a BPMN error. */
 import { EngineError } from '../../base/engine-error.ts';
 import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
+import { formatOf } from '../../definitions/formats/media-format.ts';
 import { statusRuleOf, type Connector } from '../../definitions/model/connector.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
 import { decodeBody } from '../codec/codec.ts';
@@ -49,7 +50,11 @@ export function connectorStimulus(
 /** An error often comes from a proxy, in any format. Its status counts even if its body cannot be read. */
 function errorBody(name: string, { contentType, body }: PeerAnswer): Value {
   try {
-    return decodeBody({ name, codec: null, schemaName: null }, contentType, body);
+    return decodeBody(
+      { name, codec: formatOf(contentType) === 'xml' ? 'xml' : null, schemaName: null },
+      contentType,
+      body,
+    );
   } catch (error) {
     if (error instanceof EngineError) return null;
     throw error;

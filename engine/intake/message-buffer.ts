@@ -41,6 +41,7 @@ export interface MessageBufferOptions {
 const passingCodes: ReadonlySet<string> = new Set([
   'SUTRA.INBOUND.AMBIGUOUS',
   'SUTRA.INBOUND.ALIAS_TAKEN',
+  'SUTRA.INBOUND.CHANNEL_FULL',
   'SUTRA.INBOUND.NO_SUBSCRIBER',
   'SUTRA.INBOUND.CHANNEL_UNKNOWN',
 ]);

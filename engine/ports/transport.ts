@@ -129,7 +129,7 @@ export interface ChannelEndpoint {
   readonly ackMode: 'on-persist' | 'on-complete';
   readonly payloadCapBytes: number | null;
   readonly auth: {
-    readonly kind: 'bearer' | 'basic' | 'api-key';
+    readonly kind: 'bearer' | 'basic' | 'api-key' | 'github' | 'standard-webhooks';
     readonly reference: string;
     readonly name: string | null;
   } | null;
@@ -144,6 +144,8 @@ export interface ChannelEndpoint {
     /** The operator's handle for each slot. */
     readonly credentials: ReadonlyMap<string, string>;
   };
+  /** Its deliveries leave as CloudEvents, whose attributes they have as `ce-*` headers. */
+  readonly cloudEvent?: { readonly mode: 'binary' | 'structured' };
   /** Of an HTTP connector, whose deliveries name their method and URL in the headers `:method` and `:url`. */
   readonly connector?: {
     readonly isAnyHost: boolean;

@@ -45,6 +45,13 @@ export const intakeCodes = {
     meaning: 'A dedup-key or alias expression failed over this message; nothing was kept.',
     remedy: 'Correct the expression, or send the fields that it reads.',
   },
+  'SUTRA.INBOUND.CHANNEL_FULL': {
+    httpStatus: 429,
+    retry: 'safe',
+    meaning:
+      'The channel has as many live instances as its max-concurrent-instances allows. The message was not kept.',
+    remedy: 'Send it again later. A failed instance holds its place until it is repaired or cancelled.',
+  },
   'SUTRA.INBOUND.BUFFER_FULL': {
     httpStatus: 429,
     retry: 'safe',

@@ -50,13 +50,16 @@ export function startsOf(route: ChannelRoute, message: InboundMessage): readonly
   return route.channel.isBroadcast ? starts : starts.slice(0, 1);
 }
 
+/** The alias by which the live instances of a channel with `max-concurrent-instances` are counted. */
+export const COUNTED_ALIAS = 'startedOn:channel';
+
 export function startTargets(
   route: ChannelRoute,
   starts: readonly StartRoute[],
   message: InboundMessage,
   replyTo: ReplyAddress | null,
 ): StartTarget[] {
-  return starts.map((start) => ({
+  const targets = starts.map((start): StartTarget => ({
     kind: 'start',
     instanceId: newId(),
     tenant: route.tenant,
@@ -72,6 +75,11 @@ export function startTargets(
       replyTo,
     },
   }));
+  const { name: value, maxConcurrentInstances: maxCount } = route.channel;
+  if (maxCount === null) return targets;
+  const countedAs = { name: COUNTED_ALIAS, value };
+  const limit = { key: { tenant: route.tenant, module: route.module, ...countedAs }, maxCount };
+  return targets.map((target) => ({ limit, ...target, stimulus: { countedAs, ...target.stimulus } }));
 }
 
 /**

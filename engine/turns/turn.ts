@@ -30,6 +30,8 @@ export interface StartTarget {
   readonly deploymentId: string;
   readonly processId: string;
   readonly stimulus: Extract<Stimulus, { kind: 'start' }>;
+  /** It starts only while fewer instances hold this alias. */
+  readonly limit?: { readonly key: AliasKey; readonly maxCount: number };
 }
 
 /** Give the stimulus to an instance that exists. */

@@ -4,7 +4,9 @@
  *
  * H1 A request that is held is let go when `sutra.http.max-hold` has passed by the scenario's clock, as there.
  */
+import { newId } from '../../base/new-id.ts';
 import { inboundPathOf } from '../../channels/http/bindings.ts';
+import { credentialHeaders } from '../../channels/http/credentials.ts';
 import type { HttpIntake, HttpIntakeAnswer, HttpIntakeMatch } from '../../channels/http/intake.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
 import type { SendStep } from '../../definitions/scenarios/scenario.ts';
@@ -61,7 +63,7 @@ export class HttpSender {
       this.#taken = resolve;
     });
     const handled = this.#options.intake().handle(match, {
-      headers: { ...step.headers, 'content-type': step.contentType, ...credentialsOf(match) },
+      headers: { ...step.headers, 'content-type': step.contentType, ...credentialsOf(match, step) },
       signal: leave.signal,
       readBody: () => Promise.resolve(step.body),
     });
@@ -83,11 +85,13 @@ export class HttpSender {
   }
 }
 
-function credentialsOf({ binding }: HttpIntakeMatch): Readonly<Record<string, string>> {
+function credentialsOf(
+  { binding }: HttpIntakeMatch,
+  { body, headers }: SendStep,
+): Readonly<Record<string, string>> {
   if (binding.kind === 'ambiguous') return {};
-  const { credentials } = binding;
-  if (credentials.kind === 'none' || credentials.kind === 'unresolved') return {};
-  return { [credentials.headerName]: credentials.headerValue };
+  const id = headers['webhook-id'] ?? headers['x-github-delivery'] ?? headers['idempotency-key'] ?? newId();
+  return credentialHeaders(binding.credentials, body, id);
 }
 
 function replyOf(answer: HttpIntakeAnswer): FoundReply {

@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import * as encryption from '../../base/encryption-keys.ts';
 import { heapLimitsOf } from '../../base/heap-limits.ts';
 import { MAX_TRACESTATE_CHARACTERS } from '../../base/trace-context.ts';
+import { TIMESTAMP_TOLERANCE_SECONDS } from '../../channels/http/signatures.ts';
 import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
 import { DEFAULT_MAX_WAITING } from '../../channels/pull/dispatch/dispatcher.ts';
 import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../channels/pull/task-service.ts';
@@ -19,6 +20,9 @@ import { MAX_EXPRESSIONS } from '../../definitions/expression-count.ts';
 import * as feel from '../../definitions/feel/check-text.ts';
 import { MAX_PATTERN_LENGTH } from '../../definitions/feel/pattern.ts';
 import * as flow from '../../definitions/flows/read/read-flow.ts';
+import { MAX_COLUMNS } from '../../definitions/formats/csv-rows.ts';
+import { MAX_WRITTEN_CELLS } from '../../definitions/formats/write-csv.ts';
+import { MAX_XML_BODY_DEPTH } from '../../definitions/formats/xml-value.ts';
 import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../definitions/model/service-policy.ts';
 import { packageLimits } from '../../definitions/package/layout.ts';
 import { defaultJsonLimits } from '../../definitions/values/exact-json.ts';
@@ -67,6 +71,11 @@ const values: Record<string, string> = {
   'Time for a TLS handshake': `${DEFAULT_TIMEOUTS.headersMs / 1000} s`,
   'Sensitive values of an instance': count(MAX_SEARCHED),
   'Characters of the URL that': count(MAX_URL_LENGTH),
+  'Cells of a CSV body': count(heap.jsonNodeCount),
+  'Columns of a CSV body': count(MAX_COLUMNS),
+  'Cells that are written': count(MAX_WRITTEN_CELLS),
+  'Nesting of an XML body': count(MAX_XML_BODY_DEPTH),
+  'Age of a Standard Webhooks': `${TIMESTAMP_TOLERANCE_SECONDS} s`,
   'Idle connection': `${DEFAULT_TIMEOUTS.keepAliveMs / 1000} s`,
   'Requests under way': count(MAX_PIPELINED),
   'Bodies over 1 KiB': size(heap.requestBytes),

@@ -26,6 +26,7 @@ import { BatchSize, tooManyHolders } from '../batch-size.ts';
 import type { BufferState } from '../read/buffer-state.ts';
 import { BufferedTurns, type BufferWrites } from './buffered-turns.ts';
 import { calledIn } from './call-targets.ts';
+import { ChannelPlaces } from './channel-places.ts';
 import { aliasText, inboxText } from './key-texts.ts';
 import { MissingRows } from './missing-rows.ts';
 import {
@@ -58,6 +59,8 @@ export interface LockedState extends AdvanceState {
   readonly records: ReadonlyMap<string, ReadRecord>;
   /** Null: no turn of the batch concerns the message buffer. */
   readonly buffer: BufferState | null;
+  /** By `aliasText`: the live instances of channels that limit them. Null: no turn starts one there. */
+  readonly takenPlaces: ReadonlyMap<string, number> | null;
 }
 
 export interface Applied {
@@ -96,9 +99,11 @@ class ApplyPass implements TurnSteps {
   readonly #keysTaken = new Map<string, string>();
   readonly #uniqueTaken = new Map<string, string>();
   readonly #size: BatchSize;
+  readonly #places: ChannelPlaces | null;
 
   constructor(state: LockedState, size: BatchSize) {
     this.#size = size;
+    this.#places = state.takenPlaces && new ChannelPlaces(state.takenPlaces);
     this.#state = state;
     this.records = new RecordView(state.records);
     this.#advance = new WorkAdvance(state, this.records, this.needs);
@@ -107,6 +112,7 @@ class ApplyPass implements TurnSteps {
 
   apply(turn: ReadyTurn): AppliedTurn {
     this.records.drop();
+    this.#places?.drop();
     return turn.buffer === null || this.buffer === null
       ? this.route(turn)
       : this.buffer.apply(turn, turn.buffer);
@@ -253,6 +259,9 @@ class ApplyPass implements TurnSteps {
       const { result, choice } = advanced;
       const conflict = this.#uniqueConflict(work, result);
       if (conflict === null) {
+        const limit = target.kind === 'start' ? target.limit : undefined;
+        const error = limit && this.#places?.take(limit, result.snapshot.aliases.length === 0);
+        if (error) return { kind: 'refused', error };
         const obstacles = this.records.accept(work.origin.tenant, result.effects);
         if (obstacles.length > 0) return this.#advance.lack(obstacles);
         // Not left to `commit`: a turn may make many attempts before it.
@@ -334,6 +343,7 @@ class ApplyPass implements TurnSteps {
 
   commit(attempts: readonly AcceptedAttempt[], turn: ReadyTurn): AppliedTurn {
     this.records.keep();
+    this.#places?.keep();
     for (const { work, stimulus, result, choice } of attempts) {
       for (const effect of result.effects) {
         if (effect.kind !== 'aliasSet' || !effect.isUnique) continue;

@@ -89,7 +89,8 @@ export class CallTargets implements CallDirectory {
       has: (name) => isSendable(channels.get(name)),
       taskPriorityOf: (name) => channels.get(name)?.task?.priority ?? null,
       fairnessKeyOf: (name) => channelOfTask(model, name)?.task?.fairnessKey ?? null,
-      connectorOf: (name) => channels.get(name)?.connector,
+      outgoingOf: (name) =>
+        transportKindOf(channels.get(name))?.hasWorkers ? undefined : channels.get(name),
       inputViolation: (name, body) => inputViolation(model, name, body),
       acceptsJobs: (name) => acceptsJobs(channels.get(name)),
       maxRetries: this.#maxRetries,

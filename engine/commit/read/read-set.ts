@@ -40,6 +40,8 @@ export interface ReadSet {
   readonly migrationTargetIds: string[];
   readonly parts: PartKey[];
   readonly bufferPlans: BufferPlan[];
+  /** Of the channels that limit their instances. */
+  readonly placeKeys: AliasKey[];
 }
 
 /** Once what the turns settle is locked. */
@@ -51,12 +53,14 @@ export function readSetOf(turns: readonly ReadyTurn[]): ReadSet {
     migrationTargetIds: [],
     parts: [],
     bufferPlans: [],
+    placeKeys: [],
   };
   for (const turn of turns) {
     if (turn.buffer !== null) readSet.bufferPlans.push(turn.buffer);
     for (const target of turn.targets) {
       if (target.kind === 'alias') readSet.aliasKeys.push(...target.keys);
       if (target.kind === 'start') readSet.deploymentIds.push(target.deploymentId);
+      if (target.kind === 'start' && target.limit !== undefined) readSet.placeKeys.push(target.limit.key);
       if (target.kind !== 'instance') continue;
       const { instanceId, stimulus } = target;
       readSet.instanceIds.push(instanceId);

@@ -13,6 +13,7 @@ import type { LiveDeployment } from '../../deployments/routing.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { lockBufferedMessages } from '../../store/buffer/messages.ts';
 import { findInstancesByAlias, findUniqueConflicts, type AliasKey } from '../../store/instances/aliases.ts';
+import { lockAndCountPlaces } from '../../store/instances/channel-places.ts';
 import { readRecords, recordText, type RecordRequest } from '../../store/instances/data-records.ts';
 import { findInboxRows, type InboxKey } from '../../store/instances/inbox.ts';
 import {
@@ -168,6 +169,7 @@ export class BatchState implements LockedState {
   readonly calls: CallTargets;
   readonly costLimits: CostLimits;
   buffer: BufferState | null = null;
+  takenPlaces: Map<string, number> | null = null;
   readonly #bufferLimits: BufferLimits;
   readonly #runner: StatementRunner;
   readonly #loadModel: LoadModel;
@@ -200,6 +202,17 @@ export class BatchState implements LockedState {
     if (plans.length === 0) return;
     this.buffer = new BufferState(this.#runner, this.#bufferLimits);
     await this.buffer.read(plans);
+  }
+
+  /** In one order everywhere, so that two commits do not deadlock. */
+  async readPlaces(keys: readonly AliasKey[]): Promise<void> {
+    const wanted = [...new Map(keys.map((key) => [aliasText(key), key]))].sort(([one], [other]) =>
+      one < other ? -1 : 1,
+    );
+    const counts = wanted.map(
+      async ([text, key]) => [text, await lockAndCountPlaces(this.#runner, key)] as const,
+    );
+    this.takenPlaces = new Map(await Promise.all(counts));
   }
 
   /** Answers the ids of the instances that hold one of the values. */

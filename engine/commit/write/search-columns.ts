@@ -4,6 +4,7 @@ import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { MAX_ALIAS_LENGTH } from '../../core/data/aliases.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
+import { COUNTED_ALIAS } from '../../turns/message-targets.ts';
 
 /**
  * The key of a new instance: its variable `businessKey`, or else the first alias that it registered. The key outlives
@@ -15,7 +16,7 @@ export function businessKeyOf(
 ): string | null {
   const given = snapshot?.scopes[0]?.variables['businessKey'];
   const isGiven = typeof given === 'string' && given !== '' && given.length <= MAX_ALIAS_LENGTH;
-  const key = isGiven ? given : aliases[0]?.value;
+  const key = isGiven ? given : aliases.find(({ name }) => name !== COUNTED_ALIAS)?.value;
   if (key === undefined || key.includes('\u0000') || !key.isWellFormed()) return null;
   const process = models.get(origin.deploymentId)?.processes.get(origin.processId);
   if (process === undefined) return null;

@@ -24,17 +24,22 @@ import { evaluateOver, headerText, headerValue, kindOf } from './evaluate.ts';
 export const MAX_URL_LENGTH = 8_000;
 const FORM = /^application\/x-www-form-urlencoded\b/i;
 
-type Request = Pick<SendEffect, 'headers' | 'contentType' | 'body'>;
+export type OutgoingMessage = Pick<SendEffect, 'headers' | 'contentType' | 'body'>;
 type Compute = (part: Computed) => Value;
 
-/** @param given what the step would send to a plain channel @throws ElementFailure */
-export function connectorRequest(step: Step, connector: Connector, given: Request): Request {
-  const input = given.body;
+/** A channel's expressions see the properties of the step's input, and `payload` for all of it. */
+export function computeOver(step: Step, input: Value): Compute {
   const find = (name: string): Value | undefined => {
     const own = isContext(input) ? ownProperty(input, name) : undefined;
     return own === undefined && name === 'payload' ? input : own;
   };
-  const compute: Compute = (part) => (typeof part === 'string' ? part : evaluateOver(step, part, find));
+  return (part) => (typeof part === 'string' ? part : evaluateOver(step, part, find));
+}
+
+/** @param given what the step would send to a plain channel @throws ElementFailure */
+export function connectorRequest(step: Step, connector: Connector, given: OutgoingMessage): OutgoingMessage {
+  const input = given.body;
+  const compute = computeOver(step, input);
   const named = compute(connector.method);
   const method = HTTP_METHODS.find((each) => typeof named === 'string' && each === named.toUpperCase());
   if (method === undefined) throw invalid(`the method is none of ${HTTP_METHODS.join(', ')}`);

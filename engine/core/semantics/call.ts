@@ -9,11 +9,11 @@ import { isContext, setProperty, type Context, type Value } from '../../../defin
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { auditRequest } from '../data/audit.ts';
 import { isCamunda7, loopCounts } from '../data/camunda7-variables.ts';
-import { connectorRequest } from '../data/connector-request.ts';
 import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
 import { jobRetries, jobType } from '../data/job.ts';
+import { outgoingMessage } from '../data/outgoing-message.ts';
 import { assign, assignAll, visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
@@ -112,7 +112,7 @@ function sendRequest(
 }
 
 interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'contentType' | 'body' | 'priority'> {
-  /** The body, before a connector has made its request from it. */
+  /** The body, before the channel has given it its form. */
   readonly input: Context;
   readonly retries: number | null;
   readonly fairnessKey: string | null;
@@ -130,11 +130,19 @@ function requestOf(step: Step, token: LiveToken, node: ServiceTask, target: Call
   const channel = job?.type ? jobType(step, token, channels, job.type) : target.channel;
   checkTaskInput(token, channels, channel, body);
   const retries = job?.retries ? jobRetries(step, token, channels, job.retries) : null;
-  const contentType = node.contentType ?? 'application/json';
   const fairnessKey = taskFairnessKey(step, token, channels, { channel, body, headers });
-  const request = { channel, headers, contentType, body, input: body, priority, retries, fairnessKey };
-  const connector = channels?.connectorOf?.(channel);
-  return connector === undefined ? request : { ...request, ...connectorRequest(step, connector, request) };
+  const given = { headers, contentType: node.contentType, body };
+  const message = outgoingMessage(step, channels?.outgoingOf?.(channel), given);
+  return {
+    channel,
+    input: body,
+    priority,
+    retries,
+    fairnessKey,
+    headers: message.headers,
+    body: message.body,
+    contentType: message.contentType ?? 'application/json',
+  };
 }
 
 /** The `q:param`s as one context, or all visible variables when there are none. */

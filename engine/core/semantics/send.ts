@@ -2,10 +2,10 @@
 import type { ReplyDefinition, SendDefinition } from '../../../definitions/model/model.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { auditSend } from '../data/audit.ts';
-import { connectorRequest } from '../data/connector-request.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
 import { taskFairnessKey } from '../data/fairness-key.ts';
+import { outgoingMessage, writtenBody } from '../data/outgoing-message.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
@@ -69,8 +69,8 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
     deadlineMs: null,
     terminalWait: null,
   };
-  const connector = channelsAt(step, scope)?.connectorOf?.(channel);
-  const sent = connector === undefined ? effect : { ...effect, ...connectorRequest(step, connector, effect) };
+  const message = outgoingMessage(step, channelsAt(step, scope)?.outgoingOf?.(channel), effect);
+  const sent = message === effect ? effect : { ...effect, ...message };
   emitSend(
     step,
     fairnessKey === null ? sent : { fairnessKey, ...sent },
@@ -106,6 +106,7 @@ export function sendReply(step: Step, token: LiveToken, definition: ReplyDefinit
   if (definition === null) return;
   const { contentType, isContinued } = definition;
   const headers = evaluateHeaders(step, token, definition.headers);
-  const body = definition.body === null ? null : evaluateVariables(step, token, definition.body);
+  const value = definition.body === null ? null : evaluateVariables(step, token, definition.body);
+  const body = writtenBody(contentType, value);
   step.effects.push({ kind: 'reply', elementId: token.elementId, contentType, headers, body, isContinued });
 }

@@ -168,6 +168,12 @@ export const coreCodes = {
     meaning: 'The destination expression of a q:send did not give the name of a channel.',
     remedy: 'The instance is kept at the element, nothing was sent. Correct the variables and retry it.',
   },
+  'SUTRA.CORE.BODY_UNWRITABLE': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The body of a message or reply has no form in CSV or XML, which its content type names.',
+    remedy: 'The instance is kept at the element, and nothing was sent. Correct the variables and retry it.',
+  },
   'SUTRA.CORE.HTTP_REQUEST_INVALID': {
     httpStatus: 422,
     retry: 'after-change',

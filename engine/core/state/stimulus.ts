@@ -3,8 +3,8 @@ import type { TraceContext } from '../../../base/trace-context.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CompiledExpression, CostLimits } from '../../../definitions/feel.ts';
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
-import type { Connector } from '../../../definitions/model/connector.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { RecordKey } from './effect.ts';
 import type { InboundMessage } from './inbound-message.ts';
@@ -32,6 +32,8 @@ export type Stimulus =
       readonly startKey?: AliasValue;
       /** Of the request that starts it without a message. Only the commit reads it. */
       readonly trace?: TraceContext;
+      /** An alias to register, by which the live instances of a channel are counted. */
+      readonly countedAs?: AliasValue;
     }
   /**
    * A message for a wait on `channel`, found by `key` (implicit) or by `aliases` (evaluated over the message). An
@@ -151,10 +153,10 @@ export interface ChannelDirectory {
   has(name: string): boolean;
   /** `task: priority` of the channel; null: it has none. Absent: no channel has. */
   taskPriorityOf?(name: string): CompiledExpression | null;
-  /** Undefined: the channel is no HTTP connector. */
-  connectorOf?(name: string): Connector | undefined;
   /** As that, of `task: fairness-key`. */
   fairnessKeyOf?(name: string): CompiledExpression | null;
+  /** The channel, for the form that it gives its messages. Undefined for a pull channel, whose codec is that of the results. */
+  outgoingOf?(name: string): ChannelDefinition | undefined;
   /** Why `task: input` of the channel rules the body out; null: it does not. */
   inputViolation?(name: string, body: Value): string | null;
   /** Whether a computed job type may be this name: a pull channel that takes answers, or none of the package. */

@@ -1,6 +1,4 @@
 import assert from 'node:assert/strict';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
 import { lintFiles } from '../../../definitions/lint/lint.ts';
@@ -10,22 +8,7 @@ import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { call, flows, packageFiles } from '../../support/packages.ts';
-
-/** A service that notes its requests, and gives the answers in `script` in order, then 204. */
-async function startService() {
-  const service = { seen: [], script: [] };
-  service.server = createServer((request, response) => {
-    void request.toArray().then((chunks) => {
-      const { method, url, headers } = request;
-      service.seen.push({ method, url, headers, body: Buffer.concat(chunks).toString() });
-      const [status = 204, body = '', more = {}] = service.script.shift() ?? [];
-      response.writeHead(status, { 'content-type': 'application/json', ...more }).end(body);
-    });
-  });
-  await once(service.server.listen(0, '127.0.0.1'), 'listening');
-  service.url = `http://127.0.0.1:${service.server.address().port}`;
-  return service;
-}
+import { startService } from './service.ts';
 
 const STEP = `steps:
   - try: [{ call: api, output: answer }]

@@ -104,7 +104,10 @@ describe('channels that are right', () => {
     bind: POST /channels/basic
     auth: {kind: basic, reference: env:PASSWORD, name: user}
 `);
-    assert.deepStrictEqual(findings, []);
+    assert.deepStrictEqual(
+      findings.map(({ severity, message }) => `${severity} ${message.split(' has no effect')[0]}`),
+      ['warning ack-mode', 'warning dedup-key', 'warning payload-cap-bytes'],
+    );
     const score = channels.get('score-request');
     assert.equal(score?.codec, 'json');
     assert.equal(score.ackMode, 'on-complete');
@@ -221,12 +224,13 @@ const faults: readonly Row[] = [
   [http('codec: jsn'), 'CODEC_UNKNOWN', 4, 12, /"jsn"; the nearest is json/],
   [http('codec: urn:sutra:codec:yml'), 'CODEC_UNKNOWN', 4, 12, /nearest is yaml/],
   [http('codec: urn:../secrets'), 'CODEC_UNKNOWN', 4, 12, /there is no codec/],
-  [http('codec: xml'), 'CODEC_NOT_BUILT_IN', 4, 12, /xml is not built in/],
+  [http('codec: avro'), 'CODEC_NOT_BUILT_IN', 4, 12, /avro is not built in/],
+  [http('csv: { header: true }'), 'KEY_NOT_APPLICABLE', 4, 10, /needs codec: csv/],
   [http('codec: [json]'), 'VALUE_INVALID', 4, 12, /codec of channel 1 must be text/],
   [http('ack-mode: later'), 'VALUE_INVALID', 4, 15, /"later"/],
   [http('broadcast: yes'), 'VALUE_INVALID', 4, 16, /true or false/],
   [http('max-concurrent-instances: 0'), 'VALUE_INVALID', 4, 31, /is 0; it must be 1 to/],
-  [http('max-concurrent-instances: 5'), 'KEY_NOT_EXECUTED', 4, 31, /not enforced/],
+  [http('cloudevents: { type: a }'), 'KEY_NOT_APPLICABLE', 4, 18, /this one is inbound/],
   [http('max-concurrent-instances: 1.5'), 'VALUE_INVALID', 4, 31, /whole number/],
   [http('payload-cap-bytes: "10"'), 'VALUE_INVALID', 4, 24, /whole number/],
   [http('payload-cap-bytes: 1073741825'), 'VALUE_INVALID', 4, 24, /1 to 1073741824/],

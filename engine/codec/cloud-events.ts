@@ -1,0 +1,65 @@
+/**
+ * Reads CloudEvents, so that an event is the same in both modes.
+ * Source: CloudEvents 1.0, HTTP protocol binding §3.1 (binary) and §3.2 (structured), and JSON event format §3.1.
+ */
+import { EngineError } from '../../base/engine-error.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
+import type { InboundDelivery } from '../ports/transport.ts';
+import { codecFor, decodeBody, type DecodedChannel } from './codec.ts';
+
+export const STRUCTURED_TYPE = 'application/cloudevents+json';
+
+/** The attributes of a binary-mode event. Empty: the message is none. @throws EngineError */
+export function binaryAttributes({ headers, contentType }: InboundDelivery): Context {
+  const event: Record<string, Value> = {};
+  for (const name of Object.keys(headers)) {
+    if (name.startsWith('ce-')) event[name.slice(3)] = headerText(name, headers[name] ?? '');
+  }
+  if (contentType !== null && 'specversion' in event) event['datacontenttype'] ??= contentType;
+  return event;
+}
+
+/** A `%` that begins no escape stays, because senders that do not encode are common. */
+function headerText(name: string, written: string): string {
+  const text = /^".*"$/s.test(written) ? written.slice(1, -1).replaceAll(/\\(.)/gs, '$1') : written;
+  try {
+    const decoded = text.replaceAll(/(?:%[0-9A-Fa-f]{2})+/g, (escapes) => decodeURIComponent(escapes));
+    if (!decoded.includes('\u0000')) return decoded;
+  } catch {
+    // Refused below.
+  }
+  throw invalid(`The header ${name} has percent escapes that are not UTF-8 text.`);
+}
+
+/** @param messageType that a header names @throws EngineError SUTRA.CODEC.* */
+export function structuredEvent(
+  channel: DecodedChannel,
+  { contentType, body }: InboundDelivery,
+  messageType: string | undefined,
+): { readonly event: Context; readonly payload: Value } {
+  const envelope = decodeBody({ ...channel, codec: 'json' }, contentType, body);
+  const type = isContext(envelope) ? ownProperty(envelope, 'type') : null;
+  if (!isContext(envelope) || typeof type !== 'string')
+    throw invalid(
+      `The body on channel ${channel.name} is no CloudEvent: it must be a JSON object with id, source, specversion and type.`,
+    );
+  const { data = null, data_base64: base64 = null, ...event } = envelope;
+  const dataType = typeof event['datacontenttype'] === 'string' ? event['datacontenttype'] : null;
+  const decode = (bytes: Uint8Array, declared: string | null): Value =>
+    decodeBody(channel, declared, bytes, messageType ?? type);
+  const codec = codecFor(channel, dataType);
+  if (data !== null || base64 === null) {
+    // JSON holds such data as a string, which has no charset of its own any more.
+    const isText = typeof data === 'string' && (codec === 'csv' || codec === 'xml');
+    return { event, payload: isText ? decode(Buffer.from(`\ufeff${data}`), dataType) : data };
+  }
+  if (typeof base64 !== 'string' || !/^[A-Za-z0-9+/]*={0,2}$/.test(base64) || base64.length % 4 === 1)
+    throw invalid(`data_base64 of the CloudEvent on channel ${channel.name} is not base64.`);
+  // Bytes of an unknown type stay base64.
+  const isKnown = codec !== null && (dataType ?? channel.codec ?? channel.schemaName) !== null;
+  return { event, payload: isKnown ? decode(Buffer.from(base64, 'base64'), dataType) : base64 };
+}
+
+function invalid(message: string): EngineError {
+  return new EngineError('SUTRA.CODEC.PAYLOAD_INVALID', message);
+}
