@@ -75,6 +75,8 @@ describe('web pages', () => {
       [null, 'POST', { origin: engine.url, 'user-agent': CHROME }],
       [null, 'GET', { host: 'localhost:9', 'user-agent': CHROME, 'sec-fetch-site': 'none' }],
       [null, 'GET', { 'sec-fetch-site': 'cross-site', 'sec-fetch-dest': 'document' }],
+      [null, 'POST', { host: 'sutra.internal', origin: 'file://', 'user-agent': CHROME }],
+      [null, 'GET', { host: 'sutra.internal', 'user-agent': `${CHROME} Electron/30` }],
       [null, 'POST', { host: 'sutra.internal', 'x-forwarded-for': '192.0.2.7' }],
       [
         null,

@@ -52,7 +52,7 @@ export class Origins {
         `the host ${quoteText(headers.host ?? '')} is not listed in sutra.http.allowed-hosts`,
       );
     }
-    if (isListed || !this.#isFromOtherOrigin(method, headers)) return null;
+    if (isListed || isDesktopProgram(headers) || !this.#isFromOtherOrigin(method, headers)) return null;
     const page = headers.origin === undefined ? 'another origin' : quoteText(headers.origin);
     return new EngineError(
       'SUTRA.HTTP.ORIGIN_REFUSED',
@@ -73,15 +73,19 @@ export class Origins {
       const host = origin?.replace(/^https?:\/\//, '');
       return host !== undefined && host !== headers.host && this.#hosts?.includes(host) !== true;
     }
-    if (origin?.startsWith('http') === true || origin === 'null') return true;
-    const isLink = method === 'GET' && headers['sec-fetch-dest'] === 'document';
-    // A desktop program such as the Camunda Modeler. A web page cannot post without an origin.
-    const isDesktop = headers['user-agent']?.includes(' Electron/') === true;
-    return !isLink && !isDesktop;
+    const isLink = method === 'GET' && origin === undefined && headers['sec-fetch-dest'] === 'document';
+    return !isLink;
   }
 }
 
+/** Such as the Camunda Modeler, whose window is a local file. No web site has that origin, or can post without one. */
+function isDesktopProgram({ origin, referer, 'user-agent': agent }: IncomingHttpHeaders): boolean {
+  if (origin !== undefined) return origin === 'file://';
+  return agent?.includes(' Electron/') === true && referer?.startsWith('http') !== true;
+}
+
 function isBrowser(headers: IncomingHttpHeaders): boolean {
+  if (isDesktopProgram(headers)) return false;
   return (
     headers.origin !== undefined ||
     headers['sec-fetch-site'] !== undefined ||
