@@ -230,6 +230,17 @@ export const definitionsCodes = {
     remedy:
       'Leave it, when the channel that the finding names is what is meant, or declare it in channels.yaml.',
   },
+  'SUTRA.PACKAGE.FORM_INVALID': {
+    ...refused,
+    meaning:
+      'A file in `forms/` is no form of the Camunda Modeler and no JSON Schema of an object, or two forms have one id.',
+    remedy: 'Correct the file, or remove it.',
+  },
+  'SUTRA.PACKAGE.FORM_UNKNOWN': {
+    ...refused,
+    meaning: 'A user task names a form that the package does not have.',
+    remedy: 'Write the `id` that is in the `.form` file, or the name of the JSON Schema without `.json`.',
+  },
   'SUTRA.PACKAGE.SCHEMA_INVALID': {
     ...refused,
     meaning: 'A JSON Schema cannot be read or compiled.',

@@ -46,6 +46,7 @@ import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
 import { serviceCommands } from './service-commands.ts';
 import { startCommands } from './start-commands.ts';
+import { UserTaskCatchUp } from './user-task-catch-up.ts';
 
 export interface EngineDeps {
   readonly settings: Settings;
@@ -68,6 +69,7 @@ export interface Components {
   readonly bufferLoop: BufferLoop;
   readonly lostLockLoop: Service;
   readonly retention: Retention;
+  readonly userTaskCatchUp: UserTaskCatchUp;
   /** Null: the pool has one connection, which is not to be held by a vacuum. */
   readonly vacuum: VacuumLoop | null;
   readonly folderWatch: FolderWatch | null;
@@ -126,6 +128,7 @@ export function assemble(deps: EngineDeps): Components {
     intake,
     ...loops,
     retention: new Retention({ database, settings, log }),
+    userTaskCatchUp: new UserTaskCatchUp(services),
     vacuum: createVacuumLoop({ database, log }),
     folderWatch: folderWatch(deps, deployer),
     registeredWorker: createRegisteredWorker(

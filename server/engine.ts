@@ -106,6 +106,7 @@ async function start(components: Components, database: Database): Promise<number
     folderWatch,
     registeredWorker,
     retention,
+    components.userTaskCatchUp,
     vacuum,
   ];
   for (const service of [...transports, intake, ...loops]) await service?.start();
@@ -135,6 +136,7 @@ function stopSteps(components: Components, database: Database, tracer: Tracer | 
     { name: 'signals', run: () => signals.stop() },
     { name: 'buffer', run: () => components.bufferLoop.stop() },
     { name: 'lost-locks', run: () => components.lostLockLoop.stop() },
+    { name: 'user-task-catch-up', run: () => components.userTaskCatchUp.stop() },
     { name: 'relay', run: () => relay.stop() },
     { name: 'intake', run: () => intake.stop() },
     { name: 'requests', run: () => server.drained() },

@@ -170,3 +170,14 @@ export const auditColumns: Columns = () => [
     value: (row) => textOf(row, 'code') ?? JSON.stringify(row['detail']).replace(/^\{\}$/, ''),
   },
 ];
+
+export const userTaskColumns: Columns = (nowMs) => [
+  id,
+  age('AGE', 'createdAt', nowMs),
+  age('DUE', 'dueAt', nowMs),
+  field('PRIORITY', 'priority'),
+  field('ASSIGNEE', 'assignee'),
+  list('GROUPS', 'candidateGroups'),
+  field('PROCESS', 'processId'),
+  field('NAME', 'name'),
+];

@@ -9,6 +9,7 @@ import { principalCommands } from './principal-commands.ts';
 import { releaseCommands } from './release-commands.ts';
 import { serviceCommands } from './service-commands.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
+import { userTaskCommands } from './user-task-commands.ts';
 
 export function operateCommands(): readonly Command[] {
   return [
@@ -19,6 +20,7 @@ export function operateCommands(): readonly Command[] {
     moveCommand(),
     migrateCommand(),
     ...changeCommands(),
+    ...userTaskCommands(),
     ...principalCommands(),
     ...releaseCommands(),
     ...contractCommands(),

@@ -179,3 +179,19 @@ export const auditFilters: readonly Filter[] = [
   asked('--after <instant>', 'only after it, such as 2026-03-01T10:00:00Z', 'after'),
   asked('--before <instant>', 'only before it', 'before'),
 ];
+
+export const userTaskFilters: readonly Filter[] = [
+  asked('--assignee <user>', 'only assigned to this user', 'assignee'),
+  asked('--candidate-user <user>', 'only with this candidate user', 'candidateUser'),
+  asked('--candidate-group <group>', 'only with this candidate group', 'candidateGroup'),
+  { option: new Option('--unassigned', 'only without an assignee'), query: () => ({ assigned: 'false' }) },
+  asked('--mine', 'only yours, and those that you can claim', 'mine'),
+  asked('--due-before <instant>', 'only due before it, such as 2026-03-01T10:00:00Z', 'dueBefore'),
+  asked('--due-after <instant>', 'only due after it', 'dueAfter'),
+  asked('--order <order>', 'created (the default), due or priority', 'order'),
+  ofProcess,
+  atElement,
+  ofInstance,
+  ofTenant,
+  ofModule,
+];

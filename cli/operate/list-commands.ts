@@ -13,6 +13,7 @@ import {
   releaseColumns,
   taskColumns,
   workerColumns,
+  userTaskColumns,
   type Columns,
 } from './columns.ts';
 import {
@@ -37,6 +38,7 @@ import {
   releaseFilters,
   taskFilters,
   workerFilters,
+  userTaskFilters,
   type Filter,
 } from './filters.ts';
 import {
@@ -52,6 +54,7 @@ import {
   releaseList,
   taskList,
   workerList,
+  userTaskList,
   type ListRoute,
 } from './pages.ts';
 import { formatTable } from './table.ts';
@@ -82,6 +85,13 @@ const lists: readonly ListCommand[] = [
     route: taskList,
     filters: taskFilters,
     columns: taskColumns,
+  },
+  {
+    name: 'user-tasks',
+    description: 'List open user tasks, oldest first.',
+    route: userTaskList,
+    filters: userTaskFilters,
+    columns: userTaskColumns,
   },
   {
     name: 'incidents',

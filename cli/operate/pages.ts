@@ -10,6 +10,7 @@ export interface ListRoute {
 
 export const instanceList: ListRoute = { path: '/sutra/instances', field: 'instances' };
 export const taskList: ListRoute = { path: '/sutra/external-tasks', field: 'tasks' };
+export const userTaskList: ListRoute = { path: '/sutra/user-tasks', field: 'userTasks' };
 export const incidentList: ListRoute = { path: '/sutra/incidents', field: 'incidents' };
 export const incidentSummary: ListRoute = { path: '/sutra/incidents/summary', field: 'groups' };
 export const deliveryList: ListRoute = { path: '/sutra/deliveries', field: 'deliveries' };

@@ -39,6 +39,8 @@ const words: Readonly<Record<string, Describe>> = {
   conditionMet: () => 'condition met',
   compensationThrown: (detail) => `compensation thrown ${of(detail, 'activityId')}`.trimEnd(),
   variablesSet: (detail) => `variables written from outside: ${shown(detail, 'names')}`,
+  userTaskAssigned: (detail) => `assigned to ${textOf(detail, 'assignee') ?? 'nobody'}${byUser(detail)}`,
+  userTaskCompleted: (detail) => `submitted${byUser(detail)}`,
   failed: (detail) => `FAILED: ${shown(detail, 'code')}`,
   retried: () => 'run again by an operator',
   suspended: () => 'SUSPENDED: its task is terminal',
@@ -123,6 +125,11 @@ function of(detail: Row, name: string): string {
 function until(detail: Row): string {
   const expiresAt = textOf(detail, 'lockExpiresAt');
   return expiresAt === null ? '' : ` until ${expiresAt}`;
+}
+
+function byUser(detail: Row): string {
+  const user = textOf(detail, 'user');
+  return user === null ? '' : ` by ${user}`;
 }
 
 function byWorker(detail: Row): string {

@@ -4,6 +4,7 @@
  * Q1 What is not in this table does not exist, and a file that uses it is refused.
  * Q2 What is in it and is not executed is refused with its own code, never ignored.
  */
+import { USER_TASK_SETTING_NAMES } from '../model/user-task.ts';
 
 export type QAttributeKind =
   /** Any text that is not blank. */
@@ -17,6 +18,8 @@ export type QAttributeKind =
   | 'boolean'
   /** FEEL; compiled where it is read. */
   | 'expression'
+  /** A value, or FEEL after `=`; checked where it is read. */
+  | 'setting'
   /** ISO-8601, longer than nothing. */
   | 'duration'
   | 'positive-integer'
@@ -187,6 +190,15 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       output: { ...optional('all-or-none'), owners: ['callActivity'] },
       result: { ...optional('result-form'), owners: ['businessRuleTask'] },
     },
+  },
+  userTask: {
+    ...ROW,
+    owners: ['userTask'],
+    attributes: {
+      ...Object.fromEntries(USER_TASK_SETTING_NAMES.map((name) => [name, optional('setting')])),
+      form: optional('text'),
+    },
+    exclusive: [['form', 'formKey']],
   },
   local: { ...ROW, owners: [...TASKS, 'callActivity'] },
   caught: {

@@ -37,6 +37,7 @@ const CHECKS: Readonly<Record<QAttributeKind, (value: string) => string | null>>
       : 'is no media type: write it as application/json',
   boolean: (value) => (value === 'true' || value === 'false' ? null : 'is neither "true" nor "false"'),
   expression: (value) => (value.trim() === '' ? 'is blank: write a FEEL expression' : null),
+  setting: (value) => (value.trim() === '' ? 'is blank' : null),
   duration: (value) => {
     const duration = parseDuration(value);
     if (!duration.ok) {

@@ -32,6 +32,7 @@ import {
   requireSource,
 } from './read-q.ts';
 import { readRetry } from './read-retry.ts';
+import { readUserTaskDetails } from './read-user-task.ts';
 import { readJob, semanticsOf } from './vendor-semantics.ts';
 
 /** Service tasks and business rule tasks: whatever works on them is reached in the same ways, but for decisions. */
@@ -174,6 +175,7 @@ export function readUserTask(context: ReadContext, draft: NodeDraft, base: Activ
   return {
     ...base,
     kind: 'userTask',
+    ...readUserTaskDetails(context, element),
     source,
     aliases: source === null ? [] : readAliases(context, element),
     reply: readReply(context, element),

@@ -33,6 +33,8 @@ export interface VendorSemantics {
   readonly terminateAll: never;
   /** On a throwing event: holds output associations, which BPMN does not allow there. */
   readonly throwOutputs: never;
+  /** On a user task: a form-js schema, as JSON. */
+  readonly inlineForm: 'schema';
   /** On an ad hoc sub-process. */
   readonly activeElements: 'expression';
 }

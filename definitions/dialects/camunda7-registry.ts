@@ -16,7 +16,8 @@ const UNBOUND =
   'code of another engine: make the task an external task, `camunda:type="external" camunda:topic="…"`, and run the code in a worker; or `unbound-tasks: external-task` in `package.yaml`';
 const LISTENER = 'a listener would not run: make what it does a task of the process';
 const HISTORY = 'history is kept as `sutra.instance.retention` says';
-const FORM = 'forms are shown by whoever lists the task';
+const FORM =
+  'the `formField`s of a user task are its form ([user-tasks.md](user-tasks.md#forms)); the rest is not read';
 
 export const camunda7: DialectRegistry = {
   name: 'Camunda 7 and its forks (Activiti, Flowable, Operaton)',
@@ -158,17 +159,19 @@ export const camunda7: DialectRegistry = {
     ),
     ...rows(
       'attribute',
-      'data',
+      'mapped',
       'userTask',
-      'assignee owner candidateUsers candidateGroups dueDate followUpDate priority category businessCalendarName',
-      'who does the task, and when, is for whoever lists it',
+      'assignee candidateUsers candidateGroups dueDate followUpDate priority formKey formRef',
+      '`q:userTask` ([user-tasks.md](user-tasks.md))',
     ),
+    ...rows('attribute', 'data', 'userTask', 'owner category businessCalendarName', 'for people and tools'),
+    ...rows('attribute', 'data', 'startEvent', 'formKey formRef', 'start forms are not shown or checked'),
     ...rows(
       'attribute',
       'data',
       'startEvent userTask',
-      'formKey formRef formRefBinding formRefVersion formHandlerClass formFieldValidation validateFormFields sameDeployment',
-      FORM,
+      'formRefBinding formRefVersion formHandlerClass formFieldValidation validateFormFields sameDeployment',
+      'the form is that of the package, and is always checked',
     ),
     ...rows(
       'attribute',

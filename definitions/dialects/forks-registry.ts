@@ -131,6 +131,6 @@ export const forkRows: readonly ExtensionRow[] = [
     'processInstanceName extensionId',
     'for people and tools',
   ),
-  ...rows('attribute', 'data', 'customResource', 'name', 'for whoever lists the task'),
+  ...rows('attribute', 'data', 'customResource', 'name', 'for people and tools'),
   ...rows('element', 'data', '*', 'localization', 'for people and tools'),
 ];

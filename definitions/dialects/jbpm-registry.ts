@@ -52,7 +52,7 @@ export const jbpm: DialectRegistry = {
     ...rows('attribute', 'accepted', 'callActivity', 'independent', 'a called process ends with its caller'),
     ...rows('element', 'code', 'process', 'global import', 'used only by code of that engine'),
     ...rows('attribute', 'code', 'global import', 'identifier type name', 'used only by code of that engine'),
-    ...rows('attribute', 'data', 'userTask', 'taskName scriptFormat', 'for whoever lists the task'),
+    ...rows('attribute', 'data', 'userTask', 'taskName scriptFormat', 'for people and tools'),
     ...rows(
       'attribute',
       'data',

@@ -107,9 +107,13 @@ function addTasksOnFlow(context: DialectContext, scope: ElementDraft, flow: XmlE
 
 function listenersOf(context: DialectContext, element: XmlElement): readonly XmlElement[] {
   const listeners = zeebeElement(element, 'executionListeners');
+  // Camunda 7 ignores the listeners of other elements, such as data objects.
+  const isRun = [...FLOW_NODES, 'process', 'sequenceFlow'].includes(element.localName);
   return [
     ...(listeners === null ? [] : ownChildren(listeners, 'executionListener')),
-    ...camundaElements(element, 'executionListener').filter((listener) => becomesTask(context, listener)),
+    ...(isRun ? camundaElements(element, 'executionListener') : []).filter((listener) =>
+      becomesTask(context, listener),
+    ),
   ];
 }
 

@@ -26,6 +26,7 @@ import { declareError } from './root-references.ts';
 import { useStrictConditions } from './strict-conditions.ts';
 import { becomeTask } from './task-drafts.ts';
 import { bindUnbound } from './unbound-work.ts';
+import { mapUserTask } from './user-tasks.ts';
 import { camundaAttribute, zeebeElement } from './vendor-settings.ts';
 import { addFirstEditionOutput, mapAdHoc, mapIo, mapZeebeLoop, useCamunda8Variables } from './zeebe-data.ts';
 import { bindZeebeWork, mapZeebeCall, mapZeebeScript } from './zeebe-nodes.ts';
@@ -52,6 +53,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   scriptTask: (context, draft) => {
     if (!bindZeebeWork(context, draft) && !mapZeebeScript(context, draft)) bindScript(context, draft);
   },
+  userTask: mapUserTask,
   receiveTask: receive,
   startEvent: beginWithKey,
   callActivity: (context, draft) => {

@@ -48,9 +48,13 @@ export function camundaElements(element: XmlElement, localName: string): readonl
   return inside(element, localName, camunda7.namespaces);
 }
 
+export function zeebeElements(element: XmlElement, localName: string): readonly XmlElement[] {
+  return inside(element, localName, zeebe.namespaces);
+}
+
 /** Zeebe's element of a name in the extensions of a BPMN element. */
 export function zeebeElement(element: XmlElement, localName: string): XmlElement | null {
-  return inside(element, localName, zeebe.namespaces)[0] ?? null;
+  return zeebeElements(element, localName)[0] ?? null;
 }
 
 /** The vendor's children of a name in its own element. */

@@ -3,7 +3,9 @@ import { type DialectRegistry, refusedUnless, rows } from './registry.ts';
 
 const JOBS =
   'serviceTask sendTask businessRuleTask scriptTask intermediateThrowEvent endEvent messageEventDefinition';
-const FORM = 'forms are shown by whoever lists the task';
+const FORM =
+  'a form of the package or of the process, if the key names one ([user-tasks.md](user-tasks.md#forms))';
+const USER_TASK = '`q:userTask` ([user-tasks.md](user-tasks.md))';
 
 export const zeebe: DialectRegistry = {
   name: 'Camunda 8 (Zeebe)',
@@ -34,7 +36,7 @@ export const zeebe: DialectRegistry = {
     ),
     ...rows('attribute', 'mapped', 'jobPriorityDefinition', 'priority', 'a whole number, or FEEL after `=`'),
     ...rows('element', 'mapped', JOBS + ' executionListener', 'taskHeaders', 'headers of the task'),
-    ...rows('element', 'data', 'userTask adHocSubProcess', 'taskHeaders', 'for whoever lists the task'),
+    ...rows('element', 'data', 'userTask adHocSubProcess', 'taskHeaders', 'for people and tools'),
     ...rows('element', 'mapped', 'taskHeaders', 'header', '`q:header`'),
     ...rows('attribute', 'mapped', 'header', 'key value id', 'name and value of the header, unchanged'),
     ...rows(
@@ -110,24 +112,25 @@ export const zeebe: DialectRegistry = {
     ...rows('element', 'accepted', 'userTask', 'userTask', 'a user task'),
     ...rows(
       'element',
-      'data',
+      'mapped',
       'userTask',
       'assignmentDefinition taskSchedule priorityDefinition formDefinition',
-      'who does the task, and when, is for whoever lists it',
+      USER_TASK,
     ),
-    ...rows('element', 'data', 'startEvent', 'formDefinition', FORM),
+    ...rows('element', 'data', 'startEvent', 'formDefinition', 'start forms are not shown or checked'),
     ...rows(
       'attribute',
-      'data',
+      'mapped',
       'assignmentDefinition',
       'assignee candidateGroups candidateUsers',
-      'for whoever lists the task',
+      USER_TASK,
     ),
-    ...rows('attribute', 'data', 'taskSchedule', 'dueDate followUpDate', 'for whoever lists the task'),
-    ...rows('attribute', 'data', 'priorityDefinition', 'priority', 'for whoever lists the task'),
-    ...rows('attribute', 'data', 'formDefinition', 'formKey formId externalReference versionTag', FORM),
-    ...rows('element', 'data', 'process', 'userTaskForm', FORM),
-    ...rows('attribute', 'data', 'userTaskForm', 'id', FORM),
+    ...rows('attribute', 'mapped', 'taskSchedule', 'dueDate followUpDate', USER_TASK),
+    ...rows('attribute', 'mapped', 'priorityDefinition', 'priority', USER_TASK),
+    ...rows('attribute', 'mapped', 'formDefinition', 'formKey formId externalReference', FORM),
+    ...rows('attribute', 'accepted', 'formDefinition', 'versionTag', 'the form is that of the package'),
+    ...rows('element', 'mapped', 'process', 'userTaskForm', FORM),
+    ...rows('attribute', 'mapped', 'userTaskForm', 'id', FORM),
     ...rows('element', 'data', '*', 'properties', 'for tools'),
     ...rows('element', 'data', 'properties', 'property', 'for tools'),
     ...rows('attribute', 'data', 'property', 'name value', 'for tools'),

@@ -246,6 +246,27 @@ export interface DecideStep extends StepBase {
   readonly output: Written | null;
 }
 
+/** The keys of a `user-task` step, by the attributes of `q:userTask`. */
+export const USER_TASK_KEYS = {
+  title: 'title',
+  description: 'description',
+  assignee: 'assignee',
+  candidateUsers: 'candidate-users',
+  candidateGroups: 'candidate-groups',
+  due: 'due',
+  followUp: 'follow-up',
+  priority: 'priority',
+  form: 'form',
+  formKey: 'form-key',
+} as const;
+
+/** BPMN: user task with `q:userTask`. */
+export interface UserTaskStep extends StepBase {
+  readonly verb: 'user-task';
+  /** By the attributes of `q:userTask`. */
+  readonly settings: Readonly<Record<string, Written | null>>;
+}
+
 /** Variables or dotted paths, in order. BPMN: service task without implementation, with an output assignment for each. */
 export interface SetStep extends StepBase {
   readonly verb: 'set';
@@ -327,6 +348,7 @@ export type Step =
   | ForEachStep
   | RepeatStep
   | DecideStep
+  | UserTaskStep
   | SetStep
   | TryStep
   | FlowStep

@@ -115,6 +115,7 @@ function ownParts(step: Step): Parts {
     case 'repeat':
     case 'try':
     case 'reply':
+    case 'user-task':
       return [step.verb];
   }
 }

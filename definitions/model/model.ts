@@ -14,6 +14,7 @@ import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
 import type { LoopDefinition } from './loop-definition.ts';
 import type { TimerDefinition } from './timer-definition.ts';
+import type { UserTaskDetails } from './user-task.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
 
 export interface ProcessDefinition {
@@ -367,7 +368,9 @@ export interface ReceiveTask extends ActivityBase {
 
 export interface UserTask extends ActivityBase {
   readonly kind: 'userTask';
-  /** Null: completed only by the operate route for user tasks. */
+  /** Absent: the model says nothing but the task's name. */
+  readonly details?: UserTaskDetails;
+  /** Null: no message completes it. */
   readonly source: SourceDefinition | null;
   readonly aliases: readonly AliasDefinition[];
   readonly reply: ReplyDefinition | null;

@@ -10,6 +10,7 @@ import type { Computed, Connector } from './connector.ts';
 import type { ProcessDefinition } from './model.ts';
 import type { ServicePolicy } from './service-policy.ts';
 import type { TaskContract } from './task-contract.ts';
+import type { Forms } from './user-task.ts';
 import { ANY_JOB_TYPE } from './vendor-model.ts';
 
 export type { PackageFile } from '../package-file.ts';
@@ -103,6 +104,7 @@ export interface PackageModel {
   readonly services?: readonly ServiceSeed[];
   readonly processes: ReadonlyMap<string, ProcessDefinition>;
   readonly decisions: DecisionDirectory;
+  readonly forms: Forms;
   /** JSON Schemas by folder name under `schemas/`, then by file name without ending. */
   readonly schemas: ReadonlyMap<string, ReadonlyMap<string, unknown>>;
   readonly files: readonly PackageFile[];
@@ -126,4 +128,10 @@ export function schemaFileOf(
 ): string | undefined {
   if (messageType !== null && folder.has(messageType)) return messageType;
   return folder.has('default') ? 'default' : folder.size === 1 ? [...folder.keys()][0] : undefined;
+}
+
+export function hasUserTasks({ processes }: PackageModel): boolean {
+  return [...processes.values()].some(({ nodes }) =>
+    [...nodes.values()].some(({ kind }) => kind === 'userTask'),
+  );
 }

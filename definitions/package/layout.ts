@@ -21,6 +21,7 @@ export interface PackageLayout {
   /** Of both notations: `.bpmn` files and flows. */
   readonly models: readonly PackageFile[];
   readonly decisions: readonly PackageFile[];
+  readonly forms: readonly PackageFile[];
   /** `schemas/<folder>/<name>.json`. */
   readonly schemas: readonly { readonly folder: string; readonly name: string; readonly file: PackageFile }[];
   readonly findings: readonly Finding[];
@@ -51,6 +52,7 @@ interface Draft {
   channels: PackageFile | null;
   readonly models: PackageFile[];
   readonly decisions: PackageFile[];
+  readonly forms: PackageFile[];
   readonly schemas: { readonly folder: string; readonly name: string; readonly file: PackageFile }[];
   readonly findings: Finding[];
 }
@@ -68,6 +70,11 @@ const folders: Readonly<Record<string, Reader>> = {
     if (file.path.endsWith('.dmn')) layout.decisions.push(file);
     else
       note(layout, 'warning', 'SUTRA.PACKAGE.FILE_UNUSED', file, 'is not read: decision models end in .dmn');
+  },
+  forms: (file, _segments, layout) => {
+    if (/\.(?:form|json)$/.test(file.path)) layout.forms.push(file);
+    else
+      note(layout, 'warning', 'SUTRA.PACKAGE.FILE_UNUSED', file, 'is not read: forms end in .form or .json');
   },
   schemas: (file, segments, layout) => {
     const [, folder, name] = segments;
@@ -99,7 +106,7 @@ export const READ_BY_PEOPLE = /^(?:README|LICEN[CS]E|CHANGELOG|NOTICE)(?:\.[A-Za
 export const packageFolderNames: readonly string[] = Object.keys(folders);
 
 export function layOut(files: readonly PackageFile[]): PackageLayout {
-  const layout: Draft = { channels: null, models: [], decisions: [], schemas: [], findings: [] };
+  const layout: Draft = { channels: null, models: [], decisions: [], forms: [], schemas: [], findings: [] };
   const seen = new Set<string>();
   for (const file of files) {
     const fault = pathFault(file.path);
@@ -138,6 +145,7 @@ function place(file: PackageFile, layout: Draft): void {
 
 function reasonAtTop(name: string): string {
   if (name.endsWith('.bpmn')) return 'models belong into bpmn/';
+  if (name.endsWith('.form')) return 'forms belong into forms/';
   return name.endsWith('.dmn') ? 'decision models belong into rules/' : 'it is no file of a package';
 }
 

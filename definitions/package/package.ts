@@ -20,6 +20,7 @@ import { checkUses } from '../expression-check/check-uses.ts';
 import type { ModelExpression } from '../expression-check/expression-use.ts';
 import { compileFlow } from '../flows/compile-flow.ts';
 import { inFlowWords } from '../flows/flow-words.ts';
+import { readForms } from '../forms/read-forms.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import { withOrigins } from './calls.ts';
@@ -74,9 +75,8 @@ export function* packageSteps(
     layout.channels === null ? noChannels : readChannels(layout.channels, assumed, options.ceilings ?? null);
   // Without the labels every written address would seem wrong.
   const isBindKnown = labels.identity !== null;
-  findings.push(
-    ...reading.findings.filter(({ code }) => isBindKnown || code !== 'SUTRA.CHANNELS.BIND_INVALID'),
-  );
+  const isTold = ({ code }: Finding): boolean => isBindKnown || code !== 'SUTRA.CHANNELS.BIND_INVALID';
+  findings.push(...reading.findings.filter(isTold));
 
   const schemas = yield* readSchemas(layout.schemas);
   findings.push(...schemas.findings);
@@ -90,10 +90,10 @@ export function* packageSteps(
   const processes = yield* compileModels(layout.models, bpmn, found);
   const { channels, findings: notes } = addImplicitChannels(declared, channelRequests, assumed);
   findings.push(...notes);
-  if (reading.isComplete) {
-    const crossed = crossCheck(channels, processes, schemas.schemas, options.ceilings?.maxRetries);
-    findings.push(...crossed.map(inFlowWords));
-  }
+  const forms = yield* readForms(layout.forms, processes.values(), findings);
+  const { maxRetries } = options.ceilings ?? {};
+  if (reading.isComplete)
+    findings.push(...crossCheck(channels, processes, schemas.schemas, maxRetries).map(inFlowWords));
   findings.push(
     ...(yield* checkUses({
       channels,
@@ -115,6 +115,7 @@ export function* packageSteps(
     ...(reading.services?.length ? { services: reading.services } : {}),
     processes: withSensitiveNames(withOrigins(processes, labels.deployedWith)),
     decisions,
+    forms,
     schemas: schemas.schemas,
     files: allFiles,
   };

@@ -40,7 +40,7 @@ export function* readSchemas(files: PackageLayout['schemas']): Steps<SchemasRead
   return { schemas, findings };
 }
 
-function schemaFault(schema: unknown): string | null {
+export function schemaFault(schema: unknown): string | null {
   if (
     typeof schema !== 'boolean' &&
     (typeof schema !== 'object' || schema === null || Array.isArray(schema))

@@ -12,7 +12,6 @@ import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import {
   cancel,
   completeAdHoc,
-  completeUserTask,
   fireTimer,
   launchActivity,
   receiveCallError,
@@ -34,6 +33,7 @@ import { NeedsParts, NeedsRecord } from './state/incomplete.ts';
 import type { Snapshot } from './state/snapshot.ts';
 import { Step } from './state/step.ts';
 import type { AdvanceContext, Stimulus } from './state/stimulus.ts';
+import { assignUserTask, completeUserTask, describeUserTasks } from './user-task-commands.ts';
 
 /**
  * Applies the stimulus to the instance and runs it until it waits or has ended.
@@ -111,6 +111,10 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return blockInstance(step, stimulus);
     case 'completeUserTask':
       return completeUserTask(step, stimulus);
+    case 'assignUserTask':
+      return assignUserTask(step, stimulus);
+    case 'describeUserTasks':
+      return describeUserTasks(step);
     case 'launchActivity':
       return launchActivity(step, stimulus);
     case 'completeAdHoc':

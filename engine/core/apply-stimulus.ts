@@ -15,7 +15,7 @@ import { throwBpmnError } from './semantics/bpmn-error.ts';
 import { failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
 import { failTerminalCall, startAttempt, timeOutCall } from './semantics/call.ts';
 import { removeTokensOf } from './semantics/interrupt.ts';
-import { messageOccurs, personDecides, timerOccurs } from './semantics/occurrences.ts';
+import { messageOccurs, timerOccurs } from './semantics/occurrences.ts';
 import { receiveSignal } from './semantics/signals.ts';
 import { endScope } from './semantics/token-flow.ts';
 import type { CoreCode } from './state/codes.ts';
@@ -238,32 +238,15 @@ export function signalInstance(step: Step, { name, payload }: StimulusOf<'signal
   return run(step);
 }
 
-export function completeUserTask(
-  step: Step,
-  { tokenId, variables }: StimulusOf<'completeUserTask'>,
-): AdvanceResult {
-  const { before } = step;
-  const wait = waitAt(step, tokenId, 'user-task');
-  if (wait?.kind !== 'user-task') {
-    const text = `no user task of instance ${before.instanceId} is open at token ${tokenId}`;
-    return refusal('SUTRA.CORE.WAIT_GONE', text);
-  }
-  if (before.status === 'failed') return failedRefusal(before);
-  const token = personDecides(step, wait);
-  historyOfVariables(step, token.scope, token.scope.graph.node(wait.elementId), variables);
-  assignAll(token.scope, variables);
-  return run(step);
-}
-
 /** What came along with something that has an entry of its own: said only where payloads are. */
-function historyOfVariables(step: Step, scope: LiveScope, node: FlowNode, variables: Context): void {
+export function historyOfVariables(step: Step, scope: LiveScope, node: FlowNode, variables: Context): void {
   const payload = auditVariables(step, scope, node, variables);
   if (payload !== undefined)
     step.history('variablesSet', node.id, { names: Object.keys(variables).join(', ') }, payload);
 }
 
 /** @throws NeedsParts when the token may be in a part that the turn was not given */
-function waitAt(step: Step, tokenId: number, kind: Wait['kind']): Wait | undefined {
+export function waitAt(step: Step, tokenId: number, kind: Wait['kind']): Wait | undefined {
   const token = step.tokens.get(tokenId);
   if (token === undefined) step.requireParts();
   return token?.waits.find((wait) => wait.kind === kind);
@@ -385,7 +368,7 @@ export function endedRefusal({ instanceId, status }: Snapshot): AdvanceResult {
   return refusal('SUTRA.CORE.INSTANCE_ENDED', `instance ${instanceId} is ${status}`);
 }
 
-function failedRefusal({ instanceId, failure }: Snapshot): AdvanceResult {
+export function failedRefusal({ instanceId, failure }: Snapshot): AdvanceResult {
   const text = `instance ${instanceId} has failed${failure === null ? '' : ` with ${failure.code}`} and must be repaired first`;
   return refusal('SUTRA.INBOUND.INSTANCE_FAILED', text, true);
 }

@@ -4,9 +4,10 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Context } from '../../definitions/values/value.ts';
-import type { Move, Stimulus } from '../core/state/stimulus.ts';
+import type { Snapshot } from '../core/state/snapshot.ts';
+import type { Move, Stimulus, UserTaskStimulus } from '../core/state/stimulus.ts';
 import { busyError, instanceTarget } from '../turns/turn-answers.ts';
-import { previewOf, type TurnPreview } from '../turns/turn-preview.ts';
+import { previewOf, type DryTurn, type TurnPreview } from '../turns/turn-preview.ts';
 import type { InstanceAfterTurn, SubmitTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 import { commandCause, type Actor } from './command-cause.ts';
 
@@ -40,6 +41,16 @@ export class InstanceCommands {
 
   completeUserTask(instanceId: string, tokenId: number, variables: Context): Promise<InstanceAfterTurn> {
     return this.#command(instanceId, { kind: 'completeUserTask', tokenId, variables });
+  }
+
+  /** The core writes the history of these, with the user's name. */
+  async onUserTask(instanceId: string, stimulus: UserTaskStimulus): Promise<InstanceAfterTurn> {
+    return appliedTo(instanceId, await this.#turn(instanceId, stimulus, {}));
+  }
+
+  /** The snapshot with the settings that user tasks of release 0.1.0 lack. Nothing is written. */
+  async withUserTasksDescribed(instanceId: string): Promise<Snapshot> {
+    return (await this.#dryTurn(instanceId, { kind: 'describeUserTasks' })).after;
   }
 
   /** Starts an activity of the ad hoc sub-process at which the token waits. */
@@ -101,8 +112,12 @@ export class InstanceCommands {
 
   /** What the command would do now. Nothing is written. */
   async preview(instanceId: string, stimulus: CommandStimulus): Promise<TurnPreview> {
+    return previewOf(await this.#dryTurn(instanceId, stimulus));
+  }
+
+  async #dryTurn(instanceId: string, stimulus: CommandStimulus): Promise<DryTurn> {
     const answer = await this.#turn(instanceId, stimulus, { isDry: true });
-    if (answer.kind === 'previewed') return previewOf(answer.turn);
+    if (answer.kind === 'previewed') return answer.turn;
     throw refusedAs(instanceId, answer);
   }
 
@@ -113,10 +128,7 @@ export class InstanceCommands {
     reason: string | null = null,
   ): Promise<InstanceAfterTurn> {
     const cause = commandCause({ command: stimulus.kind, reason }, this.#actor);
-    const answer = await this.#turn(instanceId, stimulus, { cause });
-    const after = answer.kind === 'applied' ? answer.instances[0] : undefined;
-    if (after !== undefined) return after;
-    throw refusedAs(instanceId, answer);
+    return appliedTo(instanceId, await this.#turn(instanceId, stimulus, { cause }));
   }
 
   #turn(
@@ -137,6 +149,12 @@ export class InstanceCommands {
 
 export type CommandStimulus = Exclude<Stimulus, { kind: 'start' }>;
 type ElementMap = Readonly<Record<string, string>>;
+
+function appliedTo(instanceId: string, answer: TurnAnswer): InstanceAfterTurn {
+  const after = answer.kind === 'applied' ? answer.instances[0] : undefined;
+  if (after !== undefined) return after;
+  throw refusedAs(instanceId, answer);
+}
 
 function refusedAs(instanceId: string, answer: TurnAnswer): EngineError {
   if (answer.kind === 'busy') return busyError(instanceId);

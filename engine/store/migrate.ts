@@ -39,6 +39,7 @@ import * as releasesAndWorkers from './migrations/0014-releases-and-workers.ts';
 import * as contracts from './migrations/0015-contracts.ts';
 import * as instanceSearch from './migrations/0016-instance-search.ts';
 import * as services from './migrations/0017-services.ts';
+import * as userTasks from './migrations/0018-user-tasks.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -66,6 +67,7 @@ export const migrations: readonly Migration[] = [
   contracts,
   instanceSearch,
   services,
+  userTasks,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

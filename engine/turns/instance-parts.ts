@@ -58,6 +58,11 @@ export class InstanceParts {
     return part === undefined ? [] : [part];
   }
 
+  /** The parts as they were read. */
+  get asRead(): readonly Part[] {
+    return [...this.#read.values()].map(({ part }) => part);
+  }
+
   /** What a turn made of the parts that it was given: those that are missing are gone, others are new. */
   replace(choice: PartChoice, parts: readonly Part[]): void {
     for (const { id } of this.chosen(choice)) this.#present?.delete(id);

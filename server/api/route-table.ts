@@ -25,6 +25,7 @@ import { servicePolicyRoutes } from './rest/routes/service-policies.ts';
 import { serviceRoutes } from './rest/routes/service.ts';
 import { startRoutes } from './rest/routes/starts.ts';
 import { statisticsRoutes } from './rest/routes/statistics.ts';
+import { userTaskRoutes } from './rest/routes/user-tasks.ts';
 import { workerRoutes } from './rest/routes/workers.ts';
 import { credentialRoute } from './rest/tasks/credential-route.ts';
 import { fetchRoute } from './rest/tasks/fetch-route.ts';
@@ -58,6 +59,7 @@ export function restRoutes(services: Services): readonly RestRoute[] {
     ...workerRoutes(services),
     ...instanceRoutes(services),
     ...instanceCommandRoutes(services),
+    ...userTaskRoutes(services),
     ...startRoutes(services),
     ...deliveryRoutes(services),
     ...deadLetterRoutes(services),

@@ -11,7 +11,8 @@ import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { ServicePolicy } from '../../definitions/model/service-policy.ts';
 import type { Context, Value } from '../../definitions/values/value.ts';
-import type { Move } from '../../engine/core/state/stimulus.ts';
+import type { Snapshot } from '../../engine/core/state/snapshot.ts';
+import type { Move, UserTaskStimulus } from '../../engine/core/state/stimulus.ts';
 import type { Deployed } from '../../engine/deployments/deployer.ts';
 import type { LiveDeployment } from '../../engine/deployments/routing.ts';
 import type { ProcessRequest } from '../../engine/deployments/start-points.ts';
@@ -41,6 +42,8 @@ export interface InstanceCommands {
   /** `reason`: why, for the history; also of those below. */
   retry(instanceId: string, reason: string | null): Promise<CommandOutcome>;
   completeUserTask(instanceId: string, tokenId: number, variables: Context): Promise<CommandOutcome>;
+  onUserTask(instanceId: string, stimulus: UserTaskStimulus): Promise<CommandOutcome>;
+  withUserTasksDescribed(instanceId: string): Promise<Snapshot>;
   launchActivity(
     instanceId: string,
     tokenId: number,

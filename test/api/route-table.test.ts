@@ -39,13 +39,15 @@ describe('the route table', () => {
     const posted = routes
       .filter(({ grant, method }) => grant.endsWith('read') && method !== 'GET')
       .map(nameOf);
-    // Camunda 7 takes the filter of a query as a body too.
-    assert.deepEqual(
-      posted,
-      ['external-task', 'external-task/count', 'process-instance', 'process-instance/count'].map(
-        (path) => `POST /engine-rest/${path}`,
-      ),
-    );
+    // The Camunda APIs take the filter of a query as a body.
+    assert.deepEqual(posted, [
+      ...['external-task', 'process-instance', 'task'].flatMap((path) => [
+        `POST /engine-rest/${path}`,
+        `POST /engine-rest/${path}/count`,
+      ]),
+      'POST /v2/user-tasks/search',
+      'POST /v2/user-tasks/{userTaskKey}/variables/search',
+    ]);
   });
 
   it("serves all of a worker's calls about tasks in front of Express", () => {

@@ -33,6 +33,7 @@ const protocol = [
   'server/api/http',
   'server/api/identity',
   'server/api/views',
+  'server/api/user-tasks',
   'server/api/services.ts',
   'server/api/json-result.ts',
   'server/api/caller-tasks.ts',
@@ -105,6 +106,10 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/api/http': { ours: api, packages: ['express', 'zod', 'node:'] },
   'server/api/identity': { ours: [...api, 'server/api/http'], packages: ['jose', 'uuid', 'zod', 'node:'] },
   'server/api/views': { ours: [...api, 'server/api/http/media-type.ts'], packages: ['node:'] },
+  'server/api/user-tasks': {
+    ours: [...api, 'server/api/http', 'server/api/views', 'server/api/services.ts'],
+    packages: [],
+  },
   'server/api/camunda': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api/weave': { ours: protocol, packages: ['zod'] },
   'server/api/console': { ours: protocol, packages: ['zod', 'node:'] },

@@ -23,7 +23,9 @@ import * as flow from '../../definitions/flows/read/read-flow.ts';
 import { MAX_COLUMNS } from '../../definitions/formats/csv-rows.ts';
 import { MAX_WRITTEN_CELLS } from '../../definitions/formats/write-csv.ts';
 import { MAX_XML_BODY_DEPTH } from '../../definitions/formats/xml-value.ts';
+import { MAX_FORM_BYTES } from '../../definitions/forms/parse-form.ts';
 import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../definitions/model/service-policy.ts';
+import * as userTask from '../../definitions/model/user-task.ts';
 import { packageLimits } from '../../definitions/package/layout.ts';
 import { defaultJsonLimits } from '../../definitions/values/exact-json.ts';
 import { MEMORY_SIZES } from '../../definitions/values/memory-size.ts';
@@ -32,6 +34,7 @@ import { xmlBounds } from '../../definitions/xml/bounds.ts';
 import * as yamlFile from '../../definitions/yaml/reader.ts';
 import { SCHEMA_CHECK_MS } from '../../engine/codec/bounded-check.ts';
 import { maxKeyLength } from '../../engine/codec/dedup.ts';
+import { MAX_FIELD_ERRORS, MAX_FORM_ROWS } from '../../engine/codec/form-components.ts';
 import * as yamlBody from '../../engine/codec/yaml-body.ts';
 import { MAX_ALIAS_LENGTH } from '../../engine/core/data/aliases.ts';
 import { MAX_URL_LENGTH } from '../../engine/core/data/connector-request.ts';
@@ -44,6 +47,7 @@ import { MAX_HISTORY_PAGE_BYTES } from '../../engine/store/queries/instances.ts'
 import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
 import { MAX_FAIR_TASKS } from '../../engine/store/tasks/fair-claim.ts';
 import * as multipart from '../../server/api/camunda/shared/multipart.ts';
+import { MAX_COUNTED_TASKS, MAX_TASKS_PER_PAGE } from '../../server/api/camunda/v8/user-tasks.ts';
 import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
 import { MAX_SESSIONS } from '../../server/api/identity/authenticator.ts';
@@ -76,6 +80,11 @@ const values: Record<string, string> = {
   'Cells that are written': count(MAX_WRITTEN_CELLS),
   'Nesting of an XML body': count(MAX_XML_BODY_DEPTH),
   'Age of a Standard Webhooks': `${TIMESTAMP_TOLERANCE_SECONDS} s`,
+  "Characters of a user task's": count(userTask.MAX_TITLE_LENGTH, userTask.MAX_DESCRIPTION_LENGTH),
+  'Candidate users or groups': count(userTask.MAX_CANDIDATES, userTask.MAX_USER_NAME_LENGTH),
+  'Rows of a list in a submitted form': count(MAX_FORM_ROWS, MAX_FIELD_ERRORS),
+  'User tasks in a page': count(MAX_TASKS_PER_PAGE, MAX_COUNTED_TASKS),
+  'Size of a form': size(MAX_FORM_BYTES),
   'Idle connection': `${DEFAULT_TIMEOUTS.keepAliveMs / 1000} s`,
   'Requests under way': count(MAX_PIPELINED),
   'Bodies over 1 KiB': size(heap.requestBytes),

@@ -15,7 +15,7 @@ const otherOptions: ReadonlySet<string> = new Set([
   ...['--grant', '--group', '--no-groups', '--subject', '--no-subject', '--name', '--disable', '--enable'],
   ...['--expires', '--actor', '--target', '--after', '--before'],
   ...['--all', '--limit', '--cursor', '--dry-run', '--concurrency', '--reason', '--retries'],
-  ...['--from', '--to', '--token', '--variables', '--summary', '--map', '--newest'],
+  ...['--from', '--to', '--token', '--variables', '--summary', '--map', '--newest', '--user'],
 ]);
 
 /** The cells of each row of the table whose head begins with the word. */

@@ -25,7 +25,7 @@ test('the text of a snapshot is JSON whose properties are in the order of the ty
     '{"formatVersion":1,"instanceId":"inst-1","deploymentId":"dep-1","processId":"p","status":"running","nextSequence":4,' +
       '"scopes":[{"id":0,"parentId":null,"elementId":"p","ownerTokenId":null,"variables":{"x":1}}],' +
       '"tokens":[{"id":2,"scopeId":0,"elementId":"a","state":"waiting","arrivedByFlowId":"s-a"}],' +
-      '"waits":[{"kind":"user-task","id":3,"tokenId":2,"elementId":"a"}],' +
+      '"waits":[{"kind":"user-task","id":3,"tokenId":2,"elementId":"a","task":{}}],' +
       '"aliases":[],"replyTo":null,"failure":null}',
   );
 });

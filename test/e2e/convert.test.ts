@@ -23,7 +23,9 @@ const files: Readonly<Record<string, string>> = {
   'taken.bpmn20.xml': model('taken'),
   'taken.yaml': 'mine',
   'other.bpmn': model('first', 'taken'),
-  'people.bpmn': model('p').replace('serviceTask', 'userTask').replace(' implementation="channel:work"', ''),
+  'people.bpmn': model('p')
+    .replace('serviceTask', 'manualTask')
+    .replace(' implementation="channel:work"', ''),
   'notes.txt': 'x',
 };
 
@@ -75,7 +77,7 @@ describe('sutra convert', { concurrency: 1 }, () => {
     assert.equal(unsaid.code, 1);
     assert.match(
       unsaid.stderr,
-      /people\.bpmn:1:\d+ error SUTRA\.FLOWS\.NOT_CONVERTIBLE \[t-p\] .*user tasks/,
+      /people\.bpmn:1:\d+ error SUTRA\.FLOWS\.NOT_CONVERTIBLE \[t-p\] .*do nothing/,
     );
     assert.ok(!(await readdir(folder)).includes('p.yaml'));
   });

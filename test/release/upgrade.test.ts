@@ -72,6 +72,22 @@ for (const version of readdirSync(FIXTURES_DIR)) {
         await database?.drop();
       });
 
+      // The release itself has no such list.
+      if (!otherBuild)
+        it('lists the user tasks that were open', async () => {
+          const client = new Client(stage.url, '', stage.peer);
+          let open: Json;
+          await eventually(
+            async () => (open = (await client.get('/sutra/user-tasks')).userTasks).length === 3,
+            () => JSON.stringify(open),
+          );
+          assert.deepEqual(open.map(({ elementId }: Json) => elementId).sort(), [
+            'approve',
+            'confirm',
+            'pause',
+          ]);
+        });
+
       for (const [name, { kept, instance, history = [] }] of Object.entries(notes)) {
         it(`${name}: is shown as the release showed it, and runs to its end`, async () => {
           const story = stories.find((each) => each.name === name);
@@ -109,6 +125,7 @@ for (const version of readdirSync(FIXTURES_DIR)) {
         );
         assert.deepEqual((await client.get('/sutra/incidents')).incidents, []);
         assert.deepEqual((await client.get('/sutra/external-tasks')).tasks, []);
+        if (!otherBuild) assert.deepEqual((await client.get('/sutra/user-tasks')).userTasks, []);
         assert.deepEqual((await client.get('/sutra/deliveries')).deliveries, []);
         assert.deepEqual((await client.get('/admin/dead-letters')).deadLetters, []);
       });

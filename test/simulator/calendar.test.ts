@@ -9,7 +9,7 @@ import { assertPassed, closeDatabase, runAll } from './run.ts';
 
 after(closeDatabase);
 
-for (const name of ['saga', 'nightly-batch']) {
+for (const name of ['saga', 'nightly-batch', 'expense-approval']) {
   test(`examples/${name} has no findings, and its scenarios pass`, async () => {
     const folder = fileURLToPath(new URL(`../../examples/${name}/`, import.meta.url));
     assert.deepEqual(await lintPackage(folder), []);

@@ -40,7 +40,7 @@ export const elementNotes: Readonly<Record<string, string>> = {
   sendTask: 'with `q:send`, or on the channel of its message',
   receiveTask: 'with `q:source`, or on the channel of its message; `instantiate="true"` starts instances',
   userTask:
-    'completed over the API, or by the message of its `q:source`; `rendering` and roles are documentation',
+    '[done by a person](user-tasks.md), or completed by the message of its `q:source`; `humanPerformer` and `potentialOwner` say who does it',
   scriptTask: 'FEEL; its value goes to the variable of `q:output`, else a context becomes variables',
   callActivity: 'runs the process that `calledElement` names (an id, or FEEL after `=`), or `q:dispatch`',
   subProcess: '`triggeredByEvent="true"`: an event sub-process',

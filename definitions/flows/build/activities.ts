@@ -35,6 +35,12 @@ export const buildDecide: StepBuilder<'decide'> = (site, step, from) => {
   );
 };
 
+export const buildUserTask: StepBuilder<'user-task'> = (site, step, from) => {
+  const isPlain = Object.values(step.settings).every((setting) => setting === null);
+  const extensions = isPlain ? [] : [site.context.make.q('userTask', made(step.place), step.settings)];
+  return through(site, nodeOf(step, 'userTask', { extensions }), from);
+};
+
 /** A task that calls nothing: only its data associations run. */
 export const buildSet: StepBuilder<'set'> = (site, step, from) => {
   const { make } = site.context;

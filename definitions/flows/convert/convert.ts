@@ -98,8 +98,11 @@ function lostSemantics(document: XmlDocument, element: XmlElement): readonly Fin
   const place = document.placeOf(element);
   switch (element.localName) {
     case 'camunda8Variables':
-    case 'requiredVariable':
       return [];
+    case 'inlineForm': {
+      const message = 'the flow does not keep this form; save it in forms/ and name it with form';
+      return [{ code: NOTE, severity: 'warning', message, place }];
+    }
     case 'strictConditions': {
       const message =
         'in the flow a condition that gives null is false; in this process it raises an incident';

@@ -18,11 +18,18 @@ import {
 import { readForEach, readRepeat } from './read-bpmn-loops.ts';
 import { PathReader } from './read-bpmn-paths.ts';
 import { type BpmnSource, checkSayable, headOf, refuse } from './read-bpmn-source.ts';
-import { readBusinessRuleTask, readCallActivity, readServiceTask, refuseKind } from './read-bpmn-tasks.ts';
+import {
+  readBusinessRuleTask,
+  readCallActivity,
+  readServiceTask,
+  readUserTask,
+  refuseKind,
+} from './read-bpmn-tasks.ts';
 
 const LEAVES: Readonly<Record<string, (source: BpmnSource, draft: NodeDraft) => Step | null>> = {
   serviceTask: readServiceTask,
   businessRuleTask: readBusinessRuleTask,
+  userTask: readUserTask,
   callActivity: readCallActivity,
   intermediateCatchEvent: readWait,
   intermediateThrowEvent: readThrow,

@@ -6,7 +6,7 @@ import { DECISION_PREFIX } from '../../bpmn/read-decision.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { part, trimmed } from '../../xml/source-text.ts';
-import type { Pair, Step } from '../flow.ts';
+import { type Pair, type Step, USER_TASK_KEYS } from '../flow.ts';
 import {
   readFlowAliases,
   readFlowRetry,
@@ -169,6 +169,15 @@ export function readBusinessRuleTask(source: BpmnSource, draft: NodeDraft): Step
   };
 }
 
+export function readUserTask(source: BpmnSource, draft: NodeDraft): Step | null {
+  const attributes = Object.keys(USER_TASK_KEYS);
+  if (!checkSayable(source, draft.element, { q: { userTask: attributes }, children: ['rendering'] }))
+    return null;
+  const details = qChild(draft.element, 'userTask');
+  const settings = attributes.map((name) => [name, details && attribute(source, details, name)] as const);
+  return { ...headOf(source, draft), verb: 'user-task', settings: Object.fromEntries(settings) };
+}
+
 export function readCallActivity(source: BpmnSource, draft: NodeDraft): Step | null {
   const { element } = draft;
   if (!checkSayable(source, element, { q: { param: SAID.param, output: SAID.output } })) return null;
@@ -195,7 +204,6 @@ export function readCallActivity(source: BpmnSource, draft: NodeDraft): Step | n
 }
 
 const REMEDIES: Readonly<Record<string, string>> = {
-  userTask: 'flows have no user tasks: call a channel whose worker shows the task to people',
   scriptTask:
     'flows have no script tasks: use a service task without an implementation, whose dataOutputAssociation has an assignment',
   sendTask: 'use an intermediate throw event with a message',

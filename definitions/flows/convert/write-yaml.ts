@@ -28,6 +28,7 @@ import type {
   TryStep,
   Verb,
 } from '../flow.ts';
+import { USER_TASK_KEYS } from '../flow.ts';
 import { WrittenIds } from './write-ids.ts';
 
 type Yaml = string | number | boolean | null | readonly Yaml[] | ReadonlyMap<string, Yaml>;
@@ -88,7 +89,7 @@ class FlowWriter {
     const [first, ...options] = this.#writers[verb](step);
     if (first === undefined) return verb;
     const id = this.#ids.ofStep(step) ?? undefined;
-    const name = step.verb === 'end' ? undefined : text(step.name);
+    const name = step.verb === 'end' || step.verb === 'user-task' ? undefined : text(step.name);
     const base: readonly Entry[] = [
       ['id', id],
       ['name', name],
@@ -190,6 +191,16 @@ class FlowWriter {
       ['decide', step.decision.text],
       ['input', pairs(step.input)],
       ['output', text(step.output)],
+    ],
+    'user-task': ({ name, settings }) => [
+      ['user-task', text(name) ?? null],
+      ...Object.entries(USER_TASK_KEYS).map(([attribute, key]): Entry => {
+        const setting = settings[attribute] ?? null;
+        return [
+          key,
+          key === 'priority' && /^-?\d+$/.test(setting?.text ?? '') ? number(setting) : text(setting),
+        ];
+      }),
     ],
     set: (step) => [['set', pairs(step.assignments) ?? mapping()]],
     try: (step) => [

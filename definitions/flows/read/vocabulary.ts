@@ -9,6 +9,7 @@ import { entriesOf, form, mapped, optional, required, shortOr } from './forms.ts
 import { flag, id, name, topSteps, variable, writtenFlag, type Kind } from './kinds.ts';
 import { choose, forEach, parallel, repeat } from './part-verbs.ts';
 import { tryVerb } from './try-verb.ts';
+import { userTask } from './user-task-verb.ts';
 import type { VerbRow } from './verb.ts';
 import { wait } from './wait-verbs.ts';
 import {
@@ -37,6 +38,7 @@ const rows: Readonly<Record<FlowVerb, VerbRow>> = {
   'for-each': forEach,
   repeat,
   decide,
+  'user-task': userTask,
   set,
   try: tryVerb,
   compensate,

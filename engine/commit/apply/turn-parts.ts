@@ -2,7 +2,7 @@
 import type { Stimulus } from '../../core/state/stimulus.ts';
 import { partOfKey } from '../../turns/implicit-key.ts';
 
-/** The part that holds the call or send to which the key belongs. */
+/** The part that holds the call or send to which the key belongs, or the user task. */
 export function partOfStimulus(stimulus: Stimulus): number | null {
   switch (stimulus.kind) {
     case 'message':
@@ -11,6 +11,9 @@ export function partOfStimulus(stimulus: Stimulus): number | null {
     case 'callSuspended':
     case 'callResumed':
       return stimulus.key === null ? null : partOfKey(stimulus.key);
+    case 'completeUserTask':
+    case 'assignUserTask':
+      return stimulus.partId ?? null;
     default:
       return null;
   }

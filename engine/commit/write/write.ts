@@ -48,6 +48,7 @@ import { park, sentRows, type DirectSinks } from './outgoing.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
 import { writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
+import { writeUserTasks } from './user-task-writes.ts';
 import { expectCount } from './write-conflict.ts';
 
 export interface SettledRows {
@@ -125,6 +126,7 @@ export function writeBatch(
     ...writeDeliveries(transaction, sent.outbox, settled),
     ...writeContractSteps(transaction, settled.steps),
     ...writeBlocks(transaction, changed),
+    ...writeUserTasks(transaction, changed, options.models),
   ];
   const withdrawals = writeWithdrawals(transaction, changed);
   const withdrawnFrom = withdrawals.length === 0 ? [] : changed.filter(withdraws).map((work) => work.origin);

@@ -1,4 +1,5 @@
 /** The snapshot as the new model has it: the same tokens, scopes and waits with the same numbers, by their new ids. */
+import { withUserTaskFacts } from '../data/user-task-facts.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure, Part, Scope, Snapshot, Token, Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -92,7 +93,8 @@ function migratedWait(step: Step, pairs: ProcessPairs, { kept, withdrawnIds }: E
   }
   const holder = step.holderOf(wait);
   const pair = pairs.of('tokens' in holder ? holder : holder.scope);
-  return pair === null ? wait : { ...wait, elementId: pair.nodeId(wait.elementId) };
+  // Only a user task with settings gets its row updated.
+  return pair === null ? wait : { ...withUserTaskFacts(step, wait), elementId: pair.nodeId(wait.elementId) };
 }
 
 function migratedFailure(step: Step, pairs: ProcessPairs, failure: Failure): Failure {

@@ -8,6 +8,7 @@ import type {
   SourceDefinition,
   StartEvent,
 } from '../../../definitions/model/model.ts';
+import type { UserTaskFacts } from '../../../definitions/model/user-task.ts';
 import type { TimerTimes } from '../../../definitions/time/timer-times.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
@@ -132,8 +133,13 @@ export function staysOpen(node: FlowNode): boolean {
 }
 
 /** Waits until someone does what only a person can decide. */
-export function waitForPerson(step: Step, token: LiveToken, kind: 'user-task' | 'ad-hoc'): void {
-  step.addWait(token, { kind, ...newWait(step, token, token.elementId, 0) });
+export function waitForPerson(
+  step: Step,
+  token: LiveToken,
+  kind: 'user-task' | 'ad-hoc',
+  task?: UserTaskFacts,
+): void {
+  step.addWait(token, { kind, ...newWait(step, token, token.elementId, 0), ...(task && { task }) });
 }
 
 /** Arms the boundary events of the activity at which the token begins to wait. BPMN 2.0.2 §13.5.3. */

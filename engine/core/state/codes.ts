@@ -28,6 +28,19 @@ export const coreCodes = {
     meaning: 'The timer or the user task is no longer open.',
     remedy: 'Nothing was changed, and nothing is to be done: another event ended the wait first.',
   },
+  'SUTRA.USER_TASK.ALREADY_ASSIGNED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The user task is assigned to somebody else.',
+    remedy: 'Nothing was changed. The assignee can unclaim the task, and an operator can assign it.',
+  },
+  'SUTRA.USER_TASK.SETTING_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'An expression for the assignee, the candidates, a date or another setting of a user task gave a value of the wrong kind.',
+    remedy: 'The instance has failed at the task. Correct the variable, then retry the instance.',
+  },
   'SUTRA.CORE.NOT_FAILED': {
     httpStatus: 409,
     retry: 'never',

@@ -118,6 +118,8 @@ export interface HistoryEffect {
     | 'conditionMet'
     | 'compensationThrown'
     | 'variablesSet'
+    | 'userTaskAssigned'
+    | 'userTaskCompleted'
     | 'failed'
     | 'retried'
     | 'suspended'

@@ -13,6 +13,7 @@
  * Optional properties are absent, not null, when they say nothing: most snapshots have none of them.
  */
 import type { TraceContext } from '../../../base/trace-context.ts';
+import type { UserTaskFacts } from '../../../definitions/model/user-task.ts';
 import type { Schedule } from '../../../definitions/time/timer-times.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { InboundMessage } from './inbound-message.ts';
@@ -208,7 +209,8 @@ export type Wait =
       readonly isSuspended?: true;
       readonly kept?: KeptOutcome;
     })
-  | (WaitBase & { readonly kind: 'user-task' })
+  /** `task` is absent if release 0.1.0 created the wait. Its settings are then in the table `user_task` only. */
+  | (WaitBase & { readonly kind: 'user-task'; readonly task?: UserTaskFacts })
   | (WaitBase & { readonly kind: 'signal'; readonly name: string })
   /** Fires when its condition becomes true. `wasTrue`: it already was when it was last looked at. */
   | (WaitBase & { readonly kind: 'condition'; readonly wasTrue: boolean })

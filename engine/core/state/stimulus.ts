@@ -62,8 +62,11 @@ export type Stimulus =
   | { readonly kind: 'callResumed'; readonly key: string }
   /** The work of the call that waits under `key` could not be done: this attempt has failed. Of calls with `q:retry`. */
   | { readonly kind: 'callFailed'; readonly key: string; readonly code: string; readonly message: string }
-  /** An operator or a form completes the user task at which `tokenId` waits. */
-  | { readonly kind: 'completeUserTask'; readonly tokenId: number; readonly variables: Context }
+  | (UserTaskCommand & { readonly kind: 'completeUserTask'; readonly variables: Context })
+  /** Null: the task has no assignee afterwards. */
+  | (UserTaskCommand & { readonly kind: 'assignUserTask'; readonly assignee: string | null })
+  /** Evaluates the settings of the user tasks that release 0.1.0 created. */
+  | { readonly kind: 'describeUserTasks' }
   /** Somebody starts an activity of the ad hoc sub-process at which `tokenId` waits. */
   | {
       readonly kind: 'launchActivity';
@@ -91,6 +94,21 @@ export type Stimulus =
   /** An administrator stops the instance permanently. It can then only be cancelled. */
   | { readonly kind: 'block'; readonly reason: string; readonly actor: string | null }
   | { readonly kind: 'cancel'; readonly reason: string };
+
+/** About the user task at which `tokenId` waits. */
+export interface UserTaskCommand {
+  readonly tokenId: number;
+  /** The part that holds the token. Without it, all parts may have to be read. */
+  readonly partId?: number | null;
+  /** Who gives the command, for the history. */
+  readonly user?: string | null;
+  /** It is refused if the task has another assignee than this one; absent: it always applies. */
+  readonly unlessOtherThan?: string;
+  /** The assignee by the task's row. It counts for a wait of release 0.1.0, which records none. */
+  readonly listedAssignee?: string | null;
+}
+
+export type UserTaskStimulus = Extract<Stimulus, { readonly kind: `${string}UserTask` }>;
 
 /** Process ids. */
 export interface ProcessChoice {

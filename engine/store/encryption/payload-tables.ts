@@ -43,6 +43,7 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     isLockedByInstance: true,
     hashColumn: 'id',
   },
+  { name: 'user_task', key: { id: 'uuid' }, owner: 'instance_id', columns: { title: 'text' } },
   {
     name: 'outbox',
     key: { id: 'uuid' },

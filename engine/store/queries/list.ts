@@ -8,7 +8,7 @@
 import { createHash } from 'node:crypto';
 import type { Knex } from 'knex';
 import { EngineError } from '../../../base/engine-error.ts';
-import type { Database } from '../driver/database.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OpenRows } from '../encryption/open-rows.ts';
 
 export interface Page<Row> {
@@ -34,7 +34,7 @@ export interface ListQuery<Row> {
 
 /** Runs the composed query with one row more than the page, which tells whether another page follows. */
 export async function readPage<Row>(
-  database: Database,
+  database: StatementRunner,
   query: ListQuery<Row>,
   keyOf: (row: Row) => readonly string[],
 ): Promise<Page<Row>> {
@@ -48,7 +48,7 @@ export async function readPage<Row>(
 
 /** `name` is what the statement's name begins with (O2). */
 export async function runComposed<Row>(
-  database: Database,
+  database: StatementRunner,
   name: string,
   builder: Knex.QueryBuilder,
 ): Promise<readonly Row[]> {

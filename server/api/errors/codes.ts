@@ -14,6 +14,19 @@ export const serverCodes = {
     meaning: 'This replica is stopping and takes no more requests. Nothing of this one was kept.',
     remedy: 'Repeat the request; another replica, or this one after its restart, answers it.',
   },
+  'SUTRA.USER_TASK.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'never',
+    meaning: 'No user task with this id is open, or it is not one that the caller may see.',
+    remedy:
+      'List the tasks again. The history of the instance says who completed a task, or what interrupted it.',
+  },
+  'SUTRA.USER_TASK.FORM_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: "The variables do not fit the task's form. `fields` says what is wrong with each.",
+    remedy: 'Nothing was changed, and the task is still open. Correct the values and complete it again.',
+  },
   'SUTRA.HTTP.LISTEN_FAILED': {
     httpStatus: 500,
     retry: 'after-change',

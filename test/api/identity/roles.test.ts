@@ -35,8 +35,13 @@ const ALLOWED: [RegExp, string][] = [
     /^GET \/(sutra\/(deployments|releases)|engine-rest\/(deployment|process-definition))/,
     'viewer operator deployer',
   ],
+  [
+    /^GET \S+\/(user-tasks|task)\b|^POST \S+\/(task|task\/count|user-tasks\/.*search)$/,
+    'viewer user operator',
+  ],
   [/^GET |^POST \/engine-rest\/(external-task|process-instance)(\/count)?$/, 'viewer operator'],
-  [/\/user-tasks\//, 'user operator'],
+  [/\/sutra\/user-tasks\/\{id\}\/assign$|\/instances\/.*\/user-tasks\//, 'operator'],
+  [/\/(user-tasks|task)\//, 'user operator'],
   [/^PUT \/engine-rest\/external-task\/.*(retries|priority)$/, 'operator'],
   [/\/(external-tasks?|jobs)\/|\/sutra\/workers/, 'worker'],
   [

@@ -177,10 +177,10 @@ const refused: readonly (readonly [
   [
     'kinds for which there is no step, all at once',
     start +
-      '<userTask id="u"/><scriptTask id="s"><script>1</script></scriptTask><task id="t"/>' +
+      '<manualTask id="u"/><scriptTask id="s"><script>1</script></scriptTask><task id="t"/>' +
       flows('start>u', 'u>s', 's>t'),
     [
-      ['u', 'no user tasks'],
+      ['u', 'do nothing'],
       ['s', 'no script tasks'],
       ['t', 'do nothing'],
     ],

@@ -32,6 +32,7 @@ const READABLE = {
   worker: 'principal_id channels',
   worker_release: 'digest capabilities metadata',
   task_attempt: 'token_hash completion_id reason_code error_code',
+  user_task: 'assignee candidate_users candidate_groups form_key',
 };
 
 for (const target of anyDatabase()) {

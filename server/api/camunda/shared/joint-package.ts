@@ -104,8 +104,13 @@ function isReplaceable(upload: PackageModel, overlap: Overlap): boolean {
 function joined(upload: PackageModel, replaced: readonly Overlap[]): Omit<JointPackage, 'warnings'> {
   const files = [...modelFilesOf(upload)];
   const deployedWith = new Map<string, string>();
+  const formIds = new Set(upload.forms.keys());
   for (const { model, carried } of replaced) {
     for (const { path: earlier, content } of carried) {
+      // The uploaded form of an id replaces the earlier one.
+      const formId = [...model.forms.values()].find(({ path }) => path === earlier)?.id;
+      if (formId !== undefined && formIds.has(formId)) continue;
+      if (formId !== undefined) formIds.add(formId);
       // Modelers suggest the same file name for every new model.
       const isTaken = files.some(({ path }) => path.toLowerCase() === earlier.toLowerCase());
       const path = isTaken ? earlier.replace('/', `/${model.deploymentId}/`) : earlier;

@@ -14,6 +14,7 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { runInSlices } from '../../../../base/steps.ts';
 import type { Settings } from '../../../../config/settings.ts';
 import type { TranslateOptions } from '../../../../definitions/dialects/translate.ts';
+import { parseForm } from '../../../../definitions/forms/parse-form.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { identityOfFolderName, PACKAGE_FILE } from '../../../../definitions/package/identity.ts';
@@ -56,6 +57,7 @@ const TAKEN: readonly (readonly [ending: string, folder: string, ending: string]
   ['.dmn11.xml', 'rules', '.dmn'],
   ['.dmn10.xml', 'rules', '.dmn'],
   ['.dmn', 'rules', '.dmn'],
+  ['.form', 'forms', '.form'],
 ];
 
 /** These would be run there, and are not here: a deployment without them is another one than was asked for. */
@@ -70,8 +72,7 @@ const REFUSED: Readonly<Record<string, string>> = {
 };
 
 const LEFT_OUT: Readonly<Record<string, string>> = {
-  form: 'is a form, which whoever lists the tasks shows',
-  html: 'is a form, which whoever lists the tasks shows',
+  html: 'is an embedded form, which is not shown here',
   groovy: 'is a script, and scripts are not run here: a model that needs it is refused at its place',
   js: 'is a script, and scripts are not run here: a model that needs it is refused at its place',
   py: 'is a script, and scripts are not run here: a model that needs it is refused at its place',
@@ -87,13 +88,19 @@ export async function packageOfFiles(
   const leftOut: LeftOutFile[] = [];
   for (const { fileName, content } of files) {
     const path = packagePathOf(fileName);
+    const form = path?.startsWith('forms/') === true ? parseForm(content) : null;
     if (path === null) leftOut.push({ fileName, reason: reasonFor(fileName) });
+    else if (typeof form === 'string')
+      leftOut.push({ fileName, reason: `is a form that cannot be read (${form})` });
     else if (taken.some((other) => other.path === path)) throw refused(fileName, 'is in the upload twice');
     else taken.push({ path, content });
   }
-  if (taken.length === 0) {
+  if (taken.every(({ path }) => path.startsWith('forms/'))) {
     const why = leftOut.map((file) => ` ${quoteText(file.fileName)} ${file.reason}.`).join('');
-    throw uploadRefused(`the upload has no BPMN model (.bpmn or .bpmn20.xml) and no DMN model (.dmn).${why}`);
+    const remedy = taken.length === 0 ? '' : ' Upload a form together with the process that uses it.';
+    throw uploadRefused(
+      `the upload has no BPMN model (.bpmn or .bpmn20.xml) and no DMN model (.dmn).${why}${remedy}`,
+    );
   }
   const version = versionOf(taken);
   const compile = async (

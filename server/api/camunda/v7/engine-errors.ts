@@ -14,6 +14,8 @@ export const camundaTypes: Readonly<Record<string, string>> = {
   'SUTRA.COMPAT.PROCESS_SHARED': 'ProcessEngineException',
   'SUTRA.COMPAT.MESSAGE_MISMATCH': 'MismatchingMessageCorrelationException',
   'SUTRA.DEPLOYMENT.INVALID': 'ParseException',
+  'SUTRA.USER_TASK.NOT_FOUND': 'InvalidRequestException',
+  'SUTRA.USER_TASK.ALREADY_ASSIGNED': 'TaskAlreadyClaimedException',
   'SUTRA.INSTANCE.NOT_FOUND': 'InvalidRequestException',
   'SUTRA.OPERATE.ID_INVALID': 'InvalidRequestException',
 };

@@ -12,6 +12,7 @@ import { route } from './protocol.ts';
 import { fetchRoute } from './task-fetch.ts';
 import { taskQueryRoutes } from './task-queries.ts';
 import { operatorRoutes, workerRoutes } from './task-reports.ts';
+import { userTaskRoutes } from './user-tasks.ts';
 
 /** Clients ask whether the server is new enough for them. Camunda has served these routes so since that version. */
 const CAMUNDA_VERSION = '7.22.0';
@@ -33,5 +34,6 @@ export function camunda7Routes(services: Services): readonly Route[] {
     ...messageRoutes(services),
     ...instanceRoutes(services),
     ...variableRoutes(services),
+    ...userTaskRoutes(services),
   ];
 }

@@ -117,12 +117,12 @@ function readUpload(parts: readonly FormPart[]): Upload {
   return { files, tenant: tenantOfRequest(tenantId) };
 }
 
-/** Forms are left out, as whoever lists user tasks shows them; anything else would be missed. */
+/** A file that the package cannot hold would be missed, so it is refused. */
 function fileNameOf(fileName: string | null): string {
   if (fileName === null || fileName === '') {
     throw invalidRequest('resources', 'A part resources has no file name.');
   }
-  if (packagePathOf(fileName) === null && !fileName.toLowerCase().endsWith('.form')) {
+  if (packagePathOf(fileName) === null) {
     const code: CompatCode = 'SUTRA.COMPAT.UPLOAD_REFUSED';
     throw new EngineError(code, `The file ${quoteText(fileName)} is no model of BPMN or DMN, and no form.`);
   }

@@ -9,6 +9,7 @@ import { processInstanceRoutes } from './process-instances.ts';
 import { reportJobsRoutes } from './report-jobs.ts';
 import { startProcessRoute } from './start-process.ts';
 import { topologyRoute } from './topology.ts';
+import { userTaskRoutes } from './user-tasks.ts';
 
 export function camunda8Routes(services: Services): readonly Route[] {
   const definitions = new Definitions(services);
@@ -17,6 +18,7 @@ export function camunda8Routes(services: Services): readonly Route[] {
     ...reportJobsRoutes(services),
     startProcessRoute(services, definitions),
     ...processInstanceRoutes(services, definitions),
+    ...userTaskRoutes(services, definitions),
     ...messageRoutes(services),
     deploymentsRoute(services, definitions),
     topologyRoute,

@@ -54,7 +54,7 @@ export function problemAnswer(problem: Problem, path: string): Answer {
 function statusOf({ status, code }: Problem): number {
   if (GONE.has(code)) return 404;
   if (status !== 422) return status;
-  return code.split('.')[1] === 'DEPLOYMENT' ? 400 : 409;
+  return code.split('.')[1] === 'DEPLOYMENT' || code === 'SUTRA.USER_TASK.FORM_INVALID' ? 400 : 409;
 }
 
 function titleOf({ code, title, attributes }: Problem, status: number): string {

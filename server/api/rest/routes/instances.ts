@@ -190,7 +190,7 @@ function completeUserTaskRoute(deps: InstanceDeps): RestRoute {
   return defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/user-tasks/{tokenId}/complete',
-    grant: 'user-tasks:work',
+    grant: 'instances:write',
     operationId: 'completeUserTask',
     tag: 'instances',
     summary: 'Completes the user task at which the token waits; `variables` merge into its scope.',

@@ -24,6 +24,7 @@ import {
 import { releaseSchemas } from './releases.ts';
 import { serviceSchemas } from './services.ts';
 import { statisticsSchemas } from './statistics.ts';
+import { userTaskSchemas } from './user-tasks.ts';
 import { workerSchemas } from './worker.ts';
 
 function page(field: string, item: string): Schema {
@@ -510,6 +511,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...workerSchemas,
   ...releaseSchemas,
   ...serviceSchemas,
+  ...userTaskSchemas,
   ...deliveries,
   ...deadLetters,
   ...incidents,

@@ -1,0 +1,154 @@
+/** What a model says about a user task, and the values that each setting takes. */
+import type { CompiledExpression } from '../feel.ts';
+import { toText } from '../feel/number-text.ts';
+import { timeOfValue, timerKindOf } from '../time/timer-text.ts';
+import { firstTimesOf } from '../time/timer-times.ts';
+import { isFeelNumber } from '../values/number.ts';
+import { Temporal, type Context, type Value } from '../values/value.ts';
+
+/** The settings of one open task. Absent: the model says nothing, or its expression gave null. */
+export interface UserTaskFacts {
+  readonly title?: string;
+  readonly description?: string;
+  readonly assignee?: string;
+  readonly candidateUsers?: readonly string[];
+  readonly candidateGroups?: readonly string[];
+  /** Milliseconds since the epoch, as is `followUp`. */
+  readonly due?: number;
+  readonly followUp?: number;
+  readonly priority?: number;
+  readonly formKey?: string;
+}
+
+/** Also the name of its attribute in `q:userTask`. */
+export type UserTaskSetting = keyof UserTaskFacts;
+
+export interface UserTaskDetails {
+  /** A string is the value as written. */
+  readonly settings: readonly (readonly [UserTaskSetting, string | CompiledExpression])[];
+  /** The id of a form that the package has. */
+  readonly formId: string | null;
+  /** A form-js schema that is written in the model itself. */
+  readonly inlineForm: Context | null;
+  readonly documentation: string | null;
+  /** A setting that cannot be evaluated is left out. Release 0.1.0 read no setting, so its packages must not fail for one. */
+  readonly isLenient: boolean;
+}
+
+export interface Form {
+  readonly id: string;
+  /** Null: it is written in a model. */
+  readonly path: string | null;
+  /** What form-js renders. */
+  readonly schema: Context;
+  /** If the form was made from one, completions are checked against this instead of `schema`. */
+  readonly jsonSchema: Context | null;
+}
+
+/** By id. */
+export type Forms = ReadonlyMap<string, Form>;
+
+export const DEFAULT_PRIORITY = 50;
+export const MAX_USER_NAME_LENGTH = 255;
+export const MAX_CANDIDATES = 100;
+export const MAX_TITLE_LENGTH = 1_000;
+export const MAX_DESCRIPTION_LENGTH = 10_000;
+
+/** The years 1 to 9999, which the database and JSON dates both hold. */
+const [FIRST_MS, LAST_MS] = [-62_135_596_800_000, 253_402_300_799_999];
+
+interface Rule<Fact> {
+  /** As in "must be …". */
+  readonly wanted: string;
+  /** Undefined: the value is of no use. `nowMs` is a function because reading a turn's time has a cost. */
+  readonly read: (value: Value, nowMs: () => number) => Fact | undefined;
+}
+
+export function isUserName(name: string): boolean {
+  return (
+    name.trim() === name &&
+    name !== '' &&
+    name.length <= MAX_USER_NAME_LENGTH &&
+    !/[\p{Cc}\p{Cs}]/u.test(name)
+  );
+}
+
+function textOf(value: Value): string | undefined {
+  if (isFeelNumber(value)) return toText(value);
+  return typeof value === 'string' ? value.trim() : undefined;
+}
+
+function text(maxLength: number): Rule<string> {
+  return {
+    wanted: `a string of at most ${maxLength} characters`,
+    read: (value) => {
+      const read = textOf(value);
+      return read?.isWellFormed() === true && read.length <= maxLength && !read.includes('\0')
+        ? read
+        : undefined;
+    },
+  };
+}
+
+const name: Rule<string> = {
+  wanted: `a name of at most ${MAX_USER_NAME_LENGTH} printable characters`,
+  read: (value) => [textOf(value)].find((read) => read !== undefined && isUserName(read)),
+};
+
+const names: Rule<readonly string[]> = {
+  wanted: `at most ${MAX_CANDIDATES} names, in a list or with commas between them`,
+  read: (value) => {
+    const texts = ([value] as unknown[]).flat(2).map((item) => textOf((item ?? '') as Value));
+    if (texts.includes(undefined)) return undefined;
+    const all = new Set(texts.flatMap((one = '') => one.split(',')).map((one) => one.trim()));
+    all.delete('');
+    return all.size <= MAX_CANDIDATES && [...all].every(isUserName) ? [...all] : undefined;
+  },
+};
+
+const time: Rule<number> = {
+  wanted: 'a date and time such as 2026-05-01T09:30:00Z, or a duration such as P2D',
+  read: (value, nowMs) => {
+    const written = value instanceof Temporal ? value.text : value;
+    if (typeof written !== 'string') return undefined;
+    const kind = timerKindOf(written.trim());
+    const isDuration = value instanceof Temporal && kind === 'duration';
+    // Camunda 7's reading is the widest: it takes a date alone, and a time without a zone, as UTC.
+    const read = kind === 'cycle' ? null : timeOfValue(kind, isDuration ? value : written.trim(), 'camunda7');
+    if (read === null || typeof read === 'string') return undefined;
+    const atMs = Math.floor(firstTimesOf(read, kind === 'date' ? 0 : nowMs(), 'later')?.dueAtMs ?? NaN);
+    return atMs >= FIRST_MS && atMs <= LAST_MS ? atMs : undefined;
+  },
+};
+
+const priority: Rule<number> = {
+  wanted: 'a whole number of at most 9 digits',
+  read: (value) => (/^-?\d{1,9}$/.test(textOf(value) ?? '') ? Number(textOf(value)) : undefined),
+};
+
+export const USER_TASK_SETTINGS: {
+  readonly [Name in UserTaskSetting]-?: Rule<NonNullable<UserTaskFacts[Name]>>;
+} = {
+  title: text(MAX_TITLE_LENGTH),
+  description: text(MAX_DESCRIPTION_LENGTH),
+  assignee: name,
+  candidateUsers: names,
+  candidateGroups: names,
+  due: time,
+  followUp: time,
+  priority,
+  formKey: text(MAX_TITLE_LENGTH),
+};
+
+export const USER_TASK_SETTING_NAMES = Object.keys(USER_TASK_SETTINGS) as readonly UserTaskSetting[];
+
+/** A setting is FEEL after `=`, and else its value. */
+export function isSettingExpression(written: string): boolean {
+  return /^\s*=/.test(written);
+}
+
+/** What is wrong with a setting that is no expression, as the rest of a sentence. Null: nothing. */
+export function settingFault(setting: UserTaskSetting, written: string): string | null {
+  const { read, wanted } = USER_TASK_SETTINGS[setting];
+  return read(written, () => 0) === undefined ? `must be ${wanted}` : null;
+}

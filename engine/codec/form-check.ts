@@ -1,0 +1,99 @@
+/**
+ * Checks what a person submits against the form of a user task. A browser checks too, but a request need not come from one.
+ *
+ * F1 Only what the form lets a person edit is written. Any other variable is refused, and so is a changed read-only field.
+ * F2 A field with a dotted key changes that property and keeps the others of its variable.
+ */
+import type { ValidateFunction } from 'ajv';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import type { Form } from '../../definitions/model/user-task.ts';
+import { schemaCompiler } from '../../definitions/package/compile-schema.ts';
+import { withDoubles } from '../../definitions/values/plain-json.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
+import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
+import { checkComponents, type CheckedForm, type FieldError, type FormData } from './form-components.ts';
+import { isBlank, isShownValue } from './form-values.ts';
+
+export function checkForm({ schema, jsonSchema }: Form, submitted: Context, data: FormData): CheckedForm {
+  return jsonSchema === null
+    ? checkComponents(schema, submitted, data)
+    : checkJsonSchema(jsonSchema, submitted, data);
+}
+
+const validators = new WeakMap<
+  Context,
+  { readonly check: BoundedCheck; readonly compiled: ValidateFunction }
+>();
+
+function checkJsonSchema(schema: Context, submitted: Context, data: FormData): CheckedForm {
+  const errors: FieldError[] = [];
+  const { variables, checked } = editable(schema, submitted, data, '', errors);
+  const { check, compiled } = getOrAdd(validators, schema, () => {
+    const validate = schemaCompiler(schema)();
+    return { check: boundedCheck(schema, validate), compiled: validate };
+  });
+  const plain = withDoubles(checked);
+  const isValid = check(plain, JSON.stringify(plain).length);
+  const [first] = compiled.errors ?? [];
+  if (isValid === null) errors.push({ field: '', message: 'takes too long to check' });
+  else if (!isValid && first !== undefined) {
+    const { missingProperty } = first.params as { readonly missingProperty?: string };
+    const field = [
+      ...first.instancePath.split('/').slice(1),
+      ...(missingProperty === undefined ? [] : [missingProperty]),
+    ].join('.');
+    errors.push({
+      field,
+      message: missingProperty === undefined ? (first.message ?? 'is invalid') : 'is required',
+    });
+  }
+  return { variables, errors };
+}
+
+/**
+ * `variables` is what is written. `checked` is what the schema sees: the read-only properties as they are, and no empty
+ * field, which a browser submits as null or as an empty string.
+ */
+function editable(
+  schema: Context,
+  submitted: Context,
+  { shown, stored }: FormData,
+  prefix: string,
+  errors: FieldError[],
+): { readonly variables: Context; readonly checked: Context } {
+  const properties = contextAt(schema, 'properties');
+  const isOpen = (schema['additionalProperties'] ?? false) !== false;
+  const [variables, checked] = [new Map<string, Value>(), new Map<string, Value>()];
+  for (const name of new Set([...Object.keys(properties), ...Object.keys(submitted)])) {
+    const [property, value = null] = [contextAt(properties, name), ownProperty(submitted, name)];
+    const field = `${prefix}${name}`;
+    if (!isOpen && !Object.hasOwn(properties, name))
+      errors.push({ field, message: 'is no field of the form' });
+    else if (property['readOnly'] === true) {
+      const current = ownProperty(shown, name) ?? null;
+      if (!isShownValue(value, current ?? property['default'] ?? null))
+        errors.push({ field, message: 'is read-only' });
+      if (current !== null) checked.set(name, current);
+    } else if (isContext(value) && isContext(property['properties'])) {
+      const before = contextAt(stored, name);
+      const inner = editable(
+        property,
+        value,
+        { shown: contextAt(shown, name), stored: before },
+        `${field}.`,
+        errors,
+      );
+      checked.set(name, inner.checked);
+      if (Object.keys(inner.variables).length > 0) variables.set(name, { ...before, ...inner.variables });
+    } else if (Object.hasOwn(submitted, name) && !(isBlank(value) && isContext(property['properties']))) {
+      variables.set(name, isBlank(value) ? null : value);
+      if (!isBlank(value)) checked.set(name, value);
+    }
+  }
+  return { variables: Object.fromEntries(variables), checked: Object.fromEntries(checked) };
+}
+
+function contextAt(context: Context, name: string): Context {
+  const value = ownProperty(context, name);
+  return isContext(value) ? value : {};
+}

@@ -1,0 +1,191 @@
+/** Walks the components of a form-js schema, and collects the values of the fields that a person can edit. */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import {
+  compileExpression,
+  FeelSyntaxError,
+  TurnBudget,
+  type CompiledExpression,
+} from '../../definitions/feel.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
+import { isBlank, isShownValue, valueFault, type Resolve } from './form-values.ts';
+
+export interface FieldError {
+  /** Its dotted path. */
+  readonly field: string;
+  readonly message: string;
+}
+
+/** The variables that the task sees. */
+export interface FormData {
+  /** Without the sensitive ones, as the person got them. */
+  readonly shown: Context;
+  readonly stored: Context;
+}
+
+export interface CheckedForm {
+  /** What to write, if there are no errors. */
+  readonly variables: Context;
+  readonly errors: readonly FieldError[];
+}
+
+type Path = readonly string[];
+
+export const MAX_FORM_ROWS = 1_000;
+export const MAX_FIELD_ERRORS = 100;
+
+/**
+ * Conditions read the values of other fields. The first pass finds out which of the submitted ones count, so that the
+ * second cannot be misled by a value that the person may not set.
+ */
+export function checkComponents(schema: Context, submitted: Context, data: FormData): CheckedForm {
+  const budget = new TurnBudget(Date.now());
+  const pass = (values: Context, base: FormData): CheckedForm =>
+    new FieldWalk({ submitted, ...base, values: { ...data.shown, ...values }, prefix: '', budget }).check(
+      schema,
+    );
+  return pass(pass(submitted, { ...data, stored: data.shown }).variables, data);
+}
+
+interface Walked extends FormData {
+  readonly submitted: Context;
+  /** What expressions see. */
+  readonly values: Context;
+  /** Of the paths in errors. */
+  readonly prefix: string;
+  readonly budget: TurnBudget;
+}
+
+/** Over the form, or over one row of a dynamic list. */
+class FieldWalk {
+  readonly #of: Walked;
+  readonly #errors: FieldError[] = [];
+  readonly #known = new Set<string>();
+  #variables: Context = {};
+
+  constructor(of: Walked) {
+    this.#of = of;
+  }
+
+  check(container: Context): CheckedForm {
+    this.#visit(container, [], false);
+    this.#refuseUnknown(this.#of.submitted, []);
+    return { variables: this.#variables, errors: this.#errors };
+  }
+
+  #visit({ components }: Context, around: Path, isLocked: boolean): void {
+    for (const component of components as readonly Context[]) {
+      const resolve: Resolve = (property) => this.#resolve(component, property);
+      const { type, conditional, key = component['path'] } = component;
+      if (isContext(conditional) && resolve(conditional['hide']) === true) continue;
+      const isReadOnly =
+        isLocked || [component['readonly'], component['disabled']].some((flag) => resolve(flag) === true);
+      const path = typeof key === 'string' && key !== '' ? [...around, ...key.split('.')] : around;
+      if ('components' in component && type !== 'dynamiclist') this.#visit(component, path, isReadOnly);
+      else if (path !== around && type !== 'button') this.#field(component, path, isReadOnly, resolve);
+    }
+  }
+
+  #field(field: Context, path: Path, isReadOnly: boolean, resolve: Resolve): void {
+    const { submitted, shown, values } = this.#of;
+    this.#known.add(JSON.stringify(path));
+    const value = valueAt(submitted, path);
+    if (field['type'] === 'expression') return this.#write(path, resolve(field['expression']));
+    if (isReadOnly) {
+      if (!isShownValue(value ?? null, valueAt(shown, path) ?? field['defaultValue'] ?? null))
+        this.#refuse(path, 'is read-only');
+      return;
+    }
+    if (field['type'] === 'dynamiclist') return this.#rows(field, path, value);
+    const { valuesKey, valuesExpression } = field;
+    const offered =
+      typeof valuesKey === 'string'
+        ? valueAt(values, valuesKey.split('.'))
+        : resolve(valuesExpression ?? field['values']);
+    const options = (Array.isArray(offered) ? (offered as readonly Value[]) : []).map((option) =>
+      isContext(option) ? (option['value'] ?? null) : option,
+    );
+    const fault = valueFault(field, value ?? null, options, resolve);
+    if (fault !== null) this.#refuse(path, fault);
+    if (value !== undefined) this.#write(path, value);
+  }
+
+  /** A row keeps the properties that the form does not show of the row that was at its position. */
+  #rows(list: Context, path: Path, given: Value | undefined): void {
+    const { values, prefix, budget } = this.#of;
+    if (isBlank(given ?? null)) return;
+    const rows = Array.isArray(given) ? (given as readonly Value[]) : [null];
+    if (!rows.every(isContext) || rows.length > MAX_FORM_ROWS)
+      return this.#refuse(path, `must be a list of at most ${MAX_FORM_ROWS} objects`);
+    const written = rows.map((submitted, index) => {
+      const [shown, stored] = [rowAt(this.#of.shown, path, index), rowAt(this.#of.stored, path, index)];
+      const row = rowAt(values, path, index);
+      const inRow = { ...values, ...row, this: row, parent: values, i: [index + 1] };
+      const walk = new FieldWalk({
+        submitted,
+        shown,
+        stored,
+        values: inRow,
+        prefix: `${prefix}${path.join('.')}.${index}.`,
+        budget,
+      });
+      const { variables, errors } = walk.check({ components: list['components'] ?? [] });
+      this.#errors.push(...errors);
+      return { ...stored, ...variables };
+    });
+    this.#write(path, written);
+  }
+
+  #write([name = '', ...rest]: Path, value: Value): void {
+    const before = ownProperty(this.#variables, name) ?? ownProperty(this.#of.stored, name);
+    this.#variables = { ...this.#variables, [name]: withValueAt(before, rest, value) };
+  }
+
+  #refuseUnknown(submitted: Context, around: Path): void {
+    for (const [name, value] of Object.entries(submitted)) {
+      const path = [...around, name];
+      if (this.#known.has(JSON.stringify(path))) continue;
+      if (isContext(value) && Object.keys(value).length > 0) this.#refuseUnknown(value, path);
+      else this.#refuse(path, 'is no field of the form');
+    }
+  }
+
+  #refuse(path: Path, message: string): void {
+    if (this.#errors.length < MAX_FIELD_ERRORS)
+      this.#errors.push({ field: `${this.#of.prefix}${path.join('.')}`.slice(0, 300), message });
+  }
+
+  /** An expression that cannot be read is null, as in the browser. */
+  #resolve(component: Context, property: Value | undefined): Value {
+    if (typeof property !== 'string' || !property.startsWith('=')) return property ?? null;
+    try {
+      const known = getOrAdd(expressions, component, () => new Map<string, CompiledExpression>());
+      const expression = getOrAdd(known, property, () => compileExpression(property, 'camunda'));
+      return expression.evaluate((name) => ownProperty(this.#of.values, name), this.#of.budget);
+    } catch (error) {
+      // Running out of budget must not switch a rule off.
+      if (!(error instanceof FeelSyntaxError)) this.#refuse([], 'is too costly to check');
+      return null;
+    }
+  }
+}
+
+const expressions = new WeakMap<Context, Map<string, CompiledExpression>>();
+
+function valueAt(context: Context, path: Path): Value | undefined {
+  return path.reduce<Value | undefined>(
+    (value, name) => (isContext(value) ? ownProperty(value, name) : undefined),
+    context,
+  );
+}
+
+function rowAt(context: Context, path: Path, index: number): Context {
+  const rows = valueAt(context, path);
+  const row = Array.isArray(rows) ? (rows as readonly Value[])[index] : undefined;
+  return isContext(row) ? row : {};
+}
+
+function withValueAt(before: Value | undefined, [name, ...rest]: Path, value: Value): Value {
+  if (name === undefined) return value;
+  const context = isContext(before) ? before : {};
+  return { ...context, [name]: withValueAt(ownProperty(context, name), rest, value) };
+}

@@ -1,0 +1,45 @@
+/** Evaluates the settings of a user task when it is created. */
+import type { UserTask } from '../../../definitions/model/model.ts';
+import { USER_TASK_SETTINGS, type UserTaskFacts } from '../../../definitions/model/user-task.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import type { Wait } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
+import { evaluate, kindOf, type Site } from './evaluate.ts';
+
+/**
+ * @param isLenient a setting that fails is left out
+ * @throws ElementFailure
+ */
+export function userTaskFacts(
+  step: Step,
+  site: Site,
+  { name, details }: UserTask,
+  isLenient = details?.isLenient === true,
+): UserTaskFacts {
+  const facts: Record<string, unknown> = name === null ? {} : { title: name };
+  if (details === undefined) return facts;
+  if (details.formId !== null) facts['formKey'] = details.formId;
+  for (const [setting, source] of details.settings) {
+    try {
+      const value = typeof source === 'string' ? source : evaluate(step, site, source);
+      if (value === null || (typeof value === 'string' && value.trim() === '')) continue;
+      const { read, wanted } = USER_TASK_SETTINGS[setting];
+      const fact = read(value, () => step.context.nowMs);
+      const message = `the ${setting} of ${site.elementId} must be ${wanted}; this ${kindOf(value)} is not`;
+      if (fact === undefined) throw new ElementFailure('SUTRA.USER_TASK.SETTING_INVALID', message);
+      facts[setting] = fact;
+    } catch (error) {
+      if (!isLenient || !(error instanceof ElementFailure)) throw error;
+    }
+  }
+  return facts;
+}
+
+/** Gives its settings to a user task that release 0.1.0 created. Any other wait is returned as it is. */
+export function withUserTaskFacts(step: Step, wait: Wait): Wait {
+  if (wait.kind !== 'user-task' || wait.task !== undefined) return wait;
+  const token = step.tokens.get(wait.tokenId ?? -1);
+  const node = token?.scope.graph.node(wait.elementId);
+  if (token === undefined || node?.kind !== 'userTask') return wait;
+  return { ...wait, task: userTaskFacts(step, token, node, true) };
+}

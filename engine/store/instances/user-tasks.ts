@@ -1,0 +1,105 @@
+/** Writes the rows by which user tasks are listed. `queries/user-tasks.ts` reads them. */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+
+export interface UserTaskKey {
+  readonly instanceId: string;
+  readonly tokenId: number;
+}
+
+export interface UserTaskWrite extends UserTaskKey {
+  /** A task that has a row keeps the id of that row. */
+  readonly id: string;
+  readonly partId: number | null;
+  readonly tenant: string;
+  readonly module: string;
+  readonly deploymentId: string;
+  readonly processId: string;
+  readonly elementId: string;
+  readonly name: string | null;
+  readonly assignee: string | null;
+  readonly candidateUsers: readonly string[];
+  readonly candidateGroups: readonly string[];
+  readonly dueAt: Date | null;
+  readonly followUpAt: Date | null;
+  readonly priority: number;
+  readonly formKey: string | null;
+}
+
+/** Takes JSON, because `unnest` cannot carry an array for each row. */
+const INSERT = `
+INSERT INTO user_task (id, instance_id, token_id, part_id, tenant, module, deployment_id, process_id, element_id, title,
+  assignee, candidate_users, candidate_groups, due_at, follow_up_at, priority, form_key)
+SELECT id, "instanceId", "tokenId", "partId", tenant, module, "deploymentId", "processId", "elementId", name,
+  assignee, "candidateUsers", "candidateGroups", "dueAt", "followUpAt", priority, "formKey"
+FROM jsonb_to_recordset($1::jsonb) AS t (id uuid, "instanceId" uuid, "tokenId" integer, "partId" integer, tenant text,
+  module text, "deploymentId" text, "processId" text, "elementId" text, name text, assignee text, "candidateUsers" text[],
+  "candidateGroups" text[], "dueAt" timestamptz, "followUpAt" timestamptz, priority integer, "formKey" text)`;
+
+function sealedJson({ cipher }: StatementRunner, tasks: readonly UserTaskWrite[]): string {
+  return JSON.stringify(tasks.map((task) => ({ ...task, name: cipher.seal(task.name, task.instanceId) })));
+}
+
+/** Claims and migrations are what changes a row. */
+export const UPSERT_USER_TASKS = {
+  name: 'upsert_user_tasks',
+  text: `${INSERT}
+ON CONFLICT (instance_id, token_id) DO UPDATE
+SET assignee = excluded.assignee, deployment_id = excluded.deployment_id, element_id = excluded.element_id`,
+};
+
+export async function upsertUserTasks(
+  runner: StatementRunner,
+  tasks: readonly UserTaskWrite[],
+): Promise<void> {
+  await runner.run(UPSERT_USER_TASKS, [sealedJson(runner, tasks)]);
+}
+
+/** For a writer outside a turn. The lock keeps a turn from ending a task between the check and the insert. */
+export const INSERT_MISSING_USER_TASKS = {
+  name: 'insert_missing_user_tasks',
+  text: `
+WITH unchanged AS (SELECT FROM instance WHERE id = $2::uuid AND turn = $3::integer FOR SHARE),
+inserted AS (${INSERT}
+  WHERE EXISTS (SELECT FROM unchanged)
+  ON CONFLICT (instance_id, token_id) DO NOTHING)
+SELECT true AS "isUnchanged" FROM unchanged`,
+};
+
+/** False: the instance has had another turn since `turn`, and nothing was written. */
+export async function insertMissingUserTasks(
+  runner: StatementRunner,
+  { id, turn }: { readonly id: string; readonly turn: number },
+  tasks: readonly UserTaskWrite[],
+): Promise<boolean> {
+  const rows = await runner.run(INSERT_MISSING_USER_TASKS, [sealedJson(runner, tasks), id, turn]);
+  return rows.length > 0;
+}
+
+/** A token of null stands for all of the instance. The bounds let both forms use the index. */
+export const DELETE_USER_TASKS = {
+  name: 'delete_user_tasks',
+  text: `
+DELETE FROM user_task
+WHERE id = ANY (ARRAY(
+  SELECT t.id
+  FROM unnest($1::uuid[], $2::integer[]) AS k (instance_id, token_id)
+  CROSS JOIN LATERAL (
+    SELECT id
+    FROM user_task
+    WHERE instance_id = k.instance_id AND token_id BETWEEN COALESCE(k.token_id, 0) AND COALESCE(k.token_id, 2147483647)
+    OFFSET 0
+  ) AS t))`,
+};
+
+export interface UserTaskDeletion {
+  readonly instanceId: string;
+  /** Null: all tasks of the instance. */
+  readonly tokenId: number | null;
+}
+
+export async function deleteUserTasks(
+  runner: StatementRunner,
+  keys: readonly UserTaskDeletion[],
+): Promise<void> {
+  await runner.run(DELETE_USER_TASKS, [keys.map((key) => key.instanceId), keys.map((key) => key.tokenId)]);
+}

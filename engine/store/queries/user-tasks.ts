@@ -1,0 +1,208 @@
+/**
+ * Lists of open user tasks.
+ *
+ * The best index depends on the values: a group may have ten tasks or a million. So these statements, unlike the engine's
+ * others, are planned for each call.
+ */
+import type { Knex } from 'knex';
+import type { Scope } from '../../ports/scope.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Database } from '../driver/database.ts';
+import { SET_SETTINGS } from '../driver/session-settings.ts';
+import type { UserTaskWrite } from '../instances/user-tasks.ts';
+import { decodeCursor, readPage, runComposed, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { inScopeSql } from './scope.ts';
+
+export interface UserTaskRow extends UserTaskWrite {
+  readonly createdAt: Date;
+}
+
+/** A user, with the groups that they are in. */
+export interface Person {
+  readonly name: string;
+  readonly groups: readonly string[];
+}
+
+/** What a caller may see: all tasks in `all`, and in `own` those that name the person or one of their groups. */
+export interface UserTaskAccess {
+  readonly all: Scope;
+  readonly own: Scope;
+  readonly person: Person | null;
+}
+
+/** Absent or null: not filtered by. */
+export type UserTaskFilter = {
+  readonly [Name in keyof Filters]?: Filters[Name] | null;
+};
+
+interface Filters {
+  id: string;
+  instanceId: string;
+  tenants: readonly string[];
+  module: string;
+  deploymentId: string;
+  processIds: readonly string[];
+  elementId: string;
+  assignee: string;
+  isAssigned: boolean;
+  candidateUser: string;
+  /** Any of them. */
+  candidateGroups: readonly string[];
+  /** Assigned to the person, or to nobody with the person or one of their groups as a candidate. */
+  inboxOf: Person;
+  dueBefore: Date;
+  dueAfter: Date;
+}
+
+const DUE = `COALESCE(due_at, 'infinity')`;
+const IS_CANDIDATE = '(candidate_users && ?::text[] OR candidate_groups && ?::text[])';
+
+type Condition = readonly [sql: string, ...bindings: Knex.RawBinding[]];
+
+const CONDITIONS: { readonly [Name in keyof Filters]: (value: Filters[Name]) => Condition } = {
+  id: (id) => ['id = ?', id],
+  instanceId: (id) => ['instance_id = ?', id],
+  tenants: (tenants) => ['tenant = ANY (?::text[])', [...tenants]],
+  module: (module) => ['module = ?', module],
+  deploymentId: (id) => ['deployment_id = ?', id],
+  // With one value, the index gives the order too.
+  processIds: (ids) =>
+    ids.length === 1 ? ['process_id = ?', ...ids] : ['process_id = ANY (?::text[])', [...ids]],
+  elementId: (id) => ['element_id = ?', id],
+  assignee: (name) => ['assignee = ?', name],
+  isAssigned: (isAssigned) => [isAssigned ? 'assignee IS NOT NULL' : 'assignee IS NULL'],
+  candidateUser: (name) => ['candidate_users && ?::text[]', [name]],
+  candidateGroups: (groups) => ['candidate_groups && ?::text[]', [...groups]],
+  inboxOf: ({ name, groups }) => [
+    `(assignee = ? OR assignee IS NULL AND ${IS_CANDIDATE})`,
+    name,
+    [name],
+    [...groups],
+  ],
+  dueBefore: (at) => [`${DUE} < ?`, at],
+  dueAfter: (at) => [`${DUE} > ? AND ${DUE} < 'infinity'`, at],
+};
+
+/** What each order sorts by before the id, which is in the order of creation. Ascending, `priority` has the highest first. */
+const ORDERS = {
+  created: null,
+  due: {
+    sql: DUE,
+    type: 'timestamptz',
+    form: /^(?:infinity|\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z)$/,
+    keyOf: ({ dueAt }: UserTaskRow) => dueAt?.toISOString() ?? 'infinity',
+  },
+  priority: {
+    sql: '-priority',
+    type: 'integer',
+    form: /^-?\d{1,9}$/,
+    keyOf: ({ priority }: UserTaskRow) => String(-priority),
+  },
+} as const;
+
+export const USER_TASK_ORDERS = ['created', 'due', 'priority'] as const;
+
+export interface UserTaskPageRequest extends PageRequest {
+  readonly order: keyof typeof ORDERS;
+  readonly isReversed?: boolean;
+  /** Rows to skip, for the Camunda APIs. */
+  readonly offset?: number;
+}
+
+const COLUMNS = `id, title AS name, element_id AS "elementId", process_id AS "processId", instance_id AS "instanceId",
+  token_id AS "tokenId", part_id AS "partId", deployment_id AS "deploymentId", tenant, module, assignee,
+  candidate_users AS "candidateUsers", candidate_groups AS "candidateGroups", due_at AS "dueAt",
+  follow_up_at AS "followUpAt", priority, form_key AS "formKey", created_at AS "createdAt"`;
+
+/** LIST_USER_TASKS. */
+export async function listUserTasks(
+  database: Database,
+  access: UserTaskAccess,
+  filter: UserTaskFilter,
+  page: UserTaskPageRequest,
+): Promise<Page<UserTaskRow>> {
+  const order = ORDERS[page.order];
+  const [direction, after] = page.isReversed === true ? ['DESC', '<'] : ['ASC', '>'];
+  const list = `list_user_tasks_${page.order}_${direction.toLowerCase()}`;
+  const builder = matching(database, access, filter)
+    .select(database.knex.raw(COLUMNS))
+    .orderByRaw(order === null ? `id ${direction}` : `${order.sql} ${direction}, id ${direction}`)
+    .offset(page.offset ?? 0);
+  if (page.cursor !== null) {
+    const key = decodeCursor(list, page.cursor, order === null ? [UUID_PART] : [order.form, UUID_PART]);
+    builder.whereRaw(
+      order === null ? `id ${after} ?` : `(${order.sql}, id) ${after} (?::text::${order.type}, ?::uuid)`,
+      [...key],
+    );
+  }
+  const keyOf = (row: UserTaskRow): string[] => (order === null ? [row.id] : [order.keyOf(row), row.id]);
+  const { rows, nextCursor } = await planned(database, (runner) =>
+    readPage(runner, { list, builder, page }, keyOf),
+  );
+  return { rows: rows.map((row) => opened(database, row)), nextCursor };
+}
+
+/** COUNT_USER_TASKS. @param limit it stops counting there; null: never */
+export async function countUserTasks(
+  database: Database,
+  access: UserTaskAccess,
+  filter: UserTaskFilter,
+  limit: number | null,
+): Promise<number> {
+  const found = matching(database, access, filter).select('id');
+  const builder = database.knex.from((limit === null ? found : found.limit(limit)).as('found')).count();
+  const [row] = await planned(database, (runner) =>
+    runComposed<{ count: number }>(runner, 'count_user_tasks', builder),
+  );
+  return row?.count ?? 0;
+}
+
+/** Uses the primary key. */
+export const READ_USER_TASK = {
+  name: 'read_user_task',
+  text: `
+SELECT ${COLUMNS}
+FROM user_task
+WHERE id = $1::uuid`,
+};
+
+export async function readUserTask(database: Database, id: string): Promise<UserTaskRow | null> {
+  const [row] = await database.run<UserTaskRow>(READ_USER_TASK, [id]);
+  return row === undefined ? null : opened(database, row);
+}
+
+function opened({ cipher }: Database, row: UserTaskRow): UserTaskRow {
+  return { ...row, name: cipher.open(row.name, row.instanceId) };
+}
+
+function matching({ knex }: Database, access: UserTaskAccess, filter: UserTaskFilter): Knex.QueryBuilder {
+  const builder = knex('user_task');
+  const add = <Name extends keyof Filters>(name: Name, value: Filters[Name] | null | undefined): void => {
+    if (value === null || value === undefined) return;
+    const [sql, ...bindings] = CONDITIONS[name](value);
+    builder.whereRaw(sql, bindings);
+  };
+  for (const name of Object.keys(CONDITIONS) as (keyof Filters)[]) add(name, filter[name]);
+  const { all, own, person } = access;
+  if (all === null) return builder;
+  const inScope = inScopeSql('?', 'user_task', false);
+  return builder.where((either) => {
+    either.whereRaw(all.length === 0 ? 'false' : inScope, all.length === 0 ? [] : [JSON.stringify(all)]);
+    if (person === null) return;
+    const { name, groups } = person;
+    either.orWhere((theirs) => {
+      theirs.whereRaw(`(assignee = ? OR ${IS_CANDIDATE})`, [name, [name], [...groups]]);
+      if (own !== null) theirs.whereRaw(inScope, [JSON.stringify(own)]);
+    });
+  });
+}
+
+function planned<Result>(
+  database: Database,
+  read: (runner: StatementRunner) => Promise<Result>,
+): Promise<Result> {
+  return database.transaction(async (transaction) => {
+    await transaction.run(SET_SETTINGS, [['plan_cache_mode'], ['force_custom_plan'], true]);
+    return read(transaction);
+  });
+}

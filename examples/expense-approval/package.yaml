@@ -1,0 +1,4 @@
+labels:
+  tenant: acme
+  module: expenses
+  version: 1.0.0

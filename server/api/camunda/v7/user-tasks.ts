@@ -1,0 +1,269 @@
+/** Camunda 7's `task` resource: user tasks. */
+import { isUuid } from '../../../../base/new-id.ts';
+import { isUserName } from '../../../../definitions/model/user-task.ts';
+import { parseZonedTime } from '../../../../definitions/time/calendar-text.ts';
+import type {
+  UserTaskFilter,
+  UserTaskPageRequest,
+  UserTaskRow,
+} from '../../../../engine/store/queries/user-tasks.ts';
+import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
+import type { CamundaCall } from '../shared/camunda-route.ts';
+import { bodyFields, CamundaFields, notFound, queryFields } from './camunda-request.ts';
+import { camundaDate, definitionIdOf, parseDefinitionId, tenantIdOf } from './engine-ids.ts';
+import {
+  MAX_RESULTS,
+  PAGE_PARAMETERS,
+  readPage,
+  SORT_PARAMETERS,
+  TENANT_PARAMETERS,
+  tenantsOf,
+} from './engine-queries.ts';
+import { route } from './protocol.ts';
+import { isNote, readVariables, writeVariables } from './variables.ts';
+
+const FILTERS = [
+  ...[
+    'taskId',
+    'processInstanceId',
+    'processDefinitionId',
+    'processDefinitionKey',
+    'processDefinitionKeyIn',
+    'taskDefinitionKey',
+  ],
+  ...[
+    'assignee',
+    'assigned',
+    'unassigned',
+    'candidateUser',
+    'candidateGroup',
+    'candidateGroups',
+    'includeAssignedTasks',
+  ],
+  ...['dueBefore', 'dueAfter', 'active', ...TENANT_PARAMETERS],
+];
+
+export function userTaskRoutes(services: Services): readonly Route[] {
+  const grant = 'user-tasks:read';
+  const count = async (call: CamundaCall, fields: CamundaFields): Promise<Answer> =>
+    jsonAnswer(200, { count: await new UserTasks(services, call).count(readFilter(fields), null) });
+  return [
+    route(
+      'GET',
+      'task',
+      { grant, query: queryFields([...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]) },
+      (call) => list(services, call, call.query, call.query),
+    ),
+    route(
+      'POST',
+      'task',
+      { grant, query: queryFields(PAGE_PARAMETERS), body: bodyFields([...FILTERS, 'sorting']) },
+      (call) => list(services, call, call.body, sortingOf(call.body)),
+    ),
+    route('GET', 'task/count', { grant, query: queryFields(FILTERS) }, (call) => count(call, call.query)),
+    route('POST', 'task/count', { grant, body: bodyFields(FILTERS) }, (call) => count(call, call.body)),
+    ...readRoutes(services),
+    ...changeRoutes(services),
+  ];
+}
+
+function readRoutes(services: Services): readonly Route[] {
+  const get = (
+    path: string,
+    known: readonly string[],
+    answer: (task: UserTaskRow, tasks: UserTasks, query: CamundaFields) => Promise<unknown>,
+  ): Route =>
+    route(
+      'GET',
+      `task/{id}${path}`,
+      { grant: 'user-tasks:read', checksScope: true, query: queryFields(known) },
+      async (call) => {
+        const tasks = new UserTasks(services, call);
+        return jsonAnswer(200, await answer(await tasks.find(idOf(call)), tasks, call.query));
+      },
+    );
+  const variables = (path: string, known: readonly string[]): Route =>
+    get(path, known, async (task, tasks, query) => {
+      const names = query.texts('variableNames');
+      const { shown } = await tasks.read(task);
+      return writeVariables(shown, names && new Set(names), query.flag('deserializeValues') === true);
+    });
+  return [
+    get('', [], async (task, tasks) => taskView(services, task, (await tasks.read(task)).description)),
+    variables('/variables', ['deserializeValues']),
+    variables('/form-variables', ['deserializeValues', 'variableNames']),
+    get('/form', [], ({ formKey }) =>
+      Promise.resolve({ key: formKey, camundaFormRef: null, contextPath: null }),
+    ),
+    get('/deployed-form', [], async (task, tasks) => {
+      const { form } = await tasks.read(task);
+      if (form === null) throw notFound(`The task ${task.id} has no form in its deployment`);
+      return form.schema;
+    }),
+    get('/identity-links', [], ({ assignee, candidateUsers, candidateGroups }) =>
+      Promise.resolve([
+        ...(assignee === null ? [] : [{ userId: assignee, groupId: null, type: 'assignee' }]),
+        ...candidateUsers.map((userId) => ({ userId, groupId: null, type: 'candidate' })),
+        ...candidateGroups.map((groupId) => ({ userId: null, groupId, type: 'candidate' })),
+      ]),
+    ),
+  ];
+}
+
+function changeRoutes(services: Services): readonly Route[] {
+  const post = (
+    path: string,
+    known: readonly string[],
+    act: (tasks: UserTasks, id: string, body: CamundaFields) => Promise<unknown>,
+  ): Route =>
+    route(
+      'POST',
+      `task/{id}/${path}`,
+      { grant: 'user-tasks:work', checksScope: true, body: bodyFields(known) },
+      async (call) => {
+        await act(new UserTasks(services, call), idOf(call), call.body);
+        return noContent;
+      },
+    );
+  const complete = (path: string): Route =>
+    post(path, ['variables', 'withVariablesInReturn'], (tasks, id, body) => {
+      if (body.flag('withVariablesInReturn') === true)
+        throw body.refuse('withVariablesInReturn', 'is not supported; read the variables of the instance');
+      const variables = readVariables(body.raw('variables'), 'variables');
+      const notes = Object.fromEntries(Object.entries(variables).filter(([name]) => isNote(name)));
+      const values = Object.fromEntries(Object.entries(variables).filter(([name]) => !isNote(name)));
+      return tasks.complete(id, { variables: values, notes, isFormOptional: true });
+    });
+  return [
+    post('claim', ['userId'], (tasks, id, body) =>
+      body.has('userId') ? tasks.claim(id, userOf(body)) : tasks.unclaim(id),
+    ),
+    post('assignee', ['userId'], (tasks, id, body) =>
+      body.has('userId') ? tasks.assign(id, userOf(body)) : tasks.unclaim(id),
+    ),
+    post('unclaim', [], (tasks, id) => tasks.unclaim(id)),
+    complete('complete'),
+    complete('submit-form'),
+  ];
+}
+
+function idOf({ params: { id = '' } }: CamundaCall): string {
+  if (!isUuid(id)) throw taskNotFound(id);
+  return id.toLowerCase();
+}
+
+function userOf(body: CamundaFields): string {
+  const name = body.text('userId') ?? '';
+  if (!isUserName(name))
+    throw body.refuse('userId', 'must be at most 255 printable characters, without spaces around them');
+  return name;
+}
+
+async function list(
+  services: Services,
+  call: CamundaCall<unknown, CamundaFields>,
+  fields: CamundaFields,
+  sorting: CamundaFields,
+): Promise<Answer> {
+  const { offset, limit } = readPage(call.query);
+  const page = { offset, limit: limit ?? MAX_RESULTS, cursor: null, ...readOrder(sorting) };
+  const { rows, nextCursor } = await new UserTasks(services, call).list(readFilter(fields), page);
+  if (limit === null && nextCursor !== null)
+    throw call.query.refuse('maxResults', `is needed: more than ${MAX_RESULTS} tasks match`);
+  return jsonAnswer(200, await Promise.all(rows.map((task) => taskView(services, task, null))));
+}
+
+function sortingOf(body: CamundaFields): CamundaFields {
+  const sorting = body.raw('sorting') ?? [];
+  if (!Array.isArray(sorting) || sorting.length > 1)
+    throw body.refuse('sorting', 'must be a list of at most one entry');
+  return new CamundaFields(sorting[0] ?? {}, SORT_PARAMETERS, 'sorting.');
+}
+
+function readOrder(fields: CamundaFields): Pick<UserTaskPageRequest, 'order' | 'isReversed'> {
+  const [by, direction] = [fields.text('sortBy') ?? 'created', fields.text('sortOrder') ?? 'asc'];
+  if (direction !== 'asc' && direction !== 'desc') throw fields.refuse('sortOrder', 'must be asc or desc');
+  if (by === 'priority') return { order: by, isReversed: direction === 'asc' };
+  if (!['created', 'id', 'dueDate'].includes(by))
+    throw fields.refuse('sortBy', 'must be one of created, id, dueDate, priority');
+  return { order: by === 'dueDate' ? 'due' : 'created', isReversed: direction === 'desc' };
+}
+
+/** As in Camunda, a query for candidates leaves out assigned tasks unless it asks for them. */
+function readFilter(fields: CamundaFields): UserTaskFilter {
+  const [id, instanceId] = [fields.text('taskId'), fields.text('processInstanceId')];
+  const definitionId = fields.text('processDefinitionId');
+  const definition = definitionId === null ? null : parseDefinitionId(definitionId);
+  const [isAssigned, isUnassigned] = [fields.flag('assigned') === true, fields.flag('unassigned') === true];
+  const isForCandidates = ['candidateUser', 'candidateGroup', 'candidateGroups'].some((name) =>
+    fields.has(name),
+  );
+  const isFree = isUnassigned || (isForCandidates && fields.flag('includeAssignedTasks') !== true);
+  fields.flag('active');
+  const isImpossible =
+    [id, instanceId].some((each) => each !== null && !isUuid(each)) ||
+    (definitionId !== null && definition === null) ||
+    (isAssigned && isFree);
+  if (isImpossible) return { processIds: [] };
+  const group = fields.text('candidateGroup');
+  const groups = [...(group === null ? [] : [group]), ...(fields.texts('candidateGroups') ?? [])];
+  const keys = [definition?.processId ?? null, fields.text('processDefinitionKey')].filter(
+    (key) => key !== null,
+  );
+  const someKeys = fields.texts('processDefinitionKeyIn') ?? (keys.length === 0 ? null : keys);
+  return {
+    id,
+    instanceId,
+    deploymentId: definition?.deploymentId ?? null,
+    processIds: someKeys?.filter((key) => keys.every((wanted) => wanted === key)) ?? null,
+    elementId: fields.text('taskDefinitionKey'),
+    tenants: tenantsOf(fields),
+    assignee: fields.text('assignee'),
+    isAssigned: isAssigned || isFree ? isAssigned : null,
+    candidateUser: fields.text('candidateUser'),
+    candidateGroups: group === null && !fields.has('candidateGroups') ? null : groups,
+    dueBefore: dateOf(fields, 'dueBefore'),
+    dueAfter: dateOf(fields, 'dueAfter'),
+  };
+}
+
+function dateOf(fields: CamundaFields, name: string): Date | null {
+  const text = fields.text(name);
+  if (text === null) return null;
+  const at = parseZonedTime(text.replace(/([+-]\d\d)(\d\d)$/, '$1:$2'), false);
+  if (typeof at === 'string')
+    throw fields.refuse(name, 'must be a date such as 2026-03-01T10:00:00.000+0000');
+  return new Date(at.atMs);
+}
+
+async function taskView(
+  { deployments }: Services,
+  task: UserTaskRow,
+  description: string | null,
+): Promise<object> {
+  const { id, name, assignee, priority, formKey, instanceId, dueAt, followUpAt } = task;
+  const version = (await deployments.model(task.deploymentId))?.identity.version ?? 'unknown';
+  return {
+    id,
+    name,
+    assignee,
+    created: camundaDate(task.createdAt),
+    due: dueAt && camundaDate(dueAt),
+    followUp: followUpAt && camundaDate(followUpAt),
+    description,
+    executionId: instanceId,
+    priority,
+    processDefinitionId: definitionIdOf(task, { version }),
+    processInstanceId: instanceId,
+    taskDefinitionKey: task.elementId,
+    formKey,
+    tenantId: tenantIdOf(task.tenant),
+    suspended: false,
+    owner: null,
+    delegationState: null,
+    parentTaskId: null,
+  };
+}

@@ -1,0 +1,255 @@
+/** Camunda 8's `user-tasks` resource. Only open tasks exist, so every task is in the state `CREATED`. */
+import { isUserName } from '../../../../definitions/model/user-task.ts';
+import { parseZonedTime } from '../../../../definitions/time/calendar-text.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
+import type {
+  UserTaskFilter,
+  UserTaskPageRequest,
+  UserTaskRow,
+} from '../../../../engine/store/queries/user-tasks.ts';
+import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
+import type { Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
+import type { CamundaCall } from '../shared/camunda-route.ts';
+import type { Definitions } from './definitions.ts';
+import { idOf, keyOf } from './keys.ts';
+import { route } from './protocol.ts';
+import { optionalBody, RequestBody, requiredBody } from './request-body.ts';
+import { tenantIdOf, tenantOf } from './tenants.ts';
+
+const PATH = 'user-tasks/{userTaskKey}';
+const FILTERS = [
+  ...['state', 'assignee', 'candidateGroup', 'candidateUser', 'elementId', 'tenantId', 'dueDate'],
+  ...['userTaskKey', 'processDefinitionId', 'processDefinitionKey', 'processInstanceKey'],
+];
+/** Camunda stops counting there too. */
+export const MAX_COUNTED_TASKS = 10_000;
+export const MAX_TASKS_PER_PAGE = 1_000;
+
+export function userTaskRoutes(services: Services, definitions: Definitions): readonly Route[] {
+  const access = { grant: 'user-tasks:read', checksScope: true } as const;
+  const read = async (call: CamundaCall): Promise<[UserTaskRow, Awaited<ReturnType<UserTasks['read']>>]> => {
+    const tasks = new UserTasks(services, call);
+    const task = await tasks.find(taskIdOf(call));
+    return [task, await tasks.read(task)];
+  };
+  return [
+    route(
+      'POST',
+      'user-tasks/search',
+      { ...access, body: optionalBody(['filter', 'sort', 'page']) },
+      (call) => search(new UserTasks(services, call), definitions, call),
+    ),
+    route('GET', PATH, access, async (call) =>
+      jsonAnswer(200, await taskView(definitions, (await read(call))[0])),
+    ),
+    route('GET', `${PATH}/form`, access, async (call) => {
+      const [{ tenant, deploymentId }, { form }] = await read(call);
+      if (form === null) return noContent;
+      const version = await definitions.numberOf(deploymentId);
+      return jsonAnswer(200, {
+        tenantId: tenantIdOf(tenant),
+        formId: form.id,
+        schema: toPlainJson(form.schema),
+        version,
+      });
+    }),
+    route(
+      'POST',
+      `${PATH}/variables/search`,
+      { ...access, body: optionalBody(['filter', 'sort', 'page']) },
+      async (call) => {
+        for (const name of ['filter', 'sort', 'page'])
+          call.body.refuseUnlessEmpty(name, 'is not supported: the response has all variables');
+        const [{ tenant, instanceId }, { shown }] = await read(call);
+        const common = {
+          tenantId: tenantIdOf(tenant),
+          processInstanceKey: keyOf(instanceId),
+          isTruncated: false,
+        };
+        const items = Object.entries(shown).map(([name, value]) => ({
+          name,
+          value: toPlainJson(value),
+          ...common,
+        }));
+        return jsonAnswer(200, { items, page: { totalItems: items.length } });
+      },
+    ),
+    ...changeRoutes(services),
+  ];
+}
+
+function changeRoutes(services: Services): readonly Route[] {
+  const access = { grant: 'user-tasks:work', checksScope: true } as const;
+  return [
+    route(
+      'POST',
+      `${PATH}/assignment`,
+      { ...access, body: requiredBody(['assignee', 'allowOverride', 'action']) },
+      async (call) => {
+        const [tasks, assignee] = [new UserTasks(services, call), call.body.text('assignee')];
+        if (!isUserName(assignee))
+          throw call.body.refusal(
+            'assignee',
+            'must be at most 255 printable characters, without spaces around them',
+          );
+        const isClaim = call.body.optionalBoolean('allowOverride') === false;
+        await (isClaim ? tasks.claim(taskIdOf(call), assignee) : tasks.assign(taskIdOf(call), assignee));
+        return noContent;
+      },
+    ),
+    route('DELETE', `${PATH}/assignee`, access, async (call) => {
+      await new UserTasks(services, call).unclaim(taskIdOf(call));
+      return noContent;
+    }),
+    route(
+      'POST',
+      `${PATH}/completion`,
+      { ...access, body: optionalBody(['variables', 'action']) },
+      async (call) => {
+        await new UserTasks(services, call).complete(taskIdOf(call), {
+          variables: call.body.variables(),
+          isFormOptional: true,
+        });
+        return noContent;
+      },
+    ),
+  ];
+}
+
+function taskIdOf({ params: { userTaskKey = '' } }: CamundaCall): string {
+  const id = idOf(userTaskKey);
+  if (id === null) throw taskNotFound(userTaskKey);
+  return id;
+}
+
+async function search(
+  tasks: UserTasks,
+  definitions: Definitions,
+  { body, scope }: CamundaCall<RequestBody>,
+): Promise<Answer> {
+  const filter = await readFilter(
+    definitions,
+    scope,
+    new RequestBody(body.raw('filter') ?? {}, FILTERS, 'filter'),
+  );
+  const { rows, nextCursor } = await tasks.list(filter, readPage(body));
+  const count = await tasks.count(filter, MAX_COUNTED_TASKS + 1);
+  const items = [];
+  for (const task of rows) items.push(await taskView(definitions, task));
+  const page = {
+    totalItems: Math.min(count, MAX_COUNTED_TASKS),
+    hasMoreTotalItems: count > MAX_COUNTED_TASKS,
+  };
+  return jsonAnswer(200, { items, page: nextCursor === null ? page : { ...page, endCursor: nextCursor } });
+}
+
+function readPage(body: RequestBody): UserTaskPageRequest {
+  const page = new RequestBody(body.raw('page') ?? {}, ['limit', 'from', 'after'], 'page');
+  const [limit, offset] = [page.optionalInteger('limit') ?? 100, page.optionalInteger('from') ?? 0];
+  if (limit < 1 || limit > MAX_TASKS_PER_PAGE)
+    throw page.refusal('limit', `must be from 1 to ${MAX_TASKS_PER_PAGE}`);
+  if (offset < 0 || offset > MAX_COUNTED_TASKS)
+    throw page.refusal('from', `must be from 0 to ${MAX_COUNTED_TASKS}; use after`);
+  const sorts = body.raw('sort') ?? [];
+  if (!Array.isArray(sorts) || sorts.length > 1)
+    throw body.refusal('sort', 'must be a list of at most one entry');
+  const sort = new RequestBody(sorts[0] ?? { field: 'creationDate' }, ['field', 'order'], 'sort');
+  const [field, direction] = [sort.text('field'), sort.optionalText('order')?.toUpperCase() ?? 'ASC'];
+  const order = field === 'creationDate' ? 'created' : field === 'dueDate' ? 'due' : field;
+  if (order !== 'created' && order !== 'due' && order !== 'priority')
+    throw sort.refusal('field', 'must be creationDate, dueDate or priority');
+  if (direction !== 'ASC' && direction !== 'DESC') throw sort.refusal('order', 'must be ASC or DESC');
+  return {
+    limit,
+    offset,
+    cursor: page.optionalText('after'),
+    order,
+    isReversed: (direction === 'DESC') !== (order === 'priority'),
+  };
+}
+
+async function readFilter(
+  definitions: Definitions,
+  scope: Scope,
+  filter: RequestBody,
+): Promise<UserTaskFilter> {
+  const operators = (name: string, known: readonly string[]): RequestBody => {
+    const given = filter.raw(name) ?? {};
+    return new RequestBody(typeof given === 'string' ? { $eq: given } : given, known, `filter.${name}`);
+  };
+  const equal = (name: string, known = ['$eq']): string | null => {
+    const text = operators(name, known).optionalText('$eq');
+    if (text?.includes('\0') === true || text?.isWellFormed() === false)
+      throw filter.refusal(name, 'holds a character that cannot be stored');
+    return text;
+  };
+  const listed = (text: string | null): readonly string[] | null => (text === null ? null : [text]);
+  const [id, instanceId] = ['userTaskKey', 'processInstanceKey'].map((name) => {
+    const key = equal(name);
+    const found = key === null ? null : idOf(key);
+    if (key !== null && found === null) throw filter.refusal(name, 'is not a key');
+    return found;
+  });
+  const [definitionKey, processId, tenantId] = [
+    equal('processDefinitionKey'),
+    equal('processDefinitionId'),
+    equal('tenantId'),
+  ];
+  const definition = definitionKey === null ? null : await definitions.ofKey(definitionKey, scope);
+  const isOtherProcess = definition !== null && processId !== null && processId !== definition.processId;
+  const due = operators('dueDate', ['$gt', '$gte', '$lt', '$lte']);
+  return {
+    id: id ?? null,
+    instanceId: instanceId ?? null,
+    deploymentId: definition?.model.deploymentId ?? null,
+    processIds:
+      isOtherProcess || (equal('state') ?? 'CREATED') !== 'CREATED'
+        ? []
+        : listed(definition?.processId ?? processId),
+    elementId: equal('elementId'),
+    tenants: listed(tenantId === null ? null : tenantOf('filter.tenantId', tenantId)),
+    assignee: equal('assignee', ['$eq', '$exists']),
+    isAssigned: operators('assignee', ['$eq', '$exists']).optionalBoolean('$exists'),
+    candidateUser: equal('candidateUser'),
+    candidateGroups: listed(equal('candidateGroup')),
+    dueBefore: boundOf(due, '$lt', 0) ?? boundOf(due, '$lte', 1),
+    dueAfter: boundOf(due, '$gt', 0) ?? boundOf(due, '$gte', -1),
+  };
+}
+
+/** Due dates are whole milliseconds, so a bound that includes its time is one further. */
+function boundOf(due: RequestBody, operator: string, shiftMs: number): Date | null {
+  const text = due.optionalText(operator);
+  if (text === null) return null;
+  const at = parseZonedTime(text, false);
+  if (typeof at === 'string') throw due.refusal(operator, 'must be a date such as 2026-03-01T10:00:00Z');
+  return new Date(at.atMs + shiftMs);
+}
+
+async function taskView(definitions: Definitions, task: UserTaskRow): Promise<object> {
+  const { name, assignee, elementId, candidateGroups, candidateUsers, priority, dueAt, followUpAt, formKey } =
+    task;
+  const optional = {
+    name,
+    assignee,
+    dueDate: dueAt,
+    followUpDate: followUpAt,
+    externalFormReference: formKey,
+  };
+  return {
+    userTaskKey: keyOf(task.id),
+    elementInstanceKey: keyOf(task.id),
+    processInstanceKey: keyOf(task.instanceId),
+    ...(await definitions.of(task.deploymentId, task.processId)),
+    state: 'CREATED',
+    elementId,
+    candidateGroups,
+    candidateUsers,
+    priority,
+    creationDate: task.createdAt,
+    ...Object.fromEntries(Object.entries(optional).filter(([, value]) => value !== null)),
+  };
+}

@@ -1,0 +1,179 @@
+/** Tasks for people: list, read, claim, unclaim, assign and complete. See docs/user-tasks.md. */
+import { EngineError } from '../../../../base/engine-error.ts';
+import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
+import { USER_TASK_ORDERS, type UserTaskRow } from '../../../../engine/store/queries/user-tasks.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import { UserTasks, type UserTaskServices } from '../../user-tasks/user-tasks.ts';
+import { uuidOf } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { object, orNull, text, variables } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { COMMAND_CODES, commandAnswer } from './instances.ts';
+
+const tag = 'user tasks';
+const params = { id: uuidOf("a user task's id") };
+const codes = ['SUTRA.USER_TASK.NOT_FOUND', 'SUTRA.USER_TASK.ALREADY_ASSIGNED', ...COMMAND_CODES];
+const change = { method: 'POST', grant: 'user-tasks:work', checksScope: true, tag, params, codes } as const;
+const changed = { 200: jsonDoc('The task as it is now.', 'UserTask') };
+
+const userName = text(MAX_USER_NAME_LENGTH).refine(isUserName, 'must be printable, without spaces around it');
+const user = orNull(userName).describe(
+  "Who does it. Default: the principal's name. Only an operator can name another user.",
+);
+
+const listParameters = {
+  assignee: q.text('Only assigned to this user.'),
+  assigned: q.flag('Only with an assignee, or only without one.'),
+  candidateUser: q.text('Only with this candidate user.'),
+  candidateGroup: q.text('Only with this candidate group.'),
+  mine: q.flag(
+    'Only those assigned to the principal, and the unassigned ones that are offered to it or its groups.',
+  ),
+  processId: q.text('Only of this process.'),
+  elementId: q.text('Only at this element.'),
+  instanceId: q.uuid('Only of this instance.'),
+  tenant: q.text('Only of this tenant.'),
+  module: q.text('Only of this module.'),
+  dueBefore: q.instant('Only due before this instant.'),
+  dueAfter: q.instant('Only due after this instant.'),
+  order: q.choice(
+    USER_TASK_ORDERS,
+    'Oldest first (the default), earliest due date first, or highest priority first.',
+  ),
+  ...q.paging(),
+};
+
+export function userTaskRoutes(services: UserTaskServices): readonly RestRoute[] {
+  return [listRoute(services), detailRoute(services), ...assignmentRoutes(services), completeRoute(services)];
+}
+
+function listRoute(services: UserTaskServices): RestRoute {
+  return defineRoute({
+    method: 'GET',
+    path: '/sutra/user-tasks',
+    grant: 'user-tasks:read',
+    operationId: 'listUserTasks',
+    tag,
+    summary: 'Lists the open user tasks that the caller may see.',
+    query: listParameters,
+    answers: { 200: jsonDoc('A page of user tasks.', 'UserTaskPage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async (call) => {
+      const { limit, cursor, order, mine, assigned, candidateGroup, processId, tenant, ...same } = call.query;
+      const { principal } = call.caller;
+      if (mine === true && principal === null) {
+        const message =
+          'mine needs a principal; without authentication, filter by assignee or candidateGroup';
+        throw new EngineError('SUTRA.HTTP.QUERY_INVALID', message, { attributes: { parameter: 'mine' } });
+      }
+      const filter = {
+        isAssigned: assigned,
+        inboxOf: mine === true ? principal : null,
+        candidateGroups: candidateGroup === null ? null : [candidateGroup],
+        processIds: processId === null ? null : [processId],
+        tenants: tenant === null ? null : [tenant],
+        ...same,
+      };
+      const page = await new UserTasks(services, call).list(filter, {
+        limit,
+        cursor,
+        order: order ?? 'created',
+      });
+      return jsonAnswer(200, { userTasks: page.rows.map(taskView), nextCursor: page.nextCursor });
+    },
+  });
+}
+
+function detailRoute(services: UserTaskServices): RestRoute {
+  return defineRoute({
+    method: 'GET',
+    path: '/sutra/user-tasks/{id}',
+    grant: 'user-tasks:read',
+    checksScope: true,
+    operationId: 'getUserTask',
+    tag,
+    summary: 'One user task, with the variables that it sees and its form.',
+    params,
+    answers: { 200: jsonDoc('The task.', 'UserTaskDetail') },
+    codes: ['SUTRA.USER_TASK.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    handle: async (call) => {
+      const tasks = new UserTasks(services, call);
+      const task = await tasks.find(call.params.id);
+      const { description, shown, form } = await tasks.read(task);
+      const source = form?.jsonSchema === null ? 'form' : 'json-schema';
+      return jsonAnswer(200, {
+        ...taskView(task),
+        description,
+        variables: shown,
+        form: form && { id: form.id, source, schema: form.schema },
+      });
+    },
+  });
+}
+
+function assignmentRoutes(services: UserTaskServices): readonly RestRoute[] {
+  const byUser = jsonBody('UserTaskUserRequest', object({ user }), OPTIONAL);
+  return [
+    defineRoute({
+      ...change,
+      path: '/sutra/user-tasks/{id}/claim',
+      operationId: 'claimUserTask',
+      summary: 'Assigns the task to the user, unless somebody else has it.',
+      body: byUser,
+      answers: changed,
+      handle: async (call) => {
+        const name = call.body.user ?? call.caller.principal?.name;
+        if (name === undefined) {
+          const message = 'user is required while authentication is off';
+          throw new EngineError('SUTRA.HTTP.FIELD_INVALID', message, { attributes: { field: 'user' } });
+        }
+        return jsonAnswer(200, taskView(await new UserTasks(services, call).claim(call.params.id, name)));
+      },
+    }),
+    defineRoute({
+      ...change,
+      path: '/sutra/user-tasks/{id}/unclaim',
+      operationId: 'unclaimUserTask',
+      summary: 'Removes the assignee, so that the candidates can claim the task again.',
+      body: byUser,
+      answers: changed,
+      handle: async (call) =>
+        jsonAnswer(
+          200,
+          taskView(await new UserTasks(services, call).unclaim(call.params.id, call.body.user)),
+        ),
+    }),
+    defineRoute({
+      ...change,
+      grant: 'instances:write',
+      path: '/sutra/user-tasks/{id}/assign',
+      operationId: 'assignUserTask',
+      summary: 'Assigns the task to a user, whoever has it now.',
+      body: jsonBody('AssignUserTaskRequest', object({ assignee: userName })),
+      answers: changed,
+      handle: async (call) =>
+        jsonAnswer(
+          200,
+          taskView(await new UserTasks(services, call).assign(call.params.id, call.body.assignee)),
+        ),
+    }),
+  ];
+}
+
+function completeRoute(services: UserTaskServices): RestRoute {
+  return defineRoute({
+    ...change,
+    path: '/sutra/user-tasks/{id}/complete',
+    operationId: 'submitUserTask',
+    summary: "Completes the task. `variables` are checked against the task's form, and merge into its scope.",
+    body: jsonBody('SubmitUserTaskRequest', object({ variables: variables.default({}), user }), OPTIONAL),
+    answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
+    codes: [...codes, 'SUTRA.USER_TASK.FORM_INVALID'],
+    handle: async (call) =>
+      commandAnswer(await new UserTasks(services, call).complete(call.params.id, call.body)),
+  });
+}
+
+function taskView({ partId: _, ...task }: UserTaskRow): object {
+  return task;
+}

@@ -1,0 +1,53 @@
+/** The JSON Schemas of the responses about user tasks. */
+import {
+  count,
+  instant,
+  listOf,
+  object,
+  oneOf,
+  orNull,
+  schemaRef,
+  text,
+  uuid,
+  type Schema,
+} from './parts.ts';
+
+const task = {
+  id: uuid,
+  name: orNull(text),
+  elementId: text,
+  processId: {
+    ...text,
+    description: 'Of the process that has the task, which the instance may have called.',
+  },
+  instanceId: uuid,
+  tokenId: count,
+  deploymentId: text,
+  tenant: text,
+  module: text,
+  assignee: orNull(text),
+  candidateUsers: listOf(text),
+  candidateGroups: listOf(text),
+  dueAt: orNull(instant),
+  followUpAt: orNull(instant),
+  priority: { type: 'integer', description: 'Higher is more urgent.' },
+  formKey: orNull(text),
+  createdAt: instant,
+};
+
+export const userTaskSchemas: Readonly<Record<string, Schema>> = {
+  UserTask: object(task),
+  UserTaskPage: object({ userTasks: listOf(schemaRef('UserTask')), nextCursor: orNull(text) }),
+  UserTaskDetail: object({
+    ...task,
+    description: orNull(text),
+    variables: { type: 'object', description: 'Those that the task sees, without the sensitive ones.' },
+    form: orNull(
+      object({
+        id: text,
+        source: oneOf(['form', 'json-schema']),
+        schema: { type: 'object', description: 'For form-js.' },
+      }),
+    ),
+  }),
+};

@@ -1,0 +1,89 @@
+/** What a person needs to do a user task: its description, the variables that it sees, and its form. */
+import { findForm } from '../../../definitions/forms/read-forms.ts';
+import type { Form } from '../../../definitions/model/user-task.ts';
+import type { Context } from '../../../definitions/values/value.ts';
+import type { FormData } from '../../../engine/codec/form-components.ts';
+import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
+import { listInstanceParts, readInstance } from '../../../engine/store/queries/instances.ts';
+import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
+import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
+import type { Services } from '../services.ts';
+import { deploymentsIn, sensitiveValuesOf, snapshotView, type ProcessOf } from '../views/instance-view.ts';
+import { readSensitiveData } from '../views/sensitive-data.ts';
+
+export interface TaskReading extends FormData {
+  readonly description: string | null;
+  readonly form: Form | null;
+}
+
+/** Null: the task is no longer open. */
+export async function readTask(
+  { database, deployments }: Pick<Services, 'database' | 'deployments'>,
+  { instanceId, tokenId, partId, deploymentId, processId, elementId, formKey }: UserTaskRow,
+): Promise<TaskReading | null> {
+  const row = await readInstance(database, instanceId);
+  const whole = row === null ? null : await wholeInstance(database, row);
+  if (whole === null) return null;
+  const partRows = partId === null ? [] : await listInstanceParts(database, instanceId, partId - 1, 1);
+  const parts = partRows.map(({ data }) => decodePart(data));
+  const snapshot = { ...whole.snapshot, parts };
+  const all = [snapshot, ...parts];
+  const wait = all
+    .flatMap(({ waits }) => waits)
+    .find((each) => each.kind === 'user-task' && each.tokenId === tokenId);
+  const token = all.flatMap(({ tokens }) => tokens).find(({ id }) => id === tokenId);
+  if (wait?.kind !== 'user-task' || token === undefined) return null;
+
+  const ids = [...new Set([deploymentId, ...deploymentsIn(snapshot)])];
+  const models = new Map(
+    await Promise.all(ids.map(async (id) => [id, await deployments.model(id)] as const)),
+  );
+  const model = models.get(deploymentId);
+  const node = model?.processes.get(processId)?.nodes.get(elementId);
+  // Without the model its form is unknown, and a completion would go unchecked.
+  if (!model || node?.kind !== 'userTask')
+    throw new Error(`the model of the user task ${elementId} cannot be read`);
+  const processOf: ProcessOf = (deployment, process) =>
+    models.get(deployment)?.processes.get(process) ?? null;
+  const view = snapshotView(snapshot, processOf);
+  const shownIn = new Map([
+    [0, view.variables],
+    ...view.scopes.map(({ id, variables }) => [id, variables] as const),
+  ]);
+  const scopes = new Map(all.flatMap((each) => each.scopes).map((scope) => [scope.id, scope]));
+  let shown: Context = {};
+  let stored: Context = {};
+  // From the inside out. A called process does not see its caller's variables.
+  for (
+    let scope = scopes.get(token.scopeId);
+    scope !== undefined;
+    scope = scope.kind === 'called' ? undefined : scopes.get(scope.parentId ?? -1)
+  ) {
+    shown = { ...shownIn.get(scope.id), ...shown };
+    stored = { ...scope.variables, ...stored };
+  }
+  const { inlineForm = null, formId = null, documentation = null } = node.details ?? {};
+  const { description } = wait.task ?? {};
+  const key = formId ?? formKey;
+  const inline = inlineForm && { id: key ?? elementId, path: null, schema: inlineForm, jsonSchema: null };
+  return {
+    description:
+      description === undefined ? documentation : sensitiveValuesOf(snapshot, processOf).redact(description),
+    form: inline ?? (key === null ? null : findForm(model.forms, key)),
+    shown,
+    stored,
+  };
+}
+
+/** A title that is an expression may hold the value of a sensitive variable. No other costs a statement. */
+export async function withSafeName(
+  services: Pick<Services, 'database' | 'deployments'>,
+  task: UserTaskRow,
+): Promise<UserTaskRow> {
+  const { name, instanceId, deploymentId, processId, elementId } = task;
+  const node = (await services.deployments.model(deploymentId))?.processes
+    .get(processId)
+    ?.nodes.get(elementId);
+  if (name === null || name === node?.name) return task;
+  return { ...task, name: (await readSensitiveData(services, instanceId, deploymentId)).text(name) };
+}

@@ -1,0 +1,196 @@
+/**
+ * User tasks as one caller may see and change them. The native API and both Camunda APIs go through this class.
+ *
+ * U1 With `read` a caller sees every task in that scope. With `user-tasks:work` alone, only those that name the caller or one
+ *    of the caller's groups. Any other task is not found.
+ * U2 With `instances:write` a caller may assign any task and act on tasks of others. Without it, a caller acts under their
+ *    own name, on tasks that nobody else holds. The core checks the holder under the instance's lock.
+ * U3 While authentication is off every caller has all grants, and may say who they are.
+ */
+import { EngineError } from '../../../base/engine-error.ts';
+import type { Context } from '../../../definitions/values/value.ts';
+import { checkForm } from '../../../engine/codec/form-check.ts';
+import { MAX_FIELD_ERRORS } from '../../../engine/codec/form-components.ts';
+import type { UserTaskCommand, UserTaskStimulus } from '../../../engine/core/state/stimulus.ts';
+import { isInScope } from '../../../engine/ports/scope.ts';
+import { deleteUserTasks } from '../../../engine/store/instances/user-tasks.ts';
+import type { Page } from '../../../engine/store/queries/list.ts';
+import {
+  countUserTasks,
+  listUserTasks,
+  readUserTask,
+  type UserTaskAccess,
+  type UserTaskFilter,
+  type UserTaskPageRequest,
+  type UserTaskRow,
+} from '../../../engine/store/queries/user-tasks.ts';
+import type { Caller } from '../http/access.ts';
+import type { Grant } from '../http/grants.ts';
+import type { CommandOutcome, Services } from '../services.ts';
+import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
+
+export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances'>;
+
+export interface Completion {
+  readonly variables: Context;
+  /** Camunda 7's records of the variables' types. They are written beside the variables, and are no fields. */
+  readonly notes?: Context;
+  /** Who the request says that it is from. */
+  readonly user?: string | null;
+  /** Camunda checks no form when a task is completed, so its APIs check it only for callers who cannot set variables anyway. */
+  readonly isFormOptional?: boolean;
+}
+
+const GONE = ['SUTRA.CORE.WAIT_GONE', 'SUTRA.INSTANCE.NOT_FOUND'];
+
+export class UserTasks {
+  readonly #services: UserTaskServices;
+  readonly #caller: Caller;
+
+  constructor(services: UserTaskServices, { caller }: { readonly caller: Caller }) {
+    this.#services = services;
+    this.#caller = caller;
+  }
+
+  async list(filter: UserTaskFilter, page: UserTaskPageRequest): Promise<Page<UserTaskRow>> {
+    const found = await listUserTasks(this.#services.database, this.#access(), filter, page);
+    const rows = [];
+    for (const task of found.rows) rows.push(await withSafeName(this.#services, task));
+    return { ...found, rows };
+  }
+
+  count(filter: UserTaskFilter, limit: number | null): Promise<number> {
+    return countUserTasks(this.#services.database, this.#access(), filter, limit);
+  }
+
+  /** @throws EngineError SUTRA.USER_TASK.NOT_FOUND, as do all methods below */
+  async find(id: string): Promise<UserTaskRow> {
+    const task = await readUserTask(this.#services.database, id);
+    if (task !== null && (this.#holds('read', task) || this.#isOwn(task)))
+      return withSafeName(this.#services, task);
+    throw taskNotFound(id);
+  }
+
+  async read(task: UserTaskRow): Promise<TaskReading> {
+    return (await readTask(this.#services, task)) ?? this.#gone(task);
+  }
+
+  /** @throws EngineError SUTRA.USER_TASK.ALREADY_ASSIGNED */
+  async claim(id: string, assignee: string): Promise<UserTaskRow> {
+    const task = await this.#findToChange(id, assignee);
+    return this.#assign(task, assignee, {
+      user: this.#caller.principal?.name ?? assignee,
+      unlessOtherThan: assignee,
+    });
+  }
+
+  async unclaim(id: string, user: string | null = null): Promise<UserTaskRow> {
+    const task = await this.#findToChange(id, user);
+    return this.#assign(task, null, this.#actor(task, user));
+  }
+
+  /** Replaces any assignee. A caller who may not do that can still claim the task this way. */
+  async assign(id: string, assignee: string): Promise<UserTaskRow> {
+    const task = await this.#findToChange(id, assignee);
+    return this.#assign(task, assignee, this.#actor(task, null));
+  }
+
+  /** @throws EngineError SUTRA.USER_TASK.FORM_INVALID, SUTRA.USER_TASK.ALREADY_ASSIGNED */
+  async complete(
+    id: string,
+    { variables, notes, user = null, isFormOptional = false }: Completion,
+  ): Promise<CommandOutcome> {
+    const task = await this.#findToChange(id, user);
+    const isChecked = !(isFormOptional && this.#holds('instances:write', task));
+    const written = isChecked ? checked(await this.read(task), variables) : variables;
+    return this.#send(task, {
+      kind: 'completeUserTask',
+      ...addressOf(task),
+      variables: { ...written, ...notes },
+      ...this.#actor(task, user),
+    });
+  }
+
+  #access(): UserTaskAccess {
+    const caller = this.#caller;
+    return { all: caller.scope('read'), own: caller.scope('user-tasks:work'), person: caller.principal };
+  }
+
+  #holds(grant: Grant, task: UserTaskRow): boolean {
+    return isInScope(this.#caller.scope(grant), task);
+  }
+
+  #isOwn(task: UserTaskRow): boolean {
+    const { principal } = this.#caller;
+    if (principal === null || !this.#holds('user-tasks:work', task)) return false;
+    const { name, groups } = principal;
+    return (
+      task.assignee === name ||
+      task.candidateUsers.includes(name) ||
+      task.candidateGroups.some((group) => groups.includes(group))
+    );
+  }
+
+  /** U2. @param named the user whom the request names */
+  async #findToChange(id: string, named: string | null): Promise<UserTaskRow> {
+    const task = await this.find(id);
+    if (this.#holds('instances:write', task)) return task;
+    if (!this.#isOwn(task)) throw forbidden('the task is neither assigned nor offered to you');
+    if (named !== null && named !== this.#caller.principal?.name)
+      throw forbidden('only an operator can act for another user');
+    return task;
+  }
+
+  #actor(task: UserTaskRow, named: string | null): Pick<UserTaskCommand, 'user' | 'unlessOtherThan'> {
+    const user = this.#caller.principal?.name ?? named;
+    const holder = named ?? (this.#holds('instances:write', task) ? null : user);
+    return holder === null ? { user } : { user, unlessOtherThan: holder };
+  }
+
+  async #assign(
+    task: UserTaskRow,
+    assignee: string | null,
+    actor: Pick<UserTaskCommand, 'user' | 'unlessOtherThan'>,
+  ): Promise<UserTaskRow> {
+    await this.#send(task, { kind: 'assignUserTask', ...addressOf(task), assignee, ...actor });
+    return { ...task, assignee };
+  }
+
+  async #send(task: UserTaskRow, stimulus: UserTaskStimulus): Promise<CommandOutcome> {
+    try {
+      return await this.#services.instances.onUserTask(task.instanceId, stimulus);
+    } catch (error) {
+      if (error instanceof EngineError && GONE.includes(error.code)) return this.#gone(task);
+      throw error;
+    }
+  }
+
+  /** A replica of release 0.1.0 leaves the row of a task that it ends. A token never comes back, so no lock is needed. */
+  async #gone(task: UserTaskRow): Promise<never> {
+    await deleteUserTasks(this.#services.database, [task]);
+    throw taskNotFound(task.id);
+  }
+}
+
+function addressOf({ tokenId, partId, assignee }: UserTaskRow): UserTaskCommand {
+  return { tokenId, partId, listedAssignee: assignee };
+}
+
+function checked({ form, ...data }: TaskReading, submitted: Context): Context {
+  if (form === null) return submitted;
+  const { variables, errors } = checkForm(form, submitted, data);
+  if (errors.length === 0) return variables;
+  const named = errors
+    .slice(0, 5)
+    .map(({ field, message }) => `${field === '' ? 'the form' : field} ${message}`);
+  const attributes = { fields: errors.slice(0, MAX_FIELD_ERRORS) };
+  throw new EngineError('SUTRA.USER_TASK.FORM_INVALID', named.join('; '), { attributes });
+}
+
+export function taskNotFound(id: string): EngineError {
+  return new EngineError('SUTRA.USER_TASK.NOT_FOUND', `There is no open user task ${id.slice(0, 100)}.`);
+}
+
+function forbidden(message: string): EngineError {
+  return new EngineError('SUTRA.AUTH.FORBIDDEN', message);
+}
