@@ -48,7 +48,7 @@ export const pullCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'An incident: a task with effect: once lost its lock, or failed with an unknown outcome. Its effect may have happened.',
+      'An incident: a task with effect: once lost its lock, failed with an unknown outcome, or returned an invalid result. Its effect may have happened.',
     remedy:
       'Look the idempotency key up at the target. If the effect happened, record its result (POST /admin/external-tasks/{id}/resolve). If not, re-arm the task (POST /admin/external-tasks/{id}/retries).',
   },
@@ -76,7 +76,7 @@ export const pullCodes = {
     httpStatus: 409,
     retry: 'never',
     meaning:
-      "The contract of the task's channel rules the change out: other retries, or discarding a task that has suspended its instance.",
+      "The contract of the task's channel rules the change out: other retries, an unlock without the token, or discarding a task that has suspended its instance.",
     remedy:
       'Nothing was changed. Re-arm a terminal task (POST /admin/external-tasks/{id}/retries), or record its result (POST /admin/external-tasks/{id}/resolve).',
   },

@@ -227,7 +227,15 @@ export class TaskService {
   async unlock(lock: LockProof): Promise<TaskPlace> {
     const { database, dispatcher, meter } = this.#options;
     const claimant = claimantOf(lock);
-    const unlocked = await underLock(database, claimant, () => unlockTask(database, claimant));
+    const unlocked = await underLock(database, claimant, async () => {
+      const place = await unlockTask(database, claimant);
+      if (place !== null || claimant.tokenHash !== TOKENLESS) return place;
+      const { verdict, terms } = await explainTask(database, claimant);
+      if (verdict !== 'HOLDS_LOCK' || terms?.effect !== 'once') return null;
+      const why =
+        'has effect: once, so only its lock token can unlock it; report a failure, or let the lock expire';
+      throw taskError('SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS', lock.taskId, why);
+    });
     meter.add('sutra_task_unlocks_total', 1);
     dispatcher.parked(new Map([[unlocked.channel, 1]]));
     return unlocked;

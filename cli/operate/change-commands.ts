@@ -7,6 +7,7 @@ import { Argument, InvalidArgumentError, type Command } from 'commander';
 import {
   deadLetterColumns,
   deliveryColumns,
+  effectOf,
   instanceColumns,
   messageColumns,
   taskColumns,
@@ -46,7 +47,14 @@ const retryTask: ChangeCommand = {
   idField: 'taskId',
   send: (client, id, { retries }) =>
     client.post(`/admin/external-tasks/${id}/retries`, retries === undefined ? undefined : { retries }),
-  found: { route: taskList, state: { state: 'failed' }, filters: terminalTaskFilters, columns: taskColumns },
+  found: {
+    route: taskList,
+    state: { state: 'failed' },
+    // Its effect may have happened, and a filter that was meant for an outage would repeat it.
+    isMeant: (task, options) => effectOf(task) !== 'once' || options['includeOnce'] === true,
+    filters: terminalTaskFilters,
+    columns: taskColumns,
+  },
 };
 const requeueDelivery: ChangeCommand = {
   name: 'requeue-delivery',
@@ -117,7 +125,12 @@ const discardDelivery: ChangeCommand = {
 export function changeCommands(): readonly Command[] {
   return [
     changeCommand(retry).option('--reason <text>', 'why, for the history'),
-    changeCommand(retryTask).option('--retries <number>', 'the budget (default: as configured)', count),
+    changeCommand(retryTask)
+      .option('--retries <number>', 'the budget (default: as configured)', count)
+      .option(
+        '--include-once',
+        'let a filter find tasks with effect: once too; it leaves them out otherwise',
+      ),
     changeCommand(requeueDelivery),
     changeCommand(replay),
     changeCommand(cancel).option('--reason <text>', 'why, for the history'),

@@ -44,9 +44,14 @@ export const taskColumns: Columns = (nowMs) => [
 /** In one word: can a worker fetch it, and if not, why. */
 export function taskState(task: Row, nowMs: number): string {
   if (textOf(task, 'state') === 'failed') return 'terminal';
+  if (textOf(task, 'state') === 'blocked') return 'blocked';
   if (textOf(task, 'lockOwner') !== null) return 'locked';
   if (task['isHeld'] === true) return 'held';
   return Date.parse(textOf(task, 'visibleAt') ?? '') > nowMs ? 'waiting' : 'open';
+}
+
+export function effectOf(task: Row): string | null {
+  return textOf(rowOf(task, 'contract') ?? {}, 'effect');
 }
 
 export const incidentColumns: Columns = (nowMs) => [

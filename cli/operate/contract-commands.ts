@@ -87,7 +87,8 @@ const attemptColumns: readonly Column<Row>[] = [
   { title: 'WORKER', value: (row) => shown(row, 'workerId') },
   {
     title: 'WHY',
-    value: (row) => ['outcome', 'code', 'error'].flatMap((field) => textOf(row, field) ?? []).join(': '),
+    value: (row) =>
+      ['outcome', 'code', 'errorMessage'].flatMap((field) => textOf(row, field) ?? []).join(': '),
   },
 ];
 

@@ -60,7 +60,7 @@ export const instanceFilters: readonly Filter[] = [
 export const failedInstanceFilters: readonly Filter[] = [...whichFailed, ...whichInstances];
 
 export const taskFilters: readonly Filter[] = [
-  asked('--state <state>', 'open or failed; failed is terminal', 'state'),
+  asked('--state <state>', 'open, failed or blocked; failed is terminal', 'state'),
   onChannel,
   atElement,
   ofProcess,

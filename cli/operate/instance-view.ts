@@ -7,7 +7,7 @@
  */
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
 import { rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
-import { taskState } from './columns.ts';
+import { effectOf, taskState } from './columns.ts';
 import { formatSheet, onOneLine, type Fact } from './table.ts';
 import { ageOf, instantWithAge } from './time.ts';
 
@@ -156,9 +156,21 @@ export function instanceAdvice(instance: Row): readonly string[] {
   const id = shown(instance, 'id');
   const tasks = rowsOf(instance, 'openTasks').filter((task) => textOf(task, 'state') === 'failed');
   const deliveries = rowsOf(instance, 'deliveries').filter((each) => textOf(each, 'state') === 'poisoned');
+  const code = textOf(rowOf(instance, 'failure') ?? {}, 'code');
+  if (code === 'SUTRA.CORE.BLOCKED') return [];
+  const isRetriable = textOf(instance, 'status') === 'failed' && code !== 'SUTRA.CORE.SUSPENDED';
   return [
-    ...(textOf(instance, 'status') === 'failed' ? [`sutra retry ${id}`] : []),
-    ...tasks.slice(0, 3).map((task) => `sutra retry-task ${shown(task, 'id')}`),
+    ...(isRetriable ? [`sutra retry ${id}`] : []),
+    ...tasks.slice(0, 3).flatMap(taskAdvice),
     ...deliveries.slice(0, 3).map((delivery) => `sutra requeue-delivery ${shown(delivery, 'id')}`),
+  ];
+}
+
+function taskAdvice(task: Row): readonly string[] {
+  const id = shown(task, 'id');
+  if (effectOf(task) !== 'once') return [`sutra retry-task ${id}`];
+  return [
+    `sutra resolve-task ${id} --result <json>   # if its effect has happened`,
+    `sutra retry-task ${id}   # only if it has not`,
   ];
 }

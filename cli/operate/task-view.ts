@@ -1,7 +1,7 @@
 /** One external task for somebody who has to find out why its workers gave it up. The last error is never cut. */
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
 import { rowOf, shown, textOf, type Row } from '../client/row.ts';
-import { taskState } from './columns.ts';
+import { effectOf, taskState } from './columns.ts';
 import { cut, formatSheet, onOneLine, type Fact } from './table.ts';
 import { instantWithAge } from './time.ts';
 
@@ -25,6 +25,7 @@ export function formatTask(task: Row, nowMs: number, width: number | null): stri
     ['package', [`${shown(task, 'tenant')}/${shown(task, 'module')}/${shown(task, 'version')}`]],
     ['deployment', [shown(task, 'deploymentId')]],
     ['key', [shown(task, 'idempotencyKey')]],
+    ['effect', [effectOf(task) ?? []].flat()],
     ['parked', instant('createdAt')],
     ['attempts', [shown(task, 'attempts')]],
     ['retries left', [shown(task, 'retries')]],

@@ -66,7 +66,7 @@ const words: Readonly<Record<string, Describe>> = {
   deliveryPoisoned: (detail) => `delivery ${shown(detail, 'deliveryId')} given up${because(detail)}`,
   incidentResolved: (detail) =>
     'taskId' in detail
-      ? `task ${shown(detail, 'taskId')} re-armed, discarded or withdrawn`
+      ? `task ${shown(detail, 'taskId')} re-armed, resolved, discarded or withdrawn`
       : `delivery ${shown(detail, 'deliveryId')} requeued, discarded or withdrawn`,
 };
 

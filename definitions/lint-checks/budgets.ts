@@ -40,11 +40,14 @@ function shortTimeout(
   operator: OperatorLimits | null,
 ): Finding | null {
   const { timeoutMs } = node;
-  const retries = task?.retries ?? operator?.retries ?? null;
+  const backoff = task?.contract?.terms.backoff ?? null;
+  const retries = task?.retries ?? backoff?.maxAttempts ?? operator?.retries ?? null;
   if (timeoutMs === null || retries === 1) return null;
   const waits = [
     waitOf('lock-duration', task?.lockDurationMs, operator?.defaultLockDurationMs),
-    waitOf('retry-timeout', task?.retryTimeoutMs, operator?.retryTimeoutMs),
+    backoff === null
+      ? waitOf('retry-timeout', task?.retryTimeoutMs, operator?.retryTimeoutMs)
+      : waitOf('backoff', backoff.initialMs, undefined),
   ];
   const wait = waits.find((each) => each !== null && timeoutMs <= each.ms);
   if (wait === undefined || wait === null) return null;

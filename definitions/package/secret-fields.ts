@@ -34,6 +34,8 @@ const DROPPED = new Set([
   'propertyNames',
 ]);
 
+const SCHEMAS = new Set(['additionalProperties', 'additionalItems', 'items', 'then', 'else']);
+
 export interface SecretSearch {
   readonly schema: unknown;
   /** True: the value holds no secret. */
@@ -53,6 +55,8 @@ function reduced(schema: unknown): unknown {
   const kept = Object.entries(schema).flatMap(([key, value]): [string, unknown][] => {
     if (MAPS.has(key) && isEntries(value)) return [[key, reducedEach(value)]];
     if (typeof value === 'object' && value !== null) return DROPPED.has(key) ? [] : [[key, reduced(value)]];
+    // A `$ref` may point at a schema that is `false`.
+    if (typeof value === 'boolean' && SCHEMAS.has(key)) return [[key, true]];
     return key.startsWith('$') ? [[key, value]] : [];
   });
   if (schema['x-secret'] === true || schema['writeOnly'] === true) kept.push(['type', 'null']);

@@ -5,6 +5,7 @@ import { maxHeaderSize } from 'node:http';
 import { test } from 'node:test';
 import * as encryption from '../../base/encryption-keys.ts';
 import { heapLimitsOf } from '../../base/heap-limits.ts';
+import { formatDuration } from '../../base/iso8601.ts';
 import { MAX_TRACESTATE_CHARACTERS } from '../../base/trace-context.ts';
 import { TIMESTAMP_TOLERANCE_SECONDS } from '../../channels/http/signatures.ts';
 import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
@@ -24,6 +25,7 @@ import { MAX_COLUMNS } from '../../definitions/formats/csv-rows.ts';
 import { MAX_WRITTEN_CELLS } from '../../definitions/formats/write-csv.ts';
 import { MAX_XML_BODY_DEPTH } from '../../definitions/formats/xml-value.ts';
 import { MAX_FORM_BYTES } from '../../definitions/forms/parse-form.ts';
+import { MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../../definitions/model/backoff.ts';
 import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../definitions/model/service-policy.ts';
 import * as userTask from '../../definitions/model/user-task.ts';
 import { packageLimits } from '../../definitions/package/layout.ts';
@@ -52,6 +54,7 @@ import { codeRegistry } from '../../server/api/errors/code-registry.ts';
 import { DEFAULT_TIMEOUTS, MAX_PIPELINED } from '../../server/api/http/http-server.ts';
 import { MAX_SESSIONS } from '../../server/api/identity/authenticator.ts';
 import { MAX_KEYS, MAX_PRINCIPALS } from '../../server/api/identity/principals.ts';
+import { MAX_LISTED_ATTEMPTS } from '../../server/api/rest/routes/contracts.ts';
 import { MAX_ENTRIES } from '../../server/api/rest/routes/principals.ts';
 import { MAX_LISTED_PROCESSES } from '../../server/api/rest/routes/processes.ts';
 import * as releases from '../../server/api/rest/routes/releases.ts';
@@ -118,6 +121,9 @@ const values: Record<string, string> = {
   'Channels of a release': count(releases.MAX_CAPABILITIES),
   'Metadata of a release': size(releases.MAX_METADATA_BYTES),
   'Capacity of a registered': count(MAX_CAPACITY),
+  'Attempts of a backoff': count(MAX_BACKOFF_ATTEMPTS),
+  'Wait of a backoff': formatDuration(MAX_BACKOFF_MS),
+  'Listed attempts': count(MAX_LISTED_ATTEMPTS),
   'Credential slots': count(MAX_CREDENTIAL_SLOTS),
   'Fetches that wait': count(DEFAULT_MAX_WAITING),
   "Characters of a failure's": count(MAX_MESSAGE_LENGTH, MAX_DETAILS_LENGTH),

@@ -15,6 +15,7 @@ const otherOptions: ReadonlySet<string> = new Set([
   ...['--grant', '--group', '--no-groups', '--subject', '--no-subject', '--name', '--disable', '--enable'],
   ...['--expires', '--actor', '--target', '--after', '--before'],
   ...['--all', '--limit', '--cursor', '--dry-run', '--concurrency', '--reason', '--retries'],
+  ...['--result', '--error-code', '--error-message', '--include-once'],
   ...['--from', '--to', '--token', '--variables', '--summary', '--map', '--newest', '--user'],
 ]);
 

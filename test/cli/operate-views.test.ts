@@ -112,7 +112,11 @@ describe('a line of the timeline', () => {
       { kind: 'delivery-poisoned', deliveryId: 'd' },
       'delivery d requeued, discarded or withdrawn',
     ],
-    ['incidentResolved', { kind: 'task-terminal', taskId: 't' }, 'task t re-armed, discarded or withdrawn'],
+    [
+      'incidentResolved',
+      { kind: 'task-terminal', taskId: 't' },
+      'task t re-armed, resolved, discarded or withdrawn',
+    ],
     ['commandReceived', { command: 'retry', reason: null }, 'an operator said retry'],
     ['commandReceived', { command: 'move', reason: 'why' }, 'an operator said move: why'],
     [

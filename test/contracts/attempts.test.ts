@@ -114,7 +114,7 @@ for (const target of testDatabases()) {
         assert.deepEqual(await stage.incidents(id), status === 'PENDING' ? [] : UNKNOWN);
         const [attempt] = await stage.attempts(id);
         assert.deepEqual(
-          [attempt.status, attempt.code, attempt.outcome, attempt.error],
+          [attempt.status, attempt.code, attempt.outcome, attempt.errorMessage],
           ['failed', 'DOWN', outcome ?? 'unknown', 'no'],
         );
       });
@@ -195,13 +195,17 @@ for (const target of testDatabases()) {
       assert.deepEqual([(await stage.variables(id)).way, await stage.incidents(id)], ['declined', []]);
     });
 
-    it('gives an unknown outcome to the boundary event that catches a terminal task, without an incident', async () => {
+    it('lets a boundary event catch spent retries, but not an unknown outcome', async () => {
       const channels = { a: { effect: 'once', 'on-terminal': 'suspend' }, b: null };
       const stage = await deploy(channels);
       const { 'flows/p.yaml': _, ...files } = stage.files(channels, [], {}, '2');
       await stage.engine.deploy({ ...files, 'bpmn/p.bpmn': catchingTerminal(stage) });
       const id = await stage.start();
-      await stage.fail(await stage.take(), 'unknown');
+      const task = await stage.take();
+      await stage.fail(task, 'unknown');
+      assert.deepEqual([await stage.status(id), await stage.incidents(id)], ['CORE.SUSPENDED', UNKNOWN]);
+      await stage.admin(task, 'retries', { retries: 1 });
+      await stage.fail(await stage.take(), 'failed');
       await stage.take('b');
       assert.deepEqual([await stage.status(id), await stage.incidents(id)], ['running', []]);
     });
@@ -230,11 +234,13 @@ for (const target of testDatabases()) {
       assert.equal(codeOf(await stage.complete({ id: (await stage.take('b')).id })), '200 COMPLETED');
     });
 
-    it('keeps an unlock free', async () => {
+    it('keeps an unlock free, but refuses that of Camunda 7, which anybody can send', async () => {
       const stage = await deploy(ONCE);
       await stage.start();
       const task = await stage.take();
-      await stage.call(task, 'unlock');
+      const { body } = await stage.engine.post(`/engine-rest/external-task/${task.id}/unlock`, {});
+      assert.match(body.message, /only its lock token can unlock it/);
+      assert.equal(codeOf(await stage.call(task, 'unlock')), '200 PENDING');
       assert.equal((await stage.take()).retries, task.retries);
     });
 

@@ -116,8 +116,8 @@ export class Stage {
   }
 
   /** Lets the lock run out, and waits until the engine has settled that. */
-  async lose(task) {
-    assert.equal((await this.call(task, 'extend-lock', { lockDuration: 'PT0.001S' })).status, 200);
+  async lose(task, proof = {}) {
+    assert.equal((await this.call(task, 'extend-lock', { lockDuration: 'PT0.001S', ...proof })).status, 200);
     await this.lost(task);
   }
 

@@ -9,7 +9,12 @@ import { assertPassed, closeDatabase, runAll } from './run.ts';
 
 after(closeDatabase);
 
-for (const name of ['saga', 'nightly-batch', 'expense-approval']) {
+for (const [name, count] of Object.entries({
+  saga: 3,
+  'nightly-batch': 3,
+  'expense-approval': 3,
+  payment: 4,
+})) {
   test(`examples/${name} has no findings, and its scenarios pass`, async () => {
     const folder = fileURLToPath(new URL(`../../examples/${name}/`, import.meta.url));
     assert.deepEqual(await lintPackage(folder), []);
@@ -22,7 +27,7 @@ for (const name of ['saga', 'nightly-batch', 'expense-approval']) {
       readFileSync(`${folder}scenarios/${file}`, 'utf8'),
     ]);
     const results = await runAll(texts, Object.fromEntries(scenarios), {}, { isNamed: true });
-    assert.equal(results.size, 3);
+    assert.equal(results.size, count);
     results.forEach(assertPassed);
   });
 }

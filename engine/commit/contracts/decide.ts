@@ -98,8 +98,7 @@ function decideOutcome(held: Case): Decision {
   const { settles, task, terms, budget } = held;
   const rejection = rejectionOf(held.models.get(task.deploymentId), task.channel, settles);
   if (rejection !== null) {
-    // A boundary event does not stand in for the incident: somebody has to correct the worker.
-    const failed = terminal({ ...budget, isCaught: false }, rejection.code, rejection.message);
+    const failed = terminal(budget, rejection.code, rejection.message);
     return failedStep(held, failed, { status: 'rejected', reasonCode: rejection.code });
   }
   const plan = planOf(held);
@@ -114,7 +113,10 @@ function decideOutcome(held: Case): Decision {
     return { kind: 'invalid', task, error: plan };
   // A decoder's message may quote the body.
   const message = `its result was refused: ${isInvalid ? plan.message : plan.code}`;
-  const failed = terminal(budget, 'SUTRA.EXTERNAL_TASK.TERMINAL', message);
+  // The worker has done its work, so with `effect: once` the model must not go on as if it had not.
+  const code =
+    terms.effect === 'once' ? 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN' : 'SUTRA.EXTERNAL_TASK.TERMINAL';
+  const failed = terminal(budget, code, message);
   return failedStep(held, failed, { status: 'failed', bodyHash, reasonCode: plan.code });
 }
 

@@ -61,9 +61,16 @@ export function afterLostLock(terms: TaskTerms, budget: TaskBudget, defaults: Re
   return { ...spent, lostLocks, retries, failures, isTerminal: false, delayMs: 0 };
 }
 
-/** @param incidentCode of the incident, unless a boundary event catches the task turning terminal */
+/**
+ * A boundary event can catch only `TERMINAL`. The model would take an unknown outcome or a rejected result for work that
+ * was not done, so these always raise their incident.
+ */
 export function terminal(budget: TaskBudget, incidentCode: string, message: string): FailedTask {
-  return { ...spend(budget, 0, 0, message), incidentCode };
+  return {
+    ...spend(budget, 0, 0, message),
+    incidentCode,
+    isCaught: budget.isCaught && incidentCode === TERMINAL,
+  };
 }
 
 function spend(

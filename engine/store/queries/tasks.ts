@@ -1,4 +1,5 @@
 /** What operators read of external tasks: never a lock token or its hash, and no body in a list. */
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
@@ -47,6 +48,7 @@ export interface TaskSummary {
   readonly progress: string | null;
   readonly progressAt: Date | null;
   readonly failedAt: Date | null;
+  readonly terms: TaskTerms | null;
   readonly createdAt: Date;
 }
 
@@ -72,7 +74,7 @@ const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, ve
   CASE WHEN visible_at > now() AND lock_owner IS NOT NULL THEN locked_at END AS "lockedAt",
   CASE WHEN visible_at > now() AND lock_owner IS NOT NULL THEN visible_at END AS "lockExpiresAt",
   visible_at AS "visibleAt", retries, held AS "isHeld", priority, deadline, state,
-  last_error AS "lastError", progress, progress_at AS "progressAt", failed_at AS "failedAt", created_at AS "createdAt"`;
+  policy -> 'contract' AS terms,  last_error AS "lastError", progress, progress_at AS "progressAt", failed_at AS "failedAt", created_at AS "createdAt"`;
 
 /**
  * LIST_EXTERNAL_TASKS, oldest first. Uses the primary key, `external_task_instance` or

@@ -48,13 +48,17 @@ export async function extendLock(
   return row ?? null;
 }
 
-/** Uses `external_task_pkey`. As `RELEASE_LOCKS`: the task goes back to where it was in its queue. */
+/**
+ * Uses `external_task_pkey`. As `RELEASE_LOCKS`: the task goes back to where it was in its queue. With
+ * `effect: once` that takes the token: only the holder knows that the work has not begun.
+ */
 export const UNLOCK_TASK: Statement = {
   name: 'unlock_task',
   text: `
 UPDATE external_task AS t
 SET lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL, lost_locks = 0, visible_at = t.created_at
 WHERE ${HELD}
+  AND ($3::bytea <> '' OR t.policy -> 'contract' ->> 'effect' IS DISTINCT FROM 'once')
 RETURNING t.channel, t.instance_id AS "instanceId"`,
 };
 

@@ -204,6 +204,8 @@ function waitView(wait: Wait, partId: number | null): Record<string, unknown> {
         requestChannel: wait.requestChannel,
         idempotencyKey: wait.idempotencyKey,
         attempt: wait.attempt,
+        ...(wait.isSuspended === true ? { isSuspended: true } : {}),
+        ...(wait.kept === undefined ? {} : { hasKeptOutcome: true }),
         aliases: wait.aliases,
       };
     case 'signal':

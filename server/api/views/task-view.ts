@@ -1,5 +1,7 @@
 /** The operator's view of a parked task. */
 import { isUtf8 } from 'node:buffer';
+import { formatDuration } from '../../../base/iso8601.ts';
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import { parseExactJson, parseExactJsonText } from '../../../definitions/values/exact-json.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import type { TaskRow, TaskSummary } from '../../../engine/store/queries/tasks.ts';
@@ -7,10 +9,29 @@ import { bodyFormOf } from '../http/media-type.ts';
 import type { SensitiveData } from './sensitive-data.ts';
 
 /** The note of progress as the JSON value that it is; null without one, and `progressAt` too. */
-export function taskSummaryView(task: TaskSummary): Record<string, unknown> {
-  if (task.progress === null) return { ...task };
+export function taskSummaryView({ terms, ...task }: TaskSummary): Record<string, unknown> {
+  const view = terms === null ? task : { ...task, contract: contractView(terms) };
+  if (task.progress === null) return view;
   const note = parseExactJsonText(task.progress);
-  return { ...task, progress: note.ok ? note.value : null };
+  return { ...view, progress: note.ok ? note.value : null };
+}
+
+/** The contract as it was when the task was parked. */
+function contractView({ effect, timeoutMs, lostLock, badResult, onTerminal, backoff }: TaskTerms): unknown {
+  return {
+    effect: effect ?? 'unknown',
+    timeout: timeoutMs === null ? null : formatDuration(timeoutMs),
+    lostLock,
+    badResult,
+    onTerminal,
+    backoff: backoff && {
+      maxAttempts: backoff.maxAttempts,
+      initialDelay: formatDuration(backoff.initialMs),
+      multiplier: backoff.multiplier,
+      maxDelay: formatDuration(backoff.maxMs),
+      jitterPercent: backoff.jitterPercent,
+    },
+  };
 }
 
 /** The body as a worker would get it: a JSON value, a text, or base64. Sensitive values are withheld. */

@@ -20,7 +20,7 @@ import { COMMAND_CODES } from './instances.ts';
 
 type Deps = Pick<Services, 'database' | 'instances' | 'tasks'>;
 
-const MAX_LISTED_ATTEMPTS = 1_000;
+export const MAX_LISTED_ATTEMPTS = 1_000;
 
 export function contractRoutes(deps: Deps): readonly RestRoute[] {
   return [resolveRoute(deps), blockRoute(deps), attemptsRoute(deps)];
@@ -120,6 +120,7 @@ function attemptsRoute({ database }: Deps): RestRoute {
       const latest = await listInstanceAttempts(database, id, MAX_LISTED_ATTEMPTS + 1);
       const shown = latest.slice(0, MAX_LISTED_ATTEMPTS).filter((attempt) => isInScope(scope, attempt));
       return jsonAnswer(200, {
+        instanceId: id,
         attempts: shown.toReversed().map(attemptView),
         isCut: latest.length > MAX_LISTED_ATTEMPTS,
       });
@@ -141,7 +142,7 @@ function attemptView(attempt: Attempt): unknown {
     error,
     endedAt,
   } = attempt;
-  const failure = { code: errorCode, outcome, error };
+  const failure = { code: errorCode, outcome, errorMessage: error };
   return {
     taskId: attempt.taskId,
     channel,

@@ -82,6 +82,7 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
     'unavailable?': { const: true, description: 'The instance is blocked, so the report was not compared.' },
   }),
   Attempts: object({
+    instanceId: uuid,
     attempts: listOf(
       object({
         taskId: uuid,
@@ -93,7 +94,7 @@ export const workerSchemas: Readonly<Record<string, Schema>> = {
         reasonCode: orNull(text),
         code: orNull(text),
         outcome: orNull(text),
-        error: orNull(text),
+        errorMessage: orNull(text),
         endedAt: instant,
       }),
     ),
