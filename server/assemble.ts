@@ -105,10 +105,8 @@ export function assemble(deps: EngineDeps): Components {
     packageAccess: access,
     database,
     identity: new Identity({ settings, database, fetch: proxiedFetch(deps.secrets), log }),
-    tasks: pull.tasks,
-    workers: pull.workers,
     policies: serviceCommands({ database, registry, log }),
-    credentials: credentialLeases(deps, pull),
+    ...workerServices(deps, pull),
     instances: intake.commands,
     starts: startCommands({ database, registry, starts: intake.starts, wakeSignals: () => signals.wake() }),
     deployments: deploymentCommands(deployer, registry),
@@ -214,17 +212,13 @@ function proxiedFetch(secrets: SecretSource): typeof fetch {
   });
 }
 
-function credentialLeases(
+function workerServices(
   { settings, secrets, log }: EngineDeps,
-  { tasks, dispatcher }: PullTransport,
-): CredentialLeases {
-  return new CredentialLeases({
-    tasks,
-    dispatcher,
-    handles: settings.credentials?.handles ?? [],
-    secrets,
-    log,
-  });
+  { tasks, workers, presence, backlog, dispatcher }: PullTransport,
+): Pick<Services, 'tasks' | 'workers' | 'presence' | 'backlog' | 'credentials'> {
+  const handles = settings.credentials?.handles ?? [];
+  const credentials = new CredentialLeases({ tasks, dispatcher, handles, secrets, log });
+  return { tasks, workers, presence, backlog, credentials };
 }
 
 function directSinks(transports: readonly Transport[]): DirectSinks {

@@ -11,6 +11,8 @@ import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import { TaskDispatcher } from './dispatch/dispatcher.ts';
 import { HandOff } from './dispatch/hand-off.ts';
 import type { ServiceList } from './dispatch/service-gates.ts';
+import { Backlog } from './monitoring/backlog.ts';
+import { Presence } from './monitoring/presence.ts';
 import { Circuits } from './services/circuits.ts';
 import { ServiceRules } from './services/service-rules.ts';
 import { TaskService } from './task-service.ts';
@@ -34,6 +36,8 @@ export interface PullTransport {
   readonly dispatcher: TaskDispatcher;
   readonly tasks: TaskService;
   readonly workers: WorkerRegistry;
+  readonly presence: Presence;
+  readonly backlog: Backlog;
 }
 
 export function createPullTransport(options: PullTransportOptions): PullTransport {
@@ -52,12 +56,15 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
   const handOff = new HandOff({ dispatcher, defaultLockDurationMs, meter });
   const workers = new WorkerRegistry({ database, dispatcher, log });
   const circuits = new Circuits({ database, meter, log });
+  const presence = new Presence(database, log);
+  const backlog = new Backlog(database, presence, meter);
   const tasks = new TaskService({
     database,
     settings: settings.externalTask,
     completions,
     dispatcher,
     services: new ServiceRules(database, dispatcher, circuits),
+    presence,
     meter,
     log,
   });
@@ -72,9 +79,15 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
       },
       // Results come in through `completions`, so there is nothing to open. Draining answers the waiting fetches.
       source: { open: () => {}, drain: () => dispatcher.stop() },
-      bind: (endpoints) => dispatcher.bind(endpoints),
+      bind: (endpoints) => {
+        dispatcher.bind(endpoints);
+        backlog.bind(endpoints);
+      },
       start: () => dispatcher.start(),
-      stop: () => dispatcher.stop().then(() => circuits.stop()),
+      stop: async () => {
+        await dispatcher.stop();
+        await Promise.all([circuits.stop(), presence.stop()]);
+      },
       health: () =>
         dispatcher.isStopped
           ? { isUp: false, detail: 'it hands out no more tasks' }
@@ -83,5 +96,7 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     dispatcher,
     tasks,
     workers,
+    presence,
+    backlog,
   };
 }

@@ -46,6 +46,7 @@ import { keepDiagnostic } from './diagnostics.ts';
 import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 import type { FetchDemand } from './dispatch/open-fetch.ts';
+import type { Presence } from './monitoring/presence.ts';
 import { failMany, failOne, type RoutedFailure } from './report-failures.ts';
 import type { ServiceRules } from './services/service-rules.ts';
 import {
@@ -124,6 +125,8 @@ export interface TaskServiceOptions {
   readonly completions: TaskCompletionPort;
   readonly dispatcher: TaskDispatcher;
   readonly services: ServiceRules;
+  /** Absent: nobody notes who fetches. */
+  readonly presence?: Presence;
   readonly meter: Meter;
   readonly log: Log;
 }
@@ -139,10 +142,15 @@ export class TaskService {
 
   /** Waits for tasks and locks them. An abort ends the wait and locks nothing. @throws EngineError CAPACITY */
   async fetch(demand: FetchDemand, signal: AbortSignal): Promise<Fetched> {
-    const { dispatcher, completions } = this.#options;
-    const tasks = await dispatcher.fetch(demand, signal);
-    completions.handedOut?.(demand.workerId, tasks);
-    return { tasks, release: () => dispatcher.release(tasks) };
+    const { dispatcher, completions, presence } = this.#options;
+    const contact = presence?.arrived(demand) ?? null;
+    try {
+      const tasks = await dispatcher.fetch(demand, signal);
+      completions.handedOut?.(demand.workerId, tasks);
+      return { tasks, release: () => dispatcher.release(tasks) };
+    } finally {
+      presence?.left(contact);
+    }
   }
 
   complete(completion: TaskCompletion): Promise<TaskCompleted> {

@@ -120,13 +120,19 @@ export const releaseColumns: Columns = (nowMs) => [
 
 export const workerColumns: Columns = (nowMs) => [
   id,
-  { ...field('STATUS', 'status'), isWhole: true },
+  { title: 'STATE', value: workerState, isWhole: true },
   age('SEEN', 'lastContactAt', nowMs),
-  { title: 'LOCKS', value: (row) => `${shown(row, 'activeLocks')}/${shown(row, 'capacity')}`, isWhole: true },
+  { ...field('SLOTS', 'slots'), isWhole: true },
+  { ...field('LOCKS', 'activeLocks'), isWhole: true },
   field('NAME', 'name'),
   list('CHANNELS', 'channels'),
   field('RELEASE', 'releaseDigest'),
 ];
+
+function workerState(worker: Row): string {
+  if (worker['status'] === 'revoked') return 'revoked';
+  return worker['isPresent'] === true ? shown(worker, 'kind') : 'silent';
+}
 
 function list(title: string, name: string): Column<Row> {
   return { title, value: (row) => (Array.isArray(row[name]) ? row[name].join(', ') : '') };

@@ -138,6 +138,10 @@ export const activeWorkerFilters: readonly Filter[] = [
 
 export const workerFilters: readonly Filter[] = [
   asked('--status <status>', 'active or revoked', 'status'),
+  {
+    option: new Option('--present', 'only those that called within a minute or hold a lock'),
+    query: () => ({ present: 'true' }),
+  },
   ...activeWorkerFilters,
 ];
 

@@ -152,7 +152,7 @@ const lists: readonly ListCommand[] = [
   },
   {
     name: 'workers',
-    description: 'List workers, newest first.',
+    description: 'List registered workers, and the others that have fetched within a minute.',
     route: workerList,
     filters: workerFilters,
     columns: workerColumns,

@@ -32,7 +32,7 @@ export function releaseCommands(): readonly Command[] {
       send: (client, id) => client.post(`/admin/workers/${id}/revoke`),
       found: {
         route: workerList,
-        state: { status: 'active' },
+        state: { kind: 'registered', status: 'active' },
         filters: activeWorkerFilters,
         columns: workerColumns,
       },

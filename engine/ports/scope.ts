@@ -47,3 +47,9 @@ export function covers(scope: Scope, inner: ScopeEntry): boolean {
     )
   );
 }
+
+/** The one tenant or module that a scope is limited to. Null: it has several, or any. */
+export function theOnly(scope: Scope, field: 'tenant' | 'module'): string | null {
+  const value = scope?.[0]?.[field] ?? null;
+  return scope?.every((entry) => entry[field] === value) === true ? value : null;
+}

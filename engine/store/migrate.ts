@@ -40,6 +40,7 @@ import * as contracts from './migrations/0015-contracts.ts';
 import * as instanceSearch from './migrations/0016-instance-search.ts';
 import * as services from './migrations/0017-services.ts';
 import * as userTasks from './migrations/0018-user-tasks.ts';
+import * as pollers from './migrations/0019-pollers.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -68,6 +69,7 @@ export const migrations: readonly Migration[] = [
   instanceSearch,
   services,
   userTasks,
+  pollers,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

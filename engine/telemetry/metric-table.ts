@@ -9,10 +9,11 @@ export type MetricRow =
       /** Upper bounds, ascending. */
       readonly buckets: readonly number[];
     }
-  | { readonly kind: 'gauge'; readonly help: string };
+  | { readonly kind: 'gauge'; readonly help: string; readonly labels?: readonly string[] };
 
 /** From a turn that is nearly free to a request held to its end. */
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
+const QUEUE = ['tenant', 'module', 'channel'];
 const BATCH_SIZES = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512];
 
 export const metricTable = {
@@ -108,6 +109,26 @@ export const metricTable = {
     kind: 'counter',
     help: 'Failed polls of the relay, by transport. The relay tries again.',
     labels: ['transport'],
+  },
+  sutra_task_queue_entries: {
+    kind: 'gauge',
+    help: 'Tasks that a worker could take now, in the whole database.',
+    labels: QUEUE,
+  },
+  sutra_task_queue_locked: {
+    kind: 'gauge',
+    help: 'Tasks that workers hold, in the whole database.',
+    labels: QUEUE,
+  },
+  sutra_task_queue_oldest_age_seconds: {
+    kind: 'gauge',
+    help: 'How long the oldest task that a worker could take has been waiting.',
+    labels: QUEUE,
+  },
+  sutra_task_queues_unserved: {
+    kind: 'gauge',
+    help: 'Queues with waiting tasks that no present worker can take, by reason: no_worker or no_supporting_worker.',
+    labels: ['reason'],
   },
   sutra_fetches_waiting: { kind: 'gauge', help: 'Fetches that are waiting for tasks.' },
   sutra_fetch_claims_total: {

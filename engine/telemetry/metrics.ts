@@ -8,7 +8,7 @@
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { metricTable, type MetricName, type MetricRow } from './metric-table.ts';
-import type { Log, Meter } from './observe.ts';
+import type { GaugeValue, Log, Meter } from './observe.ts';
 
 export interface Metrics {
   readonly meter: Meter;
@@ -23,6 +23,8 @@ export interface MetricsOptions {
   /** CPU, memory, event loop and garbage collection of the process. Default: true. */
   readonly hasProcessMetrics?: boolean;
 }
+
+type Reading = number | readonly GaugeValue[];
 
 type Labels = Readonly<Record<string, string>>;
 
@@ -125,7 +127,7 @@ const NO_LABELS: Labels = Object.freeze({});
 class TableMeter implements Meter {
   readonly #counters = new Map<string, Family<Tally>>();
   readonly #histograms = new Map<string, Family<Observations>>();
-  readonly #readings = new Map<string, () => number>();
+  readonly #readings = new Map<string, () => Reading>();
   readonly #reported = new Set<string>();
   readonly #options: MetricsOptions;
 
@@ -146,7 +148,7 @@ class TableMeter implements Meter {
     else this.#guard(name, () => histogram.child(labels).observe(value));
   }
 
-  gauge(name: string, read: () => number): void {
+  gauge(name: string, read: () => Reading): void {
     if (Object.hasOwn(metricTable, name) && metricTable[name as MetricName].kind === 'gauge') {
       this.#readings.set(name, read);
     } else {
@@ -188,15 +190,17 @@ class TableMeter implements Meter {
         return;
       }
       case 'gauge': {
-        const read = (): number | null => this.#readings.get(name)?.() ?? null;
+        const read = (): Reading | null => this.#readings.get(name)?.() ?? null;
         new Gauge({
           name,
           help: row.help,
+          labelNames: [...(row.labels ?? [])],
           registers,
           collect() {
             const value = read();
-            if (value === null) this.reset();
-            else this.set(value);
+            this.reset();
+            if (typeof value === 'number') this.set(value);
+            else for (const series of value ?? []) this.set(series.labels, series.value);
           },
         });
       }

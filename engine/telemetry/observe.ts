@@ -8,7 +8,13 @@ export interface Meter {
   add(name: string, amount: number, labels?: Readonly<Record<string, string>>): void;
   record(name: string, value: number, labels?: Readonly<Record<string, string>>): void;
   /** Read at each scrape. A later registration under the same name replaces the earlier one. */
-  gauge(name: string, read: () => number): void;
+  gauge(name: string, read: () => number | readonly GaugeValue[]): void;
+}
+
+/** One series of a gauge with labels. */
+export interface GaugeValue {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly value: number;
 }
 
 /** Never given a payload, a header value, a lock token or a secret. */

@@ -7,6 +7,7 @@ import type { Route } from './http/route.ts';
 import type { RestRoute } from './rest/rest-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
 import { auditRoute } from './rest/routes/audit.ts';
+import { backlogRoute } from './rest/routes/backlog.ts';
 import { bufferedMessageRoutes } from './rest/routes/buffered-messages.ts';
 import { dataStoreRoutes } from './rest/routes/data-stores.ts';
 import { deadLetterRoutes } from './rest/routes/dead-letters.ts';
@@ -57,6 +58,7 @@ export function restRoutes(services: Services): readonly RestRoute[] {
     ...servicePolicyRoutes(services),
     ...releaseRoutes(services),
     ...workerRoutes(services),
+    backlogRoute(services),
     ...instanceRoutes(services),
     ...instanceCommandRoutes(services),
     ...userTaskRoutes(services),

@@ -3,6 +3,8 @@
  * `EngineError` whose code is in a `codes.ts` table. None of them writes an HTTP response.
  */
 import type { HttpIntake } from '../../channels/http/intake.ts';
+import type { Backlog } from '../../channels/pull/monitoring/backlog.ts';
+import type { Presence } from '../../channels/pull/monitoring/presence.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
 import type { CredentialLeases } from '../../channels/pull/workers/credential-leases.ts';
 import type { WorkerRegistry } from '../../channels/pull/workers/worker-registry.ts';
@@ -187,6 +189,8 @@ export interface Services {
   readonly workers: Pick<WorkerRegistry, keyof WorkerRegistry>;
   readonly credentials: Pick<CredentialLeases, keyof CredentialLeases>;
   readonly policies: ServiceCommands;
+  readonly presence: Pick<Presence, 'catchUp'>;
+  readonly backlog: Pick<Backlog, 'read' | 'openEnded' | 'beforeScrape'>;
   readonly instances: InstanceCommands;
   readonly starts: StartCommands;
   readonly deployments: DeploymentCommands;

@@ -10,6 +10,7 @@ import { MAX_TRACESTATE_CHARACTERS } from '../../base/trace-context.ts';
 import { TIMESTAMP_TOLERANCE_SECONDS } from '../../channels/http/signatures.ts';
 import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
 import { DEFAULT_MAX_WAITING } from '../../channels/pull/dispatch/dispatcher.ts';
+import { MAX_COUNTED_QUEUES } from '../../channels/pull/monitoring/backlog.ts';
 import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../channels/pull/task-service.ts';
 import { settingRows } from '../../config/schema.ts';
 import { MAX_SECRET_BYTES } from '../../config/secrets.ts';
@@ -125,6 +126,8 @@ const values: Record<string, string> = {
   'Wait of a backoff': formatDuration(MAX_BACKOFF_MS),
   'Listed attempts': count(MAX_LISTED_ATTEMPTS),
   'Credential slots': count(MAX_CREDENTIAL_SLOTS),
+  'Queues in the backlog': count(MAX_COUNTED_QUEUES),
+  'Workers that one replica notes': count(DEFAULT_MAX_WAITING),
   'Fetches that wait': count(DEFAULT_MAX_WAITING),
   "Characters of a failure's": count(MAX_MESSAGE_LENGTH, MAX_DETAILS_LENGTH),
   "A service's": count(MAX_CONCURRENT, MAX_PER_MINUTE),

@@ -133,6 +133,7 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       rearm: () => Promise.reject(unexpected('rearm')),
       discard: () => Promise.reject(unexpected('discard')),
     },
+    backlog: { beforeScrape: () => Promise.resolve() },
     instances: noInstanceCommands,
     starts: {
       startProcess: () => Promise.reject(unexpected('startProcess')),

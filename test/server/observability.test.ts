@@ -33,7 +33,7 @@ describe('metrics', () => {
     const table = Object.entries<MetricRow>(metricTable).map(([name, row]) => [
       name,
       row.kind,
-      row.kind === 'gauge' ? '' : row.labels.map((label) => `\`${label}\``).join(', '),
+      (row.labels ?? []).map((label) => `\`${label}\``).join(', '),
       row.help,
     ]);
     assert.deepEqual(

@@ -21,7 +21,7 @@ const HOT_TABLES = [
 const MAY_READ_THE_OUTBOX = ['retire_deployments', 'reopen_deployments', 'read_deployment_load'];
 
 /** What only inserts reads none of these; run six times, most of it would violate a key. */
-const ONLY_INSERTS = /^(?:insert_|append_|raise_|open_audit_|write_principal$)/;
+const ONLY_INSERTS = /^(?:insert_|append_|raise_|guard_|open_audit_|write_principal$)/;
 
 const COLUMNS = `id, deployment_id, tenant, module, version, channel, process_id, instance_id, element_id,
   idempotency_key, headers, content_type, body, expects_answer, retries, policy, priority, visible_at`;
@@ -68,7 +68,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   'boolean[]': `'{t,f}'`,
   bytea: `'\\x01'`,
   'bytea[]': `'{"\\\\x01","\\\\x02"}'`,
-  jsonb: `'{}'`,
+  jsonb: `'[]'`,
   'jsonb[]': `'{"{}","{}"}'`,
   'timestamp with time zone': 'now()',
   'timestamp with time zone[]': `'{now,now}'`,

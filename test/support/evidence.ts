@@ -12,6 +12,7 @@ export const evidenceParts = [
   'pgbouncer',
   'initdb',
   'browser',
+  'promtool',
 ] as const;
 export type EvidencePart = (typeof evidenceParts)[number];
 

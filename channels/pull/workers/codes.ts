@@ -49,6 +49,13 @@ export const workerCodes = {
       'A worker asked for a channel that its release does not declare, or that it did not register for.',
     remedy: 'Nothing was changed. Names must match exactly, version included.',
   },
+  'SUTRA.WORKER.CHANNEL_UNKNOWN': {
+    httpStatus: 404,
+    retry: 'after-change',
+    meaning: 'The backlog of a channel was asked for that no live deployment has in this tenant and module.',
+    remedy:
+      'Check the name, version included. The answer is not zero, because an autoscaler would stop the workers.',
+  },
   'SUTRA.WORKER.EFFECT_MISMATCH': {
     httpStatus: 422,
     retry: 'after-change',

@@ -7,7 +7,7 @@
  *    worker's row, and a revocation ends the locks itself.
  */
 import { quoteText } from '../../../base/quote-text.ts';
-import { covers, type Scope } from '../../../engine/ports/scope.ts';
+import { covers, theOnly, type Scope } from '../../../engine/ports/scope.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { readWorker, type WorkerSummary } from '../../../engine/store/queries/workers.ts';
 import { isRegistrationId, newRegistrationId } from '../../../engine/store/workers/registration-id.ts';
@@ -207,12 +207,11 @@ export function scopeWithin(worker: Area, scope: Scope): Scope {
 
 function areaOf(request: Area, release: Area, scope: Scope): Area {
   const named = { tenant: request.tenant ?? release.tenant, module: request.module ?? release.module };
-  const granted = scopeWithin(named, scope) ?? [];
-  const only = (part: keyof Area): string | null => {
-    const [first = null, ...others] = new Set(granted.map((entry) => entry[part]));
-    return named[part] ?? (others.length === 0 ? first : null);
+  const granted = scopeWithin(named, scope);
+  return {
+    tenant: named.tenant ?? theOnly(granted, 'tenant'),
+    module: named.module ?? theOnly(granted, 'module'),
   };
-  return { tenant: only('tenant'), module: only('module') };
 }
 
 function checkGrant(worker: Pick<Registration, 'tenant' | 'module' | 'channels'>, scope: Scope): void {

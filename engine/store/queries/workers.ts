@@ -2,6 +2,8 @@
 import type { Knex } from 'knex';
 import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
+import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
+import { isLately } from '../workers/pollers.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
 import { RELEASE_COLUMNS, type Release } from '../workers/releases.ts';
 import type { NewRegistration } from '../workers/workers.ts';
@@ -23,9 +25,13 @@ export function listReleases(
   page: PageRequest,
 ): Promise<Page<Release>> {
   const builder = rowsInScope(database, 'worker_release', scope).select(database.knex.raw(RELEASE_COLUMNS));
-  return newestFirst(database, 'list_releases', whereEqual(builder, equal), page);
+  const list = 'list_releases';
+  if (page.cursor !== null) builder.where('id', '<', decodeCursor(list, page.cursor, [UUID_PART])[0] ?? '');
+  whereEqual(builder, equal).orderBy('id', 'desc');
+  return readPage<Release>(database, { list, builder, page }, ({ id }) => [id]);
 }
 
+export const WORKER_KINDS = ['registered', 'polling'] as const;
 export const WORKER_STATUSES = ['active', 'revoked'] as const;
 
 /** Null: not filtered by. */
@@ -36,45 +42,92 @@ export interface WorkerFilter {
   readonly channel: string | null;
   /** An id or a digest. */
   readonly release: string | null;
+  readonly kind: (typeof WORKER_KINDS)[number] | null;
   readonly status: WorkerSummary['status'] | null;
+  readonly present: boolean | null;
 }
 
 export interface WorkerSummary extends NewRegistration {
   readonly kind: 'registered';
   readonly releaseDigest: string;
+  readonly slots: number;
   readonly activeLocks: number;
   readonly status: (typeof WORKER_STATUSES)[number];
+  /** It has called lately, or holds a lock. */
+  readonly isPresent: boolean;
   readonly registeredAt: Date;
   /** Exact to ten seconds. */
   readonly lastContactAt: Date;
   readonly revokedAt: Date | null;
 }
 
-const WORKERS = `(
-SELECT w.id, 'registered' AS kind, w.name, w.principal_id AS "principalId", w.release_id AS "releaseId",
-  r.digest AS "releaseDigest", w.tenant, w.module, w.channels, w.capacity,
-  (SELECT count(*)::integer FROM external_task AS t WHERE ${isLockedBy('w.id::text')} AND t.visible_at > now()) AS "activeLocks",
+type OfRegistration = 'releaseId' | 'releaseDigest' | 'capacity' | 'activeLocks' | 'registeredAt';
+
+/** A worker that is known only from its fetches. */
+export type PollerSummary = Omit<WorkerSummary, 'kind' | OfRegistration> &
+  Readonly<Record<OfRegistration, null>> & { readonly kind: 'polling' };
+
+const REGISTERED = `
+SELECT w.id::text AS id, 'registered' AS kind, w.name, w.principal_id AS "principalId", w.release_id AS "releaseId",
+  r.digest AS "releaseDigest", w.tenant, w.module, w.channels, w.capacity AS slots, w.capacity, held.count AS "activeLocks",
   CASE WHEN w.revoked_at IS NULL THEN 'active' ELSE 'revoked' END AS status,
-  w.registered_at AS "registeredAt", w.last_contact_at AS "lastContactAt", w.revoked_at AS "revokedAt"
+  w.revoked_at IS NULL AND (held.count > 0 OR ${isLately('GREATEST(w.last_contact_at, polled.at)')}) AS "isPresent",
+  w.registered_at AS "registeredAt", GREATEST(w.last_contact_at, polled.at) AS "lastContactAt", w.revoked_at AS "revokedAt"
 FROM worker AS w
 JOIN worker_release AS r ON r.id = w.release_id
-) AS workers`;
+LEFT JOIN (SELECT lock_owner, max(last_contact_at) AS at FROM poller GROUP BY 1) AS polled ON polled.lock_owner = w.id::text
+CROSS JOIN LATERAL (
+  SELECT count(*)::integer AS count
+  FROM external_task AS t
+  WHERE ${isLockedBy('w.id::text')}
+    AND t.visible_at > now()
+) AS held`;
 
-/** Uses `worker_pkey`, `external_task_worker`. */
-export function listWorkers(
+/** The id is the lock owner here. A worker that fetched under two scopes belongs to no single tenant. */
+const POLLING = `
+SELECT p.lock_owner, 'polling', NULL, NULL, NULL, NULL,
+  CASE WHEN count(DISTINCT COALESCE(p.tenant, '')) = 1 THEN min(p.tenant) END,
+  CASE WHEN count(DISTINCT COALESCE(p.module, '')) = 1 THEN min(p.module) END,
+  array_agg(DISTINCT asked.channel), max(p.slots), NULL, NULL, 'active', true, NULL, max(p.last_contact_at), NULL
+FROM poller AS p
+CROSS JOIN LATERAL jsonb_array_elements_text(p.channels) AS asked (channel)
+WHERE ${isLately('p.last_contact_at')}
+  AND p.access -> 'release' IS NULL
+GROUP BY p.lock_owner`;
+
+const WORKER_LIST = 'list_workers';
+
+/** Registered workers come first. Scans the workers and pollers; uses `external_task_worker`. */
+export async function listWorkers(
   database: Database,
-  { scope, channel, release, ...equal }: WorkerFilter,
+  { scope, channel, release, present, ...equal }: WorkerFilter,
   page: PageRequest,
-): Promise<Page<WorkerSummary>> {
-  const builder = whereEqual(database.knex.fromRaw(WORKERS), equal);
+): Promise<Page<WorkerSummary | PollerSummary>> {
+  const builder = whereEqual(database.knex.fromRaw(`(${REGISTERED} UNION ALL ${POLLING}) AS workers`), equal);
   if (scope !== null) builder.whereRaw(inScopeSql('?', 'workers', false), [JSON.stringify(scope)]);
   if (channel !== null) builder.whereRaw('? = ANY (channels)', [channel]);
   if (release !== null) builder.whereRaw('? IN ("releaseId"::text, "releaseDigest")', [release]);
-  return newestFirst(database, 'list_workers', builder, page);
+  if (present !== null) builder.where('isPresent', present);
+  if (page.cursor !== null) {
+    const key = decodeCursor(WORKER_LIST, page.cursor, [/^[a-z]+$/, /^.+$/s]);
+    builder.whereRaw('(kind, id COLLATE "C") < (?, ?)', [...key]);
+  }
+  const { rows, nextCursor } = await readPage<WorkerSummary | PollerSummary>(
+    database,
+    { list: WORKER_LIST, builder: builder.orderByRaw('kind DESC, id COLLATE "C" DESC'), page },
+    ({ kind, id }) => [kind, id],
+  );
+  const named = rows.map((row) =>
+    row.kind === 'polling' ? { ...row, id: workerIdOf(row.id), principalId: principalIdOf(row.id) } : row,
+  );
+  return { rows: named, nextCursor };
 }
 
+/** Uses `worker_pkey`, `external_task_worker`. */
 export async function readWorker(database: Database, id: string): Promise<WorkerSummary | null> {
-  const builder = database.knex.fromRaw(WORKERS).where('id', id);
+  const builder = database.knex.fromRaw(
+    database.knex.raw(`(${REGISTERED} WHERE w.id = ?::uuid) AS worker`, [id]),
+  );
   const [row] = await runComposed<WorkerSummary>(database, 'read_worker', builder);
   return row ?? null;
 }
@@ -84,14 +137,4 @@ function whereEqual(
   values: Readonly<Record<string, string | null>>,
 ): Knex.QueryBuilder {
   return builder.where(Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null)));
-}
-
-function newestFirst<Row extends { readonly id: string }>(
-  database: Database,
-  list: string,
-  builder: Knex.QueryBuilder,
-  page: PageRequest,
-): Promise<Page<Row>> {
-  if (page.cursor !== null) builder.where('id', '<', decodeCursor(list, page.cursor, [UUID_PART])[0] ?? '');
-  return readPage<Row>(database, { list, builder: builder.orderBy('id', 'desc'), page }, ({ id }) => [id]);
 }

@@ -6,7 +6,7 @@
  * U2 An entry holds no payload: only the path, ids from the answer, and what a route's `audit` function selects.
  */
 import { newId } from '../../../base/new-id.ts';
-import type { Scope } from '../../../engine/ports/scope.ts';
+import { theOnly } from '../../../engine/ports/scope.ts';
 import { errorLabel } from '../../../engine/scheduler/refusal.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { closeAuditEntry, openAuditEntry, type AuditOutcome } from '../../../engine/store/identity/audit.ts';
@@ -81,11 +81,6 @@ function isRecorded({ method, grant, isAudited }: Route, principal: Principal | 
   // Without authentication, only the admin key tells a person from a program.
   if (principal === null) return needsAdminKey(grant);
   return audit === 'always' || !principal.grants.some(({ role }) => role === audit.except);
-}
-
-function theOnly(scope: Scope, field: 'tenant' | 'module'): string | null {
-  const value = scope?.[0]?.[field] ?? null;
-  return scope?.every((entry) => entry[field] === value) === true ? value : null;
 }
 
 function idsOf({ body }: Answer): Record<string, unknown> {

@@ -24,6 +24,7 @@ const READABLE = {
   instance: 'failure_code failure_element business_key active_elements',
   outbox: 'policy',
   policy_block: 'reason actor',
+  poller: 'channels access',
   principal: 'subject grants groups',
   principal_key: 'hash',
   receipt: 'completion_id token_hash',

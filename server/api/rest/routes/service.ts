@@ -7,7 +7,7 @@ import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 /** `allRoutes` is read at the first request: the description describes itself too. */
 export function serviceRoutes(
-  { metrics, settings }: Pick<Services, 'metrics' | 'settings'>,
+  { metrics, settings, backlog }: Pick<Services, 'metrics' | 'settings' | 'backlog'>,
   allRoutes: () => readonly RestRoute[],
 ): readonly RestRoute[] {
   let document: Readonly<Record<string, unknown>> | null = null;
@@ -23,6 +23,7 @@ export function serviceRoutes(
         200: { description: 'All metrics.', contentType: 'text/plain', schema: { type: 'string' } },
       },
       handle: async () => {
+        await backlog.beforeScrape();
         const { contentType, text } = await metrics.render();
         return bytesAnswer(200, contentType, Buffer.from(text));
       },

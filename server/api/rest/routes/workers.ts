@@ -1,5 +1,5 @@
 /** Registers, lists and revokes workers. See docs/releases.md. */
-import { listWorkers, WORKER_STATUSES } from '../../../../engine/store/queries/workers.ts';
+import { listWorkers, WORKER_KINDS, WORKER_STATUSES } from '../../../../engine/store/queries/workers.ts';
 import { callerOf } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
@@ -27,7 +27,7 @@ const tag = 'releases and workers';
 const params = { id: uuidOf("a registered worker's id") };
 const BY_ID = ['SUTRA.WORKER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
 
-type Deps = Pick<Services, 'database' | 'workers'>;
+type Deps = Pick<Services, 'database' | 'workers' | 'presence'>;
 
 export function workerRoutes(services: Deps): readonly RestRoute[] {
   return [...ownRoutes(services), ...operatorRoutes(services)];
@@ -68,15 +68,18 @@ function ownRoutes({ workers }: Deps): readonly RestRoute[] {
   return [register, deregister];
 }
 
-function operatorRoutes({ database, workers }: Deps): readonly RestRoute[] {
+function operatorRoutes({ database, workers, presence }: Deps): readonly RestRoute[] {
   const listAll = defineRoute({
     method: 'GET',
     path: '/sutra/workers',
     grant: 'read',
     operationId: 'listWorkers',
     tag,
-    summary: 'Lists the workers, newest first.',
+    summary:
+      'Lists the registered workers, newest first, and then the others that have fetched within a minute.',
     query: {
+      kind: q.choice(WORKER_KINDS, 'Only workers of this kind.'),
+      present: q.flag('Only workers that have called within a minute or hold a lock, or only the others.'),
       status: q.choice(WORKER_STATUSES, 'Only workers with this status.'),
       release: q.text('Only workers of the release with this id or digest.'),
       channel: q.text('Only workers for this channel.'),
@@ -87,6 +90,7 @@ function operatorRoutes({ database, workers }: Deps): readonly RestRoute[] {
     answers: { 200: jsonDoc('A page of workers.', 'WorkerPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
+      await presence.catchUp();
       const { rows, nextCursor } = await listWorkers(database, { scope, ...filter }, { limit, cursor });
       return jsonAnswer(200, { workers: rows, nextCursor });
     },

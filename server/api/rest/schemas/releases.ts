@@ -1,5 +1,6 @@
 /** JSON Schemas of the responses about releases, workers and credentials. */
-import { WORKER_STATUSES } from '../../../../engine/store/queries/workers.ts';
+import { UNSERVED_REASONS } from '../../../../channels/pull/monitoring/backlog.ts';
+import { WORKER_KINDS, WORKER_STATUSES } from '../../../../engine/store/queries/workers.ts';
 import { EFFECTS } from '../../../../engine/store/workers/releases.ts';
 import {
   count,
@@ -18,6 +19,8 @@ import {
 
 const anyIfNull: Schema = { ...orNull(text), description: 'Null: any.' };
 
+const backlog = { ready: count, locked: count, oldestAgeSeconds: { type: 'number', minimum: 0 } };
+
 export const releaseSchemas: Readonly<Record<string, Schema>> = {
   Release: object({
     id: uuid,
@@ -32,23 +35,41 @@ export const releaseSchemas: Readonly<Record<string, Schema>> = {
     withdrawnAt: orNull(instant),
   }),
   ReleasePage: object({ releases: listOf(schemaRef('Release')), nextCursor: orNull(text) }),
-  Worker: object({
-    id: text,
-    kind: oneOf(['registered']),
-    name: orNull(text),
-    principalId: orNull(text),
-    releaseId: uuid,
-    releaseDigest: text,
-    tenant: anyIfNull,
-    module: anyIfNull,
-    channels: listOf(text),
-    capacity: count,
-    activeLocks: count,
-    status: oneOf(WORKER_STATUSES),
-    registeredAt: instant,
-    lastContactAt: { ...instant, description: 'Exact to ten seconds.' },
-    revokedAt: orNull(instant),
-  }),
+  Worker: object(
+    {
+      id: text,
+      kind: oneOf(WORKER_KINDS),
+      name: orNull(text),
+      principalId: orNull(text),
+      releaseId: orNull(uuid),
+      releaseDigest: orNull(text),
+      tenant: anyIfNull,
+      module: anyIfNull,
+      channels: listOf(text),
+      slots: { ...count, description: 'Its capacity, or else the most tasks that it asked for at once.' },
+      capacity: orNull(count),
+      activeLocks: orNull(count),
+      isPresent: flag,
+      status: oneOf(WORKER_STATUSES),
+      registeredAt: orNull(instant),
+      lastContactAt: { ...instant, description: 'Exact to ten seconds.' },
+      revokedAt: orNull(instant),
+    },
+    'What only a registration knows is null for a worker of the kind `polling`.',
+  ),
   WorkerPage: object({ workers: listOf(schemaRef('Worker')), nextCursor: orNull(text) }),
+  Backlog: object({
+    total: { ...count, description: 'Ready and locked tasks.' },
+    ...backlog,
+    queues: listOf(
+      object({
+        tenant: text,
+        module: text,
+        channel: text,
+        ...backlog,
+        unserved: orNull(oneOf(UNSERVED_REASONS)),
+      }),
+    ),
+  }),
   CredentialLease: object({ value: text, expiresAt: { ...instant, description: 'The end of the lock.' } }),
 };

@@ -1,0 +1,196 @@
+/**
+ * How many tasks wait on each channel of each module, and whether any worker could take them.
+ *
+ * B1 Everything is read from the database, so all replicas agree, also straight after a restart.
+ * B2 It is read only when somebody asks. A reading is reused for `REUSE_FACTOR` times as long as it took, so a large
+ *    backlog makes the figures a few seconds old instead of making the database busy.
+ * B3 A scrape neither fails nor hangs because of the database. Without a recent reading the gauges are absent, not zero.
+ */
+import { setTimeout as delay } from 'node:timers/promises';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
+import { isInScope } from '../../../engine/ports/scope.ts';
+import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { countBacklog, type BacklogRow } from '../../../engine/store/tasks/backlog.ts';
+import { readPollers, type Poller } from '../../../engine/store/workers/pollers.ts';
+import type { GaugeValue, Meter } from '../../../engine/telemetry/observe.ts';
+import { scopeWithin } from '../workers/worker-registry.ts';
+import type { Presence } from './presence.ts';
+
+/** At most a twentieth of one connection's time goes into counting. */
+const REUSE_FACTOR = 20;
+const MAX_REUSE_MS = 30_000;
+/** Well below Prometheus's default timeout of ten seconds. */
+const SCRAPE_WAIT_MS = 2_000;
+const STALE_MS = 60_000;
+
+/** Pairs of a deployment and a channel. A model that computes job types can make any number of channels. */
+export const MAX_COUNTED_QUEUES = 10_000;
+
+export const UNSERVED_REASONS = ['no_worker', 'no_supporting_worker'] as const;
+
+export interface QueueBacklog {
+  readonly tenant: string;
+  readonly module: string;
+  readonly channel: string;
+  ready: number;
+  locked: number;
+  oldestAgeSeconds: number;
+  /** Why no present worker can take some of its ready tasks. Null: one can, or none are ready. */
+  unserved: (typeof UNSERVED_REASONS)[number] | null;
+}
+
+interface Reading {
+  readonly queues: Promise<readonly QueueBacklog[]>;
+  reusableUntil: number;
+}
+
+export class Backlog {
+  readonly #database: Database;
+  readonly #presence: Presence;
+  #endpoints: readonly ChannelEndpoint[] = [];
+  #reading: Reading | null = null;
+  #latest: { readonly queues: readonly QueueBacklog[]; readonly at: number } | null = null;
+
+  constructor(database: Database, presence: Presence, meter: Meter) {
+    this.#database = database;
+    this.#presence = presence;
+    const gauge = (name: string, values: (queues: readonly QueueBacklog[]) => readonly GaugeValue[]): void =>
+      meter.gauge(name, () => {
+        const latest = this.#latest;
+        return latest === null || performance.now() - latest.at > STALE_MS ? [] : values(latest.queues);
+      });
+    const each = (field: 'ready' | 'locked' | 'oldestAgeSeconds') => (queues: readonly QueueBacklog[]) =>
+      queues.map(({ tenant, module, channel, [field]: value }) => ({
+        labels: { tenant, module, channel },
+        value,
+      }));
+    gauge('sutra_task_queue_entries', each('ready'));
+    gauge('sutra_task_queue_locked', each('locked'));
+    gauge('sutra_task_queue_oldest_age_seconds', each('oldestAgeSeconds'));
+    gauge('sutra_task_queues_unserved', (queues) =>
+      UNSERVED_REASONS.map((reason) => ({
+        labels: { reason },
+        value: queues.filter(({ unserved }) => unserved === reason).length,
+      })),
+    );
+  }
+
+  /** Replaces the pull channels of live deployments. */
+  bind(endpoints: readonly ChannelEndpoint[]): void {
+    this.#endpoints = endpoints;
+    this.#reading = null;
+  }
+
+  /** The modules that compute job types, and so may have tasks on a channel of any name. */
+  openEnded(): readonly Pick<ChannelEndpoint, 'tenant' | 'module'>[] {
+    return this.#endpoints.filter(({ name }) => name === ANY_JOB_TYPE);
+  }
+
+  /** Every channel that is declared or has open tasks. */
+  read(): Promise<readonly QueueBacklog[]> {
+    const startedAt = performance.now();
+    if (this.#reading !== null && startedAt < this.#reading.reusableUntil) return this.#reading.queues;
+    const reading = { queues: this.#count(), reusableUntil: Infinity };
+    this.#reading = reading;
+    reading.queues.then(
+      (queues) => {
+        const at = performance.now();
+        reading.reusableUntil = at + Math.min(REUSE_FACTOR * (at - startedAt), MAX_REUSE_MS);
+        this.#latest = { queues, at };
+      },
+      () => {
+        reading.reusableUntil = 0;
+        this.#latest = null;
+      },
+    );
+    return reading.queues;
+  }
+
+  /** Call it before the gauges are read. Never rejects. */
+  async beforeScrape(): Promise<void> {
+    const done = new AbortController();
+    await Promise.race([this.read(), delay(SCRAPE_WAIT_MS, null, { signal: done.signal })]).catch(() => {});
+    done.abort();
+  }
+
+  async #count(): Promise<readonly QueueBacklog[]> {
+    const endpoints = this.#endpoints;
+    if (endpoints.length === 0) return [];
+    const deploymentIds = [...new Set(endpoints.map(({ deploymentId }) => deploymentId))];
+    const rows = await countBacklog(this.#database, deploymentIds, MAX_COUNTED_QUEUES);
+    if (!rows.some(needsWorker)) return summarise(endpoints, rows, []);
+    await this.#presence.catchUp();
+    return summarise(endpoints, rows, await readPollers(this.#database));
+  }
+}
+
+/** A worker that holds a lock may be too busy to fetch, but it is there. */
+function needsWorker({ ready, locked }: BacklogRow): boolean {
+  return ready > 0 && locked === 0;
+}
+
+/** Adds up the deployments of each module. */
+function summarise(
+  endpoints: readonly ChannelEndpoint[],
+  rows: readonly BacklogRow[],
+  pollers: readonly Poller[],
+): readonly QueueBacklog[] {
+  const queues = new Map<string, QueueBacklog>();
+  const queueOf = ({ tenant, module }: ChannelEndpoint, channel: string): QueueBacklog =>
+    getOrAdd(queues, `${tenant}\0${module}\0${channel}`, () => ({
+      tenant,
+      module,
+      channel,
+      ready: 0,
+      locked: 0,
+      oldestAgeSeconds: 0,
+      unserved: null,
+    }));
+  const declared = new Map(
+    endpoints.map((endpoint) => [`${endpoint.deploymentId}\0${endpoint.name}`, endpoint]),
+  );
+  for (const endpoint of endpoints) {
+    if (endpoint.name !== ANY_JOB_TYPE && endpoint.direction !== 'inbound') queueOf(endpoint, endpoint.name);
+  }
+  const counted = rows.flatMap((row) => {
+    const endpoint =
+      declared.get(`${row.deploymentId}\0${row.channel}`) ??
+      declared.get(`${row.deploymentId}\0${ANY_JOB_TYPE}`);
+    return endpoint === undefined
+      ? []
+      : [{ row, queue: queueOf(endpoint, row.channel), pin: endpoint.task?.release ?? null }];
+  });
+  const busyPins = new Map<QueueBacklog, Set<string | null>>();
+  for (const { row, queue, pin } of counted) {
+    queue.ready += row.ready;
+    queue.locked += row.locked;
+    queue.oldestAgeSeconds = Math.max(
+      queue.oldestAgeSeconds,
+      Math.round(row.oldestAgeSeconds * 1_000) / 1_000,
+    );
+    if (row.locked > 0) getOrAdd(busyPins, queue, () => new Set()).add(pin);
+  }
+  for (const { row, queue, pin } of counted) {
+    if (row.ready > 0 && busyPins.get(queue)?.has(pin) !== true)
+      queue.unserved ??= whyUnserved(queue, pin, pollers);
+  }
+  return [...queues.values()];
+}
+
+function whyUnserved(
+  queue: QueueBacklog,
+  pin: string | null,
+  pollers: readonly Poller[],
+): QueueBacklog['unserved'] {
+  const isSupported = pollers.some(
+    ({ channels, access }) =>
+      channels.includes(queue.channel) &&
+      isInScope(access.scope, queue) &&
+      (pin === null || pin === access.release),
+  );
+  if (isSupported) return null;
+  const isAround = ({ access }: Poller): boolean => scopeWithin(queue, access.scope)?.length !== 0;
+  return queue.locked > 0 || pollers.some(isAround) ? 'no_supporting_worker' : 'no_worker';
+}

@@ -1,0 +1,142 @@
+/**
+ * Notes which workers fetch on this replica, and writes that to the database every few seconds.
+ *
+ * P1 A fetch costs one look-up in memory and no statement. Without fetches there is no timer.
+ * P2 A fetch that is still waiting counts as a contact at every write, however long it waits.
+ * P3 Only monitoring depends on this. A failed write is logged, and the next contact repairs it.
+ */
+import { clearTimeout, setTimeout } from 'node:timers';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { sha256 } from '../../../base/sha256.ts';
+import { theOnly } from '../../../engine/ports/scope.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import {
+  forgetPollers,
+  notePollers,
+  PRESENT_SECONDS,
+  type PollerContact,
+} from '../../../engine/store/workers/pollers.ts';
+import type { Log } from '../../../engine/telemetry/observe.ts';
+import { DEFAULT_MAX_WAITING } from '../dispatch/dispatcher.ts';
+import type { FetchDemand } from '../dispatch/open-fetch.ts';
+
+/** How late another replica learns of a new worker. */
+const WRITE_INTERVAL_MS = 5_000;
+
+/** Of one worker id between two writes. More are not noted, which keeps the look-up short. */
+const MAX_LISTS = 256;
+
+export interface Contact {
+  readonly demand: FetchDemand;
+  slots: number;
+  openCount: number;
+}
+
+export class Presence {
+  readonly #database: Database;
+  readonly #log: Log;
+  readonly #byWorker = new Map<string, Contact[]>();
+  #timer: NodeJS.Timeout | null = null;
+  #writing: Promise<void> = Promise.resolve();
+  #hasNews = false;
+  #forgottenAt = performance.now();
+  #isStopped = false;
+
+  constructor(database: Database, log: Log) {
+    this.#database = database;
+    this.#log = log;
+  }
+
+  /** The caller passes the result to `left` when the fetch is answered. Null: there are too many to note. */
+  arrived(demand: FetchDemand): Contact | null {
+    if (this.#byWorker.size >= DEFAULT_MAX_WAITING && !this.#byWorker.has(demand.workerId)) return null;
+    const contacts = getOrAdd(this.#byWorker, demand.workerId, () => []);
+    let contact = contacts.find((known) => isSameDemand(known.demand, demand));
+    if (contact === undefined) {
+      if (contacts.length >= MAX_LISTS) return null;
+      contact = { demand, slots: 0, openCount: 0 };
+      contacts.push(contact);
+      this.#hasNews = true;
+      this.#arm();
+    }
+    contact.slots = Math.max(contact.slots, demand.maxTasks);
+    contact.openCount += 1;
+    return contact;
+  }
+
+  left(contact: Contact | null): void {
+    if (contact !== null) contact.openCount -= 1;
+  }
+
+  /** Resolves when the database knows every worker that has fetched here. */
+  catchUp(): Promise<void> {
+    return this.#hasNews ? this.#write() : this.#writing;
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    await this.#writing;
+  }
+
+  #arm(): void {
+    if (this.#isStopped) return;
+    this.#timer ??= setTimeout(() => {
+      void this.#write().then(() => {
+        this.#timer = null;
+        if (this.#byWorker.size > 0) this.#arm();
+      });
+    }, WRITE_INTERVAL_MS).unref();
+  }
+
+  #write(): Promise<void> {
+    this.#hasNews = false;
+    this.#writing = this.#writing
+      .then(async () => {
+        const rows = this.#take();
+        if (rows.length > 0) await notePollers(this.#database, rows);
+        if (performance.now() - this.#forgottenAt < PRESENT_SECONDS * 1_000) return;
+        this.#forgottenAt = performance.now();
+        await forgetPollers(this.#database);
+      })
+      .catch((error: unknown) => {
+        this.#log.warn('presence.unwritten', {
+          error: error instanceof Error ? error.message : String(error),
+        });
+      });
+    return this.#writing;
+  }
+
+  /** Keeps only the contacts whose fetch is still open. */
+  #take(): readonly PollerContact[] {
+    const rows = new Map<string, PollerContact>();
+    for (const [workerId, contacts] of this.#byWorker) {
+      for (const row of contacts.map(rowOf)) rows.set(row.id, row);
+      const open = contacts.filter(({ openCount }) => openCount > 0);
+      if (open.length === 0) this.#byWorker.delete(workerId);
+      else this.#byWorker.set(workerId, open);
+    }
+    return [...rows.values()];
+  }
+}
+
+/** One worker id has one principal and one release, so its access changes only with a grant, which the next write shows. */
+function isSameDemand({ channels }: FetchDemand, other: FetchDemand): boolean {
+  return (
+    channels.length === other.channels.length &&
+    channels.every((name, index) => name === other.channels[index])
+  );
+}
+
+function rowOf({ demand: { workerId, access, channels: asked }, slots }: Contact): PollerContact {
+  const channels = [...new Set(asked)].toSorted();
+  return {
+    id: sha256(JSON.stringify([workerId, channels, access])).toString('base64url'),
+    lockOwner: workerId,
+    tenant: theOnly(access.scope, 'tenant'),
+    module: theOnly(access.scope, 'module'),
+    channels,
+    access,
+    slots,
+  };
+}

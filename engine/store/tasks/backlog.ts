@@ -1,0 +1,54 @@
+/** Exact counts of the tasks that wait for a worker or are with one. Unlike `topics.ts`, it reads every one of them. */
+import type { Connection, Statement } from '../driver/database.ts';
+
+export interface BacklogRow {
+  readonly deploymentId: string;
+  readonly channel: string;
+  /** A worker could take them now. */
+  readonly ready: number;
+  readonly locked: number;
+  /** For how long the first of the ready ones has been ready. 0 without any. */
+  readonly oldestAgeSeconds: number;
+}
+
+const OF_DEPLOYMENT = `t.deployment_id = d.id COLLATE "C"
+      AND t.state = 'open'
+      AND NOT t.held`;
+
+/**
+ * Uses `external_task_fetch`. The ready tasks, which may be millions, are counted from the index alone. So a task past its
+ * deadline counts until its timer withdraws it.
+ */
+export const COUNT_BACKLOG: Statement = {
+  name: 'count_backlog',
+  text: `
+SELECT d.id AS "deploymentId", counted.channel, sum(counted.ready)::integer AS ready,
+  sum(counted.locked)::integer AS locked,
+  COALESCE(EXTRACT(EPOCH FROM now() - min(counted.ready_at)), 0)::double precision AS "oldestAgeSeconds"
+FROM unnest($1::text[]) AS d (id)
+CROSS JOIN LATERAL (
+  SELECT t.channel COLLATE "C" AS channel, count(*) AS ready, 0 AS locked, min(t.visible_at) AS ready_at
+  FROM external_task AS t
+  WHERE ${OF_DEPLOYMENT}
+    AND t.visible_at <= now()
+  GROUP BY 1
+  UNION ALL
+  SELECT t.channel COLLATE "C", 0, count(t.lock_owner), NULL
+  FROM external_task AS t
+  WHERE ${OF_DEPLOYMENT}
+    AND t.visible_at > now()
+  GROUP BY 1
+) AS counted
+GROUP BY d.id, counted.channel
+ORDER BY ready DESC
+LIMIT $2::integer`,
+};
+
+/** The `limit` channels with the most ready tasks. One without open tasks is absent. */
+export function countBacklog(
+  connection: Connection,
+  deploymentIds: readonly string[],
+  limit: number,
+): Promise<readonly BacklogRow[]> {
+  return connection.run<BacklogRow>(COUNT_BACKLOG, [deploymentIds, limit]);
+}

@@ -1,0 +1,71 @@
+/** Workers that have asked for tasks lately, on any replica. */
+import type { Scope } from '../../ports/scope.ts';
+import type { Connection, Statement } from '../driver/database.ts';
+
+/** A worker counts as present for this long after its last fetch. Twice the default wait of a long poll. */
+export const PRESENT_SECONDS = 60;
+
+/** SQL: a contact at this time makes its worker present. */
+export const isLately = (at: string): string => `${at} > now() - interval '${PRESENT_SECONDS} seconds'`;
+
+export interface Poller {
+  readonly channels: readonly string[];
+  readonly access: { readonly scope: Scope; readonly release?: string };
+}
+
+export interface PollerContact extends Poller {
+  readonly id: string;
+  readonly lockOwner: string;
+  readonly tenant: string | null;
+  readonly module: string | null;
+  /** The most tasks that it asked for in one fetch. */
+  readonly slots: number;
+}
+
+/** Uses `poller_pkey`. Rows are locked in the order of their ids, so two replicas cannot deadlock. */
+export const NOTE_POLLERS: Statement = {
+  name: 'note_pollers',
+  text: `
+INSERT INTO poller (id, lock_owner, tenant, module, channels, access, slots, last_contact_at)
+SELECT p.id, p."lockOwner", p.tenant, p.module, p.channels, p.access, p.slots, now()
+FROM jsonb_to_recordset($1::jsonb)
+  AS p (id text, "lockOwner" text, tenant text, module text, channels jsonb, access jsonb, slots integer)
+ORDER BY p.id
+ON CONFLICT (id) DO UPDATE SET slots = excluded.slots, last_contact_at = excluded.last_contact_at`,
+};
+
+/** Each id once. */
+export async function notePollers(connection: Connection, contacts: readonly PollerContact[]): Promise<void> {
+  await connection.run(NOTE_POLLERS, [JSON.stringify(contacts)]);
+}
+
+/** A scan of the pollers. */
+export const FORGET_POLLERS: Statement = {
+  name: 'forget_pollers',
+  text: `
+DELETE FROM poller
+WHERE id = ANY (ARRAY(
+  SELECT id
+  FROM poller
+  WHERE NOT (${isLately('last_contact_at')})
+  FOR UPDATE SKIP LOCKED))`,
+};
+
+export async function forgetPollers(connection: Connection): Promise<void> {
+  await connection.run(FORGET_POLLERS, []);
+}
+
+/** A scan of the pollers and of the revoked workers. */
+export const READ_POLLERS: Statement = {
+  name: 'read_pollers',
+  text: `
+SELECT DISTINCT channels, access
+FROM poller
+WHERE ${isLately('last_contact_at')}
+  AND lock_owner NOT IN (SELECT id::text FROM worker WHERE revoked_at IS NOT NULL)`,
+};
+
+/** What the present workers ask for. Workers that ask for the same are one entry. */
+export function readPollers(connection: Connection): Promise<readonly Poller[]> {
+  return connection.run<Poller>(READ_POLLERS, []);
+}

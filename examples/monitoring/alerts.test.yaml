@@ -1,0 +1,46 @@
+# promtool test rules alerts.test.yaml
+rule_files: [alerts.yaml]
+tests:
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="sutra", instance="a"}', values: 1x20 }
+      - { series: 'up{job="sutra", instance="b"}', values: 1x20 }
+      - { series: 'up{job="sutra", instance="blind"}', values: 1x20 }
+      - { series: 'up{job="sutra", instance="dead"}', values: 0x20 }
+      - { series: 'sutra_task_queues_unserved{instance="a", reason="no_worker"}', values: 1x20 }
+      - { series: 'sutra_task_queues_unserved{instance="b", reason="no_worker"}', values: 1x20 }
+      - { series: 'sutra_task_queues_unserved{instance="a", reason="no_supporting_worker"}', values: 0x20 }
+      - series: 'sutra_task_queue_oldest_age_seconds{instance="a", tenant="acme", module="shop", channel="mail"}'
+        values: 0+60x20
+      - series: 'sutra_task_queue_oldest_age_seconds{instance="b", tenant="acme", module="shop", channel="mail"}'
+        values: 0+60x20
+      - { series: 'sutra_turns_refused_total{instance="a"}', values: 0+5x20 }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: SutraQueueUnserved, exp_alerts: [] }
+      - { eval_time: 10m, alertname: SutraQueueOld, exp_alerts: [] }
+      - eval_time: 15m
+        alertname: SutraReplicaDown
+        exp_alerts:
+          - exp_labels: { severity: critical, job: sutra, instance: dead }
+            exp_annotations: { summary: Replica dead does not answer. }
+      - eval_time: 15m
+        alertname: SutraDatabaseUnreadable
+        exp_alerts:
+          - exp_labels: { severity: critical, job: sutra, instance: blind }
+            exp_annotations: { summary: Replica blind cannot count the tasks in its database. }
+      - eval_time: 15m
+        alertname: SutraQueueUnserved
+        exp_alerts:
+          - exp_labels: { severity: critical, reason: no_worker }
+            exp_annotations:
+              summary: Tasks wait that no worker can take (no_worker). GET /sutra/backlog names the queues.
+      - eval_time: 15m
+        alertname: SutraQueueOld
+        exp_alerts:
+          - exp_labels: { severity: warning, tenant: acme, module: shop, channel: mail }
+            exp_annotations: { summary: A task of acme/shop/mail has waited for over five minutes. }
+      - eval_time: 15m
+        alertname: SutraOverloaded
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations: { summary: The engine keeps refusing work with 429. See docs/performance.md. }
