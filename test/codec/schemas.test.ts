@@ -1,13 +1,20 @@
 /** Schemas of every supported draft, and checks that a payload cannot make slow. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { runAtOnce } from '../../base/steps.ts';
 import { readSchemas } from '../../definitions/package/schemas.ts';
 import { PayloadValidator } from '../../engine/codec/validate.ts';
 
 const read = (schema) =>
-  readSchemas([
-    { folder: 's', name: 'default', file: { path: 'a.json', content: Buffer.from(JSON.stringify(schema)) } },
-  ]);
+  runAtOnce(
+    readSchemas([
+      {
+        folder: 's',
+        name: 'default',
+        file: { path: 'a.json', content: Buffer.from(JSON.stringify(schema)) },
+      },
+    ]),
+  );
 
 /** The message of the refusal, or null. */
 function refusal(schema, payload): string | null {

@@ -124,6 +124,7 @@ for (const target of testDatabases()) {
       assert.ok(!('body' in listed) && !('headers' in listed));
       const [{ createdAt: _createdAt, ...incident } = {}] = await incidents();
       assert.deepEqual(incident, {
+        businessKey: null,
         ...{ id, subjectId: id, kind: 'dead-letter', tenant: 'test', module: 'main', instanceId: null },
         ...{ processId: null, elementId: null, code: kept.code, message: kept.message },
       });
