@@ -71,8 +71,10 @@ function valueOf(
   const own = attributes.filter(({ namespace }) => namespace !== SCHEMA_INSTANCE);
   if (own.length + children.length === 0 && !shape.is('object')) return typed(text, shape);
   const value: Record<string, Value> = {};
+  // Only then do the prefixes stay.
+  const hasClash = new Set(own.map(({ localName }) => localName)).size < own.length;
   for (const { name, localName, value: found } of own) {
-    const key = `@${own.some((other) => other.localName === localName && other.name !== name) ? name : localName}`;
+    const key = `@${hasClash ? name : localName}`;
     value[key] = typed(found, shape.property(key), `/${key}`);
   }
   if (text.trim() !== '') value[TEXT] = typed(text, shape.property(TEXT));
