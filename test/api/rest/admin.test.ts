@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { strToU8, zipSync } from 'fflate';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
-import { authenticator } from '../../../server/api/http/access.ts';
+import { anonymousSessions } from '../../../server/api/identity/anonymous.ts';
 import { packageBody, packageOf } from '../../../server/api/rest/package-upload.ts';
 import {
   adminHeaders,
@@ -88,7 +88,7 @@ describe('the admin routes', () => {
   });
 
   it('refuse an open surface to another machine', () => {
-    const authenticate = authenticator({ apiKey: null, isOpen: true });
+    const authenticate = anonymousSessions({ apiKey: null, isOpen: true });
     assert.throws(
       () => {
         const request = { headers: { host: 'localhost' }, socket: { remoteAddress: '10.0.0.1' } };
