@@ -66,12 +66,12 @@ export function engineFetch(): typeof fetch {
   return nodeFetch((name) => environment[name], hasCertificate ? { cert: read(cert), key: read(key) } : {});
 }
 
-/** @throws EngineError SUTRA.CLI.CREDENTIAL_MISSING, SUTRA.CLI.KEY_MISSING */
+/** @throws EngineError SUTRA.CLI.CREDENTIAL_MISSING */
 export function clientOf(options: EngineOptions): EngineClient {
   const secrets = processSecrets();
   return new EngineClient({
     url: options.url,
-    key: credentialOf(options, secrets) ?? adminKey(secrets),
+    key: credentialOf(options, secrets) ?? adminKey(options, secrets),
     headers: resolveHeaders(headersOf(options), secrets),
     fetch: engineFetch(),
   });

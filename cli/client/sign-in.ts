@@ -40,7 +40,7 @@ export function withSignInOptions(command: Command, parseUrl: (text: string) => 
 /**
  * A key that the command line names comes first, then client credentials, then the key in the usual variable.
  * Undefined: there is none, which is enough while the engine's authentication is off.
- * @throws EngineError SUTRA.CLI.KEY_MISSING, SUTRA.CLI.CREDENTIAL_MISSING
+ * @throws EngineError SUTRA.CLI.CREDENTIAL_MISSING
  */
 export function credentialOf(
   options: SignInOptions,
@@ -50,15 +50,26 @@ export function credentialOf(
   if (apiKeyEnv === undefined && (tokenUrl ?? clientId) !== undefined)
     return clientCredentials(options, secrets);
   const found = secrets.resolve(`env:${apiKeyEnv ?? KEY_VARIABLE}`);
-  if (found.ok) return found.secret;
-  if (apiKeyEnv === undefined || apiKeyEnv === ADMIN_KEY_VARIABLE) return undefined;
+  return found.ok ? found.secret : undefined;
+}
+
+/** The usual variables may be unset; one that the command line names may not. @throws EngineError SUTRA.CLI.KEY_MISSING */
+export function checkNamedKey(
+  { apiKeyEnv = ADMIN_KEY_VARIABLE }: SignInOptions,
+  secrets: SecretSource,
+): void {
+  const found = secrets.resolve(`env:${apiKeyEnv}`);
+  if (found.ok || apiKeyEnv === ADMIN_KEY_VARIABLE) return;
   const code: CliCode = 'SUTRA.CLI.KEY_MISSING';
   throw new EngineError(code, `the key is missing: ${found.message}`);
 }
 
-/** For the commands of operators. A worker never falls back on it. */
-export function adminKey(secrets: SecretSource): string | undefined {
-  const found = secrets.resolve(`env:${ADMIN_KEY_VARIABLE}`);
+/** For the commands of operators, unless they name another variable. A worker never falls back on it. */
+export function adminKey(
+  { apiKeyEnv = ADMIN_KEY_VARIABLE }: SignInOptions,
+  secrets: SecretSource,
+): string | undefined {
+  const found = secrets.resolve(`env:${apiKeyEnv}`);
   return found.ok ? found.secret : undefined;
 }
 

@@ -8,8 +8,10 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { isUuid } from '../../base/new-id.ts';
+import { processSecrets } from '../../config/load.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { clientOf, withEngineOptions, type EngineOptions } from '../client/engine-options.ts';
+import { checkNamedKey } from '../client/sign-in.ts';
 import { cliCodes, type CliCode } from '../codes.ts';
 import { formatJson } from '../decision-output.ts';
 import { reportFailure } from '../failure.ts';
@@ -41,6 +43,7 @@ export async function runAgainstEngine(
   run: (client: EngineClient) => Promise<void>,
 ): Promise<void> {
   try {
+    checkNamedKey(options, processSecrets());
     await run(clientOf(options));
   } catch (error) {
     reportFailure(error);

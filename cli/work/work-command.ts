@@ -6,7 +6,7 @@ import { parseDuration } from '../../base/iso8601.ts';
 import { processEnvironment, processSecrets } from '../../config/load.ts';
 import { credentialVariables, resolveHeaders, type HeaderOption } from '../client/credentials.ts';
 import { headersOf, httpUrl, withEngineOptions } from '../client/engine-options.ts';
-import { credentialOf, signInVariables, type SignInOptions } from '../client/sign-in.ts';
+import { checkNamedKey, credentialOf, signInVariables, type SignInOptions } from '../client/sign-in.ts';
 import { reportFailure } from '../failure.ts';
 import { count } from '../operate/command.ts';
 import { outputKinds, type OutputKind } from './command-outcome.ts';
@@ -124,6 +124,7 @@ async function run(
     const secrets = processSecrets();
     // Now as well: a worker without its credential had better not begin.
     resolveHeaders(headers, secrets);
+    checkNamedKey(options, secrets);
     const auth = credentialOf(options, secrets) ?? null;
     if (auth !== null && headers.some(({ name }) => name === 'authorization'))
       command.error(

@@ -24,8 +24,10 @@ export class Origins {
   readonly #origins: readonly string[];
   readonly #hosts: readonly string[] | null;
   readonly #isRebindingUseless: boolean;
+  readonly #isAdminOpen: boolean;
 
-  constructor({ http, auth }: Pick<Settings, 'http' | 'auth'>) {
+  constructor({ http, auth, admin }: Pick<Settings, 'http' | 'auth' | 'admin'>) {
+    this.#isAdminOpen = admin.isOpen;
     this.#origins = http.corsOrigins ?? [];
     this.#hosts = http.allowedHosts ?? null;
     this.#isRebindingUseless = auth?.mode === 'required' || (http.tls ?? null) !== null;
@@ -42,7 +44,7 @@ export class Origins {
   }
 
   /** Null: the request may go on. */
-  refusalOf({ method, headers }: IncomingMessage): EngineError | null {
+  refusalOf({ method, url, headers }: IncomingMessage): EngineError | null {
     const isListed = this.corsHeaders(headers) !== null;
     const isHostChecked =
       this.#hosts !== null || (!this.#isRebindingUseless && !isListed && isBrowser(headers));
@@ -54,8 +56,10 @@ export class Origins {
     }
     if (isListed || isDesktopProgram(headers) || !this.#isFromOtherOrigin(method, headers)) return null;
     const page = headers.origin === undefined ? 'another origin' : quoteText(headers.origin);
+    // Open admin routes have a code of their own for this, which clients of release 0.1.0 know.
+    const isOpenAdmin = this.#isAdminOpen && url?.startsWith('/admin/') === true;
     return new EngineError(
-      'SUTRA.HTTP.ORIGIN_REFUSED',
+      isOpenAdmin ? 'SUTRA.ADMIN.ORIGIN_REFUSED' : 'SUTRA.HTTP.ORIGIN_REFUSED',
       `a web page of ${page} made this request, and sutra.http.cors.origins does not list it`,
     );
   }

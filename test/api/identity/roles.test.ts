@@ -28,7 +28,7 @@ const ALLOWED: [RegExp, string][] = [
   [/^\w+ \/admin\/(principals|audit|settings|instances\/\{id\}\/block)/, ''],
   [/^\w+ \/admin\/(deployments|releases)|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],
   [
-    /^\w+ \/admin\/(instances|external-tasks|deliveries|dead-letters|buffered-messages|data-stores|workers)/,
+    /^\w+ \/admin\/(instances|external-tasks|deliveries|dead-letters|buffered-messages|data-stores|workers|services)/,
     'operator',
   ],
   [
