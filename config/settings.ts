@@ -62,6 +62,8 @@ export interface Settings {
   };
   readonly inbox: { readonly retentionMs: number };
   readonly instance: { readonly retentionMs: number; readonly retentionSweepIntervalMs: number };
+  /** Absent: runs are kept for ever. */
+  readonly run?: { readonly retentionMs: number; readonly idleRetentionMs: number };
   /** `retentionMs` is never less than that of instances. */
   readonly history: { readonly retentionMs: number; readonly maxPayloadBytes: number };
   readonly deadLetter: { readonly maxCount: number; readonly retentionMs: number };

@@ -43,6 +43,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
       retentionMs: values['sutra.history.retention'] ?? values['sutra.instance.retention'],
       maxPayloadBytes: values['sutra.history.max-payload-bytes'],
     },
+    run: { retentionMs: values['sutra.run.retention'], idleRetentionMs: values['sutra.run.idle-retention'] },
     deadLetter: {
       maxCount: values['sutra.dead-letter.max-count'],
       retentionMs: values['sutra.dead-letter.retention'],

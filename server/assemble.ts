@@ -23,6 +23,7 @@ import { Intake } from '../engine/intake/intake.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
+import { hasGenerated } from '../engine/runs/run-channels.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
@@ -44,6 +45,7 @@ import { deadLetterCommands } from './dead-letter-commands.ts';
 import { deliveryCommands } from './delivery-commands.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
+import { runServices } from './run-services.ts';
 import { serviceCommands } from './service-commands.ts';
 import { startCommands } from './start-commands.ts';
 import { UserTaskCatchUp } from './user-task-catch-up.ts';
@@ -109,6 +111,7 @@ export function assemble(deps: EngineDeps): Components {
     ...workerServices(deps, pull),
     instances: intake.commands,
     starts: startCommands({ database, registry, starts: intake.starts, wakeSignals: () => signals.wake() }),
+    ...runServices(deps, { registry, deployer, intake, pull }),
     deployments: deploymentCommands(deployer, registry),
     deliveries: deliveryCommands({ database, log, wake: (transport) => relay.wake(new Set([transport])) }),
     deadLetters: deadLetterCommands({ database, letters: intake.deadLetters, meter, log }),
@@ -173,7 +176,9 @@ function createLoops(
     lostLockLoop: createLostLockLoop({
       settle: (taskId) => tasks.settleLostLock(taskId),
       isInUse: () =>
-        registry.live().some(({ model }) => hasContracts(model)) || registry.services.mayHaveGivenTerms(),
+        hasGenerated(registry.live()) ||
+        registry.live().some(({ model }) => hasContracts(model)) ||
+        registry.services.mayHaveGivenTerms(),
       database,
       meter,
       log,

@@ -55,6 +55,7 @@ export type MakeAdapter = (options: AdapterOptions, events: AdapterEvents) => Ad
 const modules: Readonly<Record<string, string>> = {
   sutra: './adapters/sutra.ts',
   'sutra-batch': './adapters/sutra.ts',
+  'sutra-runs': './adapters/sutra.ts',
   'http-batched': './adapters/sutra.ts',
   'rows-only': './adapters/sutra.ts',
   'raw-batched': './adapters/raw.ts',

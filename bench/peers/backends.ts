@@ -107,15 +107,20 @@ export class ServerBackend implements Backend {
 }
 
 const UNENDED = 'SELECT count(*) FROM instance WHERE ended_at IS NULL';
+const UNENDED_STEPS = 'SELECT count(*) FROM run_step WHERE ended_at IS NULL';
 
 /** Ours: the built engine, with the package of `npm run bench`. */
-export function sutraBackend(database: PeerDatabase, env: Readonly<Record<string, string>>): Backend {
+export function sutraBackend(
+  database: PeerDatabase,
+  env: Readonly<Record<string, string>>,
+  hasRuns = false,
+): Backend {
   const start = async (databaseUrl: string): Promise<MeasuredEngine> => {
     const engine = await startEngine({ SUTRA_DATASOURCE_URL: databaseUrl, ...env });
     await runCommand('deploy', join(root, 'bench/package'), '--url', engine.url);
     return engine;
   };
-  return new ServerBackend(database, start, UNENDED);
+  return new ServerBackend(database, start, hasRuns ? UNENDED_STEPS : UNENDED);
 }
 
 export function httpQueueBackend(database: PeerDatabase): Backend {

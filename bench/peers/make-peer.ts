@@ -49,7 +49,7 @@ function makeBackend(name: string, server: string, options: BenchOptions): Backe
     return new RestateBackend(new RestateServer(options.dataDir, partitions));
   }
   const database = new PeerDatabase(server, name, options.commitDelayUs);
-  if (name.startsWith('sutra')) return sutraBackend(database, options.engineEnv);
+  if (name.startsWith('sutra')) return sutraBackend(database, options.engineEnv, name === 'sutra-runs');
   if (name === 'http-batched') return httpQueueBackend(database);
   if (name === 'rows-only') return rowsOnlyBackend(database);
   const unfinished = UNFINISHED[name];

@@ -43,6 +43,16 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     batchComplete: false,
   }),
 
+  /** Ours without a process: a unit is a step of a run, and a run has `stepsPerRun` of them. */
+  'sutra-runs': (workers) => ({
+    processes: 1,
+    senders: SENDERS,
+    maxOpen: BACKLOG,
+    maxTasks: isSingle(workers) ? 1 : 5,
+    batchComplete: false,
+    stepsPerRun: 100,
+  }),
+
   /** Ours again, with one call for all that a worker fetched: shown beside, and compared by no target of single calls. */
   'sutra-batch': (workers) => ({
     processes: 1,

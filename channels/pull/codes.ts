@@ -72,6 +72,13 @@ export const pullCodes = {
     meaning: "An administrator has blocked the task's instance, which ended all its locks.",
     remedy: 'Nothing was changed. The worker drops the work.',
   },
+  'SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: "The task's contract has replay: forbidden, so it gets no further attempt.",
+    remedy:
+      'Nothing was changed. Record its outcome (POST /admin/external-tasks/{id}/resolve), or cancel its step or instance.',
+  },
   'SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS': {
     httpStatus: 409,
     retry: 'never',

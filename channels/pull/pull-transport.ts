@@ -4,7 +4,7 @@
  */
 import type { Settings } from '../../config/settings.ts';
 import type { TaskCompletionPort } from '../../engine/ports/task-completion.ts';
-import type { Transport } from '../../engine/ports/transport.ts';
+import type { TransactionalSink, Transport } from '../../engine/ports/transport.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { parkTasks } from '../../engine/store/tasks/tasks.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
@@ -33,6 +33,7 @@ export interface PullTransportOptions {
 
 export interface PullTransport {
   readonly transport: Transport;
+  readonly sink: TransactionalSink;
   readonly dispatcher: TaskDispatcher;
   readonly tasks: TaskService;
   readonly workers: WorkerRegistry;
@@ -68,15 +69,12 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     meter,
     log,
   });
+  const sink = taskSink(handOff, dispatcher);
   return {
+    sink,
     transport: {
       name: 'pull',
-      sink: {
-        kind: 'transactional',
-        park: (runner, rows, failedInstances) => handOff.park(runner, rows, failedInstances),
-        move: (runner, limit) => parkTasks(runner, limit),
-        moved: (counts) => dispatcher.parked(counts),
-      },
+      sink,
       // Results come in through `completions`, so there is nothing to open. Draining answers the waiting fetches.
       source: { open: () => {}, drain: () => dispatcher.stop() },
       bind: (endpoints) => {
@@ -98,5 +96,14 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     workers,
     presence,
     backlog,
+  };
+}
+
+function taskSink(handOff: HandOff, dispatcher: TaskDispatcher): TransactionalSink {
+  return {
+    kind: 'transactional',
+    park: (runner, rows, failedInstances) => handOff.park(runner, rows, failedInstances),
+    move: (runner, limit) => parkTasks(runner, limit),
+    moved: (counts) => dispatcher.parked(counts),
   };
 }

@@ -331,7 +331,7 @@ export class TaskService {
     return { ...rearmed, retries };
   }
 
-  /** Re-arms a task that has suspended its instance. */
+  /** Re-arms by a turn: a task that has suspended its instance, or that of a step. */
   async #resume(taskId: string, retries: number): Promise<TaskPlace> {
     if ((await this.#explain(taskId)).verdict !== 'TERMINAL') throw notTerminal(taskId);
     const { channel, instanceId } = await this.#options.completions.contracts.rearm(taskId, retries);
@@ -356,8 +356,11 @@ export class TaskService {
   async discard(taskId: string): Promise<TaskPlace> {
     const discarded = await discardTask(this.#options.database, taskId);
     if (discarded === null) {
-      await this.#explain(taskId);
-      const why = 'has suspended its instance; re-arm or resolve it, or move or cancel the instance';
+      const { terms } = await this.#explain(taskId);
+      const why =
+        terms?.isStep === true
+          ? 'is a step of a run; cancel the step instead'
+          : 'has suspended its instance; re-arm or resolve it, or move or cancel the instance';
       throw taskError('SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS', taskId, why);
     }
     this.#options.log.info('external-task.discarded', { taskId });

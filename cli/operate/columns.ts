@@ -41,6 +41,59 @@ export const taskColumns: Columns = (nowMs) => [
   field('LAST ERROR', 'lastError'),
 ];
 
+function whole(title: string, name: string): Column<Row> {
+  return { isWhole: true, ...field(title, name) };
+}
+
+export const runColumns: Columns = (nowMs) => [
+  id,
+  whole('STATUS', 'status'),
+  age('AGE', 'createdAt', nowMs),
+  whole('STEPS', 'stepCount'),
+  field('NAME', 'name'),
+];
+
+export const stepColumns: Columns = (nowMs) => [
+  whole('STEP', 'id'),
+  whole('STATUS', 'status'),
+  field('CHANNEL', 'channel'),
+  {
+    title: 'ATTEMPTS',
+    value: (row) => `${shown(row, 'attempts')} of ${shown(row, 'maxAttempts')}`,
+    isWhole: true,
+  },
+  age('DUE', 'dueAt', nowMs),
+  field('LAST ERROR', 'lastError'),
+];
+
+export const executionColumns: Columns = () => [
+  whole('ATTEMPT', 'attempt'),
+  whole('ENDED', 'endedAt'),
+  whole('STATUS', 'status'),
+  field('CHANNEL', 'channel'),
+  field('WORKER', 'workerId'),
+  field('ERROR', 'error'),
+];
+
+export const upgradeColumns: Columns = () => [
+  whole('UPGRADE TO', 'contractVersion'),
+  whole('SELECTABLE', 'isSelectable'),
+  field('EFFECT', 'effect'),
+  field('REPLAY', 'replaySafety'),
+  { title: 'CHANGES', value: ({ changes }) => (Array.isArray(changes) ? changes.join(', ') : '') },
+  field('INPUT', 'inputError'),
+];
+
+export const contractColumns: Columns = () => [
+  whole('CHANNEL', 'channel'),
+  field('TENANT', 'tenant'),
+  field('MODULE', 'module'),
+  field('SOURCE', 'source'),
+  field('EFFECT', 'effect'),
+  field('TIMEOUT', 'timeout'),
+  field('REPLAY', 'replaySafety'),
+];
+
 /** In one word: can a worker fetch it, and if not, why. */
 export function taskState(task: Row, nowMs: number): string {
   if (textOf(task, 'state') === 'failed') return 'terminal';

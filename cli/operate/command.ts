@@ -11,6 +11,7 @@ import { isUuid } from '../../base/new-id.ts';
 import { processSecrets } from '../../config/load.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { clientOf, withEngineOptions, type EngineOptions } from '../client/engine-options.ts';
+import type { Row } from '../client/row.ts';
 import { checkNamedKey } from '../client/sign-in.ts';
 import { cliCodes, type CliCode } from '../codes.ts';
 import { formatJson } from '../decision-output.ts';
@@ -50,6 +51,19 @@ export async function runAgainstEngine(
     const code = exitCodeOf(error);
     if (code !== null) process.exitCode = code;
   }
+}
+
+/** Runs a command that has one answer, and prints it as JSON or for people. */
+export function runAndShow(
+  options: OperateOptions,
+  call: (client: EngineClient) => Promise<Row>,
+  format: (answer: Row, nowMs: number) => string,
+): Promise<void> {
+  return runAgainstEngine(options, async (client) => {
+    const answer = await call(client);
+    if (options.json === true) printJson(answer);
+    else print(format(answer, client.nowMs));
+  });
 }
 
 /** Null: a fault of ours. */

@@ -7,6 +7,7 @@ import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
 import { principalCommands } from './principal-commands.ts';
 import { releaseCommands } from './release-commands.ts';
+import { runCommands } from './run-commands.ts';
 import { serviceCommands } from './service-commands.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
 import { userTaskCommands } from './user-task-commands.ts';
@@ -21,6 +22,7 @@ export function operateCommands(): readonly Command[] {
     migrateCommand(),
     ...changeCommands(),
     ...userTaskCommands(),
+    ...runCommands(),
     ...principalCommands(),
     ...releaseCommands(),
     ...contractCommands(),

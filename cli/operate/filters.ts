@@ -26,6 +26,15 @@ const onChannel = asked('--channel <name>', 'only on this channel', 'channel');
 const ofProcess = asked('--process <id>', 'only of this process', 'processId');
 const atElement = asked('--element <id>', 'only at this element', 'elementId');
 
+export const contractFilters: readonly Filter[] = [ofTenant, ofModule];
+
+export const runFilters: readonly Filter[] = [
+  asked('--status <status>', 'RUNNING, SUCCEEDED or FAILED', 'status'),
+  asked('--name <name>', 'only with this name', 'name'),
+  ofTenant,
+  ofModule,
+];
+
 const whichInstances: readonly Filter[] = [
   ofProcess,
   ofDeployment,

@@ -3,6 +3,7 @@ import { Option, type Command } from 'commander';
 import { numberOf, rowsOf } from '../client/row.ts';
 import {
   auditColumns,
+  contractColumns,
   deadLetterColumns,
   deliveryColumns,
   incidentColumns,
@@ -11,6 +12,7 @@ import {
   messageColumns,
   principalColumns,
   releaseColumns,
+  runColumns,
   taskColumns,
   workerColumns,
   userTaskColumns,
@@ -29,12 +31,14 @@ import {
 import {
   addFilters,
   auditFilters,
+  contractFilters,
   deadLetterFilters,
   deliveryFilters,
   incidentFilters,
   instanceFilters,
   messageFilters,
   queryOf,
+  runFilters,
   releaseFilters,
   taskFilters,
   workerFilters,
@@ -128,6 +132,20 @@ const lists: readonly ListCommand[] = [
     route: messageList,
     filters: messageFilters,
     columns: messageColumns,
+  },
+  {
+    name: 'runs',
+    description: 'List runs, newest first.',
+    route: { path: '/sutra/runs', field: 'runs' },
+    filters: runFilters,
+    columns: runColumns,
+  },
+  {
+    name: 'contracts',
+    description: 'List the contracts that are published or deployed.',
+    route: { path: '/sutra/contracts', field: 'contracts' },
+    filters: contractFilters,
+    columns: contractColumns,
   },
   {
     name: 'principals',

@@ -6,16 +6,7 @@ import { parseGrant } from '../../config/roles.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { rowsOf, shown, type Row } from '../client/row.ts';
 import { grantsOf, groupsOf } from './columns.ts';
-import {
-  note,
-  operateCommand,
-  print,
-  printJson,
-  runAgainstEngine,
-  terminalWidth,
-  uuid,
-  type OperateOptions,
-} from './command.ts';
+import { note, operateCommand, runAndShow, terminalWidth, uuid, type OperateOptions } from './command.ts';
 import { principalList } from './pages.ts';
 import { formatSheet, onOneLine, type Fact } from './table.ts';
 
@@ -36,7 +27,7 @@ export function principalCommands(): readonly Command[] {
   const whoami = operateCommand('whoami')
     .description('Show the principal that the engine takes you for.')
     .action((options: OperateOptions) =>
-      run(
+      runAndShow(
         options,
         (client) => client.get('/sutra/me'),
         (me) => (me['id'] === null ? 'anonymous: authentication is off' : sheetOf(me)),
@@ -87,7 +78,7 @@ function createCommand(): Command {
     .description('Create a principal: a person or a program, with its roles.')
     .argument('<name>', 'unique; the audit log shows it')
     .action((name: string, options: FieldOptions) =>
-      run(
+      runAndShow(
         options,
         (client) => client.post(principalList.path, { name, grants: [], ...fieldsOf(options) }),
         sheetOf,
@@ -143,18 +134,6 @@ function keyCommands(): readonly Command[] {
   return [create, revoke];
 }
 
-function run(
-  options: OperateOptions,
-  call: (client: EngineClient) => Promise<Row>,
-  format: (answer: Row) => string,
-): Promise<void> {
-  return runAgainstEngine(options, async (client) => {
-    const answer = await call(client);
-    if (options.json === true) printJson(answer);
-    else print(format(answer));
-  });
-}
-
 /** `call` gets the path of the principal. */
 function runOn(
   who: string,
@@ -162,7 +141,7 @@ function runOn(
   call: (client: EngineClient, path: string) => Promise<Row>,
   format: (answer: Row) => string,
 ): Promise<void> {
-  return run(
+  return runAndShow(
     options,
     async (client) => call(client, `${principalList.path}/${await idOf(client, who)}`),
     format,

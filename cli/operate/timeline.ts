@@ -62,6 +62,10 @@ const words: Readonly<Record<string, Describe>> = {
     const reason = textOf(detail, 'reason');
     return `outcome recorded by ${textOf(detail, 'actor') ?? 'an operator'}${reason === null ? '' : `: ${reason}`}`;
   },
+  taskReplayed: (detail) => {
+    const upgrade = 'toChannel' in detail ? ` on ${shown(detail, 'toChannel')}` : '';
+    return `replayed${upgrade} by ${textOf(detail, 'actor') ?? 'an operator'}`;
+  },
   taskFailed: (detail) => `failed for good${attempts(detail)}${because(detail)}`,
   deliveryPoisoned: (detail) => `delivery ${shown(detail, 'deliveryId')} given up${because(detail)}`,
   incidentResolved: (detail) =>

@@ -24,6 +24,23 @@ export const retentionRows = {
     maxMs: TIMER_MAX_MS,
     meaning: 'How often what is past its retention is deleted.',
   },
+  'sutra.run.retention': {
+    kind: 'duration',
+    default: 'P7D',
+    minMs: 1,
+    maxMs: SPAN_MAX_MS,
+    meaning:
+      'How long a [run](runs.md) that has succeeded is kept, with its results and its idempotency keys.',
+  },
+  'sutra.run.idle-retention': {
+    kind: 'duration',
+    default: 'P30D',
+    minMs: 1,
+    maxMs: SPAN_MAX_MS,
+    meaning:
+      'How long a run that has failed, or was never finished, is kept after its last change. One with a step that workers can ' +
+      'get is kept regardless.',
+  },
   'sutra.history.retention': {
     kind: 'duration',
     default: null,

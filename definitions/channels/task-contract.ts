@@ -15,6 +15,7 @@ export const CONTRACT_KEYS = [
   'bad-result',
   'on-terminal',
   'backoff',
+  'replay',
   'release',
   'credentials',
 ] as const;
@@ -32,6 +33,9 @@ export function readContract(task: YamlEntry, maxRetries: number | undefined): T
     badResult: task.choice('bad-result', ['refuse', 'terminal'] as const) ?? DEFAULT_TERMS.badResult,
     onTerminal: task.choice('on-terminal', ['wait', 'suspend'] as const) ?? DEFAULT_TERMS.onTerminal,
     backoff: readBackoff(task),
+    ...(task.choice('replay', ['allowed', 'forbidden']) === 'forbidden' && {
+      isReplayForbidden: true as const,
+    }),
   };
   const contradicts = (key: string, why: string): void => {
     if (task.has(key)) task.error('SUTRA.CHANNELS.KEYS_CONTRADICT', `${key} ${why}`, key);

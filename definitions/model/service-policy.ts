@@ -1,7 +1,14 @@
 /** A service is the pull channels of one module that share a policy. See docs/policies.md. */
+import { BACKOFF_PRESETS } from './backoff.ts';
 import type { Backoff } from './task-contract.ts';
 
 export const POLICY_PRESETS = ['STANDARD', 'AGGRESSIVE', 'RELAXED', 'CUSTOM'] as const;
+
+export const BACKOFF_OF_PRESET = {
+  STANDARD: BACKOFF_PRESETS.standard,
+  AGGRESSIVE: BACKOFF_PRESETS.aggressive,
+  RELAXED: BACKOFF_PRESETS.relaxed,
+};
 
 /** Each claim looks up the service's locks one by one, so their number is bounded. */
 export const MAX_CONCURRENT = 10_000;

@@ -24,6 +24,10 @@ export interface TaskTerms {
   readonly badResult: 'refuse' | 'terminal';
   readonly onTerminal: 'wait' | 'suspend';
   readonly backoff: Backoff | null;
+  /** Once it is terminal, nobody can open it again. */
+  readonly isReplayForbidden?: true;
+  /** It is the task of a step of a run, and has no instance. */
+  readonly isStep?: true;
 }
 
 export const DEFAULT_TERMS: TaskTerms = {

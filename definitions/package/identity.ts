@@ -19,7 +19,7 @@ const labelNames = ['tenant', 'module', 'version'] as const;
 /** Safe in a URL, a file name and an address without escaping. */
 /** A tenant, a module or a version. */
 export const LABEL = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,61}[A-Za-z0-9])?$/;
-const LABEL_RULE =
+export const LABEL_RULE =
   '1 to 63 letters, digits, ".", "_" or "-", with a letter or digit first and last, without "--"';
 
 const yamlCodes: YamlCodes = {
@@ -38,7 +38,7 @@ export interface IdentityReading {
   readonly findings: readonly Finding[];
 }
 
-function isLabel(text: string): boolean {
+export function isLabel(text: string): boolean {
   return LABEL.test(text) && !text.includes('--');
 }
 

@@ -41,6 +41,8 @@ export interface CompileOptions {
   readonly edition?: Edition;
   /** Of all expressions of one BPMN or DMN file together. Default: no limit, as a stored package must always open. */
   readonly maxExpressionLength?: number;
+  /** The engine made it for one channel, so it needs no model. */
+  readonly isGenerated?: boolean;
 }
 
 export interface CompiledPackage {
@@ -55,6 +57,14 @@ const unknownIdentity: PackageIdentity = { tenant: 'unknown', module: 'unknown',
 /** A package may do without channels.yaml. */
 const noChannels: ChannelsReading = { channels: new Map(), findings: [], isComplete: true, expressions: [] };
 
+const noModel: Finding = {
+  code: 'SUTRA.PACKAGE.MODEL_MISSING',
+  severity: 'error',
+  message:
+    'The package has no model: no .bpmn file in bpmn/, no .yaml file in flows/ and no .dmn file in rules/.',
+  place: {},
+};
+
 /** Compiles a package. Never throws for what is in the files; it does when it has schemas and ajv cannot be loaded. */
 export function compilePackage(files: readonly PackageFile[], options: CompileOptions = {}): CompiledPackage {
   return runAtOnce(packageSteps(files, options));
@@ -65,7 +75,7 @@ export function* packageSteps(
   files: readonly PackageFile[],
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
-  const { edition = CURRENT_EDITION, maxExpressionLength = Infinity } = options;
+  const { edition = CURRENT_EDITION, maxExpressionLength = Infinity, isGenerated = false } = options;
   const layout = layOut(files);
   const labels = readIdentity(files, options.folderName);
   const findings: Finding[] = [...layout.findings, ...labels.findings];
@@ -84,10 +94,10 @@ export function* packageSteps(
   findings.push(...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError));
   const channelRequests: ChannelRequest[] = [];
-  const modelExpressions: ModelExpression[] = [];
+  const expressions: ModelExpression[] = [];
   const bpmn = { decisions, edition, maxExpressionLength, ...labels.allowed };
-  const found = { findings, channelRequests, expressions: modelExpressions };
-  const processes = yield* compileModels(layout.models, bpmn, found);
+  if (layout.models.length + decisions.models.length === 0 && !isGenerated) findings.push(noModel);
+  const processes = yield* compileModels(layout.models, bpmn, { findings, channelRequests, expressions });
   const { channels, findings: notes } = addImplicitChannels(declared, channelRequests, assumed);
   findings.push(...notes);
   const forms = yield* readForms(layout.forms, processes.values(), findings);
@@ -101,7 +111,7 @@ export function* packageSteps(
       schemas: schemas.findings.length === 0 ? schemas.schemas : new Map(),
       processes: processes.values(),
       channelExpressions: reading.expressions,
-      modelExpressions,
+      modelExpressions: expressions,
     })),
   );
 
@@ -158,11 +168,6 @@ function* compileModels(
   { findings, channelRequests, expressions }: FoundInModels,
 ): Steps<Map<string, ProcessDefinition>> {
   const processes = new Map<string, ProcessDefinition>();
-  if (models.length === 0 && (options.decisions?.models.length ?? 0) === 0) {
-    const message =
-      'The package has no model: no .bpmn file in bpmn/, no .yaml file in flows/ and no .dmn file in rules/.';
-    findings.push({ code: 'SUTRA.PACKAGE.MODEL_MISSING', severity: 'error', message, place: {} });
-  }
   for (const file of models) {
     yield;
     const compiled = isFlow(file) ? compileFlow(file, options) : yield* bpmnSteps(file, options);

@@ -1,4 +1,4 @@
-/** The line of an instance's history that says how a task ended. */
+/** The lines of an instance's history that say how a task ended, or that it was replayed. */
 import { instantText } from '../../base/instant-text.ts';
 import { workerIdOf } from '../store/tasks/lock-owner.ts';
 import type { TaskForCompletion } from '../store/tasks/settle.ts';
@@ -38,4 +38,19 @@ export function taskEntry(
   const event =
     fault === undefined ? 'taskCompleted' : failure === undefined ? 'taskBpmnError' : 'taskFailed';
   return { event, elementId: task.elementId, detail };
+}
+
+/** Null: the turn is no replay. */
+export function replayEntry(
+  task: TaskForCompletion | undefined,
+  { command }: TaskSettlement,
+): JournalEntry | null {
+  if (task === undefined || command?.kind !== 'rearm' || command.replay === undefined) return null;
+  const { actor, upgrade } = command.replay;
+  const detail = { taskId: task.id, channel: task.channel, maxAttempts: command.retries, actor };
+  return {
+    event: 'taskReplayed',
+    elementId: task.elementId,
+    detail: upgrade === null ? detail : { toChannel: upgrade.channel, ...detail },
+  };
 }

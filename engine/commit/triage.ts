@@ -35,7 +35,7 @@ import { decideUnderContract, type ContractRules, type ContractStep } from './co
 import { timerText, type LockedSettlements } from './read/read.ts';
 import { isUnderContract } from './read/task-settlements.ts';
 import { holdsTrigger, isTrigger, TriggerOutcomes, triggerText } from './read/trigger-settlements.ts';
-import { taskEntry } from './task-entry.ts';
+import { replayEntry, taskEntry } from './task-entry.ts';
 import type { SettledRows } from './write/write.ts';
 
 /** Refusals of a timer that say that its row has no meaning any more. */
@@ -75,6 +75,8 @@ export class Triage {
     const task = this.#locked.tasks.get(turn.settles.taskId);
     // What is no result is not recorded as one: a later attempt has a key of its own.
     if (task === undefined || !isResult(turn.settles)) return null;
+    // A step's result is no message, and its key is unique only within its run.
+    if (task.terms?.isStep === true) return null;
     return { tenant: task.tenant, module: task.module, channel: task.channel, dedupKey: task.idempotencyKey };
   }
 
@@ -201,10 +203,14 @@ export class Triage {
       this.#answers.set(index, decision);
     } else {
       this.#takenTasks.add(taskId);
-      this.#steps.set(index, decision);
+      const isOfRun = task?.terms?.isStep === true;
+      this.#steps.set(
+        index,
+        isOfRun ? { ofRun: { attempts: task.generation, result: settles.result }, ...decision } : decision,
+      );
       return task !== undefined && decision.endsTask
         ? readyOf(index, decision.plan, this.#dedupOf(turn), taskEntry(task, settles))
-        : readyOf(index, decision.plan, null, null);
+        : readyOf(index, decision.plan, null, replayEntry(task, settles));
     }
     return null;
   }

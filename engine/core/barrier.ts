@@ -54,9 +54,10 @@ export function suspendCall(step: Step, { key }: StimulusOf<'callSuspended'>): A
   return step.finish();
 }
 
-export function resumeCall(step: Step, { key }: StimulusOf<'callResumed'>): AdvanceResult {
+export function resumeCall(step: Step, { key, channel }: StimulusOf<'callResumed'>): AdvanceResult {
   const wait = findCall(step, key);
-  return wait === undefined ? callGone(step) : release(step, wait);
+  if (wait === undefined) return callGone(step);
+  return release(step, channel === undefined ? wait : { ...wait, requestChannel: channel });
 }
 
 /** Stores the wait without its suspension. The instance runs on if that was its last failure. */

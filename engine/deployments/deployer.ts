@@ -105,7 +105,7 @@ export class Deployer {
     if (!isNew) await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
     this.#options.registry.keep(model);
     this.#options.activated();
-    await this.#published();
+    await this.published();
     this.#options.log.info('deployed', { deploymentId: model.deploymentId, ...model.identity, isNew });
     return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
   }
@@ -117,7 +117,7 @@ export class Deployer {
         attributes: { deploymentId },
       });
     }
-    await this.#published();
+    await this.published();
   }
 
   /** Files that were once stored without being renamed stay that deployment (Y2). */
@@ -126,7 +126,8 @@ export class Deployer {
     return id !== null && (await isDeploymentKnown(this.#options.database, id));
   }
 
-  async #published(): Promise<void> {
+  /** Has this replica, and soon the others, serve what was just stored. */
+  async published(): Promise<void> {
     await afterCommit(this.#options.registry.sync());
     try {
       await this.#options.database.notify(DEPLOYMENTS_CHANGED, '');

@@ -11,18 +11,13 @@ import { EngineError } from '../../base/engine-error.ts';
  *    while whether something of it is there all the same, and has it drain again.
  */
 import { runInSlices, type Steps } from '../../base/steps.ts';
-import type { Edition } from '../../definitions/edition.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { packageSteps } from '../../definitions/package/package.ts';
+import { packageSteps, type CompileOptions } from '../../definitions/package/package.ts';
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import {
-  listLiveDeployments,
-  readDeploymentFiles,
-  reopenDeployments,
-  retireDeployments,
-} from '../store/deployments.ts';
+import { readDeploymentFiles, reopenDeployments, retireDeployments } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
+import { listServedDeployments, readRunChannelFiles } from '../store/runs/channels.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { BoundVersions } from './bound-versions.ts';
 import { buildRoutingTable, type ChannelRoute, type LiveDeployment, type RoutingTable } from './routing.ts';
@@ -119,21 +114,23 @@ export class DeploymentRegistry implements Service {
     const known = this.#models.get(deploymentId);
     if (known !== undefined) return known;
     if (this.#broken.has(deploymentId)) return null;
-    const files = await readDeploymentFiles(runner, deploymentId);
+    const deployed = await readDeploymentFiles(runner, deploymentId);
+    const isGenerated = deployed.length === 0;
+    const files = isGenerated ? await readRunChannelFiles(runner, deploymentId) : deployed;
     if (files.length === 0) return null;
     const edition = await editionOf(runner, deploymentId);
-    return runInSlices(this.#compile(deploymentId, files, edition));
+    return runInSlices(this.#compile(deploymentId, files, { edition, isGenerated }));
   }
 
   *#compile(
     deploymentId: string,
     files: readonly PackageFile[],
-    edition: Edition,
+    options: CompileOptions,
   ): Steps<PackageModel | null> {
     // Another caller may have compiled it while this one waited for its turn.
     const known = this.#models.get(deploymentId);
     if (known !== undefined || this.#broken.has(deploymentId)) return known ?? null;
-    const { model, findings } = yield* packageSteps(files, { edition });
+    const { model, findings } = yield* packageSteps(files, options);
     if (model === null) {
       this.#broken.add(deploymentId);
       this.#options.log.error('deployment-unreadable', { deploymentId, findings: findings.slice(0, 5) });
@@ -184,7 +181,7 @@ export class DeploymentRegistry implements Service {
 
   async #syncOnce(): Promise<void> {
     const askedAt = performance.now();
-    const rows = await listLiveDeployments(this.#options.database);
+    const rows = await listServedDeployments(this.#options.database);
     // Before a new deployment is published: its tasks must not get past a gate that came with it.
     await (rows[0] === undefined ? null : this.services.polled(rows[0].servicesRevision, askedAt));
     const signature = JSON.stringify(rows.map((row) => [row.id, row.state]));
@@ -193,7 +190,7 @@ export class DeploymentRegistry implements Service {
     const loaded: LiveDeployment[] = [];
     for (const row of rows) {
       const model = await this.model(row.id);
-      if (model !== null) loaded.push({ id: row.id, state: row.state, model, deployedAt: row.deployedAt });
+      if (model !== null) loaded.push({ model, ...row });
     }
     const live = await this.#bound.follow(loaded.sort(byPreference));
     // A caller is published together with the versions that it is bound to.
@@ -205,7 +202,7 @@ export class DeploymentRegistry implements Service {
     this.#forgetRetired();
     this.#options.log.info('deployments-live', {
       active: live.filter((deployment) => deployment.state === 'active').length,
-      draining: live.filter((deployment) => deployment.state === 'draining').length,
+      draining: live.filter(isDraining).length,
     });
     this.#options.changed(live, this.services);
   }
@@ -244,7 +241,7 @@ export class DeploymentRegistry implements Service {
   }
 
   async #retire(): Promise<void> {
-    if (!this.#live.some((deployment) => deployment.state === 'draining')) return;
+    if (!this.#live.some(isDraining)) return;
     const { database, pollIntervalMs, retireGraceMs = defaultGraceMs(pollIntervalMs) } = this.#options;
     const { keptIds } = await this.#bound.keep();
     for (const deploymentId of await retireDeployments(database, retireGraceMs, keptIds)) {
@@ -266,6 +263,10 @@ export class DeploymentRegistry implements Service {
       error: error instanceof Error ? error.message : String(error),
     });
   }
+}
+
+function isDraining({ state, generatedFor = null }: LiveDeployment): boolean {
+  return state === 'draining' && generatedFor === null;
 }
 
 /** Active before draining, newer before older. */

@@ -23,6 +23,8 @@ export interface LiveDeployment {
   readonly deployedAt: Date;
   /** Its place among all deployments of its module, from 1. Known only while some call is bound to a version or tag. */
   readonly versionNumber?: number | undefined;
+  /** The engine made this package for a published contract, or for the channel of a step. It never retires. */
+  readonly generatedFor?: 'contract' | 'step' | null;
 }
 
 /** A place at which a message starts an instance. */

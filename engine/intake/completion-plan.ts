@@ -61,6 +61,7 @@ export function planCompletion(
       const answer = withScopes(message, settlement.result);
       return toCall(task, { kind: 'message', channel: name, key, aliases: [], message: answer });
     }
+    if (task.terms?.isStep === true) return { targets: [], isBroadcast: false, settlesOnly: true };
     const route = deployments.route(task.tenant, task.module, task.channel);
     const starts = route === undefined ? [] : startsOf(route, message);
     if (route === undefined || (starts.length === 0 && !route.hasMessageWaits)) {

@@ -18,7 +18,7 @@ import { PayloadValidator } from '../codec/validate.ts';
 import { runBatch } from '../commit/batch.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
 import { RowCache } from '../commit/read/row-cache.ts';
-import { outboxRows } from '../commit/write/outbox-row.ts';
+import { outboxRows, type OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { DirectSinks } from '../commit/write/outgoing.ts';
 import type { Written } from '../commit/write/write.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
@@ -122,6 +122,7 @@ export class Intake
   readonly starts: ProcessStarts;
   readonly deadLetters: DeadLetters;
   readonly buffer: MessageBuffer;
+  readonly outboxRowOf: OutboxRowOf;
   readonly #options: IntakeOptions;
   readonly #queue: TurnQueue;
   readonly #watch: InstanceWatch;
@@ -132,13 +133,14 @@ export class Intake
 
   constructor(options: IntakeOptions) {
     this.#options = options;
+    this.outboxRowOf = outboxRows(options.settings, options.deployments.services);
     this.#watch = new InstanceWatch(options.database, options.log);
     const batchOptions = {
       database: options.database,
       loadModel: (id: string, runner: StatementRunner) => options.deployments.model(id, runner),
       liveDeployments: () => options.deployments.live(),
       planCompletion: planCompletion(options.deployments, this.#validator, options.settings.feel),
-      outboxRowOf: outboxRows(options.settings, options.deployments.services),
+      outboxRowOf: this.outboxRowOf,
       sinks: options.sinks ?? ((): DirectSinks => noSinks),
       dropsEnded: options.settings.instance.retentionMs === 0,
       keepsHistory: options.settings.history.retentionMs > 0,
@@ -167,9 +169,7 @@ export class Intake
       maxBatch,
       ...options.settings.intake,
       run: (turns) => runBatch(turns, batchOptions),
-      refused: (refusal) => {
-        options.meter.add('sutra_turns_refused_total', 1, { ...refusal });
-      },
+      refused: (refusal) => options.meter.add('sutra_turns_refused_total', 1, { ...refusal }),
     });
     const submit: SubmitTurn = (request) => this.#queue.submit(request);
     this.commands = new InstanceCommands(submit);

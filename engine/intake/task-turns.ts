@@ -4,6 +4,7 @@ import type {
   ContractPort,
   FailureReport,
   TaskCompleted,
+  TaskReplay,
   TaskReport,
   TaskResolution,
 } from '../ports/task-completion.ts';
@@ -60,8 +61,8 @@ export class ContractTurns implements ContractPort {
     return answer.kind === 'gone' || answer.kind === 'busy' ? answer.kind : endedOf(taskId, answer);
   }
 
-  async rearm(taskId: string, retries: number): Promise<TaskCompleted> {
-    return completedOf(taskId, await this.#command(taskId, { kind: 'rearm', retries }));
+  async rearm(taskId: string, retries: number, replay?: TaskReplay): Promise<TaskCompleted> {
+    return completedOf(taskId, await this.#command(taskId, { kind: 'rearm', retries, replay }));
   }
 
   async resolve({ taskId, outcome, actor, reason }: TaskResolution): Promise<TaskCompleted> {

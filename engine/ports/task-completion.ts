@@ -88,6 +88,17 @@ export interface TaskResolution {
   readonly reason: string | null;
 }
 
+/** Another version of a task's contract, and the policy that a new task would have on it. */
+export type TaskUpgrade = Pick<OutgoingRow, 'channel' | 'deploymentId' | 'version' | 'policy'>;
+
+export interface TaskReplay {
+  /** Null: authentication is off. */
+  readonly actor: string | null;
+  /** The replay is refused if the task is on another one. */
+  readonly expectedChannel: string;
+  readonly upgrade: TaskUpgrade | null;
+}
+
 export interface TaskCompleted {
   readonly taskId: string;
   readonly channel: string;
@@ -108,7 +119,7 @@ export interface ContractPort {
   /** Ends an attempt whose lock has expired. `gone`: there is no such attempt now. */
   settleLostLock(taskId: string): Promise<AttemptEnded | 'gone' | 'busy'>;
   /** Opens a terminal task again, and resumes the instance that it has suspended. */
-  rearm(taskId: string, retries: number): Promise<TaskCompleted>;
+  rearm(taskId: string, retries: number, replay?: TaskReplay): Promise<TaskCompleted>;
   /** Gives the instance the outcome in the place of the terminal task's worker. */
   resolve(resolution: TaskResolution): Promise<TaskCompleted>;
 }

@@ -24,13 +24,14 @@ import {
   purgeReleases,
   purgeWorkers,
 } from '../store/maintenance/purge.ts';
+import { purgeRuns } from '../store/runs/purge.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel } from './refusal.ts';
 import { WakeLoop } from './wake-loop.ts';
 
 export interface RetentionOptions {
   readonly database: Database;
-  readonly settings: Pick<Settings, 'inbox' | 'instance' | 'history' | 'deadLetter' | 'audit'>;
+  readonly settings: Pick<Settings, 'inbox' | 'instance' | 'run' | 'history' | 'deadLetter' | 'audit'>;
   readonly log: Log;
   /** Spreads the replicas' sweeps. Default: `Math.random`. */
   readonly random?: () => number;
@@ -46,6 +47,8 @@ export interface Swept {
   readonly deadLetters: number;
   readonly incidents: number;
   readonly auditEntries?: number;
+  /** Runs and their steps. */
+  readonly runRows?: number;
   readonly workers: number;
   readonly releases: number;
 }
@@ -95,9 +98,11 @@ export class Retention implements Service {
 
   /** One sweep, to its end or to `stop`. */
   async sweep(): Promise<Swept> {
-    const { inbox, instance, history, deadLetter, audit } = this.#options.settings;
+    const { inbox, instance, run, history, deadLetter, audit } = this.#options.settings;
+    const { database } = this.#options;
     const swept = {
       instances: await this.#purge(purgeInstances, instance.retentionMs, INSTANCE_BATCH),
+      ...(run && { runRows: await this.#purge(() => purgeRuns(database, run, ROW_BATCH), 0, ROW_BATCH) }),
       // After the instances: where both are kept as long, the history of those that have just gone goes too.
       historyRows: await this.#purge(purgeHistory, history.retentionMs, ROW_BATCH),
       inboxRows: await this.#purge(purgeInbox, inbox.retentionMs, ROW_BATCH),
@@ -110,7 +115,7 @@ export class Retention implements Service {
       workers: await this.#purge(purgeWorkers, WORKER_RETENTION_MS, ROW_BATCH),
       releases: await this.#purge(purgeReleases, WORKER_RETENTION_MS, ROW_BATCH),
     };
-    for (const deploymentId of await reopenDeployments(this.#options.database)) {
+    for (const deploymentId of await reopenDeployments(database)) {
       this.#options.log.warn('deployment.reopened', { deploymentId });
     }
     return swept;

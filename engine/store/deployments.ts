@@ -38,8 +38,6 @@ export interface LiveDeploymentRow {
   readonly version: string;
   readonly state: 'active' | 'draining';
   readonly deployedAt: Date;
-  /** The same in all rows. It changes with the settings of any service, so replicas need no poll of their own for those. */
-  readonly servicesRevision: number;
 }
 
 /** What a deployment starts by itself. */
@@ -252,8 +250,7 @@ async function drain(connection: Connection, id: string): Promise<boolean> {
 export const LIST_LIVE_DEPLOYMENTS: Statement = {
   name: 'list_live_deployments',
   text: `
-SELECT id, tenant, module, version, state, deployed_at AS "deployedAt",
-  (SELECT COALESCE(sum(revision), 0) FROM service) AS "servicesRevision"
+SELECT id, tenant, module, version, state, deployed_at AS "deployedAt"
 FROM deployment
 WHERE state IN ('active', 'draining')
 ORDER BY deployed_at, id`,

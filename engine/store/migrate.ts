@@ -41,6 +41,7 @@ import * as instanceSearch from './migrations/0016-instance-search.ts';
 import * as services from './migrations/0017-services.ts';
 import * as userTasks from './migrations/0018-user-tasks.ts';
 import * as pollers from './migrations/0019-pollers.ts';
+import * as runs from './migrations/0020-runs.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -70,6 +71,7 @@ export const migrations: readonly Migration[] = [
   services,
   userTasks,
   pollers,
+  runs,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -1,10 +1,10 @@
 /**
- * Keeps replicas of release 0.1.0 away from features that they would bypass, such as authentication or encryption.
+ * Keeps replicas of release 0.1.0 away from features that they would bypass, such as authentication.
  *
  * That release refuses to start on this schema, so only one that was running before the migration can exist. Such a
  * feature is therefore not turned on while one is connected, and once none is, none can return.
  *
- * Rejected: triggers that fail the old release's statements. They cannot stop its reads, they slow every write, and a
+ * Rejected: triggers that fail the old release's statements, as the only means. They cannot stop its reads, they slow every write, and a
  * trial of the feature on one replica would take all the others down.
  */
 import { EngineError } from '../../base/engine-error.ts';

@@ -10,6 +10,7 @@ import type { Stimulus } from '../core/state/stimulus.ts';
 import type {
   FailureReport,
   TaskReceipt,
+  TaskReplay,
   TaskReport,
   TaskResult,
   TaskStanding,
@@ -70,7 +71,7 @@ export interface TaskSettlement extends TaskReport {
 
 export type TaskCommand =
   | { readonly kind: 'settleLock' }
-  | { readonly kind: 'rearm'; readonly retries: number }
+  | { readonly kind: 'rearm'; readonly retries: number; readonly replay?: TaskReplay | undefined }
   /** With a result or a BPMN error. */
   | { readonly kind: 'resolve'; readonly actor: string | null; readonly reason: string | null };
 

@@ -28,6 +28,9 @@ import { startRoutes } from './rest/routes/starts.ts';
 import { statisticsRoutes } from './rest/routes/statistics.ts';
 import { userTaskRoutes } from './rest/routes/user-tasks.ts';
 import { workerRoutes } from './rest/routes/workers.ts';
+import { publishedContractRoutes } from './rest/runs/published-contracts.ts';
+import { replayRoutes } from './rest/runs/replay.ts';
+import { runRoutes } from './rest/runs/runs.ts';
 import { credentialRoute } from './rest/tasks/credential-route.ts';
 import { fetchRoute } from './rest/tasks/fetch-route.ts';
 import { lockRoutes } from './rest/tasks/lock-routes.ts';
@@ -63,6 +66,9 @@ export function restRoutes(services: Services): readonly RestRoute[] {
     ...instanceCommandRoutes(services),
     ...userTaskRoutes(services),
     ...startRoutes(services),
+    ...runRoutes(services),
+    ...publishedContractRoutes(services),
+    ...replayRoutes(services),
     ...deliveryRoutes(services),
     ...deadLetterRoutes(services),
     ...bufferedMessageRoutes(services),

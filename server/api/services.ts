@@ -26,6 +26,9 @@ import type { Requester, StartedByConditions, StartedProcess } from '../../engin
 import type { ThrownFromOutside } from '../../engine/intake/throw-signal.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
 import type { AddressedInboundPort, Transport } from '../../engine/ports/transport.ts';
+import type { Replays } from '../../engine/runs/replay.ts';
+import type { RunChannels } from '../../engine/runs/run-channels.ts';
+import type { Runs } from '../../engine/runs/runs.ts';
 import type { Succession } from '../../engine/store/deployments.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import type { Metrics } from '../../engine/telemetry/metrics.ts';
@@ -192,6 +195,9 @@ export interface Services {
   readonly presence: Pick<Presence, 'catchUp'>;
   readonly backlog: Pick<Backlog, 'read' | 'openEnded' | 'beforeScrape'>;
   readonly instances: InstanceCommands;
+  readonly runs: Runs;
+  readonly runChannels: RunChannels;
+  readonly replays: Replays;
   readonly starts: StartCommands;
   readonly deployments: DeploymentCommands;
   readonly deliveries: DeliveryCommands;

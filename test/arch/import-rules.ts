@@ -96,6 +96,18 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: [...foundation, 'engine/codec', 'engine/deployments', 'engine/turns', 'engine/commit'],
     packages: ['node:'],
   },
+  // Steps are parked as a commit parks what a process sends, and their replays are turns behind a port.
+  'engine/runs': {
+    ours: [
+      ...foundation,
+      'engine/codec',
+      'engine/deployments',
+      'engine/commit/write',
+      'engine/core/data/fairness-key.ts',
+      'engine/relay/batcher.ts',
+    ],
+    packages: ['node:'],
+  },
   'channels/http': { ours: transport, packages: ['node:'] },
   'channels/local': { ours: transport, packages: ['node:'] },
   'channels/pull': {

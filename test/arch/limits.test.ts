@@ -45,6 +45,8 @@ import { MAX_VALUE_SIZE } from '../../engine/core/data/value-size.ts';
 import { STEP_LIMIT, WIDEST_STEP_LIMIT } from '../../engine/core/execute.ts';
 import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
 import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
+import { MAX_RUN_CHANNELS } from '../../engine/runs/run-channels.ts';
+import { MAX_STEPS, MAX_WAITING_BYTES } from '../../engine/runs/step-writer.ts';
 import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
 import { MAX_HISTORY_PAGE_BYTES } from '../../engine/store/queries/instances.ts';
 import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
@@ -132,6 +134,10 @@ const values: Record<string, string> = {
   "Characters of a failure's": count(MAX_MESSAGE_LENGTH, MAX_DETAILS_LENGTH),
   "A service's": count(MAX_CONCURRENT, MAX_PER_MINUTE),
   'Tasks of a channel with': count(MAX_FAIR_TASKS),
+  'Steps of a': count(MAX_STEPS),
+  'Attempts of a step': count(MAX_BACKOFF_ATTEMPTS),
+  'Published contracts': count(MAX_RUN_CHANNELS),
+  'Inputs of steps': size(MAX_WAITING_BYTES),
   'Progress note': size(MAX_PROGRESS_BYTES),
   'Principals, and keys': count(MAX_PRINCIPALS, MAX_KEYS),
   'Grants or groups': count(MAX_ENTRIES),

@@ -1,7 +1,7 @@
 /**
  * Ours. A unit: message in over HTTP, instance started, request in the outbox, parked, fetched by a worker over HTTP,
  * completed by a call of its own (or, with `batchComplete`, with all that were fetched with it), gateway, instance ended
- * with history.
+ * with history. With `stepsPerRun` a unit is a step instead: enqueued over HTTP, fetched, completed, its result stored.
  */
 import { channelsOf, MEASURED, orderChannels, type OrderChannels } from '../../growth/packages.ts';
 import { HttpClient } from '../../http-client.ts';
@@ -25,6 +25,8 @@ class SutraAdapter implements Adapter {
   readonly #maxTasks: number;
   readonly #isBatch: boolean;
   readonly #channels: readonly OrderChannels[];
+  readonly #stepsPerRun: number | null;
+  #run = Promise.resolve('');
   #sentCount = 0;
   #running: Promise<void>[] = [];
   #isOver = false;
@@ -36,6 +38,7 @@ class SutraAdapter implements Adapter {
     this.#workers = workers;
     this.#maxTasks = numberOf(settings, 'maxTasks');
     this.#isBatch = settings['batchComplete'] === true;
+    this.#stepsPerRun = 'stepsPerRun' in settings ? numberOf(settings, 'stepsPerRun') : null;
     // Of `bench:builds`, which deploys as many.
     const count = settings['channels'];
     this.#channels =
@@ -49,10 +52,27 @@ class SutraAdapter implements Adapter {
   }
 
   async send(): Promise<void> {
+    if (this.#stepsPerRun !== null) return this.#enqueue(this.#stepsPerRun);
     const { path } = this.#channels[this.#sentCount++ % this.#channels.length] ?? MEASURED;
     const answer = await this.#client.post(path, orderText);
     if (answer.status !== 202)
       throw new Error(`the order was answered ${String(answer.status)}: ${answer.text}`);
+  }
+
+  /** The runs are left open: the last steps of one are still on their way when the next begins. */
+  async #enqueue(stepsPerRun: number): Promise<void> {
+    const number = this.#sentCount++;
+    if (number % stepsPerRun === 0) this.#run = this.#create('/sutra/runs', '{"name":"orders"}');
+    const [channel] = channelsOf(0, 1, this.#channels);
+    const step = `{"channel":"${channel ?? ''}","idempotencyKey":"${String(number)}","input":${orderText}}`;
+    await this.#create(`/sutra/runs/${await this.#run}/steps`, step);
+  }
+
+  async #create(path: string, body: string): Promise<string> {
+    const answer = await this.#client.post(path, body);
+    if (answer.status !== 201)
+      throw new Error(`${path} was answered ${String(answer.status)}: ${answer.text}`);
+    return (JSON.parse(answer.text) as { id: string }).id;
   }
 
   async stop(): Promise<void> {

@@ -69,6 +69,14 @@ export function refusedChannels(
     const transportIn = ({ deploymentId }: Snapshot): string | undefined =>
       channelOfTask(models.get(deploymentId), requestChannel)?.transport;
     const [old, other] = [transportIn(before), transportIn(snapshot)];
+    if (old === undefined && !requestChannel.startsWith('registered:')) {
+      reasons.add(
+        elementId,
+        tokenId,
+        `the task of ${elementId} was upgraded to ${requestChannel}, and must end first`,
+      );
+      continue;
+    }
     if (old === other) {
       const changed = contractChange(
         models.get(before.deploymentId),

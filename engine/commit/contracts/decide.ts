@@ -7,13 +7,22 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { quoteText } from '../../../base/quote-text.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
 import { findSecret } from '../../codec/contract-checks.ts';
+import type { TaskReplay } from '../../ports/task-completion.ts';
+import type { EndedStep } from '../../store/runs/steps.ts';
 import type { Attempt, FailedTask, TaskBudget } from '../../store/tasks/attempts.ts';
 import type { FoundReceipt, TaskForCompletion } from '../../store/tasks/settle.ts';
-import { isSameHash, judgeAbsence, notTerminal, taskRefusal } from '../../store/tasks/verdict.ts';
+import {
+  isSameHash,
+  judgeAbsence,
+  notTerminal,
+  replayRefusal,
+  taskRefusal,
+} from '../../store/tasks/verdict.ts';
 import { instanceTarget } from '../../turns/turn-answers.ts';
 import type { Target, TaskCommand, TaskFacts, TaskSettlement, TurnAnswer } from '../../turns/turn.ts';
 import {
@@ -43,6 +52,8 @@ export interface ContractStep {
   readonly attempt?: Attempt;
   readonly failed?: FailedTask;
   readonly command?: TaskCommand;
+  /** Of the task of a run's step. */
+  readonly ofRun?: Pick<EndedStep, 'attempts' | 'result'>;
 }
 
 /** `invalid`: the result is refused, and the worker keeps its lock to correct it. */
@@ -138,15 +149,29 @@ function decideCommand(held: Case, command: TaskCommand): Decision {
     if (task.lockOwner === null || task.isLockCurrent) return { kind: 'gone' };
     return failedStep(held, afterLostLock(terms, budget, held.retryDefaults), { status: 'lost' });
   }
+  const facts = { taskId: task.id, channel: task.channel, instanceId: task.instanceId };
+  if (command.kind === 'rearm') {
+    const error = replayRefusal(task) ?? versionRefusal(task, command.replay);
+    const plan = toCall(task, 'callResumed', command.replay?.upgrade?.channel);
+    return error === null
+      ? { kind: 'step', plan, endsTask: false, facts, command }
+      : { kind: 'refused', error };
+  }
   if (task.state === 'blocked') return { kind: 'refused', error: taskRefusal('BLOCKED', task.id) };
   if (task.state !== 'failed') return { kind: 'refused', error: notTerminal(task.id) };
-  const facts = { taskId: task.id, channel: task.channel, instanceId: task.instanceId };
-  if (command.kind === 'rearm')
-    return { kind: 'step', plan: toCall(task, 'callResumed'), endsTask: false, facts, command };
   const rejection = rejectionOf(held.models.get(task.deploymentId), task.channel, settles);
   const plan = rejection === null ? planOf(held) : new EngineError(rejection.code, rejection.message);
   if (plan instanceof EngineError) return { kind: 'invalid', task, error: plan };
   return { kind: 'step', plan, endsTask: true, facts, command };
+}
+
+function versionRefusal(
+  { id, channel }: TaskForCompletion,
+  replay: TaskReplay | undefined,
+): EngineError | null {
+  if (replay === undefined || replay.expectedChannel === channel) return null;
+  const message = `task ${id} is on ${quoteText(channel)}, not on ${quoteText(replay.expectedChannel)}`;
+  return new EngineError('SUTRA.REPLAY.VERSION_CHANGED', message, { attributes: { channel } });
 }
 
 function decideGone(
@@ -272,9 +297,13 @@ function attemptOf({ task, settles, nowMs }: Case, ending: Ending): Attempt {
   };
 }
 
-function toCall(task: TaskForCompletion, kind: 'callSuspended' | 'callResumed'): CompletionPlan {
+function toCall(
+  task: TaskForCompletion,
+  kind: 'callSuspended' | 'callResumed',
+  channel?: string,
+): CompletionPlan {
   if (!task.expectsAnswer) return NO_TURN;
-  const targets = [instanceTarget(task.instanceId, { kind, key: task.idempotencyKey })];
+  const targets = [instanceTarget(task.instanceId, { kind, key: task.idempotencyKey, channel })];
   return { targets, isBroadcast: false, settlesOnly: false };
 }
 

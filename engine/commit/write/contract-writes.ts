@@ -2,6 +2,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { RESOLVE_WITHDRAWN_INCIDENTS } from '../../store/instances/withdrawals.ts';
 import { endAttempts, insertAttempts } from '../../store/tasks/attempts.ts';
+import { upgradeTask } from '../../store/tasks/replay.ts';
 import { REARM_SUSPENDING_TASK } from '../../store/tasks/tasks.ts';
 import type { ContractStep } from '../contracts/decide.ts';
 
@@ -20,6 +21,8 @@ export function writeContractSteps(
   for (const { command, facts } of steps) {
     if (command?.kind === 'rearm')
       writes.push(runner.run(REARM_SUSPENDING_TASK, [facts.taskId, command.retries]));
+    if (command?.kind === 'rearm' && command.replay?.upgrade)
+      writes.push(upgradeTask(runner, facts.taskId, command.replay.upgrade));
     if (command?.kind === 'resolve')
       writes.push(runner.run(RESOLVE_WITHDRAWN_INCIDENTS, [[facts.instanceId], [facts.taskId]]));
   }

@@ -45,6 +45,7 @@ import { journalText } from './journal-text.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';
+import { writeRuns } from './run-writes.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
 import { writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
@@ -137,6 +138,7 @@ export function writeBatch(
   const { deadLetterIds, triggers: settledTriggers } = settled;
   const letters = writeLetters(transaction, deadLetterIds, settledTriggers.letters, options.maxDeadLetters);
   const buffer = writeBuffer(transaction, changed, applied.buffer, options.buffering);
+  const ofRuns = writeRuns(transaction, settled.steps);
   const awaited = parts.concat(aliases, records, withdrawals, triggers.writes, letters.writes);
   if (awaited.length === 0) transaction.commitBehind();
   const transports = new Set(sent.outbox.map((row) => row.transport));
@@ -145,21 +147,28 @@ export function writeBatch(
     released !== null || settled.steps.some(({ failed }) => failed?.isTerminal && failed.isCaught);
   const dueTimes = isDueNow ? [0] : timers.inserts.map((timer) => timer.dueAtMs);
   const earliestTimerMs = dueTimes.length === 0 ? null : Math.min(...dueTimes);
-  return allAnswered(main.concat(calls, others, timerWrites, held, migrations.writes, buffer, awaited)).then(
-    async () => ({
-      transports,
-      earliestTimerMs,
-      hasSignals: await triggers.hasSignals,
-      hasBufferChecks: buffer.length > 0,
-      fetchable:
-        released === null
-          ? await migrations.fetchable
-          : new Map([...(await migrations.fetchable), ...(await released)]),
-      withdrawnFrom,
-      letters: await letters.counts,
-      waiting,
-    }),
-  );
+  return allAnswered(
+    main.concat(calls, others, timerWrites, held, migrations.writes, buffer, awaited, ofRuns ?? []),
+  ).then(async () => ({
+    transports,
+    earliestTimerMs,
+    hasSignals: await triggers.hasSignals,
+    hasBufferChecks: buffer.length > 0,
+    fetchable:
+      released === null && ofRuns === null
+        ? await migrations.fetchable
+        : sumOf([await migrations.fetchable, await released, await ofRuns]),
+    withdrawnFrom,
+    letters: await letters.counts,
+    waiting,
+  }));
+}
+
+function sumOf(counts: readonly (ReadonlyMap<string, number> | null)[]): ReadonlyMap<string, number> {
+  const sums = new Map<string, number>();
+  for (const each of counts)
+    for (const [channel, count] of each ?? []) sums.set(channel, (sums.get(channel) ?? 0) + count);
+  return sums;
 }
 
 /**

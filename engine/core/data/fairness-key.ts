@@ -8,6 +8,12 @@ import type { ChannelDirectory } from '../state/stimulus.ts';
 import { evaluateOver } from './evaluate.ts';
 import { kindOf } from './evaluate.ts';
 
+/** Null: the value is none. */
+export function fairnessKeyFrom(value: Value): string | null {
+  if (typeof value === 'string') return value;
+  return kindOf(value) === 'number' ? toPlainJson(value) : null;
+}
+
 /**
  * Null: the channel has none.
  * @throws ElementFailure also for null. A misspelt name would otherwise put all tasks under one key, unnoticed.
@@ -22,8 +28,8 @@ export function taskFairnessKey(
   if (expression === null) return null;
   const names: Context = { payload: body, header: headers };
   const value = evaluateOver(step, expression, (name) => ownProperty(names, name));
-  if (typeof value === 'string') return value;
-  if (kindOf(value) === 'number') return toPlainJson(value);
+  const key = fairnessKeyFrom(value);
+  if (key !== null) return key;
   throw new ElementFailure(
     'SUTRA.CORE.FAIRNESS_KEY_INVALID',
     `the fairness key that channel ${channel} gives the task of ${elementId} is ${value === null ? 'null' : `a ${kindOf(value)}`}; it must be a string or a number (expression: ${expression.text})`,

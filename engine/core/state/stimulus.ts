@@ -58,8 +58,8 @@ export type Stimulus =
   | (CallError & { readonly kind: 'callError'; readonly key: string; readonly isKept?: true })
   /** The task of the call under `key` is terminal, and its channel has `on-terminal: suspend`. */
   | { readonly kind: 'callSuspended'; readonly key: string }
-  /** A person has given that task new retries. */
-  | { readonly kind: 'callResumed'; readonly key: string }
+  /** A person has given that task new retries. `channel`: it has been upgraded to this one. */
+  | { readonly kind: 'callResumed'; readonly key: string; readonly channel?: string | undefined }
   /** The work of the call that waits under `key` could not be done: this attempt has failed. Of calls with `q:retry`. */
   | { readonly kind: 'callFailed'; readonly key: string; readonly code: string; readonly message: string }
   | (UserTaskCommand & { readonly kind: 'completeUserTask'; readonly variables: Context })

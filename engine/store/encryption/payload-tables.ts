@@ -68,6 +68,8 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     owner: 'task_id',
     columns: { body_hash: 'bytea' },
   },
+  { name: 'run', key: { id: 'uuid' }, owner: 'id', columns: { key_secret: 'bytea' } },
+  { name: 'run_step', key: { id: 'uuid' }, owner: 'id', columns: { result: 'bytea' } },
   {
     name: 'task_attempt',
     key: { task_id: 'uuid', generation: 'integer' },

@@ -67,6 +67,7 @@ WITH gone AS (
     FROM task_attempt AS a
     WHERE a.ended_at <= now() - $1::double precision * interval '1 millisecond'
       AND (a.status = 'lost' OR NOT EXISTS (SELECT FROM external_task AS t WHERE t.id = a.task_id OFFSET 0))
+      AND NOT EXISTS (SELECT FROM run_step AS s WHERE s.id = a.task_id OFFSET 0)
     LIMIT $2::integer
     FOR UPDATE OF a SKIP LOCKED))
   RETURNING 1

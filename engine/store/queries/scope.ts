@@ -13,6 +13,7 @@ const HAS_CHANNEL = {
   instance: false,
   deployment: false,
   incident: false,
+  run: false,
   external_task: true,
   outbox: true,
   dead_letter: true,

@@ -12,6 +12,12 @@ export const IS_SETTLED = `(t.lock_owner IS NULL OR t.policy -> 'contract' IS NU
 /** Of a task `t`: it is terminal and has suspended its instance, so only a turn may change it. */
 export const IS_SUSPENDING = `(t.state = 'failed' AND t.policy -> 'contract' ->> 'onTerminal' IS NOT DISTINCT FROM 'suspend')`;
 
+/** Of a task `t`: it is a step's, so its run must hear of what becomes of it. */
+export const IS_STEP = `(t.policy -> 'contract' -> 'isStep' IS NOT NULL)`;
+
+/** Of a task `t`. */
+export const IS_REPLAY_FORBIDDEN = `(t.policy -> 'contract' -> 'isReplayForbidden' IS NOT NULL)`;
+
 /** When the attempt that began at `lockedAt` times out. Null without `task: timeout`. */
 export function attemptEnd(lockedAt: string, policy = 't.policy'): string {
   return `${lockedAt} + (${policy} -> 'contract' ->> 'timeoutMs')::double precision * interval '1 millisecond'`;

@@ -23,7 +23,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
-import { attemptEnd, HAS_CONTRACT, IS_SUSPENDING } from './contract-rules.ts';
+import { attemptEnd, HAS_CONTRACT, IS_REPLAY_FORBIDDEN, IS_STEP, IS_SUSPENDING } from './contract-rules.ts';
 import type { ReceiptOutcome } from './settle.ts';
 import { judgeAbsence, judgeLock } from './verdict.ts';
 import type { LockFacts, TaskVerdict } from './verdict.ts';
@@ -327,12 +327,15 @@ SELECT r.channel, r.instance_id AS "instanceId"
 FROM rearmed AS r`;
 
 /** Uses `external_task_failed`, `incident_instance`. */
-export const REARM_TASK: Statement = { name: 'rearm_task', text: rearming(`NOT ${IS_SUSPENDING}`) };
+export const REARM_TASK: Statement = {
+  name: 'rearm_task',
+  text: rearming(`NOT (${IS_SUSPENDING} OR ${IS_STEP} OR ${IS_REPLAY_FORBIDDEN})`),
+};
 
-/** In the turn that resumes the task's instance. */
+/** In the turn that resumes the task's instance, or replays the task. */
 export const REARM_SUSPENDING_TASK: Statement = { name: 'rearm_suspending_task', text: rearming('true') };
 
-/** Opens a terminal task again with `retries` and closes its incident. Null: it is not terminal, or suspends its instance. */
+/** Opens a terminal task again with `retries` and closes its incident. Null: it is not terminal, or only a turn may decide. */
 export async function rearmTask(
   connection: Connection,
   taskId: string,
@@ -349,7 +352,7 @@ export const DISCARD_TASK: Statement = {
 WITH discarded AS (
   DELETE FROM external_task AS t
   WHERE id = $1::uuid
-    AND NOT ${IS_SUSPENDING}
+    AND NOT (${IS_SUSPENDING} OR ${IS_STEP})
   RETURNING id, generation, lock_owner, channel, instance_id
 ),
 receipted AS (

@@ -8,7 +8,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
-import type { ReceiptOutcome } from './settle.ts';
+import type { ReceiptOutcome, TaskForCompletion } from './settle.ts';
 
 export type TaskVerdict =
   /** The caller holds the current lock. */
@@ -112,6 +112,19 @@ export function taskRefusal(refusal: TaskRefusal, taskId: string): EngineError {
 export function notTerminal(taskId: string): EngineError {
   const message = `External task ${taskId} is not terminal; it needs no new budget and no resolution.`;
   return new EngineError('SUTRA.EXTERNAL_TASK.NOT_TERMINAL', message, { attributes: { taskId } });
+}
+
+/** Why a task cannot get new retries. Null: it can. */
+export function replayRefusal({
+  id: taskId,
+  state,
+  terms,
+}: Pick<TaskForCompletion, 'id' | 'state' | 'terms'>): EngineError | null {
+  if (state === 'blocked') return taskRefusal('BLOCKED', taskId);
+  if (state !== 'failed') return notTerminal(taskId);
+  if (terms?.isReplayForbidden !== true) return null;
+  const message = `The contract of external task ${taskId} forbids replays; resolve it, or cancel its step or instance.`;
+  return new EngineError('SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN', message, { attributes: { taskId } });
 }
 
 export function isSameHash(left: Uint8Array, right: Uint8Array | null): boolean {

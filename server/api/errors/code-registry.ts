@@ -18,6 +18,7 @@ import { xmlCodes } from '../../../definitions/xml/codes.ts';
 import { coreCodes } from '../../../engine/core/state/codes.ts';
 import { deploymentCodes } from '../../../engine/deployments/codes.ts';
 import { relayCodes } from '../../../engine/relay/codes.ts';
+import { runCodes } from '../../../engine/runs/codes.ts';
 import { storeCodes } from '../../../engine/store/driver/codes.ts';
 import { intakeCodes } from '../../../engine/turns/codes.ts';
 import { compatCodes } from './camunda-codes.ts';
@@ -40,6 +41,7 @@ export const codeTables: ReadonlyArray<readonly [folder: string, table: CodeTabl
   ['engine/turns', intakeCodes],
   ['engine/relay', relayCodes],
   ['engine/deployments', deploymentCodes],
+  ['engine/runs', runCodes],
   ['channels/pull', pullCodes],
   ['channels/pull/services', serviceCodes],
   ['channels/pull/workers', workerCodes],

@@ -19,12 +19,14 @@ const rows = {
   authenticated: { roles: 'all' },
   /** Instances, tasks, incidents, deliveries and history. */
   read: { roles: ['viewer', 'operator'] },
+  /** A run by its id, with its steps and their results. */
+  'runs:read': { roles: ['producer', 'viewer', 'operator'] },
   'deployments:read': { roles: ['viewer', 'operator', 'deployer'] },
   'metrics:read': { roles: ['viewer', 'operator'], isGlobal: true },
   'tasks:work': { roles: ['worker'], audit: { except: 'worker' } },
   'user-tasks:read': { roles: ['user', 'viewer', 'operator'] },
   'user-tasks:work': { roles: ['user', 'operator'], audit: 'always' },
-  /** Messages, signals and starts. */
+  /** Messages, signals, starts, and the steps of runs. */
   'messages:send': { roles: ['producer', 'operator'], audit: { except: 'producer' } },
   /** Cancelling an instance and setting its variables. */
   'instances:write': { roles: ['operator'], audit: 'always' },

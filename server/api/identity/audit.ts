@@ -21,7 +21,15 @@ import { ADMIN_KEY_PRINCIPAL } from './authenticator.ts';
 
 const MAX_TARGET_CHARACTERS = 2_000;
 /** The fields of an answer that say what was changed or created. */
-const ID_FIELDS = ['id', 'instanceId', 'deploymentId', 'messageId', 'deploymentKey', 'processInstanceKey'];
+const ID_FIELDS = [
+  'id',
+  'runId',
+  'instanceId',
+  'deploymentId',
+  'messageId',
+  'deploymentKey',
+  'processInstanceKey',
+];
 
 export class AuditLog {
   readonly #database: Database;

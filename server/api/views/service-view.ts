@@ -1,6 +1,7 @@
 /** A service as operators see it: its policy, and why it does or does not hand out tasks. */
 import { formatDuration } from '../../../base/iso8601.ts';
 import { allowanceOf, startedCount, type Allowance } from '../../../channels/pull/services/allowance.ts';
+import type { Backoff } from '../../../definitions/model/task-contract.ts';
 import type { GateState } from '../../../engine/store/services/gates.ts';
 import type { ServiceName, ServiceSettings } from '../../../engine/store/services/policies.ts';
 
@@ -55,19 +56,18 @@ function reasonOf({ status, count }: Allowance, gate: GateState): string | null 
   }
 }
 
+export function backoffView({ maxAttempts, initialMs, multiplier, maxMs, jitterPercent }: Backoff): object {
+  const [initialDelay, maxDelay] = [formatDuration(initialMs), formatDuration(maxMs)];
+  return { maxAttempts, initialDelay, multiplier, maxDelay, jitterPercent };
+}
+
 export function policyView({ policyVersion, policy }: ServiceSettings): object {
   const { preset, backoff, timeoutMs, maxConcurrent, perMinute, circuit } = policy;
   const custom = preset === 'CUSTOM' ? backoff : null;
   return {
     policyVersion,
     policyPreset: preset,
-    retryPolicy: custom && {
-      maxAttempts: custom.maxAttempts,
-      initialDelay: formatDuration(custom.initialMs),
-      multiplier: custom.multiplier,
-      maxDelay: formatDuration(custom.maxMs),
-      jitterPercent: custom.jitterPercent,
-    },
+    retryPolicy: custom && backoffView(custom),
     defaultTimeout: timeoutMs === null ? null : formatDuration(timeoutMs),
     maxConcurrent,
     rateLimitPerMinute: perMinute,

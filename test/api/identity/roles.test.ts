@@ -26,13 +26,17 @@ const ALLOWED: [RegExp, string][] = [
   [/\/statistics$/, 'viewer operator'],
   [/^GET \/(sutra\/me|openapi.json|v2\/topology|engine-rest\/(version|engine))$/, ROLES.join(' ')],
   [/^\w+ \/admin\/(principals|audit|settings|instances\/\{id\}\/block)/, ''],
+  [/^POST \/admin\/contracts$/, 'deployer'],
+  [/^POST \/(admin\/contracts\/\S+\/test|sutra\/runs\/\S+\/cancel)$/, 'operator'],
+  [/^POST \/sutra\/runs/, 'producer operator'],
+  [/^GET \/sutra\/runs\/\{/, 'producer viewer operator'],
   [/^\w+ \/admin\/(deployments|releases)|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],
   [
     /^\w+ \/admin\/(instances|external-tasks|deliveries|dead-letters|buffered-messages|data-stores|workers|services)/,
     'operator',
   ],
   [
-    /^GET \/(sutra\/(deployments|releases)|engine-rest\/(deployment|process-definition))/,
+    /^GET \/(sutra\/(deployments|releases|contracts)|engine-rest\/(deployment|process-definition))/,
     'viewer operator deployer',
   ],
   [

@@ -28,6 +28,8 @@ const READABLE = {
   principal: 'subject grants groups',
   principal_key: 'hash',
   receipt: 'completion_id token_hash',
+  run_channel: 'files',
+  run_step: 'after_status terms',
   service: 'policy pause_reason starts',
   schema_migration: 'checksum',
   worker: 'principal_id channels',

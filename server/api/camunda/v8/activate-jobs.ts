@@ -16,12 +16,13 @@ import {
 } from '../../../../channels/pull/task-limits.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
+import { STEP_ELEMENT } from '../../../../engine/store/runs/steps.ts';
 import { tasksFor, tokenRequired } from '../../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
-import type { Definitions } from './definitions.ts';
+import { definitionOfStep, type Definitions } from './definitions.ts';
 import { jobJson } from './job-json.ts';
 import { route } from './protocol.ts';
 import { invalidRequest, requiredBody, type RequestBody } from './request-body.ts';
@@ -101,7 +102,10 @@ async function worded(
   task: LockedTask,
   wording: Omit<Parameters<typeof jobJson>[1], 'definition'>,
 ): Promise<string> {
-  const definition = await definitions.of(task.deploymentId, task.processId);
+  const definition =
+    task.elementId === STEP_ELEMENT
+      ? definitionOfStep(task)
+      : await definitions.of(task.deploymentId, task.processId);
   return jobJson(task, { ...wording, definition });
 }
 

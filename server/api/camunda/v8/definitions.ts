@@ -7,6 +7,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
+import type { OutgoingRow } from '../../../../engine/ports/transport.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import type { Services } from '../../services.ts';
 import { allDeployments, versionNumbers } from '../shared/live-definitions.ts';
@@ -69,6 +70,20 @@ export class Definitions {
     // What has a model and no row was deployed by nobody: only a deployment that is being removed.
     return this.#numbers.get(deploymentId) ?? 1;
   }
+}
+
+/** A step of a run has no process, and a job needs one. It gets its run's name, and the key of its deployment. */
+export function definitionOfStep({
+  deploymentId,
+  processId,
+  tenant,
+}: Pick<OutgoingRow, 'deploymentId' | 'processId' | 'tenant'>): Definition {
+  return {
+    processDefinitionKey: definitionKeyOf({ deploymentId, index: 0 }),
+    processDefinitionId: processId,
+    processDefinitionVersion: 1,
+    tenantId: tenantIdOf(tenant),
+  };
 }
 
 function definitionIn(model: PackageModel, processId: string, version: number): Definition {

@@ -3,7 +3,6 @@ import { z } from 'zod';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limits.ts';
 import {
-  BACKOFF_PRESETS,
   MAX_BACKOFF_ATTEMPTS,
   MAX_BACKOFF_MS,
   MAX_MULTIPLIER,
@@ -13,6 +12,7 @@ import {
   MAX_CIRCUIT_OPEN_MS,
   MAX_CONCURRENT,
   MAX_PER_MINUTE,
+  BACKOFF_OF_PRESET,
   POLICY_PRESETS,
   type ServicePolicy,
 } from '../../../../definitions/model/service-policy.ts';
@@ -59,12 +59,6 @@ const policyFields = object({
   ),
 });
 
-const PRESETS = {
-  STANDARD: BACKOFF_PRESETS.standard,
-  AGGRESSIVE: BACKOFF_PRESETS.aggressive,
-  RELAXED: BACKOFF_PRESETS.relaxed,
-};
-
 function backoffOf(given: z.output<typeof policyFields>, context: z.core.ParsePayload): Backoff | null {
   const { preset, maxAttempts, initialDelay: initialMs, multiplier, maxDelay: maxMs, jitterPercent } = given;
   const fields = Object.entries(given).filter(([name]) => Object.hasOwn(customFields, name));
@@ -72,7 +66,7 @@ function backoffOf(given: z.output<typeof policyFields>, context: z.core.ParsePa
     const [extra] = fields.find(([, value]) => value !== null) ?? [];
     if (extra !== undefined)
       return refuse(context, { reason: 'is taken only with the preset CUSTOM' }, extra);
-    return preset === null ? null : PRESETS[preset];
+    return preset === null ? null : BACKOFF_OF_PRESET[preset];
   }
   if (
     maxAttempts === null ||

@@ -22,6 +22,7 @@ import {
   type Schema,
 } from './parts.ts';
 import { releaseSchemas } from './releases.ts';
+import { runSchemas } from './runs.ts';
 import { serviceSchemas } from './services.ts';
 import { statisticsSchemas } from './statistics.ts';
 import { userTaskSchemas } from './user-tasks.ts';
@@ -539,4 +540,5 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...dataStores,
   ...identitySchemas,
   ...statisticsSchemas,
+  ...runSchemas,
 };

@@ -1,0 +1,261 @@
+/** The commands of runs, published contracts and replays. Their lists are in `list-commands.ts`. */
+import { readFileSync } from 'node:fs';
+import { InvalidArgumentError, Option, type Command } from 'commander';
+import { parseExactJsonFile } from '../../definitions/values/exact-json.ts';
+import type { EngineClient } from '../client/engine-client.ts';
+import { isRow, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { formatJson } from '../decision-output.ts';
+import { executionColumns, stepColumns, upgradeColumns } from './columns.ts';
+import {
+  count,
+  note,
+  operateCommand,
+  runAndShow,
+  terminalWidth,
+  uuid,
+  type OperateOptions,
+} from './command.ts';
+import { readRows } from './pages.ts';
+import { formatSheet, formatTable, onOneLine, type Column, type Fact } from './table.ts';
+
+interface ModuleOptions extends OperateOptions {
+  readonly tenant?: string;
+  readonly module?: string;
+  readonly input?: unknown;
+}
+
+interface EnqueueOptions extends ModuleOptions {
+  readonly run?: string;
+  readonly idempotencyKey?: string;
+  readonly after?: string;
+  readonly maxAttempts?: number;
+  readonly timeout?: string;
+}
+
+interface ReplayOptions extends OperateOptions {
+  readonly acknowledgeDuplicateRisk?: true;
+  readonly acknowledgeVersionChange?: true;
+  readonly maxAttempts?: number;
+  readonly to?: string;
+}
+
+export function runCommands(): readonly Command[] {
+  const show = operateCommand('run')
+    .description('Show a run with its steps, or one step with its attempts and its result.')
+    .argument('<id>', 'the run', uuid)
+    .argument('[step]', 'one of its steps', uuid)
+    .action((id: string, step: string | undefined, options: OperateOptions) =>
+      step === undefined
+        ? runAndShow(options, (client) => readRun(client, id), formatRun)
+        : runAndShow(options, (client) => client.get(`/sutra/runs/${id}/steps/${step}`), formatStep),
+    );
+  const finish = operateCommand('finish-run')
+    .description('Say that a run gets no further step.')
+    .argument('<id>', 'the run', uuid)
+    .action((id: string, options: OperateOptions) =>
+      runAndShow(
+        options,
+        (client) => client.post(`/sutra/runs/${id}/finish`),
+        (run) => `finished ${id}: ${shown(run, 'status')}`,
+      ),
+    );
+  const cancel = operateCommand('cancel-run')
+    .description('Cancel all open steps of a run, or one. They can be replayed.')
+    .argument('<id>', 'the run', uuid)
+    .argument('[step]', 'one of its steps', uuid)
+    .action((id: string, step: string | undefined, options: OperateOptions) => {
+      const path = `/sutra/runs/${id}${step === undefined ? '' : `/steps/${step}`}/cancel`;
+      return runAndShow(
+        options,
+        (client) => client.post(path),
+        () => `cancelled ${step ?? id}`,
+      );
+    });
+  return [show, enqueueCommand(), finish, cancel, replayCommand(), ...contractCommands()];
+}
+
+function enqueueCommand(): Command {
+  return withInput(operateCommand('enqueue'))
+    .description('Add a step to a run. Without --run, it makes a finished run of this one step.')
+    .addOption(new Option('--run <id>', 'the run').argParser(uuid).conflicts(['tenant', 'module']))
+    .option('--idempotency-key <text>', 'repeating the command with this key adds nothing')
+    .option('--after <step>', 'wait until this step of the run has succeeded', uuid)
+    .option('--max-attempts <number>', 'attempts, the first included', count)
+    .option('--timeout <duration>', 'the longest that one attempt may take, such as PT5M')
+    .action((channel: string, options: EnqueueOptions) =>
+      runAndShow(options, (client) => enqueue(client, channel, options), formatAdded),
+    );
+}
+
+async function enqueue(client: EngineClient, channel: string, options: EnqueueOptions): Promise<Row> {
+  const { tenant, module, input = {}, idempotencyKey, after, maxAttempts, timeout } = options;
+  const runId =
+    options.run ??
+    shown(await client.post('/sutra/runs', { name: channel, tenant, module, idempotencyKey }), 'id');
+  const step = await client.post(`/sutra/runs/${runId}/steps`, {
+    channel,
+    input,
+    idempotencyKey,
+    after,
+    maxAttempts,
+    timeout,
+  });
+  if (options.run === undefined) await client.post(`/sutra/runs/${runId}/finish`);
+  return { runId, stepId: step['id'], duplicate: step['duplicate'] };
+}
+
+function replayCommand(): Command {
+  return operateCommand('replay-task')
+    .description(
+      'Preview the replay of an exhausted or cancelled task. With --acknowledge-duplicate-risk, replay it.',
+    )
+    .argument('<id>', 'the task or step', uuid)
+    .option('--acknowledge-duplicate-risk', 'you have checked that doing the work again is safe')
+    .option('--max-attempts <number>', 'further attempts (default: 1)', count)
+    .option('--to <version>', 'upgrade it to this version of its contract')
+    .option('--acknowledge-version-change', 'you have checked what that version does')
+    .action((id: string, options: ReplayOptions) => {
+      const path = `/admin/external-tasks/${id}/replay`;
+      const { acknowledgeDuplicateRisk, acknowledgeVersionChange, maxAttempts, to } = options;
+      if (
+        [acknowledgeDuplicateRisk, acknowledgeVersionChange, maxAttempts, to].every(
+          (given) => given === undefined,
+        )
+      )
+        return runAndShow(options, (client) => client.get(path), formatPreview);
+      const replay = async (client: EngineClient): Promise<Row> => {
+        const expectedHandlerVersion = textOf(await client.get(path), 'handlerVersion') ?? undefined;
+        const upgrade = { targetContractVersion: to, expectedHandlerVersion, acknowledgeVersionChange };
+        return client.post(path, { acknowledgeDuplicateRisk, maxAttempts, ...upgrade });
+      };
+      return runAndShow(options, replay, (task) => `replayed ${id} on ${onOneLine(shown(task, 'channel'))}`);
+    });
+}
+
+function contractCommands(): readonly Command[] {
+  const publish = operateCommand('publish-contract')
+    .description('Publish a contract without a package.')
+    .argument('<file>', 'JSON, as POST /admin/contracts takes it', contractFile)
+    .action((contract: Row, options: OperateOptions) =>
+      runAndShow(
+        options,
+        (client) => client.post('/admin/contracts', contract),
+        (row) => `published ${onOneLine(shown(row, 'channel'))}`,
+      ),
+    );
+  const test = withInput(operateCommand('test-contract'))
+    .description('Try a contract with one attempt. A real worker does the work.')
+    .action((channel: string, { tenant, module, input = {}, ...options }: ModuleOptions) => {
+      const path = `/admin/contracts/${encodeURIComponent(channel)}/test`;
+      return runAndShow(options, (client) => client.post(path, { tenant, module, input }), formatAdded);
+    });
+  return [publish, test];
+}
+
+function withInput(command: Command): Command {
+  return command
+    .argument('<channel>', 'the kind of work, such as mail@1')
+    .option('--input <json>', 'the body of the task (default: {})', (text) => jsonOf(Buffer.from(text)))
+    .option('--tenant <name>', "default: the caller's only tenant, else default")
+    .option('--module <name>', "default: the caller's only module, else default");
+}
+
+function jsonOf(bytes: Uint8Array): unknown {
+  const parsed = parseExactJsonFile(bytes);
+  if (parsed.ok) return parsed.value;
+  throw new InvalidArgumentError(`It must be JSON: ${parsed.message}.`);
+}
+
+function contractFile(path: string): Row {
+  let bytes: Uint8Array;
+  try {
+    bytes = readFileSync(path);
+  } catch {
+    throw new InvalidArgumentError('The file cannot be read.');
+  }
+  const contract = jsonOf(bytes);
+  if (isRow(contract)) return contract;
+  throw new InvalidArgumentError('It must hold a JSON object.');
+}
+
+async function readRun(client: EngineClient, id: string): Promise<Row> {
+  const path = `/sutra/runs/${id}`;
+  const first = await client.get(path);
+  const cursor = textOf(first, 'nextCursor');
+  const later =
+    cursor === null ? [] : (await readRows(client, { path, field: 'steps' }, { cursor }, null)).rows;
+  return { ...first, steps: [...rowsOf(first, 'steps'), ...later], nextCursor: null };
+}
+
+function formatAdded(added: Row): string {
+  if (added['duplicate'] === true) note('The run had this step already.');
+  return `run   ${shown(added, 'runId')}\nstep  ${shown(added, 'stepId')}`;
+}
+
+function formatRun(run: Row, nowMs: number): string {
+  const facts = factsOf(run, {
+    run: 'id',
+    name: 'name',
+    tenant: 'tenant',
+    module: 'module',
+    status: 'status',
+    finished: 'isFinished',
+    created: 'createdAt',
+  });
+  return withTables(facts, [rowsOf(run, 'steps'), stepColumns(nowMs)]);
+}
+
+function formatStep(step: Row, nowMs: number): string {
+  const names = {
+    step: 'id',
+    channel: 'channel',
+    status: 'status',
+    key: 'idempotencyKey',
+    due: 'dueAt',
+    attempts: 'attempts',
+    'at most': 'maxAttempts',
+  };
+  const after = rowOf(step, 'after');
+  const facts: Fact[] = [
+    ...factsOf(step, names),
+    ['after', after === null ? [] : [`${shown(after, 'stepId')} ${shown(after, 'status')}`]],
+    ['result', (step['result'] ?? null) === null ? [] : formatJson(step['result']).split('\n')],
+  ];
+  return withTables(facts, [rowsOf(step, 'executions'), executionColumns(nowMs)]);
+}
+
+function formatPreview(preview: Row, nowMs: number): string {
+  const names = {
+    task: 'taskId',
+    channel: 'channel',
+    replayable: 'isReplayable',
+    because: 'reason',
+    effect: 'effect',
+    attempts: 'attempts',
+    'last error': 'lastError',
+  };
+  const executions = [rowsOf(preview, 'executions'), executionColumns(nowMs)] as const;
+  return withTables(factsOf(preview, names), executions, [
+    rowsOf(preview, 'upgrades'),
+    upgradeColumns(nowMs),
+  ]);
+}
+
+/** @param names the row's field by the fact's name */
+function factsOf(row: Row, names: Readonly<Record<string, string>>): Fact[] {
+  return Object.entries(names).map(([name, field]) => [
+    name,
+    [shown(row, field)].filter((text) => text !== ''),
+  ]);
+}
+
+function withTables(
+  facts: readonly Fact[],
+  ...tables: (readonly [readonly Row[], readonly Column<Row>[]])[]
+): string {
+  const width = terminalWidth();
+  const filled = tables
+    .filter(([rows]) => rows.length > 0)
+    .map(([rows, columns]) => formatTable(rows, columns, width));
+  return [formatSheet(facts, width), ...filled].join('\n\n');
+}

@@ -1,0 +1,12 @@
+import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import { isContext, type Value } from '../../definitions/values/value.ts';
+
+/** JSON with the keys of every object sorted, and with all the digits of its numbers. The order of lists stays. */
+export function canonicalJson(value: Value): string {
+  if (Array.isArray(value)) return `[${value.map(canonicalJson).join(',')}]`;
+  if (!isContext(value)) return toPlainJson(value);
+  const members = Object.entries(value)
+    .sort(([one], [other]) => (one < other ? -1 : 1))
+    .map(([key, member]) => `${JSON.stringify(key)}:${canonicalJson(member)}`);
+  return `{${members.join(',')}}`;
+}

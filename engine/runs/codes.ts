@@ -1,0 +1,104 @@
+/** The error codes of runs, published contracts and replays. */
+import type { CodeTable } from '../../base/engine-error.ts';
+
+export const runCodes = {
+  'SUTRA.RUN.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'never',
+    meaning: 'There is no such run, or it is past its retention.',
+    remedy: 'Check the id, or create a new run.',
+  },
+  'SUTRA.RUN.STEP_NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'never',
+    meaning: 'The run has no step with this id.',
+    remedy: 'Nothing was changed. A step can wait only for a step of its own run.',
+  },
+  'SUTRA.RUN.FINISHED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The run was finished or cancelled, and takes no further steps.',
+    remedy: 'Nothing was changed. Add the step to a new run.',
+  },
+  'SUTRA.RUN.FULL': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The run has as many steps as a run may have.',
+    remedy: 'Nothing was changed. Finish it, and add the step to a new run.',
+  },
+  'SUTRA.RUN.ENDED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The run or step to cancel has succeeded, or the step was skipped.',
+    remedy: 'Nothing was changed. Read it to see its result.',
+  },
+  'SUTRA.RUN.BUSY': {
+    httpStatus: 503,
+    retry: 'safe',
+    meaning: 'A step to cancel stayed locked by another transaction.',
+    remedy: 'The other steps are cancelled. Repeat the call.',
+  },
+  'SUTRA.RUN.INPUT_INVALID': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning:
+      "The input of a step does not satisfy the input schema of its channel's contract, or gives the channel's expressions no priority or fairness key.",
+    remedy: 'Nothing was changed. The message names the place in the input.',
+  },
+  'SUTRA.RUN.CHANNEL_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      "A step's channel is not a pull channel, has a name that no channel can have, or is a contract whose package has retired.",
+    remedy: 'Nothing was changed. Name another channel, or deploy or publish the contract again.',
+  },
+  'SUTRA.RUN.TOO_MANY_CHANNELS': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The module has as many channels without a package as it may have.',
+    remedy: 'Nothing was changed. A channel names a kind of work: put ids into the input, not into its name.',
+  },
+  'SUTRA.CONTRACT.INVALID': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning:
+      'The contract to publish has a schema that cannot be used, or values that contradict each other or a ceiling.',
+    remedy: 'Nothing was published. attributes.findings lists the errors.',
+  },
+  'SUTRA.CONTRACT.CONFLICT': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning:
+      'Another contract is published under this name and version, or a deployed package declares the channel.',
+    remedy: 'Nothing was published. A contract never changes: publish it under a new version.',
+  },
+  'SUTRA.CONTRACT.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'after-change',
+    meaning: 'The module has no contract with this name and version.',
+    remedy: 'Nothing was changed. GET /sutra/contracts lists the contracts.',
+  },
+  'SUTRA.REPLAY.NOT_ACKNOWLEDGED': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning:
+      'A replay lacks acknowledgeDuplicateRisk, or an upgrade lacks acknowledgeVersionChange or expectedHandlerVersion.',
+    remedy:
+      'Nothing was changed. An earlier attempt may have had its effect. Check that at the destination, then send the field that the message names.',
+  },
+  'SUTRA.REPLAY.VERSION_CHANGED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The task is not on the version that the replay expected: somebody has upgraded it since the preview.',
+    remedy: 'Nothing was changed. Preview the replay again.',
+  },
+  'SUTRA.REPLAY.UPGRADE_REFUSED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: "The target of an upgrade does not exist, forbids replays, or does not take the task's input.",
+    remedy: 'Nothing was changed. Choose an entry of the preview that has isSelectable.',
+  },
+} as const satisfies CodeTable;
+
+export type RunCode = keyof typeof runCodes;

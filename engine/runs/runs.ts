@@ -1,0 +1,181 @@
+/** Runs: groups of durable steps that need no process model. See docs/runs.md. Callers check the scope. */
+import { createHmac, randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EngineError } from '../../base/engine-error.ts';
+import { newId } from '../../base/new-id.ts';
+import { inputViolation } from '../codec/contract-checks.ts';
+import type { TransactionalSink } from '../ports/transport.ts';
+import { afterCommit } from '../store/driver/connection-errors.ts';
+import type { Database, Transaction } from '../store/driver/database.ts';
+import { refuseOldReplicas } from '../store/old-replicas.ts';
+import { readRun, type RunRow } from '../store/queries/runs.ts';
+import { cancelStepTasks } from '../store/runs/cancel.ts';
+import { findRun, insertRun, lockRuns, readRunHead, updateRuns, type RunHead } from '../store/runs/runs.ts';
+import { endSteps, type StepDependency } from '../store/runs/steps.ts';
+import { canonicalJson } from './canonical-json.ts';
+import { runNotFound } from './refusals.ts';
+import type { RunChannels, ServedChannel } from './run-channels.ts';
+import { stepOrder, type Budget, type StepOrder } from './step-order.ts';
+import { stepTask, type TaskMaking, type TaskWishes } from './step-task.ts';
+import { StepWriter, type AddedStep } from './step-writer.ts';
+
+const MAX_REMEMBERED_RUNS = 10_000;
+
+/** A turn holds a task for milliseconds. */
+const CANCEL_TRIES = 100;
+const CANCEL_PAUSE_MS = 50;
+
+export interface NewRun extends Pick<RunHead, 'tenant' | 'module' | 'name'> {
+  readonly idempotencyKey: string | null;
+}
+
+export interface StepRequest extends Pick<TaskWishes, 'input' | 'maxAttempts' | 'timeoutMs'> {
+  readonly channel: string;
+  /** Null: the channel's. */
+  readonly priority: number | null;
+  /** Null: one is derived from the operation. */
+  readonly idempotencyKey: string | null;
+  readonly after: StepDependency | null;
+}
+
+export interface RunsOptions extends TaskMaking {
+  readonly database: Database;
+  readonly channels: RunChannels;
+  readonly sink: TransactionalSink;
+  readonly newBudget: () => Budget;
+  /** Tasks have become fetchable; by channel. */
+  readonly released: (counts: ReadonlyMap<string, number>) => void;
+}
+
+export class Runs {
+  readonly #options: RunsOptions;
+  readonly #writer: StepWriter;
+  readonly #heads = new Map<string, RunHead>();
+  #hasNoOldReplicas = false;
+
+  constructor(options: RunsOptions) {
+    this.#options = options;
+    this.#writer = new StepWriter(options.database, options.sink);
+  }
+
+  async create({
+    idempotencyKey,
+    ...named
+  }: NewRun): Promise<{ readonly run: RunRow; readonly isDuplicate: boolean }> {
+    const { database } = this.#options;
+    // Such a replica would complete a step's task without telling its run.
+    if (!this.#hasNoOldReplicas) await refuseOldReplicas(database, 'a run');
+    this.#hasNoOldReplicas = true;
+    const head = { id: newId(), keySecret: randomBytes(32), ...named };
+    // Again only if the retention deletes the earlier run at this very moment.
+    for (;;) {
+      const createdAt = await insertRun(database, head, idempotencyKey);
+      if (createdAt !== null) {
+        this.#remember(head);
+        const fresh = {
+          status: 'RUNNING',
+          isFinished: false,
+          stepCount: 0,
+          createdAt,
+          updatedAt: createdAt,
+          endedAt: null,
+        } as const;
+        return { run: { id: head.id, ...named, ...fresh }, isDuplicate: false };
+      }
+      const earlierId = await findRun(database, head, idempotencyKey);
+      const run = earlierId === null ? null : await readRun(database, earlierId);
+      if (run !== null) return { run, isDuplicate: true };
+    }
+  }
+
+  /** The run may have been deleted since; what acts on it finds that out. @throws EngineError SUTRA.RUN.NOT_FOUND */
+  async head(id: string): Promise<RunHead> {
+    const head = this.#heads.get(id) ?? (await readRunHead(this.#options.database, id));
+    if (head === null) throw runNotFound(id);
+    return this.#remember(head);
+  }
+
+  /** @throws EngineError SUTRA.RUN.* */
+  async enqueue(
+    run: RunHead,
+    request: StepRequest,
+  ): Promise<AddedStep & { readonly idempotencyKey: string }> {
+    const { channel, input, after } = request;
+    const served = await this.#options.channels.forStep({ tenant: run.tenant, module: run.module, channel });
+    const order = this.check(served, input, request.priority);
+    const idempotencyKey = request.idempotencyKey ?? derivedKey(run, request);
+    const task = stepTask(this.#options, served, run, { ...request, ...order, idempotencyKey });
+    return { idempotencyKey, ...(await this.#writer.add(task, after)) };
+  }
+
+  /** Returns the place that such a step would have in its queue. @throws EngineError SUTRA.RUN.INPUT_INVALID */
+  check({ model, channel }: ServedChannel, input: StepRequest['input'], priority: number | null): StepOrder {
+    const violation = inputViolation(model, channel.name, input);
+    if (violation === null) return stepOrder(channel, input, priority, this.#options.newBudget);
+    throw new EngineError('SUTRA.RUN.INPUT_INVALID', violation, { attributes: { channel: channel.name } });
+  }
+
+  /** The run takes no further steps, and succeeds when all that it has are done. */
+  async finish(id: string): Promise<RunRow> {
+    await this.#options.database.transaction((transaction) => {
+      const writes = Promise.all([lockRuns(transaction, [id]), updateRuns(transaction, [id], true)]);
+      transaction.commitBehind();
+      return writes;
+    });
+    return afterCommit(this.read(id));
+  }
+
+  /** @throws EngineError SUTRA.RUN.NOT_FOUND */
+  async read(id: string): Promise<RunRow> {
+    const run = await readRun(this.#options.database, id);
+    if (run === null) throw runNotFound(id);
+    return run;
+  }
+
+  /**
+   * Cancels one step, or with null all steps that have not succeeded, and then also finishes the run.
+   * @throws EngineError SUTRA.RUN.BUSY
+   */
+  async cancel(runId: string, stepId: string | null): Promise<void> {
+    const { database, released } = this.#options;
+    for (let tries = 0; tries < CANCEL_TRIES; tries += 1) {
+      const { counts, isDone } = await database.transaction((transaction) =>
+        cancelUnlocked(transaction, runId, stepId),
+      );
+      released(counts);
+      if (isDone) return;
+      await sleep(CANCEL_PAUSE_MS);
+    }
+    throw new EngineError('SUTRA.RUN.BUSY', `a step of run ${runId} stays locked by another transaction`);
+  }
+
+  #remember(head: RunHead): RunHead {
+    if (this.#heads.size >= MAX_REMEMBERED_RUNS) this.#heads.clear();
+    this.#heads.set(head.id, head);
+    return head;
+  }
+}
+
+/** The same operation in the same run has the same key, whatever the order of its input's fields. */
+function derivedKey({ id, keySecret }: RunHead, { channel, after, input }: StepRequest): string {
+  const operation = canonicalJson([id, channel, after?.stepId ?? null, after?.status ?? null, input]);
+  return createHmac('sha256', keySecret).update(operation).digest('hex');
+}
+
+/** Cancels the steps whose rows no turn has. */
+async function cancelUnlocked(
+  transaction: Transaction,
+  runId: string,
+  stepId: string | null,
+): Promise<{ readonly counts: ReadonlyMap<string, number>; readonly isDone: boolean }> {
+  const [, steps] = await Promise.all([
+    lockRuns(transaction, [runId]),
+    cancelStepTasks(transaction, runId, stepId),
+  ]);
+  const ended = steps.flatMap(({ id, attempts }) =>
+    attempts === null ? [] : [{ id, runId, outcome: 'CANCELLED', attempts, result: null } as const],
+  );
+  const counts = await endSteps(transaction, ended);
+  await updateRuns(transaction, [runId], stepId === null);
+  return { counts, isDone: ended.length === steps.length };
+}

@@ -1,0 +1,47 @@
+/** A step's place in its queue: the channel's `priority` and `fairness-key`, over the step's input as `payload`. */
+import { EngineError } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { ChannelDefinition, TaskPolicy } from '../../definitions/model/package-model.ts';
+import { priorityFault } from '../../definitions/model/task-priority.ts';
+import { ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
+import { fairnessKeyFrom } from '../core/data/fairness-key.ts';
+
+type Expression = NonNullable<TaskPolicy['priority']>;
+export type Budget = Parameters<Expression['evaluate']>[1];
+
+export interface StepOrder {
+  readonly priority: number;
+  readonly fairnessKey?: string;
+}
+
+/**
+ * @param wished the step's own priority, which goes before the channel's
+ * @throws EngineError SUTRA.RUN.INPUT_INVALID where a process would get an incident
+ */
+export function stepOrder(
+  { name: channel, task }: ChannelDefinition,
+  input: Value,
+  wished: number | null,
+  newBudget: () => Budget,
+): StepOrder {
+  const names: Context = { payload: input, header: {} };
+  const judged = <T>(what: string, expression: Expression, accept: (value: Value) => T | null): T => {
+    let accepted: T | null = null;
+    try {
+      accepted = accept(expression.evaluate((name) => ownProperty(names, name), newBudget()));
+    } catch {
+      // Refused below. The reason may quote the input.
+    }
+    if (accepted !== null) return accepted;
+    const message = `the input gives the channel ${quoteText(channel)} no ${what} (expression: ${expression.text})`;
+    throw new EngineError('SUTRA.RUN.INPUT_INVALID', message, { attributes: { channel } });
+  };
+  const { priority: ranking = null, fairnessKey: sharing } = task ?? {};
+  const priority = wished ?? (ranking === null ? 0 : judged('priority', ranking, priorityFrom));
+  if (sharing === undefined) return { priority };
+  return { priority, fairnessKey: judged('fairness key', sharing, fairnessKeyFrom) };
+}
+
+function priorityFrom(value: Value): number | null {
+  return typeof value === 'number' && priorityFault(value) === null ? value : null;
+}

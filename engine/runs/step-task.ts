@@ -1,0 +1,91 @@
+/**
+ * The task of a step. It is made as a process would send it, so that a channel's and a service's policy apply alike.
+ *
+ * T1 Attempts come from the step, else the channel, else its service, else the preset `standard`. The timeout likewise.
+ * T2 A step's task always follows the rules of contracts, so every attempt is recorded and ends in a turn.
+ */
+import { BACKOFF_PRESETS } from '../../definitions/model/backoff.ts';
+import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
+import type { Value } from '../../definitions/values/value.ts';
+import type { OutboxRowOf } from '../commit/write/outbox-row.ts';
+import type { OutgoingRow } from '../ports/transport.ts';
+import type { RunHead } from '../store/runs/runs.ts';
+import { STEP_ELEMENT } from '../store/runs/steps.ts';
+import type { ServedChannel } from './run-channels.ts';
+import type { StepOrder } from './step-order.ts';
+
+/** Null: as the policy says. */
+export interface TaskWishes extends StepOrder {
+  readonly input: Value;
+  readonly idempotencyKey: string;
+  readonly maxAttempts: number | null;
+  readonly timeoutMs: number | null;
+}
+
+export interface TaskMaking {
+  readonly outboxRowOf: OutboxRowOf;
+  /** `sutra.external-task.max-retries`. */
+  readonly maxRetries: number;
+}
+
+export interface StepTask extends OutgoingRow {
+  readonly policy: { readonly contract: TaskTerms };
+}
+
+/** The task that a send to the channel would make now. */
+export function taskOn(
+  { outboxRowOf }: TaskMaking,
+  { model, channel }: ServedChannel,
+  { id, name: processId }: Pick<RunHead, 'id' | 'name'>,
+  { input, idempotencyKey, priority, fairnessKey }: TaskWishes,
+): OutgoingRow {
+  const { deploymentId, identity } = model;
+  const send = {
+    kind: 'send',
+    deploymentId,
+    processId,
+    elementId: STEP_ELEMENT,
+    channel: channel.name,
+    idempotencyKey,
+    headers: {},
+    contentType: 'application/json',
+    body: input,
+    expectsAnswer: false,
+    priority,
+    registeredName: null,
+    deadlineMs: null,
+    terminalWait: null,
+    ...(fairnessKey === undefined ? {} : { fairnessKey }),
+  } as const;
+  return outboxRowOf(
+    { id, tenant: identity.tenant, module: identity.module, deploymentId, processId },
+    send,
+    model,
+  );
+}
+
+export function stepTask(
+  making: TaskMaking,
+  served: ServedChannel,
+  run: Pick<RunHead, 'id' | 'name'>,
+  wishes: TaskWishes,
+): StepTask {
+  const row = taskOn(making, served, run, wishes);
+  const { task } = served.channel;
+  const given = (row.policy as Partial<StepTask['policy']>).contract ?? DEFAULT_TERMS;
+  const hasRetryPolicy = given.backoff !== null || (task?.retryTimeoutMs ?? null) !== null;
+  const fallback = hasRetryPolicy ? null : BACKOFF_PRESETS.standard;
+  const contract: TaskTerms = {
+    isStep: true,
+    ...given,
+    ...(task?.contract === undefined ? { lostLock: 'spends', badResult: 'terminal' } : {}),
+    onTerminal: 'wait',
+    timeoutMs: wishes.timeoutMs ?? given.timeoutMs,
+    backoff: given.backoff ?? fallback,
+  };
+  const hasAttempts = fallback === null || (task?.retries ?? null) !== null;
+  const retries =
+    wishes.maxAttempts ?? (hasAttempts ? row.retries : Math.min(fallback.maxAttempts, making.maxRetries));
+  // A channel may have no retries; its task still gets one attempt.
+  return { ...row, retries: Math.max(retries, 1), policy: { ...row.policy, contract } };
+}

@@ -1,0 +1,211 @@
+/** What people and producers read of runs and their steps. */
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
+import type { Database, Statement } from '../driver/database.ts';
+import { opening } from '../encryption/open-rows.ts';
+import type { StepDependency, StepOutcome } from '../runs/steps.ts';
+import { WORKER_ID } from '../tasks/lock-owner.ts';
+import {
+  decodeCursor,
+  DIGITS_PART,
+  encodeCursor,
+  readPage,
+  UUID_PART,
+  type Page,
+  type PageRequest,
+} from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
+
+export const RUN_STATUSES = ['RUNNING', 'SUCCEEDED', 'FAILED'] as const;
+
+export interface RunRow {
+  readonly id: string;
+  readonly name: string;
+  readonly tenant: string;
+  readonly module: string;
+  readonly status: (typeof RUN_STATUSES)[number];
+  readonly isFinished: boolean;
+  readonly stepCount: number;
+  readonly createdAt: Date;
+  readonly updatedAt: Date;
+  readonly endedAt: Date | null;
+}
+
+/** Asked as "not open", so that the planner goes by the run and not through all terminal tasks. */
+const STATUS = `CASE
+    WHEN ended_at IS NOT NULL THEN 'SUCCEEDED'
+    WHEN EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = run.id AND t.state <> 'open' OFFSET 0) THEN 'FAILED'
+    ELSE 'RUNNING'
+  END`;
+
+const RUN_COLUMNS = `id, name, tenant, module, ${STATUS} AS status, is_finished AS "isFinished", step_count AS "stepCount",
+  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt"`;
+
+/** Uses the primary key and `external_task_instance`. */
+export const READ_RUN: Statement = {
+  name: 'read_run',
+  text: `
+SELECT ${RUN_COLUMNS}
+FROM run
+WHERE id = $1::uuid`,
+};
+
+export async function readRun(database: Database, id: string): Promise<RunRow | null> {
+  return (await database.run<RunRow>(READ_RUN, [id]))[0] ?? null;
+}
+
+/** Null: not filtered by. */
+export interface RunFilter extends Scoped {
+  readonly status: RunRow['status'] | null;
+  readonly name: string | null;
+  readonly tenant: string | null;
+  readonly module: string | null;
+}
+
+/** LIST_RUNS, newest first. Uses the primary key, or `run_ended` for those that have not succeeded. */
+export function listRuns(database: Database, filter: RunFilter, page: PageRequest): Promise<Page<RunRow>> {
+  const builder = rowsInScope(database, 'run', filter.scope)
+    .select(database.knex.raw(RUN_COLUMNS))
+    .orderBy('id', 'desc');
+  for (const column of ['name', 'tenant', 'module'] as const) {
+    if (filter[column] !== null) builder.where(column, filter[column]);
+  }
+  if (filter.status === 'SUCCEEDED') builder.whereNotNull('ended_at');
+  else if (filter.status !== null)
+    builder.whereNull('ended_at').whereRaw(`${STATUS} = ?::text`, [filter.status]);
+  if (page.cursor !== null)
+    builder.where('id', '<', decodeCursor('list_runs', page.cursor, [UUID_PART])[0] ?? '');
+  return readPage<RunRow>(database, { list: 'list_runs', builder, page }, ({ id }) => [id]);
+}
+
+export const STEP_STATUSES = [
+  'WAITING',
+  'QUEUED',
+  'RUNNING',
+  'RETRY_SCHEDULED',
+  'SUCCEEDED',
+  'EXHAUSTED',
+  'CANCELLED',
+  'SKIPPED',
+] as const;
+
+export interface StepRow {
+  readonly id: string;
+  readonly position: number;
+  readonly channel: string;
+  readonly idempotencyKey: string;
+  readonly status: 'WAITING' | 'QUEUED' | 'RUNNING' | 'RETRY_SCHEDULED' | StepOutcome;
+  readonly after: StepDependency | null;
+  readonly attempts: number;
+  readonly maxAttempts: number;
+  /** From when a worker can get it. Null: it runs, waits for another step, or has ended. */
+  readonly dueAt: Date | null;
+  readonly terms: TaskTerms;
+  readonly lastError: string | null;
+  /** Null: it has no result. */
+  readonly contentType: string | null;
+  /** Null also for one that is longer than was asked for. */
+  readonly result: Uint8Array | null;
+  readonly createdAt: Date;
+  readonly endedAt: Date | null;
+}
+
+const selectSteps = (result: string): string => `
+SELECT s.id, s.position, s.channel, s.idempotency_key AS "idempotencyKey",
+  CASE
+    WHEN t.state IS DISTINCT FROM 'open' THEN s.outcome
+    WHEN t.held THEN 'WAITING'
+    WHEN t.lock_owner IS NOT NULL THEN 'RUNNING'
+    WHEN t.visible_at > now() THEN 'RETRY_SCHEDULED'
+    ELSE 'QUEUED'
+  END AS status,
+  CASE WHEN s.after_id IS NOT NULL THEN json_build_object('stepId', s.after_id, 'status', s.after_status) END AS after,
+  COALESCE(t.generation, s.attempts) AS attempts, GREATEST(s.max_attempts, t.failures + t.retries) AS "maxAttempts",
+  CASE WHEN t.state = 'open' AND NOT t.held AND t.lock_owner IS NULL THEN t.visible_at END AS "dueAt",
+  s.terms, t.last_error AS "lastError", s.content_type AS "contentType", ${result} AS result, s.created_at AS "createdAt",
+  CASE WHEN t.state IS DISTINCT FROM 'open' THEN s.ended_at END AS "endedAt"
+FROM run_step AS s
+LEFT JOIN LATERAL (
+  SELECT state, held, lock_owner, visible_at, generation, failures, retries, last_error
+  FROM external_task
+  WHERE id = s.id
+  OFFSET 0
+) AS t ON true`;
+
+const openSteps = opening<StepRow>((step) => step.id, ['lastError', 'result']);
+
+/** Uses the primary keys. `IS TRUE` keeps the planner off the indexes by run. */
+export const READ_STEP: Statement = {
+  name: 'read_step',
+  text: `${selectSteps('s.result')}
+WHERE s.id = $2::uuid AND (s.run_id = $1::uuid) IS TRUE`,
+};
+
+export async function readStep(database: Database, runId: string, id: string): Promise<StepRow | null> {
+  return openSteps(database.cipher, await database.run<StepRow>(READ_STEP, [runId, id]))[0] ?? null;
+}
+
+/** Longer results are left out of a list. */
+export const MAX_LISTED_RESULT_BYTES = 8_192;
+
+/** Uses `run_step_position`. It reads results that are a little longer too, because encryption adds to their size. */
+export const LIST_STEPS: Statement = {
+  name: 'list_steps',
+  text: `${selectSteps(`CASE WHEN octet_length(s.result) <= ${MAX_LISTED_RESULT_BYTES + 100} THEN s.result END`)}
+WHERE s.run_id = $1::uuid AND s.position > $2::bigint AND ($4::text[] IS NULL OR s.channel = ANY ($4::text[]))
+ORDER BY s.position
+LIMIT $3::integer`,
+};
+
+/** In the order in which they were added. @param channels null: any */
+export async function listSteps(
+  database: Database,
+  runId: string,
+  channels: readonly string[] | null,
+  { limit, cursor }: PageRequest,
+): Promise<Page<StepRow>> {
+  const [after = '0'] = cursor === null ? [] : decodeCursor('list_steps', cursor, [DIGITS_PART]);
+  const found = await database.run<StepRow>(LIST_STEPS, [runId, after, limit + 1, channels]);
+  const rows = openSteps(database.cipher, found.slice(0, limit)).map((step) =>
+    (step.result?.length ?? 0) > MAX_LISTED_RESULT_BYTES ? { ...step, result: null } : step,
+  );
+  const nextCursor =
+    found.length > limit ? encodeCursor('list_steps', [String(rows.at(-1)?.position)]) : null;
+  return { rows, nextCursor };
+}
+
+export interface Execution {
+  readonly taskId: string;
+  readonly attempt: number;
+  readonly channel: string;
+  readonly status: string;
+  readonly workerId: string;
+  readonly error: string | null;
+  readonly endedAt: Date;
+}
+
+/** Uses `task_attempt_pkey`. */
+export const LIST_EXECUTIONS: Statement = {
+  name: 'list_executions',
+  text: `
+SELECT asked.id AS "taskId", a.generation AS attempt, a.channel, a.status, ${WORKER_ID} AS "workerId", a.error,
+  a.ended_at AS "endedAt"
+FROM unnest($1::uuid[]) AS asked (id)
+CROSS JOIN LATERAL (
+  SELECT generation, channel, status, lock_owner, error, ended_at
+  FROM task_attempt
+  WHERE task_id = asked.id
+  ORDER BY generation DESC
+  LIMIT $2::integer
+) AS a
+ORDER BY a.generation`,
+};
+
+/** The latest `limit` attempts that have ended of each task, the oldest first. */
+export async function listExecutions(
+  database: Database,
+  taskIds: readonly string[],
+  limit: number,
+): Promise<readonly Execution[]> {
+  const rows = await database.run<Execution>(LIST_EXECUTIONS, [taskIds, limit]);
+  return opening<Execution>((row) => row.taskId, ['error'])(database.cipher, rows);
+}

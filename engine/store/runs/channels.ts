@@ -1,0 +1,101 @@
+/** Channels that exist without a package: published contracts, and those made for a step. */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { DeploymentFile } from '../deployments.ts';
+import type { Statement } from '../driver/database.ts';
+
+export interface RunChannelRow {
+  readonly id: string;
+  readonly tenant: string;
+  readonly module: string;
+  readonly channel: string;
+  readonly isContract: boolean;
+  /** The text of each file by its path. */
+  readonly files: Readonly<Record<string, string>>;
+}
+
+/** The lock of `LOCK_MODULE`, so that a package and a published contract do not both take a channel. */
+export const LOCK_RUN_CHANNELS: Statement = {
+  name: 'lock_run_channels',
+  text: `
+SELECT pg_advisory_xact_lock(1937077346, hashtext($1::text || chr(31) || $2::text))`,
+};
+
+/** Uses the unique index. */
+export const LIST_RUN_CHANNELS: Statement = {
+  name: 'list_run_channels',
+  text: `
+SELECT id, channel, is_contract AS "isContract"
+FROM run_channel
+WHERE tenant = $1::text AND module = $2::text`,
+};
+
+/** Those of a module. Nobody adds one before the transaction ends. */
+export async function lockRunChannels(
+  transaction: StatementRunner,
+  { tenant, module }: Pick<RunChannelRow, 'tenant' | 'module'>,
+): Promise<readonly Pick<RunChannelRow, 'id' | 'channel' | 'isContract'>[]> {
+  await transaction.run(LOCK_RUN_CHANNELS, [tenant, module]);
+  return transaction.run(LIST_RUN_CHANNELS, [tenant, module]);
+}
+
+export const INSERT_RUN_CHANNEL: Statement = {
+  name: 'insert_run_channel',
+  text: `
+INSERT INTO run_channel (id, tenant, module, channel, is_contract, files)
+VALUES ($1::text, $2::text, $3::text, $4::text, $5::boolean, $6::text)`,
+};
+
+export function insertRunChannel(runner: StatementRunner, row: RunChannelRow): Promise<unknown> {
+  const { id, tenant, module, channel, isContract, files } = row;
+  return runner.run(INSERT_RUN_CHANNEL, [id, tenant, module, channel, isContract, JSON.stringify(files)]);
+}
+
+/** Uses the primary key. */
+export const READ_RUN_CHANNEL_FILES: Statement = {
+  name: 'read_run_channel_files',
+  text: `
+SELECT files
+FROM run_channel
+WHERE id = $1::text`,
+};
+
+/** None when there is no such channel. */
+export async function readRunChannelFiles(runner: StatementRunner, id: string): Promise<DeploymentFile[]> {
+  const [row] = await runner.run<{ files: string }>(READ_RUN_CHANNEL_FILES, [id]);
+  return filesOf(JSON.parse(row?.files ?? '{}') as RunChannelRow['files']);
+}
+
+export function filesOf(texts: RunChannelRow['files']): DeploymentFile[] {
+  return Object.entries(texts).map(([path, text]) => ({ path, content: Buffer.from(text) }));
+}
+
+export interface ServedRow {
+  readonly id: string;
+  readonly state: 'active' | 'draining';
+  readonly deployedAt: Date;
+  /** Null: a package that somebody deployed. */
+  readonly generatedFor: 'contract' | 'step' | null;
+  /** The same in all rows. It changes with the settings of any service, so replicas need no poll of their own for those. */
+  readonly servicesRevision: number;
+}
+
+/** Scans. A generated package counts as a deployment that drains for ever: it has tasks, and starts nothing. */
+export const LIST_SERVED_DEPLOYMENTS: Statement = {
+  name: 'list_served_deployments',
+  text: `
+SELECT id, state, "deployedAt", "generatedFor", (SELECT COALESCE(sum(revision), 0) FROM service) AS "servicesRevision"
+FROM (
+  SELECT id, state, deployed_at AS "deployedAt", NULL AS "generatedFor"
+  FROM deployment
+  WHERE state IN ('active', 'draining')
+  UNION ALL
+  SELECT id, 'draining', created_at, CASE WHEN is_contract THEN 'contract' ELSE 'step' END
+  FROM run_channel
+) served
+ORDER BY "deployedAt", id`,
+};
+
+/** Everything whose channels a replica serves, the oldest first. */
+export function listServedDeployments(runner: StatementRunner): Promise<ServedRow[]> {
+  return runner.run<ServedRow>(LIST_SERVED_DEPLOYMENTS, []);
+}

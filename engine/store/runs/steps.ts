@@ -1,0 +1,256 @@
+/**
+ * Adding steps to runs and ending them. Every statement here needs the run's lock.
+ *
+ * S1 A step has a task from its beginning until it has succeeded or is skipped.
+ * S2 A waiting step is released when the step before it reaches the status that it waits for. It is skipped when that can
+ *    no longer happen. A failed step can be replayed, so a step that waits for its success goes on waiting.
+ */
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { TaskResult } from '../../ports/task-completion.ts';
+import type { Statement } from '../driver/database.ts';
+import { RowParameters } from '../driver/row-parameters.ts';
+
+/** The element of a step's task. No element of a model has such an id. */
+export const STEP_ELEMENT = '(step)';
+
+export const AFTER_STATUSES = ['SUCCEEDED', 'FAILED'] as const;
+
+export interface StepDependency {
+  readonly stepId: string;
+  readonly status: (typeof AFTER_STATUSES)[number];
+}
+
+export type StepOutcome = 'SUCCEEDED' | 'EXHAUSTED' | 'CANCELLED' | 'SKIPPED';
+
+export interface KnownStep {
+  readonly id: string;
+  readonly runId: string;
+  readonly idempotencyKey: string;
+}
+
+/** Uses `run_step_key`. */
+export const FIND_STEPS_BY_KEY: Statement = {
+  name: 'find_steps_by_key',
+  text: `
+SELECT s.id, k.run_id AS "runId", k.idempotency_key AS "idempotencyKey"
+FROM unnest($1::uuid[], $2::text[]) AS k (run_id, idempotency_key)
+CROSS JOIN LATERAL (
+  SELECT id
+  FROM run_step
+  WHERE run_step.run_id = k.run_id AND run_step.idempotency_key = k.idempotency_key
+  OFFSET 0
+) AS s`,
+};
+
+export function findStepsByKey(
+  runner: StatementRunner,
+  keys: readonly Omit<KnownStep, 'id'>[],
+): Promise<readonly KnownStep[]> {
+  return runner.run<KnownStep>(FIND_STEPS_BY_KEY, [
+    keys.map((key) => key.runId),
+    keys.map((key) => key.idempotencyKey),
+  ]);
+}
+
+export interface StepStanding {
+  readonly id: string;
+  readonly runId: string;
+  /** Null: it has an open task. */
+  readonly outcome: StepOutcome | null;
+}
+
+/** Uses the primary keys. */
+export const READ_STEP_OUTCOMES: Statement = {
+  name: 'read_step_outcomes',
+  text: `
+SELECT s.id, s.run_id AS "runId",
+  CASE WHEN (SELECT t.state FROM external_task AS t WHERE t.id = s.id) IS DISTINCT FROM 'open' THEN s.outcome END AS outcome
+FROM run_step AS s
+WHERE s.id = ANY ($1::uuid[])`,
+};
+
+export function readStepOutcomes(
+  runner: StatementRunner,
+  ids: readonly string[],
+): Promise<readonly StepStanding[]> {
+  return runner.run<StepStanding>(READ_STEP_OUTCOMES, [ids]);
+}
+
+export interface NewStep extends KnownStep {
+  readonly position: number;
+  readonly channel: string;
+  readonly after: StepDependency | null;
+  /** `skipped`: it gets no task. */
+  readonly start: 'now' | 'waiting' | 'skipped';
+  readonly terms: TaskTerms;
+  readonly maxAttempts: number;
+}
+
+const NEW_STEPS = new RowParameters<NewStep>({
+  id: ['uuid', (step) => step.id],
+  run_id: ['uuid', (step) => step.runId],
+  position: ['integer', (step) => step.position],
+  idempotency_key: ['text', (step) => step.idempotencyKey],
+  channel: ['text', (step) => step.channel],
+  after_id: ['uuid', (step) => step.after?.stepId ?? null],
+  after_status: ['text', (step) => step.after?.status ?? null],
+  start: ['text', (step) => step.start],
+  terms: ['jsonb', (step) => JSON.stringify(step.terms)],
+  max_attempts: ['integer', (step) => step.maxAttempts],
+});
+
+/** Uses `run_pkey`. */
+export const INSERT_STEPS: Statement = {
+  name: 'insert_steps',
+  text: `
+WITH added AS (
+  INSERT INTO run_step (id, run_id, position, idempotency_key, channel, after_id, after_status, is_waiting, terms,
+    max_attempts, outcome, ended_at)
+  SELECT s.id, s.run_id, s.position, s.idempotency_key, s.channel, s.after_id, s.after_status, s.start = 'waiting', s.terms,
+    s.max_attempts, CASE WHEN s.start = 'skipped' THEN 'SKIPPED' END, CASE WHEN s.start = 'skipped' THEN now() END
+  FROM ${NEW_STEPS.text('many').rows} AS s
+  RETURNING run_id, position
+)
+UPDATE run
+SET step_count = (SELECT max(a.position) FROM added AS a WHERE a.run_id = run.id), updated_at = now()
+WHERE id = ANY ($2::uuid[])`,
+};
+
+export function insertSteps(runner: StatementRunner, steps: readonly NewStep[]): Promise<unknown> {
+  return runner.run(INSERT_STEPS, NEW_STEPS.values('many', steps));
+}
+
+/** Uses `external_task_pkey`. A held task does not keep its deployment from retiring, so the run does, as a caller. */
+export const HOLD_STEPS: Statement = {
+  name: 'hold_steps',
+  text: `
+WITH held AS (
+  UPDATE external_task
+  SET held = true
+  WHERE id = ANY ($1::uuid[])
+  RETURNING deployment_id, instance_id
+)
+INSERT INTO instance_call (deployment_id, instance_id)
+SELECT DISTINCT deployment_id, instance_id
+FROM held
+ON CONFLICT DO NOTHING`,
+};
+
+export function holdSteps(runner: StatementRunner, ids: readonly string[]): Promise<unknown> {
+  return runner.run(HOLD_STEPS, [ids]);
+}
+
+export interface EndedStep {
+  readonly id: string;
+  readonly runId: string;
+  readonly outcome: Exclude<StepOutcome, 'SKIPPED'>;
+  readonly attempts: number;
+  readonly result: Pick<TaskResult, 'contentType' | 'body'> | null;
+}
+
+const ENDED_STEPS = new RowParameters<EndedStep>({
+  id: ['uuid', (step) => step.id],
+  outcome: ['text', (step) => step.outcome],
+  attempts: ['integer', (step) => step.attempts],
+  content_type: ['text', (step) => step.result?.contentType ?? null],
+  result: ['bytea', (step, cipher) => cipher.seal(step.result?.body ?? null, step.id)],
+});
+
+/** Uses the primary key. */
+export const END_STEPS: Statement = {
+  name: 'end_steps',
+  text: `
+UPDATE run_step AS s
+SET outcome = e.outcome, attempts = e.attempts, content_type = e.content_type, result = e.result, ended_at = now(),
+  is_waiting = s.is_waiting AND e.outcome <> 'SUCCEEDED'
+FROM ${ENDED_STEPS.text('many').rows} AS e
+WHERE s.id = ANY ($1::uuid[])
+  AND s.id = e.id`,
+};
+
+const waitingFor = (step: string): string => `
+  CROSS JOIN LATERAL (
+    SELECT s.id, s.after_status
+    FROM run_step AS s
+    WHERE s.after_id = ${step} AND s.is_waiting
+    OFFSET 0
+  ) AS next`;
+
+/** Uses `run_step_waiting` and the primary keys (S2). */
+export const RELEASE_STEPS: Statement = {
+  name: 'release_steps',
+  text: `
+WITH RECURSIVE told AS (
+  SELECT next.id, e.has_succeeded, (next.after_status = 'SUCCEEDED') = e.has_succeeded AS is_met
+  FROM unnest($1::uuid[], $2::boolean[]) AS e (id, has_succeeded)${waitingFor('e.id')}
+),
+skipped AS (
+  SELECT id
+  FROM told
+  WHERE has_succeeded AND NOT is_met
+  UNION ALL
+  SELECT next.id
+  FROM skipped${waitingFor('skipped.id')}
+),
+dropped AS (
+  DELETE FROM external_task
+  WHERE id = ANY (ARRAY(SELECT id FROM skipped))
+),
+noted AS (
+  UPDATE run_step
+  SET is_waiting = false,
+    outcome = CASE WHEN id IN (SELECT id FROM skipped) THEN 'SKIPPED' ELSE outcome END,
+    ended_at = CASE WHEN id IN (SELECT id FROM skipped) THEN now() ELSE ended_at END
+  WHERE id = ANY (ARRAY(SELECT id FROM told WHERE is_met UNION ALL SELECT id FROM skipped))
+),
+released AS (
+  UPDATE external_task
+  SET held = false, visible_at = now()
+  WHERE id = ANY (ARRAY(SELECT id FROM told WHERE is_met))
+  RETURNING channel, state
+)
+SELECT channel, count(*)::integer AS count
+FROM released
+WHERE state = 'open'
+GROUP BY channel`,
+};
+
+/**
+ * Records how steps have ended, behind the statements that removed their tasks or made them terminal. It sends its statements
+ * before it waits. Resolves to the number of tasks that became fetchable, by channel.
+ */
+export async function endSteps(
+  runner: StatementRunner,
+  steps: readonly EndedStep[],
+): Promise<ReadonlyMap<string, number>> {
+  if (steps.length === 0) return new Map();
+  const ends = [steps.map((step) => step.id), steps.map((step) => step.outcome === 'SUCCEEDED')];
+  const [, released] = await Promise.all([
+    runner.run(END_STEPS, ENDED_STEPS.values('many', steps, runner.cipher)),
+    runner.run<{ channel: string; count: number }>(RELEASE_STEPS, ends),
+  ]);
+  return new Map(released.map(({ channel, count }) => [channel, count]));
+}
+
+/** Uses the primary keys. */
+export const REOPEN_STEP: Statement = {
+  name: 'reopen_step',
+  text: `
+WITH kept AS (
+  INSERT INTO instance_call (deployment_id, instance_id)
+  SELECT deployment_id, instance_id
+  FROM external_task
+  WHERE id = $1::uuid AND held
+  ON CONFLICT DO NOTHING
+)
+UPDATE run_step AS s
+SET channel = t.channel, terms = t.policy -> 'contract', max_attempts = t.failures + t.retries
+FROM external_task AS t
+WHERE s.id = $1::uuid AND t.id = $1::uuid`,
+};
+
+/** Brings a step up to date behind the statements that have replayed its task. */
+export function reopenStep(runner: StatementRunner, id: string): Promise<unknown> {
+  return runner.run(REOPEN_STEP, [id]);
+}

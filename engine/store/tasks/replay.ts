@@ -1,0 +1,63 @@
+/** Replaying a terminal task: what is read to judge it, and what its turn writes beside re-arming it. */
+import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { TaskUpgrade } from '../../ports/task-completion.ts';
+import type { Statement } from '../driver/database.ts';
+import { opening } from '../encryption/open-rows.ts';
+
+export interface ReplayableTask {
+  readonly id: string;
+  readonly deploymentId: string;
+  readonly tenant: string;
+  readonly module: string;
+  readonly channel: string;
+  readonly instanceId: string;
+  readonly processId: string;
+  readonly elementId: string;
+  readonly expectsAnswer: boolean;
+  readonly state: 'open' | 'failed' | 'blocked';
+  readonly attempts: number;
+  readonly terms: TaskTerms | null;
+  readonly lastError: string | null;
+  readonly contentType: string;
+  readonly body: Uint8Array;
+}
+
+/** Uses the primary key. */
+export const READ_REPLAYABLE_TASK: Statement = {
+  name: 'read_replayable_task',
+  text: `
+SELECT id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId", process_id AS "processId",
+  element_id AS "elementId", expects_answer AS "expectsAnswer", state, generation AS attempts, policy -> 'contract' AS terms,
+  last_error AS "lastError", content_type AS "contentType", body
+FROM external_task
+WHERE id = $1::uuid`,
+};
+
+const openTasks = opening<ReplayableTask>((task) => task.id, ['lastError', 'body']);
+
+export async function readReplayableTask(
+  runner: StatementRunner,
+  id: string,
+): Promise<ReplayableTask | null> {
+  return openTasks(runner.cipher, await runner.run<ReplayableTask>(READ_REPLAYABLE_TASK, [id]))[0] ?? null;
+}
+
+/** Uses the primary key. The wait that a boundary event has for the task stays. */
+export const UPGRADE_TASK: Statement = {
+  name: 'upgrade_task',
+  text: `
+UPDATE external_task
+SET channel = $2::text, task_type = $2::text, deployment_id = $3::text, version = $4::text,
+  policy = $5::jsonb || jsonb_strip_nulls(
+    jsonb_build_object(
+      'terminalWaitId', policy -> 'terminalWaitId', 'terminalPartId', policy -> 'terminalPartId',
+      'fairnessKey', policy -> 'fairnessKey'))
+WHERE id = $1::uuid`,
+};
+
+/** The turn holds the task's row. */
+export function upgradeTask(runner: StatementRunner, taskId: string, upgrade: TaskUpgrade): Promise<unknown> {
+  const { channel, deploymentId, version, policy } = upgrade;
+  return runner.run(UPGRADE_TASK, [taskId, channel, deploymentId, version, JSON.stringify(policy)]);
+}

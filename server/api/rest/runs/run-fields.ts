@@ -1,0 +1,62 @@
+/** What the routes of runs and of contracts share: their fields, and the module that a request means. */
+import { z } from 'zod';
+import { EngineError } from '../../../../base/engine-error.ts';
+import type { Limit, TaskLimits } from '../../../../channels/pull/task-limits.ts';
+import { MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../../../../definitions/model/backoff.ts';
+import { isLabel, LABEL_RULE } from '../../../../definitions/package/identity.ts';
+import type { Value } from '../../../../definitions/values/value.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
+import { orNull } from '../request-fields.ts';
+import { count, duration } from '../tasks/task-requests.ts';
+
+const label = orNull(z.string().refine(isLabel, `must be ${LABEL_RULE}`));
+
+export const moduleFields = {
+  tenant: label.describe("Default: the caller's only tenant, else `default`."),
+  module: label.describe("Default: the caller's only module, else `default`."),
+};
+
+export const anyValue = z.custom<Value>((value) => value !== undefined, 'is required');
+
+export const attemptTimeout = duration({ min: 1, max: MAX_BACKOFF_MS, maxKey: null });
+
+export function attemptCount({ retries }: TaskLimits): z.ZodType<number> {
+  const own: Limit = { min: 1, max: MAX_BACKOFF_ATTEMPTS, maxKey: null };
+  return count(retries.max < own.max ? { ...retries, min: 1, max: Math.max(retries.max, 1) } : own);
+}
+
+interface Module {
+  readonly tenant: string;
+  readonly module: string;
+}
+
+/** Fills in what a request has left out. @throws EngineError SUTRA.TENANT.AMBIGUOUS */
+export function moduleOf(given: Readonly<Record<keyof Module, string | null>>, scope: Scope): Module {
+  const tenant = given.tenant ?? theOnly('tenant', scope?.map((entry) => entry.tenant) ?? []);
+  const ofTenant = scope?.filter((entry) => (entry.tenant ?? tenant) === tenant) ?? [];
+  return {
+    tenant,
+    module:
+      given.module ??
+      theOnly(
+        'module',
+        ofTenant.map((entry) => entry.module),
+      ),
+  };
+}
+
+/** @param granted null: any */
+function theOnly(field: keyof Module, granted: readonly (string | null)[]): string {
+  const names = new Set(granted.map((name) => name ?? 'default'));
+  const [first = 'default'] = names;
+  if (names.size <= 1) return first;
+  throw new EngineError(
+    'SUTRA.TENANT.AMBIGUOUS',
+    `the caller has grants in more than one ${field}; name the ${field}`,
+  );
+}
+
+/** A run has no channel, so a grant for some channels of its module reaches it. It then covers only the steps on those. */
+export function withoutChannels(scope: Scope): Scope {
+  return scope?.map((entry) => ({ ...entry, channels: null })) ?? null;
+}

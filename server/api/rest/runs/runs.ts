@@ -1,0 +1,306 @@
+/** Routes of runs and their steps. See docs/runs.md. */
+import { z } from 'zod';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { isUuid } from '../../../../base/new-id.ts';
+import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
+import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
+import { runNotFound, stepNotFound } from '../../../../engine/runs/refusals.ts';
+import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
+import {
+  listExecutions,
+  listRuns,
+  listSteps,
+  readStep,
+  RUN_STATUSES,
+  type StepRow,
+} from '../../../../engine/store/queries/runs.ts';
+import type { RunHead } from '../../../../engine/store/runs/runs.ts';
+import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { stepView } from '../../views/run-view.ts';
+import { uuidOf } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { object, orNull } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { count, name } from '../tasks/task-requests.ts';
+import {
+  anyValue,
+  attemptCount,
+  attemptTimeout,
+  moduleFields,
+  moduleOf,
+  withoutChannels,
+} from './run-fields.ts';
+
+type Deps = Pick<Services, 'database' | 'runs' | 'tasks'>;
+
+/** Of each step in a run's view, and of one step alone. */
+const LISTED_EXECUTIONS = 10;
+export const MAX_EXECUTIONS = 1_000;
+
+const runParams = { id: uuidOf('a run id') };
+const stepParams = { ...runParams, stepId: uuidOf('a step id') };
+const RUN_CODES = ['SUTRA.RUN.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
+const CANCEL_CODES = [...RUN_CODES, 'SUTRA.RUN.ENDED', 'SUTRA.RUN.BUSY'];
+const noFields = jsonBody('EmptyRequest', object({}), OPTIONAL);
+
+export function runRoutes(deps: Deps): readonly RestRoute[] {
+  return [
+    createRoute(deps),
+    enqueueRoute(deps),
+    finishRoute(deps),
+    listRoute(deps),
+    ...readRoutes(deps),
+    ...cancelRoutes(deps),
+  ];
+}
+
+function createRoute({ runs }: Deps): RestRoute {
+  return defineRoute({
+    method: 'POST',
+    path: '/sutra/runs',
+    grant: 'messages:send',
+    operationId: 'createRun',
+    tag: 'runs',
+    summary: 'Creates a run, to which steps can be added. Nothing needs to be deployed.',
+    body: jsonBody('CreateRunRequest', object({ name, ...moduleFields, idempotencyKey: orNull(name) })),
+    answers: {
+      200: jsonDoc('The module has a run with this idempotency key; nothing was created.', 'CreatedRun'),
+      201: jsonDoc('Created.', 'CreatedRun'),
+    },
+    codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    handle: async ({ body, scope }) => {
+      const place = moduleOf(body, scope);
+      requirePlace(withoutChannels(scope), place);
+      const { run, isDuplicate } = await runs.create({ ...body, ...place });
+      return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...run });
+    },
+  });
+}
+
+const stepId = z.string().refine(isUuid, 'must be the id of a step').toLowerCase();
+
+const dependency = z.preprocess(
+  (given) => (typeof given === 'string' ? { stepId: given } : given),
+  object({ stepId, status: z.enum(AFTER_STATUSES).default('SUCCEEDED') }),
+);
+
+function enqueueRoute(deps: Deps): RestRoute {
+  const request = object({
+    channel: name,
+    input: anyValue.describe('Any JSON value: the body of the task.'),
+    idempotencyKey: orNull(name).describe('Default: derived from the channel, `after` and the input.'),
+    after: orNull(dependency).describe("A step's id alone stands for its success."),
+    maxAttempts: orNull(attemptCount(deps.tasks.limits)),
+    timeout: orNull(attemptTimeout),
+    priority: orNull(count(deps.tasks.limits.priority)),
+  });
+  return defineRoute({
+    method: 'POST',
+    path: '/sutra/runs/{id}/steps',
+    isHot: true,
+    grant: 'messages:send',
+    checksScope: true,
+    operationId: 'enqueueStep',
+    tag: 'runs',
+    summary: 'Adds a step: an external task with the same id, for any worker of its channel.',
+    params: runParams,
+    body: jsonBody('EnqueueStepRequest', request),
+    answers: {
+      200: jsonDoc('The run has a step with this key; nothing was added.', 'AddedStep'),
+      201: jsonDoc('Added.', 'AddedStep'),
+    },
+    codes: [
+      ...RUN_CODES,
+      'SUTRA.RUN.STEP_NOT_FOUND',
+      'SUTRA.RUN.FINISHED',
+      'SUTRA.RUN.FULL',
+      'SUTRA.RUN.INPUT_INVALID',
+      'SUTRA.RUN.CHANNEL_INVALID',
+      'SUTRA.RUN.TOO_MANY_CHANNELS',
+      'SUTRA.INTAKE.CAPACITY',
+    ],
+    handle: async ({ params: { id }, body: { timeout: timeoutMs, ...step }, scope }) => {
+      const run = await runIn(deps, scope, id);
+      requirePlace(scope, { tenant: run.tenant, module: run.module, channel: step.channel });
+      const { isDuplicate, ...added } = await deps.runs.enqueue(run, { timeoutMs, ...step });
+      return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...added });
+    },
+  });
+}
+
+function finishRoute(deps: Deps): RestRoute {
+  return defineRoute({
+    method: 'POST',
+    path: '/sutra/runs/{id}/finish',
+    isHot: true,
+    grant: 'messages:send',
+    checksScope: true,
+    operationId: 'finishRun',
+    tag: 'runs',
+    summary: 'Says that no further step will be added. The run succeeds when its steps have.',
+    params: runParams,
+    body: noFields,
+    answers: { 200: jsonDoc('Finished, now or before.', 'RunSummary') },
+    codes: RUN_CODES,
+    handle: async ({ params: { id }, scope }) =>
+      jsonAnswer(200, await deps.runs.finish((await runIn(deps, scope, id)).id)),
+  });
+}
+
+function listRoute({ database }: Deps): RestRoute {
+  return defineRoute({
+    method: 'GET',
+    path: '/sutra/runs',
+    grant: 'read',
+    operationId: 'listRuns',
+    tag: 'runs',
+    summary: 'Lists runs, newest first.',
+    query: {
+      status: q.choice(RUN_STATUSES, 'Only those with this status.'),
+      name: q.text('Only those with this name.'),
+      tenant: q.text('Only those of this tenant.'),
+      module: q.text('Only those of this module.'),
+      ...q.paging(),
+    },
+    answers: { 200: jsonDoc('A page of runs.', 'RunPage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ scope, query: { limit, cursor, ...filter } }) => {
+      const { rows, nextCursor } = await listRuns(database, { scope, ...filter }, { limit, cursor });
+      return jsonAnswer(200, { runs: rows, nextCursor });
+    },
+  });
+}
+
+function readRoutes(deps: Deps): readonly RestRoute[] {
+  const { database, runs } = deps;
+  return [
+    defineRoute({
+      method: 'GET',
+      path: '/sutra/runs/{id}',
+      grant: 'runs:read',
+      checksScope: true,
+      operationId: 'getRun',
+      tag: 'runs',
+      summary: 'A run with a page of its steps, in the order in which they were added.',
+      params: runParams,
+      query: q.paging(200),
+      answers: { 200: jsonDoc('The run.', 'Run') },
+      codes: [...RUN_CODES, 'SUTRA.OPERATE.CURSOR_INVALID'],
+      handle: async ({ params: { id }, query, scope }) => {
+        const channels = channelsIn(scope, await runIn(deps, scope, id));
+        // The run first: one that is shown as ended then has no step that is shown as open.
+        const run = await runs.read(id);
+        const { rows, nextCursor } = await listSteps(database, id, channels, query);
+        const executions = await listExecutions(
+          database,
+          rows.map((step) => step.id),
+          LISTED_EXECUTIONS,
+        );
+        const steps = rows.map((step) =>
+          stepView(
+            step,
+            executions.filter(({ taskId }) => taskId === step.id),
+          ),
+        );
+        return jsonAnswer(200, { ...run, steps, nextCursor });
+      },
+    }),
+    defineRoute({
+      method: 'GET',
+      path: '/sutra/runs/{id}/steps/{stepId}',
+      grant: 'runs:read',
+      checksScope: true,
+      operationId: 'getStep',
+      tag: 'runs',
+      summary: 'One step, with its whole result.',
+      params: stepParams,
+      answers: { 200: jsonDoc('The step.', 'Step') },
+      codes: [...RUN_CODES, 'SUTRA.RUN.STEP_NOT_FOUND'],
+      handle: async ({ params, scope }) =>
+        jsonAnswer(200, await shownStep(deps, await stepIn(deps, scope, params))),
+    }),
+  ];
+}
+
+function cancelRoutes(deps: Deps): readonly RestRoute[] {
+  const { runs } = deps;
+  return [
+    defineRoute({
+      method: 'POST',
+      path: '/sutra/runs/{id}/cancel',
+      grant: 'instances:write',
+      checksScope: true,
+      operationId: 'cancelRun',
+      tag: 'runs',
+      summary: 'Cancels every step that has not succeeded, and finishes the run.',
+      params: runParams,
+      body: noFields,
+      answers: { 200: jsonDoc('Cancelled, now or before.', 'RunSummary') },
+      codes: CANCEL_CODES,
+      handle: async ({ params: { id }, scope }) => {
+        requirePlace(scope, await runIn(deps, scope, id));
+        if ((await runs.read(id)).status === 'SUCCEEDED') throw ended(`run ${id} has succeeded`);
+        await runs.cancel(id, null);
+        return jsonAnswer(200, await afterCommit(runs.read(id)));
+      },
+    }),
+    defineRoute({
+      method: 'POST',
+      path: '/sutra/runs/{id}/steps/{stepId}/cancel',
+      grant: 'instances:write',
+      checksScope: true,
+      operationId: 'cancelStep',
+      tag: 'runs',
+      summary: 'Cancels a step, which makes its run FAILED. It keeps its input, and can be replayed.',
+      params: stepParams,
+      body: noFields,
+      answers: { 200: jsonDoc('Cancelled, now or before.', 'Step') },
+      codes: [...CANCEL_CODES, 'SUTRA.RUN.STEP_NOT_FOUND'],
+      handle: async ({ params, scope }) => {
+        await stepIn(deps, scope, params);
+        await runs.cancel(params.id, params.stepId);
+        const step = await afterCommit(stepIn(deps, scope, params));
+        if (step.status === 'SUCCEEDED' || step.status === 'SKIPPED')
+          throw ended(`step ${step.id} is ${step.status}`);
+        return jsonAnswer(200, await afterCommit(shownStep(deps, step)));
+      },
+    }),
+  ];
+}
+
+/** @throws EngineError SUTRA.RUN.NOT_FOUND, also for a run that is out of scope */
+async function runIn({ runs }: Deps, scope: Scope, id: string): Promise<RunHead> {
+  const run = await runs.head(id);
+  if (!isInScope(withoutChannels(scope), run)) throw runNotFound(id);
+  return run;
+}
+
+async function stepIn(
+  deps: Deps,
+  scope: Scope,
+  ids: { readonly id: string; readonly stepId: string },
+): Promise<StepRow> {
+  const { tenant, module } = await runIn(deps, scope, ids.id);
+  const step = await readStep(deps.database, ids.id, ids.stepId);
+  if (step === null || !isInScope(scope, { tenant, module, channel: step.channel }))
+    throw stepNotFound(ids.id, ids.stepId);
+  return step;
+}
+
+async function shownStep({ database }: Deps, step: StepRow): Promise<unknown> {
+  return stepView(step, step.attempts === 0 ? [] : await listExecutions(database, [step.id], MAX_EXECUTIONS));
+}
+
+/** Null: all channels of the run's module. */
+function channelsIn(scope: Scope, { tenant, module }: RunHead): readonly string[] | null {
+  if (scope === null || isInScope(scope, { tenant, module })) return null;
+  return scope
+    .flatMap(({ channels }) => channels ?? [])
+    .filter((channel) => isInScope(scope, { tenant, module, channel }));
+}
+
+function ended(message: string): EngineError {
+  return new EngineError('SUTRA.RUN.ENDED', message);
+}

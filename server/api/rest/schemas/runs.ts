@@ -1,0 +1,135 @@
+/** JSON Schemas of the responses about runs, contracts and replays. */
+import { TASK_EFFECTS } from '../../../../definitions/model/task-contract.ts';
+import { RUN_STATUSES, STEP_STATUSES } from '../../../../engine/store/queries/runs.ts';
+import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
+import {
+  anyJson,
+  count,
+  flag,
+  instant,
+  listOf,
+  object,
+  oneOf,
+  orNull,
+  schemaRef,
+  text,
+  uuid,
+  type Schema,
+} from './parts.ts';
+
+export const REPLAY_SAFETIES = ['ALLOWED', 'FORBIDDEN'] as const;
+
+const duration: Schema = { type: 'string', format: 'duration' };
+const number: Schema = { type: 'number' };
+const nextCursor = orNull(text);
+
+const safety = { effect: orNull(oneOf(TASK_EFFECTS)), replaySafety: oneOf(REPLAY_SAFETIES) };
+
+const policy = {
+  retryPolicy: orNull(
+    object({
+      maxAttempts: count,
+      initialDelay: duration,
+      multiplier: number,
+      maxDelay: duration,
+      jitterPercent: number,
+    }),
+  ),
+  timeout: orNull(duration),
+  ...safety,
+};
+
+const run = {
+  id: uuid,
+  name: text,
+  tenant: text,
+  module: text,
+  status: oneOf(RUN_STATUSES),
+  isFinished: flag,
+  stepCount: count,
+  createdAt: instant,
+  updatedAt: instant,
+  endedAt: orNull(instant),
+};
+
+const executions = listOf(
+  object({
+    attempt: count,
+    channel: text,
+    status: text,
+    workerId: text,
+    error: orNull(text),
+    endedAt: instant,
+  }),
+);
+
+export const runSchemas: Readonly<Record<string, Schema>> = {
+  RunSummary: object(run),
+  CreatedRun: object({ ...run, duplicate: flag }),
+  RunPage: object({ runs: listOf(schemaRef('RunSummary')), nextCursor }),
+  Run: object({ ...run, steps: listOf(schemaRef('Step')), nextCursor }),
+  AddedStep: object({ id: uuid, duplicate: flag, idempotencyKey: text }),
+  Step: object({
+    id: uuid,
+    channel: text,
+    idempotencyKey: text,
+    status: oneOf(STEP_STATUSES),
+    after: orNull(object({ stepId: uuid, status: oneOf(AFTER_STATUSES) })),
+    attempts: count,
+    maxAttempts: count,
+    dueAt: orNull(instant),
+    policy: object(policy),
+    lastError: orNull(text),
+    executions,
+    'result?': anyJson,
+    'resultBase64?': text,
+    'resultContentType?': text,
+    createdAt: instant,
+    endedAt: orNull(instant),
+  }),
+  Contract: object({
+    tenant: text,
+    module: text,
+    channel: text,
+    contractVersion: orNull(text),
+    service: text,
+    source: oneOf(['package', 'published']),
+    digest: text,
+    inputSchema: anyJson,
+    outputSchema: anyJson,
+    ...policy,
+  }),
+  ContractPage: object({ contracts: listOf(schemaRef('Contract')), nextCursor }),
+  ContractTest: object({ runId: uuid, stepId: uuid }),
+  ReplayPreview: object({
+    taskId: uuid,
+    instanceId: uuid,
+    channel: text,
+    handlerVersion: orNull(text),
+    isReplayable: flag,
+    reason: orNull(text),
+    ...safety,
+    attempts: count,
+    lastError: orNull(text),
+    executions,
+    upgrades: listOf(
+      object({
+        channel: text,
+        contractVersion: text,
+        handlerVersion: text,
+        ...safety,
+        isInputCompatible: flag,
+        inputError: orNull(text),
+        isSelectable: flag,
+        changes: listOf(text),
+      }),
+    ),
+  }),
+  TaskReplayAnswer: object({
+    taskId: uuid,
+    channel: text,
+    instanceId: uuid,
+    maxAttempts: count,
+    status: oneOf(['PENDING']),
+  }),
+};

@@ -1,0 +1,110 @@
+/** How steps, contracts and replay previews are shown. */
+import { isUtf8 } from 'node:buffer';
+import { formatDuration } from '../../../base/iso8601.ts';
+import { serviceOf } from '../../../definitions/model/service-policy.ts';
+import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
+import { contractDigest, contractDocumentOf } from '../../../definitions/package/contract-document.ts';
+import { parseExactJson } from '../../../definitions/values/exact-json.ts';
+import { splitVersion, type ReplayPreview, type Upgrade } from '../../../engine/runs/replay.ts';
+import type { ServedChannel } from '../../../engine/runs/run-channels.ts';
+import type { Execution, StepRow } from '../../../engine/store/queries/runs.ts';
+import { bodyFormOf } from '../http/media-type.ts';
+import { backoffView } from './service-view.ts';
+
+type View = Record<string, unknown>;
+
+export function stepView(
+  { position: _, terms, contentType, result, ...step }: StepRow,
+  executions: readonly Execution[],
+): View {
+  return {
+    ...step,
+    policy: policyView(terms),
+    executions: executions.map(executionView),
+    ...resultView(contentType, result),
+  };
+}
+
+function executionView({ taskId: _, ...execution }: Execution): View {
+  return execution;
+}
+
+function resultView(contentType: string | null, result: Uint8Array | null): View {
+  if (contentType === null) return { result: null };
+  if (result === null) return {};
+  const form = bodyFormOf(contentType);
+  const parsed = form === 'json' ? parseExactJson(result) : null;
+  if (parsed?.ok === true) return { result: parsed.value };
+  const bytes = Buffer.from(result);
+  if (form === 'text' && isUtf8(bytes)) return { result: bytes.toString(), resultContentType: contentType };
+  return { resultBase64: bytes.toString('base64'), resultContentType: contentType };
+}
+
+function policyView({ backoff, timeoutMs, ...terms }: TaskTerms): View {
+  return {
+    retryPolicy: backoff && backoffView(backoff),
+    timeout: timeoutMs === null ? null : formatDuration(timeoutMs),
+    ...safetyView(terms),
+  };
+}
+
+function safetyView({ effect, isReplayForbidden }: Pick<TaskTerms, 'effect' | 'isReplayForbidden'>): View {
+  return { effect, replaySafety: isReplayForbidden === true ? 'FORBIDDEN' : 'ALLOWED' };
+}
+
+export function contractView({ model, channel, source }: ServedChannel): View {
+  const { tenant, module } = model.identity;
+  const schemaOf = (folder: string | null = null): unknown => {
+    const files = model.schemas.get(folder ?? '');
+    return files?.get('default') ?? (files?.size === 1 ? [...files.values()][0] : null);
+  };
+  return {
+    tenant,
+    module,
+    channel: channel.name,
+    contractVersion: splitVersion(channel.name)[1],
+    service: serviceOf(channel),
+    source: source === 'package' ? 'package' : 'published',
+    digest: contractDigest(contractDocumentOf(model, channel)),
+    inputSchema: schemaOf(channel.task?.contract?.inputSchemaName),
+    outputSchema: schemaOf(channel.schemaName),
+    ...policyView(channel.task?.contract?.terms ?? DEFAULT_TERMS),
+  };
+}
+
+/** @param shown takes sensitive values out of a worker's text */
+export function previewView(
+  { task, version, refusal, upgrades }: ReplayPreview,
+  executions: readonly Execution[],
+  shown: (text: string) => string,
+): View {
+  return {
+    taskId: task.id,
+    instanceId: task.instanceId,
+    channel: task.channel,
+    handlerVersion: version,
+    isReplayable: refusal === null,
+    reason: refusal?.message ?? null,
+    ...safetyView(task.terms ?? DEFAULT_TERMS),
+    attempts: task.attempts,
+    lastError: task.lastError && shown(task.lastError),
+    executions: executions.map((each) => executionView({ ...each, error: each.error && shown(each.error) })),
+    upgrades: upgrades.map((upgrade) => upgradeView(upgrade, shown)),
+  };
+}
+
+function upgradeView(
+  { served, version, inputError, isForbidden, changes }: Upgrade,
+  shown: (text: string) => string,
+): View {
+  return {
+    channel: served.channel.name,
+    contractVersion: version,
+    handlerVersion: version,
+    ...safetyView(served.channel.task?.contract?.terms ?? DEFAULT_TERMS),
+    isInputCompatible: inputError === null,
+    inputError: inputError && shown(inputError),
+    isSelectable: inputError === null && !isForbidden,
+    changes,
+  };
+}

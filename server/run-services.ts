@@ -1,0 +1,42 @@
+/** Wires runs, their channels and replays. */
+import type { PullTransport } from '../channels/pull/pull-transport.ts';
+import { TurnBudget } from '../definitions/feel.ts';
+import type { Deployer } from '../engine/deployments/deployer.ts';
+import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
+import type { Intake } from '../engine/intake/intake.ts';
+import { Replays } from '../engine/runs/replay.ts';
+import { RunChannels } from '../engine/runs/run-channels.ts';
+import { Runs } from '../engine/runs/runs.ts';
+import type { Services } from './api/services.ts';
+
+interface RunParts {
+  readonly registry: DeploymentRegistry;
+  readonly deployer: Deployer;
+  readonly intake: Intake;
+  readonly pull: PullTransport;
+}
+
+export function runServices(
+  { settings, database }: Pick<Services, 'settings' | 'database'>,
+  { registry, deployer, intake, pull }: RunParts,
+): Pick<Services, 'runs' | 'runChannels' | 'replays'> {
+  const published = (): Promise<void> => deployer.published();
+  const ceilings = { maxBufferMs: settings.buffer.maxDurationMs, ...settings.externalTask };
+  const channels = new RunChannels({ database, registry, ceilings, published });
+  const shared = {
+    database,
+    channels,
+    outboxRowOf: intake.outboxRowOf,
+    maxRetries: settings.externalTask.maxRetries,
+    released: (counts: ReadonlyMap<string, number>) => pull.dispatcher.parked(counts),
+  };
+  return {
+    runChannels: channels,
+    runs: new Runs({
+      sink: pull.sink,
+      newBudget: () => new TurnBudget(Date.now(), settings.feel),
+      ...shared,
+    }),
+    replays: new Replays({ registry, turns: intake.contracts, published, ...shared }),
+  };
+}
