@@ -113,6 +113,8 @@ function waitWords(wait: Row, nowMs: number): string {
     case 'message':
       return `message on channel ${shown(wait, 'channel')}${aliasWords(wait)}`;
     case 'call':
+      if (wait['hasKeptOutcome'] === true)
+        return `the repair, with the answer of channel ${shown(wait, 'channel')} kept`;
       return `answer on channel ${shown(wait, 'channel')}, attempt ${shown(wait, 'attempt')}${aliasWords(wait)}`;
     case 'signal':
       return `signal ${shown(wait, 'name')}`;

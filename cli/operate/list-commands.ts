@@ -107,7 +107,7 @@ const lists: readonly ListCommand[] = [
     hint: [
       'The id is what these take, once the cause is gone:',
       '  instance-failed    sutra instance, retry, cancel',
-      '  task-terminal      sutra task, retry-task, discard-task',
+      '  task-terminal      sutra task, retry-task, discard-task, resolve-task',
       '  delivery-poisoned  sutra requeue-delivery, discard-delivery',
       '  dead-letter        sutra dead-letter, replay, discard-dead-letter',
     ].join('\n'),

@@ -35,7 +35,7 @@ export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | nul
   if ((stimulus.kind !== 'message' && stimulus.kind !== 'callError') || stimulus.isKept !== true) return null;
   const wait = stimulus.key === null ? undefined : findCall(step, stimulus.key);
   if (wait === undefined) return null;
-  step.history('outcomeKept', wait.elementId);
+  if (wait.isSuspended !== true) step.history('outcomeKept', wait.elementId);
   return release(step, { ...wait, kept: keptOutcome(stimulus, step.allocate()) });
 }
 

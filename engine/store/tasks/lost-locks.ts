@@ -28,7 +28,7 @@ export const NEXT_LOCK_EXPIRY: Statement = {
   name: 'next_lock_expiry',
   text: `
 SELECT (extract(epoch FROM now()) * 1000)::double precision AS "nowMs",
-  (SELECT min(t.visible_at) FROM ${LOCKED}) <= now() IS TRUE AS "isOneDue",
+  (SELECT min(t.visible_at) FROM ${LOCKED} AND t.visible_at <= now()) IS NOT NULL AS "isOneDue",
   (extract(epoch FROM (SELECT min(t.visible_at) FROM ${LOCKED} AND t.visible_at > now())) * 1000)::double precision
     AS "nextDueAtMs"`,
 };

@@ -90,7 +90,7 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [EXTEND_LOCK, `(${ID}, 'w', '\\x01', 1000)`, ['external_task_pkey']],
   [UNLOCK_TASK, `(${ID}, 'w', NULL)`, ['external_task_pkey']],
   [NOTE_PROGRESS, `(${ID}, 'w', '\\x01', '1')`, ['external_task_pkey']],
-  [LOCK_TASK, `(${ID}, 'w', '\\x01', 1000)`, ['external_task_pkey']],
+  [LOCK_TASK, `(${ID}, 'w', '\\x01', 1000, NULL)`, ['external_task_pkey']],
   [ADJUST_TASK, `(${ID}, 0, 1, NULL, ${ID})`, ['external_task_pkey', 'incident_instance']],
   [COUNT_OPEN_TASKS, `('{c0,c1}', '{dep-0,dep-1}', 100)`, ['external_task_fetch']],
   [COUNT_TERMINAL_TASKS, '(100)', ['external_task_terminal']],
