@@ -7,6 +7,7 @@ import { eventually } from '../support/eventually.ts';
 import { metric, stage, TASKS } from './stage.ts';
 
 const CLAIMS = 'sutra_fetch_claims_total';
+const CHECKS = 'sutra_service_gate_checks_total';
 const AT_ONCE = { retryTimeout: 'PT0S', retries: 50 };
 
 for (const target of testDatabases()) {
@@ -127,11 +128,11 @@ for (const target of testDatabases()) {
       assert.deepEqual([paused.status, paused.pauseReason], ['paused', 'the bank is down']);
       assert.deepEqual(await it.poll(), []);
       const { tasks } = await waiting(it);
-      const checks = await metric(engine, 'sutra_service_gate_checks_total');
+      const checks = await metric(engine, CHECKS);
       await it.park(3);
       assert.equal((await engine.complete(running, {})).body.outcome, 'ACCEPTED');
       assert.deepEqual(await it.wait({ asyncResponseTimeout: 'PT1.2S' }), []);
-      assert.equal(await metric(engine, 'sutra_service_gate_checks_total'), checks);
+      assert.equal(await metric(engine, CHECKS), checks);
       assert.equal((await it.resume('pause')).status, 'open');
       assert.deepEqual(
         (await tasks).map(({ attempts }) => attempts),
@@ -215,6 +216,32 @@ for (const target of testDatabases()) {
       assert.equal((await it.resume('slow')).consecutiveFailures, 0);
       assert.equal((await it.poll()).length, 1);
     });
+
+    if (target.name === 'postgresql') {
+      test('a gate whose row stays locked is asked less and less often, and holds up no other channel', async () => {
+        const it = await stage(
+          engine,
+          'frozen',
+          { frozen: null, thawed: null },
+          { frozen: { 'max-concurrent': 1 } },
+        );
+        await it.park(1);
+        const { tasks } = await database.transaction(async (transaction) => {
+          await transaction.run(
+            { name: '', text: `SELECT FROM service WHERE module = 'frozen' FOR UPDATE` },
+            [],
+          );
+          const checks = await metric(engine, CHECKS);
+          const blocked = await waiting(it, { channels: ['frozen'] });
+          assert.deepEqual(await it.wait({ asyncResponseTimeout: 'PT1S' }), []);
+          assert.ok((await metric(engine, CHECKS)) - checks < 60);
+          await it.park(1, 'thawed');
+          assert.equal((await it.poll()).length, 1);
+          return blocked;
+        });
+        assert.equal((await tasks).length, 1);
+      });
+    }
 
     test('two modules with a service of the same name have a gate each', async () => {
       const limit = (count) => ({ twin: { 'max-concurrent': count } });

@@ -81,6 +81,7 @@ for (const target of anyDatabase()) {
         ['multiplier', { preset: 'STANDARD', multiplier: 2 }],
         ['jitterPercent', { ...CUSTOM, jitterPercent: undefined }],
         ['maxAttempts', { ...CUSTOM, maxAttempts: 11 }],
+        ['multiplier', { ...CUSTOM, multiplier: 0.5 }],
         ['maxDelay', { ...CUSTOM, maxDelay: 'PT1S' }],
       ]) {
         const { status, body } = await engine.call('PUT', '/admin/services/wrong/policy', {

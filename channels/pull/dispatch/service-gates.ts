@@ -18,8 +18,13 @@ import type { LiveQueues } from './live-queues.ts';
 import { gateOf, type Queue } from './queue.ts';
 import { TICK_MS } from './wake-timer.ts';
 
-/** While another replica's claim has the row: about as long as a claim takes, and random, so that replicas take turns. */
-const busyDelayMs = (): number => 1 + 4 * Math.random();
+/**
+ * While another replica's claim has the row: about as long as a claim takes, and random, so that replicas take turns. It
+ * grows to a third of a second if the row stays locked, as it does when that replica is frozen.
+ */
+function busyDelayMs(busyCount: number): number {
+  return (1 + 4 * Math.random()) * 2 ** Math.min(Math.max(busyCount - 4, 0), 6);
+}
 
 /** A guess at how many tasks a gate lets through when it opens. A claim that leaves tasks behind wakes more fetches. */
 const FETCHES_AT_OPENING = 32;
@@ -55,6 +60,8 @@ interface Memory {
   /** `isUntilEnd`: the end of a task can open it. */
   closed: { readonly isUntilEnd: boolean; readonly timer: NodeJS.Timeout | null } | null;
   endCount: number;
+  /** How often in a row somebody else had the gate's row. */
+  busyCount: number;
 }
 
 export class ServiceGates {
@@ -79,7 +86,13 @@ export class ServiceGates {
     for (const queue of this.#options.live.declared().values()) {
       const gate = gateOf(queue);
       if (gate === undefined) continue;
-      getOrAdd(byId, gate.id, () => ({ gate, queues: [], closed: null, endCount: 0 })).queues.push(queue.key);
+      getOrAdd(byId, gate.id, () => ({
+        gate,
+        queues: [],
+        closed: null,
+        endCount: 0,
+        busyCount: 0,
+      })).queues.push(queue.key);
     }
     this.#byId = byId;
     for (const memory of closed) this.#wake(memory, FETCHES_AT_OPENING, 'elsewhere');
@@ -122,7 +135,10 @@ export class ServiceGates {
     ]);
     const states = read.filter(({ id }) => locked.has(id));
     for (const [id, { memory }] of entered) {
-      if (!locked.has(id) && memory?.closed === null) this.#close(memory, busyDelayMs(), false);
+      if (memory === undefined) continue;
+      memory.busyCount = locked.has(id) ? 0 : memory.busyCount + 1;
+      if (memory.busyCount > 0 && memory.closed === null)
+        this.#close(memory, busyDelayMs(memory.busyCount), false);
     }
     const debit = (state: GateState, own: readonly FetchedTask[]): Promise<void> | null => {
       const next = afterClaim(state, own);

@@ -35,12 +35,17 @@ function optional<Value>(schema: z.ZodType<Value>): z.ZodType<Value | null> {
   return schema.nullish().transform((value) => value ?? null);
 }
 
+function between(minimum: number, maximum: number): z.ZodType<number> {
+  const isWithin = (value: number): boolean => value >= minimum && value <= maximum;
+  return z.number().refine(isWithin, `must be from ${minimum} to ${maximum}`).meta({ minimum, maximum });
+}
+
 const customFields = {
   maxAttempts: optional(count(upTo(MAX_BACKOFF_ATTEMPTS))),
   initialDelay: optional(duration(upTo(MAX_BACKOFF_MS))),
-  multiplier: optional(z.number().min(1).max(MAX_MULTIPLIER)),
+  multiplier: optional(between(1, MAX_MULTIPLIER)),
   maxDelay: optional(duration(upTo(MAX_BACKOFF_MS))),
-  jitterPercent: optional(z.number().min(0).max(100)),
+  jitterPercent: optional(between(0, 100)),
 };
 
 const policyFields = object({
