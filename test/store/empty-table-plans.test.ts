@@ -179,6 +179,8 @@ JOIN pg_attribute AS a ON a.attrelid = x.indexrelid AND a.attnum = 1`);
             count += 1;
             if (table === 'outbox' && MAY_READ_THE_OUTBOX.includes(name)) continue;
             assert.ok(index !== null, `${name} reads ${table} whole:\n${plan}`);
+            // An empty list implies the predicate of any partial index. Such a plan reads nothing and is not kept.
+            if (condition.includes(`= ANY ('{}'::`)) continue;
             const column = firstColumnOf.get(index) ?? '';
             const isBounded = new RegExp(`[ (]${column} [=<>]`).test(condition);
             assert.ok(isBounded, `${name} reads all of ${index} (${line.trim()}):\n${plan}`);
