@@ -14,7 +14,8 @@ export function ageOf(instant: string | null, nowMs: number): string {
   const atMs = Date.parse(instant ?? '');
   if (Number.isNaN(atMs)) return '';
   const passed = nowMs - atMs;
-  return passed < 0 ? `in ${lengthOfTime(-passed)}` : lengthOfTime(passed);
+  // The engine's time comes from the Date header, which has whole seconds: what just happened may seem to be ahead.
+  return passed <= -1000 ? `in ${lengthOfTime(-passed)}` : lengthOfTime(Math.max(passed, 0));
 }
 
 /** `2026-03-01T10:00:00.000Z (3 h ago)`. */

@@ -50,7 +50,10 @@ for (const target of anyDatabase()) {
       assert.equal((await admin.ended(await order(admin, 'billing'))).status, 'completed');
       assert.deepEqual(seen, ['sk_test_1']);
 
-      assert.match(await output('workers'), new RegExp(`^${worker.workerId} .* ${CHANNEL} +${digest}$`, 'm'));
+      assert.match(
+        await output('workers'),
+        new RegExp(`^${worker.workerId} +registered +\\d+ s +4 .* ${CHANNEL} +${digest}$`, 'm'),
+      );
       assert.match(await output(`revoke-worker --release ${digest}`), /1 worker: 1 done/);
       assert.equal(await output(`withdraw-release ${releaseId}`), `${releaseId}  done\n`);
       assert.match(
