@@ -13,6 +13,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { hasPython } from './python/python.ts';
 import { hasServer, readArguments } from './support/arguments.ts';
 import type { Arguments } from './support/arguments.ts';
 import { runCompiled } from './support/compiled-copy.ts';
@@ -171,6 +172,7 @@ function lacksWhatItNeeds(file: string, { tier }: Arguments): boolean {
   const source = readFileSync(moduleOf(pathToFileURL(join(ROOT_DIR, file))), 'utf8');
   return (
     (!hasServer && source.includes('postgresqlOnly(')) ||
+    (!hasPython && source.includes('if (hasPython)')) ||
     ((!hasCorpus || tier === 'fast') && source.includes('if (hasCorpus)'))
   );
 }

@@ -59,7 +59,7 @@ function writeJson(value: unknown, stringify: Stringify): string {
   return text;
 }
 
-function isJsonType(contentType: string): boolean {
+export function isJsonType(contentType: string): boolean {
   const type = (contentType.split(';')[0] ?? '').trim().toLowerCase();
   return type === 'application/json' || type.endsWith('+json');
 }

@@ -3,6 +3,7 @@
  *
  * E1 A message is for operators and goes to the engine as it is. Nothing here puts a payload or a lock token into one.
  */
+import type { Step } from './client-types.ts';
 
 /**
  * What is known about the work's effect. `not_started`: nothing was sent to the target. `failed`: the target refused.
@@ -114,12 +115,36 @@ export class CallError extends Error {
   readonly code: string | null;
   /** HTTP; null: no answer at all. */
   readonly status: number | null;
+  /** Facts of the engine's error, such as `instanceId` or `limit`. */
+  readonly attributes: Readonly<Record<string, unknown>>;
 
-  constructor(message: string, code: string | null, status: number | null) {
+  constructor(
+    message: string,
+    code: string | null,
+    status: number | null,
+    attributes: CallError['attributes'] = {},
+  ) {
     super(message);
+    this.attributes = attributes;
     this.code = code;
     this.status = status;
   }
+}
+
+/** A step that a client waited for is exhausted, cancelled or skipped. An operator can replay the first two. */
+export class StepFailedError extends Error {
+  override readonly name = 'StepFailedError';
+  readonly step: Step;
+
+  constructor(step: Step) {
+    super(`step ${step.id} is ${step.status}${step.lastError === null ? '' : `: ${step.lastError}`}`);
+    this.step = step;
+  }
+}
+
+/** A client has stopped waiting. The instance or step goes on. */
+export class WaitTimeoutError extends Error {
+  override readonly name = 'WaitTimeoutError';
 }
 
 /** An option is missing, unknown, or not what it may be. Thrown by the constructor, with all faults. */

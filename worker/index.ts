@@ -1,6 +1,22 @@
-/** `sutra-engine/worker`: a worker for Sutra's external tasks. Runs on Node, Deno and Bun, and depends on nothing. */
+/** `sutra-engine/worker`: a worker for Sutra's tasks, and a client that makes them. They run on Node, Deno and Bun, and depend on nothing. */
 export { Worker, type WorkerEvents } from './worker.ts';
-export type { ChannelOptions, WorkerOptions } from './options.ts';
+export { Client } from './client.ts';
+export type {
+  CallOptions,
+  Enqueued,
+  EnqueueOptions,
+  Instance,
+  Run,
+  RunPage,
+  SendOptions,
+  Sent,
+  Started,
+  StartOptions,
+  Step,
+  StepReference,
+  WaitOptions,
+} from './client-types.ts';
+export type { ChannelOptions, ClientOptions, WorkerOptions } from './options.ts';
 export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './auth.ts';
 export type { Receipt } from './run-end.ts';
 export type { WorkerHealth, WorkerState } from './health.ts';
@@ -14,6 +30,8 @@ export {
   LockLostError,
   NonRetryableError,
   RetryableError,
+  StepFailedError,
+  WaitTimeoutError,
   WithdrawnError,
   WorkerOptionsError,
   type AbortReason,

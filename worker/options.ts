@@ -1,5 +1,5 @@
 /**
- * The options of a worker, read once.
+ * The options of a worker and of a client, read once.
  *
  * O1 A wrong option is refused with a message that names it, all of them at once. Nothing is lowered or guessed.
  */
@@ -74,6 +74,29 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly log?: (line: string) => void;
 }
 
+export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KEYS)[number]> {
+  /** ISO-8601: of one request. A channel may hold a request for 30 seconds. Default: PT40S. */
+  readonly callTimeout?: string;
+  /** ISO-8601: how long a call is repeated while the engine is unavailable. Default: PT30S. */
+  readonly retryFor?: string;
+}
+
+export interface ClientSettings extends Connection {
+  readonly stringify: Stringify;
+  readonly callTimeoutMs: number;
+  readonly retryForMs: number;
+}
+
+/** How a worker or a client reaches the engine. */
+interface Connection {
+  readonly baseUrl: string;
+  readonly auth: Auth | null;
+  readonly headers: HeaderSource;
+  readonly fetch: typeof fetch;
+  readonly parseJson: (text: string) => unknown;
+  readonly stringify: Stringify | null;
+}
+
 export interface ChannelSettings {
   readonly name: string;
   readonly handler: Handler<never>;
@@ -83,8 +106,7 @@ export interface ChannelSettings {
 }
 
 /** The options with their defaults; times in milliseconds. */
-export interface Settings {
-  readonly baseUrl: string;
+export interface Settings extends Connection {
   readonly channels: ReadonlyMap<string, ChannelSettings>;
   readonly workerId: string;
   readonly concurrency: number;
@@ -98,20 +120,16 @@ export interface Settings {
   readonly unhealthyAfterMs: number;
   readonly drainTimeoutMs: number;
   readonly abortGraceMs: number;
-  readonly auth: Auth | null;
   readonly tokenMarginMs: number;
   /** The fields of a registration that say where and what. Null: the worker does not register. */
   readonly release: Readonly<Record<string, string>> | null;
-  readonly headers: HeaderSource;
-  readonly fetch: typeof fetch;
   readonly classify: Classify | null;
-  readonly parseJson: (text: string) => unknown;
-  readonly stringify: Stringify | null;
   readonly log: (line: string) => void;
 }
 
+const CONNECTION_KEYS = ['baseUrl', 'auth', 'headers', 'fetch', 'parseJson', 'stringify'] as const;
 const KEYS = [
-  'baseUrl',
+  ...CONNECTION_KEYS,
   'channels',
   'workerId',
   'concurrency',
@@ -123,16 +141,11 @@ const KEYS = [
   'unhealthyAfter',
   'drainTimeout',
   'abortGrace',
-  'auth',
   'tokenMargin',
   'release',
   'tenant',
   'module',
-  'headers',
-  'fetch',
   'classify',
-  'parseJson',
-  'stringify',
   'log',
 ] as const satisfies readonly (keyof WorkerOptions)[];
 const CHANNEL_KEYS = ['handler', 'schema', 'lockDuration', 'maxTasks'] as const;
@@ -147,7 +160,7 @@ export function readOptions(options: unknown): Settings {
   const reader = new OptionsReader(isObject(options) ? options : {});
   reader.refuseUnknown(KEYS);
   const settings: Settings = {
-    baseUrl: reader.baseUrl(),
+    ...readConnection(reader),
     channels: reader.channels(),
     workerId: reader.name('workerId') ?? `worker-${crypto.randomUUID()}`,
     concurrency: reader.count('concurrency', MAX_CONCURRENCY) ?? 8,
@@ -160,18 +173,35 @@ export function readOptions(options: unknown): Settings {
     unhealthyAfterMs: reader.duration('unhealthyAfter', 0) ?? 10_000,
     drainTimeoutMs: reader.duration('drainTimeout', 0) ?? 30_000,
     abortGraceMs: reader.duration('abortGrace', 0) ?? 2_000,
-    auth: reader.auth(),
     tokenMarginMs: reader.duration('tokenMargin', 0) ?? 210_000,
     release: reader.release(),
-    headers: reader.headers(),
-    fetch: reader.callable<typeof fetch>('fetch') ?? fetchAnyPort(fetch),
     classify: reader.callable<Classify>('classify'),
-    parseJson: reader.callable<(text: string) => unknown>('parseJson') ?? JSON.parse,
-    stringify: reader.callable<Stringify>('stringify'),
     log: reader.callable<(line: string) => void>('log') ?? logToConsole,
   };
   reader.finish();
   return settings;
+}
+
+/** @throws WorkerOptionsError */
+export function readClientOptions(options: unknown): ClientSettings {
+  const reader = new OptionsReader(isObject(options) ? options : {});
+  reader.refuseUnknown([...CONNECTION_KEYS, 'callTimeout', 'retryFor']);
+  const connection = readConnection(reader);
+  const callTimeoutMs = reader.duration('callTimeout', 1) ?? 40_000;
+  const retryForMs = reader.duration('retryFor', 0) ?? 30_000;
+  reader.finish();
+  return { ...connection, stringify: connection.stringify ?? JSON.stringify, callTimeoutMs, retryForMs };
+}
+
+function readConnection(reader: OptionsReader): Connection {
+  return {
+    baseUrl: reader.baseUrl(),
+    auth: reader.auth(),
+    headers: reader.headers(),
+    fetch: reader.callable<typeof fetch>('fetch') ?? fetchAnyPort(fetch),
+    parseJson: reader.callable<(text: string) => unknown>('parseJson') ?? JSON.parse,
+    stringify: reader.callable<Stringify>('stringify'),
+  };
 }
 
 function logToConsole(line: string): void {

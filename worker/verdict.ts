@@ -26,7 +26,12 @@ export function lossOf({ code, attributes }: RefusedReply): LockLostError | With
 }
 
 export function callErrorOf(reply: RefusedReply | UnansweredReply): CallError {
-  return new CallError(describe(reply), reply.code ?? null, reply.status);
+  return new CallError(
+    describe(reply),
+    reply.code ?? null,
+    reply.status,
+    reply.kind === 'refused' ? reply.attributes : {},
+  );
 }
 
 /** A run whose end the engine has not confirmed as its own. `code` null: no verdict, the reckoning here. */

@@ -16,9 +16,11 @@ export class WorkerCrew {
   readonly #client: RetryLoadClient;
   readonly #scenario: string;
   readonly #processes: WorkerProcess[] = [];
+  readonly #language: string;
   #nextOrder = 0;
 
-  constructor(scenario: string, engineUrl: string, client: RetryLoadClient) {
+  constructor(scenario: string, engineUrl: string, client: RetryLoadClient, language = 'TypeScript') {
+    this.#language = language;
     this.#scenario = scenario;
     this.#engineUrl = engineUrl;
     this.#client = client;
@@ -27,6 +29,7 @@ export class WorkerCrew {
   hire(workerId: string, options: Partial<ProgramOptions> = {}): WorkerProcess {
     const worker = new WorkerProcess(
       {
+        language: this.#language,
         baseUrl: this.#engineUrl,
         workerId,
         channel: channelOf(this.#scenario),

@@ -1,5 +1,6 @@
 /** Workers as processes of their own, to be blocked, stopped and killed; they tell what their runs come to. */
 import { spawn, type ChildProcess } from 'node:child_process';
+import { PYTHON_ENV, pythonFile } from '../python/python.ts';
 import { programArguments } from '../support/program.ts';
 import type { ProgramMessage, ProgramOptions } from './worker-program.ts';
 
@@ -14,7 +15,13 @@ export class WorkerProcess {
 
   /** @param whenSaid called for each message as it comes */
   constructor(options: ProgramOptions, whenSaid: (message: ProgramMessage) => void = () => {}) {
-    this.#child = spawn(process.execPath, [...programArguments(PROGRAM), JSON.stringify(options)], {
+    const { language, ...given } = options;
+    const [command, ...args] =
+      language === 'Python'
+        ? ['python3', pythonFile('worker_program.py')]
+        : [process.execPath, ...programArguments(PROGRAM)];
+    this.#child = spawn(command, [...args, JSON.stringify(given)], {
+      env: PYTHON_ENV,
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
     });
     this.#child.stderr?.on('data', (chunk: Buffer) => {

@@ -1,6 +1,7 @@
 /** Workers as processes: one that stands still, two of one name, one that is killed, one that is asked to end. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { hasPython } from '../python/python.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { allOrdersEnded, auditOrders } from './worker-audit.ts';
 import { WorkerCrew } from './worker-crew.ts';
@@ -12,8 +13,12 @@ type Scenario = (typeof scenarios)[number];
 const patienceMs = 30_000;
 const limit = { timeout: 150_000 };
 
-for (const target of postgresqlOnly()) {
-  describe(`workers as processes, on ${target.name}`, { concurrency: true }, () => {
+const languages = hasPython ? ['TypeScript', 'Python'] : ['TypeScript'];
+
+for (const [target, language] of postgresqlOnly().flatMap((each) =>
+  languages.map((name) => [each, name] as const),
+)) {
+  describe(`${language} workers as processes, on ${target.name}`, { concurrency: true }, () => {
     let stage: WorkerStage;
     before(async () => {
       stage = await WorkerStage.start(target, scenarios);
@@ -22,7 +27,7 @@ for (const target of postgresqlOnly()) {
 
     /** All orders end, the workers end, and both agree. */
     const audited = async (scenario: Scenario, work: (crew: WorkerCrew) => Promise<void>): Promise<void> => {
-      const crew = new WorkerCrew(scenario, stage.engine.url, stage.client);
+      const crew = new WorkerCrew(scenario, stage.engine.url, stage.client, language);
       try {
         await work(crew);
         await allOrdersEnded(stage.database, processOf(scenario), patienceMs);

@@ -8,6 +8,8 @@ import { outcomeOf, type RunOutcome } from './worker-ledger.ts';
 import type { Order } from './worker-package.ts';
 
 export interface ProgramOptions {
+  /** `Python` starts test/python/worker_program.py in the place of this file. */
+  readonly language?: string;
   readonly baseUrl: string;
   readonly workerId: string;
   readonly channel: string;

@@ -11,6 +11,7 @@ import {
   Worker,
   type Task,
   type TaskContext,
+  type WorkerOptions,
 } from '../../worker/index.ts';
 import { pause } from '../support/fault-load.ts';
 import type { FaultName } from '../support/fault-proxy-faults.ts';
@@ -67,6 +68,8 @@ export interface ScenarioOptions {
   readonly client: RetryLoadClient;
   /** In each of the windows. */
   readonly orderCount: number;
+  /** Default: a worker of the TypeScript SDK that polls. */
+  readonly newWorker?: (options: WorkerOptions) => Worker;
 }
 
 export class WorkerScenario {
@@ -199,7 +202,8 @@ export class WorkerScenario {
   }
 
   #newWorker(proxy: FaultProxy, drainTimeout: string, lockDuration: string): Worker {
-    const worker = new Worker({
+    const { newWorker = (options: WorkerOptions) => new Worker(options) } = this.#options;
+    const worker = newWorker({
       baseUrl: proxy.url,
       concurrency: this.#slotCount,
       lockDuration,

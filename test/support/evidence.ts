@@ -9,6 +9,7 @@ export const evidenceParts = [
   'postgresql',
   'corpus',
   'programs',
+  'python',
   'pgbouncer',
   'initdb',
   'browser',

@@ -1,0 +1,97 @@
+"""The connection to an engine, which a worker and a client share: credentials, JSON, and the engine's errors."""
+
+import json
+import ssl
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ._auth import Auth, Authorizer
+from ._http import Answer, Http
+from ._time import Signal, retry_after
+from .errors import CallError
+
+Json = dict[str, Any]
+Headers = Mapping[str, str] | Callable[[], Mapping[str, str]]
+
+REVOKED = "SUTRA.WORKER.REVOKED"
+
+
+def is_refusal(error: CallError) -> bool:
+    """The engine has changed nothing and says why. A proxy's page, 401, 429 and 5xx say nothing about a task."""
+    return error.code == "SUTRA.CREDENTIAL.DENIED" or (
+        error.code is not None and error.status in (400, 404, 409, 413, 415, 422)
+    )
+
+
+def is_json_type(content_type: str) -> bool:
+    name = content_type.split(";")[0].strip().lower()
+    return name == "application/json" or name.endswith("+json")
+
+
+def present(**fields: object) -> Json:
+    return {name: value for name, value in fields.items() if value is not None}
+
+
+def dumps(value: object) -> str:
+    return json.dumps(value, allow_nan=False, separators=(",", ":"))
+
+
+class Engine:
+    def __init__(
+        self,
+        base_url: str,
+        auth: Auth | None,
+        headers: Headers | None,
+        tls: ssl.SSLContext | None,
+        parse_json: Callable[[bytes], Any],
+        stringify: Callable[[Any], str],
+    ) -> None:
+        self.http = Http(base_url.rstrip("/"), tls)
+        self.authorizer = None if auth is None else Authorizer(auth, tls)
+        self.parse_json, self.stringify = parse_json, stringify
+        self._headers = headers or {}
+
+    def encode(self, value: object) -> bytes:
+        return self.stringify(value).encode()
+
+    def call(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None,
+        timeout: float,
+        cancel: Signal | None = None,
+        headers: Mapping[str, str] | None = None,
+    ) -> Answer:
+        """Returns an answer with a status of 2xx, or raises `CallError`."""
+        try:
+            own = self._headers() if callable(self._headers) else self._headers
+        except Exception as error:
+            raise CallError(f"no headers: {error}") from error
+        auth = {} if self.authorizer is None else {"authorization": self.authorizer.header()}
+        given = {"content-type": "application/json", "accept": "application/json", **own, **auth, **(headers or {})}
+        answer = self.http.call(
+            method, path, body, {name.lower(): text for name, text in given.items()}, timeout, cancel
+        )
+        if 200 <= answer.status < 300:
+            return answer
+        if answer.status == 401 and self.authorizer is not None:
+            self.authorizer.refused(auth["authorization"])
+        problem = self.fields_of(answer)
+        code = problem.get("code")
+        wait = retry_after(answer.headers["retry-after"], answer.headers["date"])
+        if not isinstance(code, str) or not code.startswith("SUTRA."):
+            raise CallError(f"{answer.status}, not from an engine", None, answer.status, None, wait)
+        raise CallError(f"{code}: {problem.get('detail')}", code, answer.status, problem.get("attributes"), wait)
+
+    def fields_of(self, answer: Answer) -> Json:
+        """Empty if the answer is no JSON object."""
+        try:
+            value = self.parse_json(answer.body)
+        except (ValueError, RecursionError):
+            return {}
+        return value if isinstance(value, dict) else {}
+
+
+def strange(answer: Answer) -> CallError:
+    return CallError(f"{answer.status} without what an engine's answer has", None, answer.status)

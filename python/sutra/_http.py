@@ -1,0 +1,135 @@
+"""HTTP calls that end in time whatever the peer does: the timeout covers the whole answer, not each read."""
+
+import io
+import socket
+import ssl
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from email.message import Message
+from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
+from time import monotonic
+from typing import Any, cast
+from urllib.parse import urlsplit
+
+from ._time import Signal
+from .errors import CallError
+
+# Many servers close an idle connection after 5 s. We stop using it before that.
+_IDLE_SECONDS = 4
+# A fetch brings about 32 MB of bodies, or one task of any size.
+_MAX_ANSWER_BYTES = 256 * 2**20
+
+
+@dataclass(frozen=True)
+class Answer:
+    status: int
+    headers: Message
+    body: bytes
+    sent_at: float
+    headers_at: float
+
+
+class _TimedReader(io.RawIOBase):
+    """Stands in for the socket of an `HTTPResponse`, and gives each read only the time that is left."""
+
+    def __init__(self, sock: socket.socket, deadline: float) -> None:
+        self._sock, self._file, self._deadline = sock, sock.makefile("rb", buffering=0), deadline
+
+    def makefile(self, _mode: str) -> io.BufferedReader:
+        return io.BufferedReader(self)
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: Any) -> int | None:
+        self._sock.settimeout(_left(self._deadline))
+        return self._file.readinto(buffer)
+
+    def close(self) -> None:
+        self._file.close()
+        super().close()
+
+
+def _left(deadline: float) -> float:
+    left = deadline - monotonic()
+    if left <= 0:
+        raise TimeoutError("timed out")
+    return left
+
+
+class Http:
+    """Calls one server, from any thread. It follows no redirect."""
+
+    def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
+        self._url = urlsplit(url)
+        if self._url.scheme not in ("http", "https") or not self._url.hostname or self._url.username:
+            raise ValueError("a URL must be an http or https URL without a user, such as http://127.0.0.1:8080")
+        self._tls = (tls or ssl.create_default_context()) if self._url.scheme == "https" else None
+        self._idle: list[tuple[HTTPConnection, float]] = []
+
+    def call(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None,
+        headers: Mapping[str, str],
+        timeout: float,
+        cancel: Signal | None = None,
+    ) -> Answer:
+        """Raises `CallError` if there is no complete answer. `path` is appended to that of the URL."""
+        sent_at = monotonic()
+        deadline = sent_at + timeout
+        connection = self._connection(timeout)
+        try:
+            if connection.sock is None:
+                connection.connect()
+            sock = cast(socket.socket, connection.sock)
+            sock.settimeout(_left(deadline))
+            timed: Any = _TimedReader
+            connection.response_class = lambda sock, **options: HTTPResponse(timed(sock, deadline), **options)  # type: ignore[assignment]
+            with (cancel or Signal()).calling(lambda: _interrupt(sock)):
+                connection.request(method, self._url.path + path, body, dict(headers))
+                with connection.getresponse() as response:
+                    headers_at = monotonic()
+                    content = _read(response)
+        except (OSError, HTTPException) as error:
+            connection.close()
+            raise CallError(f"no complete answer: {error!r}") from error
+        if cancel is not None and cancel.is_set():
+            connection.close()
+        self._idle.append((connection, monotonic()))
+        return Answer(response.status, response.headers, content, sent_at, headers_at)
+
+    def close(self) -> None:
+        with suppress(IndexError):
+            while True:
+                self._idle.pop()[0].close()
+
+    def _connection(self, timeout: float) -> HTTPConnection:
+        with suppress(IndexError):
+            while True:
+                connection, since = self._idle.pop()
+                if connection.sock is not None and monotonic() - since < _IDLE_SECONDS:
+                    return connection
+                connection.close()
+        if self._tls is None:
+            return HTTPConnection(self._url.netloc, timeout=timeout)
+        return HTTPSConnection(self._url.netloc, timeout=timeout, context=self._tls)
+
+
+def _read(response: HTTPResponse) -> bytes:
+    content = bytearray()
+    while chunk := response.read(2**20):
+        content += chunk
+        if len(content) > _MAX_ANSWER_BYTES:
+            raise HTTPException(f"the answer is longer than {_MAX_ANSWER_BYTES} bytes")
+    if response.length:
+        raise HTTPException("the answer was cut off")
+    return bytes(content)
+
+
+def _interrupt(sock: socket.socket) -> None:
+    # The plain socket's method, because that of a TLS socket is not safe beside a read in another thread.
+    with suppress(OSError):
+        socket.socket.shutdown(sock, socket.SHUT_RDWR)

@@ -1,0 +1,116 @@
+"""The lock of one task: the calls that are made under it, and the thread that extends it."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from math import inf
+from time import monotonic
+from urllib.parse import quote
+
+from ._engine import REVOKED, Engine, Json, is_refusal, strange
+from ._time import Backoff, Signal, iso
+from .errors import AbortedError, CallError, DeadlineError, LockLostError, WithdrawnError
+
+_LOSSES: dict[str | None, type[AbortedError]] = {
+    "SUTRA.EXTERNAL_TASK.LOCK_LOST": LockLostError,
+    "SUTRA.EXTERNAL_TASK.LOCK_HELD": LockLostError,
+    "SUTRA.EXTERNAL_TASK.TERMINAL": LockLostError,
+    "SUTRA.EXTERNAL_TASK.BLOCKED": LockLostError,
+    "SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT": LockLostError,
+    REVOKED: LockLostError,
+    "SUTRA.EXTERNAL_TASK.WITHDRAWN": WithdrawnError,
+    "SUTRA.EXTERNAL_TASK.NOT_FOUND": WithdrawnError,
+}
+# The waits after refusals for lack of capacity, for a task with a contract. The last one repeats.
+_CAPACITY_WAITS = (0.05, 0.1, 0.2, 0.25)
+# How long a call is repeated under a lock that is still being extended. A guess.
+_MAX_REPEAT_SECONDS = 900
+
+
+def loss_of(error: CallError) -> AbortedError | None:
+    """None: the error says nothing about the lock."""
+    kind = WithdrawnError if error.attributes.get("cancelRequested") else _LOSSES.get(error.code)
+    return kind(str(error), error.code) if kind is not None and is_refusal(error) else None
+
+
+@dataclass
+class Lock:
+    """Its times are reckoned on our own monotonic clock, from the moment at which a call was made."""
+
+    engine: Engine
+    worker_id: str
+    task_id: str
+    token: str
+    call_timeout: float
+    max_backoff: float
+    duration: float = 0
+    expires_at: float = 0
+    deadline: float = inf
+    has_contract: bool = False
+    had_lost_answer: bool = False
+    """A repeated call got no answer at some point, so the engine may have taken it."""
+
+    def encode(self, fields: Json) -> bytes:
+        return self.engine.encode({"workerId": self.worker_id, "lockToken": self.token, **fields})
+
+    def call(self, name: str, body: bytes, cancel: Signal | None = None, timeout: float = inf) -> Json:
+        path = f"/sutra/external-tasks/{quote(self.task_id, '')}/{name}"
+        answer = self.engine.call("POST", path, body, min(timeout, self.call_timeout), cancel)
+        fields = self.engine.fields_of(answer)
+        if ("value" not in fields) if name == "credentials" else (fields.get("taskId") != self.task_id):
+            raise strange(answer)
+        return fields
+
+    def repeat(self, name: str, body: bytes, cancel: Signal, is_held: bool = True) -> Json:
+        """Sends the same bytes until the engine answers or the lock ends. Without the lock it tries once."""
+        latest = min(monotonic() + _MAX_REPEAT_SECONDS, self.deadline) if self.has_contract else inf
+        backoff, refusals = Backoff(self.max_backoff), 0
+        self.had_lost_answer = False
+        while True:
+            try:
+                return self.call(name, body, cancel, max(self.expires_at - monotonic(), 1))
+            except CallError as error:
+                is_final = not error.attributes.get("retryable") if is_refusal(error) else False
+                wait = self._capacity_wait(error, refusals) or backoff.next(error.retry_after)
+                is_late = not is_held or monotonic() + wait >= min(self.expires_at, latest)
+                if is_final or error.code == "SUTRA.CREDENTIAL.UNAVAILABLE" or is_late or cancel.wait(wait):
+                    raise
+                refusals += 1
+                self.had_lost_answer |= not is_refusal(error)
+
+    def extend(self, seconds: float, cancel: Signal, timeout: float = inf) -> float:
+        """Returns the lock's new end."""
+        sent_at = monotonic()
+        self.call("extend-lock", self.encode({"lockDuration": iso(seconds)}), cancel, timeout)
+        return sent_at + seconds
+
+    def keep(self, stop: Signal, on_lost: Callable[[AbortedError], None]) -> None:
+        """Extends the lock after each third of its duration, until `stop` is set or the lock is lost."""
+        backoff, refusals, not_before = Backoff(self.max_backoff), 0, 0.0
+        while not stop.is_set():
+            now, end = monotonic(), min(self.expires_at, self.deadline)
+            due = min(max(self.expires_at - self.duration * 2 / 3, not_before), end)
+            if now >= self.deadline:
+                return on_lost(DeadlineError("the deadline has passed"))
+            if now >= end:
+                return on_lost(LockLostError("the lock ran out before it was extended"))
+            if now < due:
+                # At most a second, because a handler may shorten the lock meanwhile.
+                stop.wait(min(due - now, 1))
+                continue
+            try:
+                self.expires_at = max(self.extend(self.duration, stop, end - now), self.expires_at)
+                backoff.reset()
+                refusals = 0
+            except CallError as error:
+                if (loss := loss_of(error)) and not stop.is_set():
+                    return on_lost(loss)
+                if error.code == "SUTRA.EXTERNAL_TASK.REQUEST_INVALID":
+                    # A channel's own duration is known only nearly, and may be over the ceiling by that.
+                    self.duration = max(self.duration / 2, 1)
+                not_before = monotonic() + (self._capacity_wait(error, refusals) or backoff.next(error.retry_after))
+                refusals += 1
+        return None
+
+    def _capacity_wait(self, error: CallError, count: int) -> float | None:
+        is_capacity = self.has_contract and (error.code or "").endswith(".CAPACITY")
+        return _CAPACITY_WAITS[min(count, len(_CAPACITY_WAITS) - 1)] if is_capacity else None

@@ -1,0 +1,89 @@
+"""Runs a handler, and turns what it returns or raises into the call that tells the engine."""
+
+import asyncio
+import base64
+import inspect
+import logging
+import traceback
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from typing import Literal
+
+from ._engine import Json, present
+from ._time import Signal, iso
+from .errors import BpmnError, NonRetryableError, RetryableError, TaskError
+from .task import Context, Handler, Task, TaskResult
+
+Classify = Callable[[BaseException], TaskError | BpmnError | None]
+
+log = logging.getLogger("sutra")
+
+
+@dataclass(frozen=True)
+class Report:
+    call: Literal["complete", "failure", "bpmn-error"]
+    fields: Json
+    error: BaseException | None = None
+
+
+def report_of(handler: Handler, task: Task, context: Context, aborted: Signal, classify: Classify | None) -> Report:
+    try:
+        result = handler(task, context)
+        if inspect.isawaitable(result):
+            result = asyncio.run(_until_aborted(result, aborted))
+        return Report("complete", {"completionId": _completion_id(task), **_result_fields(result)})
+    # Also SystemExit and a cancellation: every attempt must have an end.
+    except BaseException as error:
+        failure = _classified(error, classify)
+        if not isinstance(failure, BpmnError):
+            return failure_report(task, failure, error)
+        fields = present(errorCode=failure.code, errorMessage=failure.message, variables=failure.variables)
+        return Report("bpmn-error", {"completionId": _completion_id(task), **fields}, error)
+
+
+def failure_report(task: Task, failure: TaskError, error: BaseException) -> Report:
+    details = "".join(traceback.format_exception(error)) if failure.details is None else failure.details
+    delay, retries = (failure.retry_after, failure.retries) if isinstance(failure, RetryableError) else (None, None)
+    fields = present(
+        # The engine keeps less, and marks what it cut.
+        errorMessage=(str(failure) or type(error).__name__)[:10_000],
+        errorDetails=details[:200_000] or None,
+        # An id gets a failure a receipt, which costs the engine a turn. So only tasks with a contract send one.
+        completionId=task.effect and _completion_id(task),
+        outcome=failure.outcome,
+        code=failure.code,
+        retries=0 if isinstance(failure, NonRetryableError) else retries,
+        retryTimeout=None if delay is None else iso(delay),
+    )
+    return Report("failure", fields, error)
+
+
+def _completion_id(task: Task) -> str:
+    return f"{task.id}-{task.attempts}"
+
+
+async def _until_aborted(work: Awaitable[object], aborted: Signal) -> object:
+    loop, running = asyncio.get_running_loop(), asyncio.ensure_future(work)
+    with aborted.calling(lambda: loop.call_soon_threadsafe(running.cancel)):
+        return await running
+
+
+def _result_fields(result: object) -> Json:
+    if isinstance(result, bytes | bytearray):
+        result = TaskResult(bytes(result), "application/octet-stream")
+    if not isinstance(result, TaskResult):
+        return present(result=result)
+    body = result.body.encode() if isinstance(result.body, str) else result.body
+    return {"resultBase64": base64.b64encode(body).decode(), "contentType": result.content_type}
+
+
+def _classified(error: BaseException, classify: Classify | None) -> TaskError | BpmnError:
+    if isinstance(error, TaskError | BpmnError):
+        return error
+    try:
+        failure = None if classify is None else classify(error)
+        if isinstance(failure, TaskError | BpmnError):
+            return failure
+    except Exception as fault:
+        log.warning("classify failed: %s", type(fault).__name__)
+    return RetryableError("".join(traceback.format_exception_only(type(error), error)).strip())

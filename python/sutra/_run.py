@@ -1,0 +1,184 @@
+"""One attempt at one task: the handler runs while the lock is kept, and then the engine is told how it ended.
+
+1. A run has exactly one end: completed, failed or lock-lost. `completed` means that the engine said so.
+2. Nothing is reported under a lock that the engine has ended, except the result of a withdrawn task with a contract.
+   Under a lock that only our own clock has ended, the report is sent once, and the engine decides.
+3. Unlocking says that the work has not begun. So a task with `effect: once` fails with the outcome `unknown` instead.
+"""
+
+import threading
+from collections.abc import Callable
+from contextlib import suppress
+
+from ._engine import Json, is_refusal
+from ._lock import Lock, loss_of
+from ._report import Classify, Report, failure_report, log, report_of
+from ._time import Duration, Signal, seconds_of, spawn
+from .errors import (
+    AbortedError,
+    CallError,
+    DrainError,
+    LockLostError,
+    NonRetryableError,
+    RetryableError,
+    WithdrawnError,
+)
+from .task import Event, Handler, Task
+
+
+class Run:
+    """It is also the handler's `Context`."""
+
+    def __init__(self, task: Task, lock: Lock, on_end: Callable[[Event], None]) -> None:
+        self.task = task
+        self.aborted = Signal()
+        self.reason: AbortedError | None = None
+        self._lock, self._on_end = lock, on_end
+        self._stop_keeping, self._stop_reporting = Signal(), Signal()
+        self._state = threading.Lock()
+        self._has_ended = self._is_reporting = False
+
+    def raise_if_aborted(self) -> None:
+        if self.reason is not None:
+            raise self.reason
+
+    def extend(self, duration: Duration) -> None:
+        seconds = seconds_of(duration, "duration", 0.001)
+        try:
+            self._lock.expires_at = self._lock.extend(seconds, self._stop_reporting)
+        except CallError as error:
+            self._abort_if_lost(error)
+            raise
+
+    def progress(self, value: object) -> bool:
+        try:
+            self._lock.call("progress", self._lock.encode({"progress": value}), self._stop_reporting)
+        except CallError as error:
+            self._abort_if_lost(error)
+            if is_refusal(error):
+                raise
+            return False
+        return True
+
+    def credential(self, slot: str) -> str:
+        try:
+            return str(self._lock.repeat("credentials", self._lock.encode({"slot": slot}), self.aborted)["value"])
+        except CallError as error:
+            self._abort_if_lost(error)
+            raise
+
+    def abort(self, reason: AbortedError) -> None:
+        """The first reason stands, but the engine's word counts more than our own clock."""
+        with self._state:
+            if self.reason is None or (self.reason.code is None and reason.code is not None):
+                self.reason = reason
+        self.aborted.set()
+
+    def work(self, handler: Handler, classify: Classify | None) -> None:
+        try:
+            spawn("lock", lambda: self._lock.keep(self._stop_keeping, self.abort))
+            report = report_of(handler, self.task, self, self.aborted, classify)
+            if self.task.effect is None:
+                self._stop_keeping.set()
+            if not self._has_ended:
+                self._finish(report)
+        finally:
+            self._stop_keeping.set()
+            self._lose(LockLostError("the run ended in a fault"))
+
+    def give_back(self, reason: AbortedError) -> None:
+        """Ends the run whatever its handler does, with one call."""
+        self.abort(reason)
+        self._stop_keeping.set()
+        self._stop_reporting.set()
+        loss = self.reason or reason
+        if not self._lose(loss) or loss.code is not None:
+            return
+        with suppress(CallError):
+            if self.task.effect != "once":
+                self._lock.call("unlock", self._lock.encode({}))
+            elif not self._is_reporting:
+                failure = RetryableError("the worker stopped during the work", outcome="unknown", details="")
+                self._lock.call("failure", self._lock.encode(failure_report(self.task, failure, failure).fields))
+
+    def _finish(self, report: Report) -> None:
+        loss = self.reason
+        if loss is None or (isinstance(loss, DrainError) and report.call != "failure"):
+            self._report(report, True)
+        elif isinstance(loss, DrainError):
+            self.give_back(loss)
+        elif report.call == "failure":
+            # It stopped as it was told to, which is no failure of the work.
+            self._lose(loss)
+        elif loss.code is None or (self.task.effect is not None and isinstance(loss, WithdrawnError)):
+            self._report(report, loss.code is not None)
+        else:
+            self._lose(loss)
+
+    def _report(self, report: Report, is_held: bool) -> None:
+        self._is_reporting = True
+        try:
+            body = self._lock.encode(report.fields)
+        except Exception as error:
+            failure = NonRetryableError(f"the {report.call} cannot be written as JSON: {error}")
+            return self._report(failure_report(self.task, failure, error), is_held)
+        try:
+            self._end(self._event_of(report, self._lock.repeat(report.call, body, self._stop_reporting, is_held)))
+        except CallError as error:
+            loss = loss_of(error)
+            if not is_refusal(error):
+                self._lose(self.reason or LockLostError(f"nothing answered the {report.call} in time: {error}"))
+            elif loss is None:
+                self._report_refusal(report, error, is_held)
+            elif report.call == "failure" and self._lock.had_lost_answer and self.task.effect is None:
+                # Such a failure has no id. If the engine took it the first time, that ended the lock.
+                self._end(Event("failed", self.task, "UNKNOWN", report.error))
+            else:
+                self._lose(loss)
+        return None
+
+    def _report_refusal(self, report: Report, refusal: CallError, is_held: bool) -> None:
+        """The lock is still ours, and the engine does not take the report. It is told that, in the plainest form."""
+        log.warning("task %s: its %s was refused: %s", self.task.id, report.call, refusal.code)
+        if report.call != "failure":
+            kind = NonRetryableError if refusal.status == 400 else RetryableError
+            failure = kind(f"the engine refused the {report.call}: {refusal}", details="")
+            return self._report(failure_report(self.task, failure, refusal), is_held)
+        plain = {
+            name: value
+            for name, value in report.fields.items()
+            if name in ("errorMessage", "completionId")
+            or (name, value) in (("retries", 0), ("outcome", "failed"), ("outcome", "not_started"))
+        }
+        if plain != report.fields:
+            return self._report(Report("failure", plain, report.error), is_held)
+        self._lose(LockLostError(f"the failure could not be reported: {refusal}", refusal.code))
+        return None
+
+    def _event_of(self, report: Report, answer: Json) -> Event:
+        receipt = answer.get("receipt")
+        status = "completed" if receipt is None else receipt["status"]
+        if status == "ignored":
+            reason = WithdrawnError("the task was not wanted any more", "SUTRA.EXTERNAL_TASK.WITHDRAWN")
+            return Event("lock-lost", self.task, None, reason, receipt)
+        if report.call == "failure":
+            return Event("failed", self.task, answer.get("status"), report.error, receipt)
+        if status != "completed":
+            error = NonRetryableError(f"the engine did not accept the result: {status}")
+            return Event("failed", self.task, "TERMINAL", error, receipt)
+        return Event("completed", self.task, answer.get("status"), None, receipt)
+
+    def _abort_if_lost(self, error: CallError) -> None:
+        if loss := loss_of(error):
+            self.abort(loss)
+
+    def _lose(self, reason: AbortedError) -> bool:
+        return self._end(Event("lock-lost", self.task, None, reason))
+
+    def _end(self, event: Event) -> bool:
+        """False: it had ended before."""
+        with self._state:
+            had_ended, self._has_ended = self._has_ended, True
+        if not had_ended:
+            self._on_end(event)
+        return not had_ended

@@ -1,0 +1,104 @@
+"""Durations, waits that can end early, and the delays between retries. Times are seconds of the monotonic clock."""
+
+import random
+import re
+import threading
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from datetime import datetime, timedelta, timezone
+from email.utils import parsedate_to_datetime
+from time import monotonic, time
+
+Duration = timedelta | str
+"""A string is an ISO 8601 duration, such as `PT30S`."""
+
+_DURATION = re.compile(r"P(?=\d|T\d)(?:(\d+)W)?(?:(\d+)D)?(?:T(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?")
+
+
+def seconds_of(value: Duration, name: str, least: float = 0) -> float:
+    seconds = -1.0
+    if isinstance(value, timedelta):
+        seconds = value.total_seconds()
+    elif isinstance(value, str) and (match := _DURATION.fullmatch(value)):
+        seconds = sum(
+            float(n or 0) * unit for n, unit in zip(match.groups(), (604800, 86400, 3600, 60, 1), strict=True)
+        )
+    if seconds < least:
+        raise ValueError(f"{name} must be a timedelta or an ISO 8601 duration such as PT30S, of at least {least} s")
+    return seconds
+
+
+def iso(seconds: float) -> str:
+    return f"PT{seconds:.3f}".rstrip("0").rstrip(".") + "S"
+
+
+def timestamp(rfc3339: str) -> float:
+    return datetime.fromisoformat(rfc3339.replace("Z", "+00:00")).timestamp()
+
+
+def http_date(text: str | None) -> float | None:
+    try:
+        date = parsedate_to_datetime(text or "")
+    except ValueError:
+        return None
+    return date.replace(tzinfo=date.tzinfo or timezone.utc).timestamp()
+
+
+def retry_after(value: str | None, date: str | None) -> float | None:
+    """Reads a Retry-After header. A date in it is compared with the answer's own Date."""
+    if value is not None and re.fullmatch(r"\d{1,9}", value.strip()):
+        return float(value)
+    until = http_date(value)
+    return None if until is None else max(until - (http_date(date) or time()), 0)
+
+
+class Signal(threading.Event):
+    """An event that also calls back, so that it can interrupt a socket or a coroutine."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._callbacks: set[Callable[[], object]] = set()
+        self._lock = threading.RLock()
+
+    def set(self) -> None:
+        with self._lock:
+            super().set()
+            for callback in list(self._callbacks):
+                callback()
+
+    @contextmanager
+    def calling(self, callback: Callable[[], object]) -> Iterator[None]:
+        with self._lock:
+            self._callbacks.add(callback)
+            if self.is_set():
+                callback()
+        try:
+            yield
+        finally:
+            with self._lock:
+                self._callbacks.discard(callback)
+
+
+class Backoff:
+    """Waits begin at 100 ms and double, with jitter. For two minutes none exceeds a second, so recovery is quick."""
+
+    def __init__(self, longest: float) -> None:
+        self._longest = longest
+        self._next = 0.1
+        self._since: float | None = None
+
+    def reset(self) -> None:
+        self._next, self._since = 0.1, None
+
+    def next(self, asked: float | None = None) -> float:
+        self._since = self._since or monotonic()
+        limit = min(self._next, self._longest, 1 if monotonic() - self._since < 120 else self._longest)
+        self._next = 2 * limit
+        return min(asked * random.uniform(1, 1.1), self._longest) if asked else limit * random.uniform(0.5, 1)
+
+
+def spawn(name: str, work: Callable[[], object]) -> threading.Thread:
+    """A daemon thread, so that a handler that never ends cannot keep the process alive after a stop."""
+    thread = threading.Thread(target=work, name=f"sutra-{name}", daemon=True)
+    thread.start()
+    return thread

@@ -1,0 +1,194 @@
+"""For programs that make work: it sends messages, starts processes, enqueues jobs, and waits for their results."""
+
+import base64
+import json
+import ssl
+import uuid
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from time import monotonic, sleep
+from typing import Any, Literal
+from urllib.parse import quote, urlencode
+
+from ._auth import Auth
+from ._engine import Engine, Headers, Json, dumps, is_json_type, present, strange
+from ._http import Answer
+from ._time import Backoff, Duration, iso, seconds_of
+from .errors import CallError, StepFailedError
+
+
+@dataclass(frozen=True)
+class Sent:
+    instance_id: str | None
+    """None: the message is buffered until an instance waits for it."""
+    duplicate: bool
+    status: str | None = None
+    """Set if the channel waits for the instance, and that has not replied."""
+    reply: Any = None
+    """A JSON value, or the bytes of any other type."""
+
+
+@dataclass(frozen=True)
+class Enqueued:
+    id: str
+    run_id: str
+    duplicate: bool = False
+
+
+class Client:
+    """Every call has an idempotency key, and is repeated for `retry_for` while the engine is unavailable.
+
+    A method raises `CallError` if the engine refuses it or gives no answer. One client can serve many threads.
+    """
+
+    def __init__(
+        self,
+        base_url: str,
+        *,
+        auth: Auth | None = None,
+        call_timeout: Duration = "PT40S",
+        retry_for: Duration = "PT30S",
+        headers: Headers | None = None,
+        tls: ssl.SSLContext | None = None,
+        parse_json: Callable[[bytes], Any] = json.loads,
+        stringify: Callable[[Any], str] = dumps,
+    ) -> None:
+        self._engine = Engine(base_url, auth, headers, tls, parse_json, stringify)
+        self._timeout = seconds_of(call_timeout, "call_timeout", 0.001)
+        self._retry_for = seconds_of(retry_for, "retry_for")
+
+    def close(self) -> None:
+        """Closes its idle connections."""
+        self._engine.http.close()
+
+    def send(
+        self, path: str, body: object, *, idempotency_key: str | None = None, headers: Mapping[str, str] | None = None
+    ) -> Sent:
+        """Sends a JSON message to the HTTP channel that is bound to `path`."""
+        if not path.startswith("/"):
+            raise ValueError("send takes the path of a channel, such as /channels/orders")
+        answer = self._call(path, self._engine.encode(body), {**(headers or {}), **_key_header(idempotency_key)})
+        if instance_id := answer.headers["sutra-instance-id"]:
+            is_json = is_json_type(answer.headers["content-type"] or "")
+            reply = self._engine.parse_json(answer.body) if is_json else answer.body
+            return Sent(instance_id, "sutra-duplicate" in answer.headers, None, reply)
+        fields = self._fields(answer)
+        return Sent(fields["instanceId"], fields["duplicate"], fields.get("status"))
+
+    def start(
+        self,
+        process_id: str,
+        variables: Mapping[str, Any] | None = None,
+        *,
+        idempotency_key: str | None = None,
+        business_key: str | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+    ) -> str:
+        """Starts a process at its start event without a trigger. Returns the instance's id."""
+        path = f"/sutra/processes/{quote(process_id, '')}/start?{urlencode(present(tenant=tenant, module=module))}"
+        body = self._engine.encode(present(variables=variables, businessKey=business_key))
+        return str(self._fields(self._call(path, body, _key_header(idempotency_key)))["instanceId"])
+
+    def get_instance(self, instance_id: str) -> Json:
+        return self._json(f"/sutra/instances/{quote(instance_id, '')}")
+
+    def wait_for_instance(self, instance_id: str, timeout: Duration = "PT5M") -> Json:
+        """Returns the instance once it has ended or failed; see its `status`. Raises `TimeoutError`."""
+        return _poll(lambda: self.get_instance(instance_id), ("running",), timeout)
+
+    def create_run(
+        self, name: str, *, idempotency_key: str | None = None, tenant: str | None = None, module: str | None = None
+    ) -> str:
+        """Returns the run's id."""
+        body = present(name=name, tenant=tenant, module=module, idempotencyKey=idempotency_key or str(uuid.uuid4()))
+        return str(self._json("/sutra/runs", body)["id"])
+
+    def enqueue(
+        self,
+        channel: str,
+        input: object,
+        *,
+        run_id: str | None = None,
+        idempotency_key: str | None = None,
+        after: str | None = None,
+        after_status: Literal["SUCCEEDED", "FAILED"] = "SUCCEEDED",
+        max_attempts: int | None = None,
+        timeout: Duration | None = None,
+        priority: int | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+    ) -> Enqueued:
+        """Adds a durable job for the workers of `channel`. Without `run_id` it gets a finished run of its own."""
+        body = present(
+            idempotencyKey=idempotency_key,
+            after=after and {"stepId": after, "status": after_status},
+            maxAttempts=max_attempts,
+            timeout=None if timeout is None else iso(seconds_of(timeout, "timeout")),
+            priority=priority,
+        )
+        # Jobs of different channels often have the same key, such as an order's id.
+        run_key = idempotency_key and f"{channel} {idempotency_key}"
+        run = run_id or self.create_run(channel, idempotency_key=run_key, tenant=tenant, module=module)
+        step = self._json(f"{_run_path(run)}/steps", {"channel": channel, "input": input, **body})
+        if run_id is None:
+            self.finish_run(run)
+        return Enqueued(step["id"], run, step["duplicate"])
+
+    def finish_run(self, run_id: str) -> Json:
+        """Says that no further step will come."""
+        return self._json(f"{_run_path(run_id)}/finish", {})
+
+    def get_run(self, run_id: str, cursor: str | None = None) -> Json:
+        return self._json(f"{_run_path(run_id)}?{urlencode(present(cursor=cursor))}")
+
+    def get_step(self, step: Enqueued) -> Json:
+        return self._json(f"{_run_path(step.run_id)}/steps/{quote(step.id, '')}")
+
+    def wait_for_result(self, step: Enqueued, timeout: Duration = "PT5M") -> Any:
+        """Returns a JSON value, or bytes for any other type. Raises `StepFailedError` or `TimeoutError`."""
+        ended = _poll(lambda: self.get_step(step), ("WAITING", "QUEUED", "RUNNING", "RETRY_SCHEDULED"), timeout)
+        if ended["status"] != "SUCCEEDED":
+            raise StepFailedError(ended)
+        return base64.b64decode(ended["resultBase64"]) if "resultBase64" in ended else ended.get("result")
+
+    def _json(self, path: str, body: Json | None = None) -> Json:
+        return self._fields(self._call(path, None if body is None else self._engine.encode(body)))
+
+    def _fields(self, answer: Answer) -> Json:
+        if fields := self._engine.fields_of(answer):
+            return fields
+        raise strange(answer)
+
+    def _call(self, path: str, body: bytes | None, headers: Mapping[str, str] | None = None) -> Answer:
+        backoff, until, authorizer = Backoff(5), monotonic() + self._retry_for, self._engine.authorizer
+        may_renew = authorizer is not None and not authorizer.is_fixed
+        while True:
+            try:
+                return self._engine.call("GET" if body is None else "POST", path, body, self._timeout, None, headers)
+            except CallError as error:
+                wait = backoff.next(error.retry_after)
+                may_pass = error.status in (None, 408, 429, 502, 503, 504) or (error.status == 401 and may_renew)
+                if not may_pass or monotonic() + wait >= until:
+                    raise
+            may_renew = False
+            sleep(wait)
+
+
+def _run_path(run_id: str) -> str:
+    return f"/sutra/runs/{quote(run_id, '')}"
+
+
+def _key_header(key: str | None) -> dict[str, str]:
+    return {"idempotency-key": key or str(uuid.uuid4())}
+
+
+def _poll(read: Callable[[], Json], open_statuses: tuple[str, ...], timeout: Duration) -> Json:
+    """A result that comes quickly is seen quickly, and a long wait costs the engine one read a second."""
+    until, wait = monotonic() + seconds_of(timeout, "timeout"), 0.02
+    while (value := read())["status"] in open_statuses:
+        if monotonic() >= until:
+            raise TimeoutError(f"{value['id']} has not ended in time; it goes on")
+        sleep(max(min(wait, until - monotonic()), 0))
+        wait = min(wait * 1.5, 1)
+    return value

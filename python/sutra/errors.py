@@ -1,0 +1,96 @@
+"""What a handler raises, why it is told to stop, and what a call to the engine raises."""
+
+from collections.abc import Mapping
+from typing import Any, Literal
+
+from ._time import Duration, seconds_of
+
+Outcome = Literal["not_started", "failed", "unknown"]
+"""What is known about the work's effect. After `unknown`, a task with `effect: once` is not retried."""
+
+
+class TaskError(Exception):
+    """Operators see the message and `details`, or the traceback without those. `code` names the failure for them."""
+
+    def __init__(
+        self, message: str, *, details: str | None = None, outcome: Outcome | None = None, code: str | None = None
+    ) -> None:
+        super().__init__(message)
+        self.details, self.outcome, self.code = details, outcome, code
+
+
+class NonRetryableError(TaskError):
+    """Trying again cannot help. The task turns terminal at once, with an incident."""
+
+
+class RetryableError(TaskError):
+    """The work failed and may succeed later. It uses one retry, unless `retries` sets how many are left."""
+
+    def __init__(
+        self,
+        message: str,
+        *,
+        retry_after: Duration | None = None,
+        retries: int | None = None,
+        details: str | None = None,
+        outcome: Outcome | None = None,
+        code: str | None = None,
+    ) -> None:
+        super().__init__(message, details=details, outcome=outcome, code=code)
+        self.retry_after = None if retry_after is None else seconds_of(retry_after, "retry_after")
+        self.retries = retries
+
+
+class BpmnError(Exception):
+    """An outcome that the process models. It goes to the boundary event or event sub-process for `code`."""
+
+    def __init__(self, code: str, variables: Mapping[str, Any] | None = None, message: str | None = None) -> None:
+        super().__init__(message or f"BPMN error {code}")
+        self.code, self.variables, self.message = code, variables, message
+
+
+class AbortedError(Exception):
+    """The reason why a handler should stop. `code` is the engine's, or None if the worker decided."""
+
+    def __init__(self, message: str, code: str | None = None) -> None:
+        super().__init__(message)
+        self.code = code
+
+
+class LockLostError(AbortedError):
+    """The lock has expired, or another worker has the task."""
+
+
+class WithdrawnError(AbortedError):
+    """The process no longer wants the result. Undo what you can."""
+
+
+class DeadlineError(AbortedError):
+    """The deadline of the call or of this attempt has passed."""
+
+
+class DrainError(AbortedError):
+    """The worker is stopping, and its drain time is over."""
+
+
+class CallError(Exception):
+    """The engine refused a call, or gave no answer. Without a `code`, the call may have taken effect."""
+
+    def __init__(
+        self,
+        message: str,
+        code: str | None = None,
+        status: int | None = None,
+        attributes: Mapping[str, Any] | None = None,
+        retry_after: float | None = None,
+    ) -> None:
+        super().__init__(message)
+        self.code, self.status, self.attributes, self.retry_after = code, status, attributes or {}, retry_after
+
+
+class StepFailedError(Exception):
+    """A step that a client waited for is exhausted, cancelled or skipped."""
+
+    def __init__(self, step: Mapping[str, Any]) -> None:
+        super().__init__(f"step {step['id']} is {step['status']}: {step.get('lastError')}")
+        self.step = step

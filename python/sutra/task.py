@@ -1,0 +1,112 @@
+"""A task as a handler sees it, what a handler may do with it, and what a worker tells of it."""
+
+import base64
+import threading
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
+from typing import Any, Literal, Protocol
+
+from ._time import Duration
+from .errors import AbortedError
+
+
+@dataclass(frozen=True)
+class Task:
+    id: str
+    channel: str
+    body: Any = field(repr=False)
+    """A JSON value, a string for a text type, or bytes."""
+    content_type: str
+    headers: Mapping[str, str] = field(repr=False)
+    idempotency_key: str
+    """The same for all attempts. Pass it to any service that must not act twice."""
+    attempts: int
+    """This one included."""
+    retries: int
+    priority: int
+    tenant: str
+    module: str
+    version: str
+    deployment_id: str
+    process_id: str
+    element_id: str
+    instance_id: str
+    created_at: str
+    deadline: str | None
+    attempt_deadline: str | None
+    effect: Literal["unknown", "idempotent", "once"] | None
+    """None: the channel has no contract."""
+
+
+def read_task(wire: Mapping[str, Any]) -> Task:
+    """Raises `LookupError`, `TypeError` or `ValueError` if it is not a task."""
+    return Task(
+        id=wire["id"],
+        channel=wire["channel"],
+        body=base64.b64decode(wire["bodyBase64"], validate=True) if "bodyBase64" in wire else wire["body"],
+        content_type=wire["contentType"],
+        headers=wire["headers"],
+        idempotency_key=wire["idempotencyKey"],
+        attempts=wire["attempts"],
+        retries=wire["retries"],
+        priority=wire["priority"],
+        tenant=wire.get("tenant", ""),
+        module=wire.get("module", ""),
+        version=wire.get("version", ""),
+        deployment_id=wire.get("deploymentId", ""),
+        process_id=wire.get("processId", ""),
+        element_id=wire.get("elementId", ""),
+        instance_id=wire["instanceId"],
+        created_at=wire["createdAt"],
+        deadline=wire.get("deadline"),
+        attempt_deadline=wire.get("attemptDeadline"),
+        effect=wire.get("effect"),
+    )
+
+
+@dataclass(frozen=True)
+class TaskResult:
+    """A result with a content type of its own. A string is sent as UTF-8."""
+
+    body: bytes | str
+    content_type: str
+
+
+class Context(Protocol):
+    """Its calls raise `CallError` if the engine refuses them."""
+
+    @property
+    def aborted(self) -> threading.Event:
+        """Set when the handler should stop. Python cannot interrupt a thread, so long work must check or wait on it."""
+
+    @property
+    def reason(self) -> AbortedError | None:
+        """Why it should stop."""
+
+    def raise_if_aborted(self) -> None:
+        """Raises `reason`, if there is one."""
+
+    def extend(self, duration: Duration) -> None:
+        """Makes the lock last that long from now. Call it before native code that holds the interpreter's lock."""
+
+    def progress(self, value: object) -> bool:
+        """Shows operators a JSON value of at most 4,096 bytes. False: the engine gave no answer."""
+
+    def credential(self, slot: str) -> str:
+        """Fetches the secret of a slot in the channel's `credentials`. Never log it."""
+
+
+Handler = Callable[[Task, Context], object]
+"""Returns the result: a JSON value, bytes, a `TaskResult`, or None for no result. It may be a coroutine function."""
+
+EventName = Literal["task", "completed", "failed", "lock-lost", "polling", "poll-failed", "stopped"]
+
+
+@dataclass(frozen=True)
+class Event:
+    name: EventName
+    task: Task | None = None
+    status: str | None = None
+    """COMPLETED or BPMN_ERROR for `completed`; PENDING, TERMINAL or UNKNOWN for `failed`."""
+    error: BaseException | None = None
+    receipt: Mapping[str, Any] | None = None

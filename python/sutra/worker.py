@@ -1,0 +1,317 @@
+"""A worker: it fetches the tasks of its channels, runs each handler in a thread, and reports how it ended.
+
+1. It fetches while it has room. No fault of the network, the engine, a handler or a listener ends that. `stop` does,
+   and the worker stops itself when its registration is revoked or its fixed token is about to expire.
+2. A watchdog replaces a poll loop that has not moved on in time.
+3. `stop` returns within the drain time, the grace and two calls, whatever the handlers do.
+"""
+
+import json
+import signal
+import ssl
+import threading
+import uuid
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass
+from functools import partial
+from math import inf
+from time import monotonic
+from typing import Any
+
+from ._auth import Auth
+from ._engine import REVOKED, Engine, Headers, dumps, present
+from ._fetch import Fetcher
+from ._lock import Lock
+from ._report import Classify, log
+from ._run import Run
+from ._time import Backoff, Duration, Signal, seconds_of, spawn
+from .errors import AbortedError, CallError, DrainError, LockLostError
+from .task import Event, EventName, Handler, Task
+
+# The end of a fixed token's life is kept for giving tasks back.
+_TOKEN_RESERVE_SECONDS = 15
+# A loop that is only late, as after a pause of the process, moves on within so many of the watchdog's ticks.
+_OVERDUE_TICKS, _TICK_SECONDS = 4, 0.5
+
+
+@dataclass(frozen=True)
+class Health:
+    healthy: bool
+    last_error: str | None
+    in_flight: int
+    abandoned: int
+    """Handlers that still run although they were told to stop."""
+
+
+class Worker:
+    """docs/python.md explains the options. A wrong one raises `ValueError`."""
+
+    def __init__(
+        self,
+        base_url: str,
+        channels: Mapping[str, Handler],
+        *,
+        auth: Auth | None = None,
+        concurrency: int = 8,
+        worker_id: str | None = None,
+        release: str | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+        classify: Classify | None = None,
+        lock_duration: Duration | None = None,
+        poll_timeout: Duration | None = None,
+        poll_margin: Duration = "PT5S",
+        call_timeout: Duration = "PT10S",
+        max_backoff: Duration = "PT30S",
+        unhealthy_after: Duration = "PT10S",
+        drain_timeout: Duration = "PT30S",
+        abort_grace: Duration = "PT2S",
+        token_margin: Duration = "PT3M30S",
+        headers: Headers | None = None,
+        tls: ssl.SSLContext | None = None,
+        parse_json: Callable[[bytes], Any] = json.loads,
+        stringify: Callable[[Any], str] = dumps,
+    ) -> None:
+        if not 1 <= len(channels) <= 100 or not all(map(callable, channels.values())):
+            raise ValueError("channels must map 1 to 100 names to handlers")
+        if not isinstance(concurrency, int) or not 1 <= concurrency <= 1_000:
+            raise ValueError("concurrency must be a whole number from 1 to 1000")
+        if release is None and (tenant or module):
+            raise ValueError("tenant and module have an effect only together with release")
+        name = worker_id or f"worker-{uuid.uuid4()}"
+        place = present(release=release, tenant=tenant, module=module)
+        self._fetcher = Fetcher(
+            engine=Engine(base_url, auth, headers, tls, parse_json, stringify),
+            worker_id=name,
+            channels=list(channels),
+            lock_duration=None if lock_duration is None else seconds_of(lock_duration, "lock_duration", 0.001),
+            poll_timeout=20 if poll_timeout is None else seconds_of(poll_timeout, "poll_timeout"),
+            is_poll_timeout_asked=poll_timeout is not None,
+            poll_margin=seconds_of(poll_margin, "poll_margin", 0.001),
+            call_timeout=seconds_of(call_timeout, "call_timeout", 0.001),
+            max_backoff=seconds_of(max_backoff, "max_backoff", 0.1),
+            registration={"channels": list(channels), "capacity": concurrency, "name": name, **place}
+            if place
+            else None,
+        )
+        self._handlers, self._concurrency, self._classify = dict(channels), concurrency, classify
+        self._unhealthy_after = seconds_of(unhealthy_after, "unhealthy_after")
+        self._drain_timeout = seconds_of(drain_timeout, "drain_timeout")
+        self._abort_grace = seconds_of(abort_grace, "abort_grace")
+        self._token_margin = seconds_of(token_margin, "token_margin")
+        self._listeners: list[tuple[EventName, Callable[[Event], object]]] = []
+        # Guards the fields below, and is notified when they change.
+        self._changed = threading.Condition()
+        self._runs: set[Run] = set()
+        self._loop: tuple[threading.Thread, Signal] | None = None
+        self._is_stopping = self._has_polled = False
+        self._overdue_at = self._failing_since = inf
+        self._last_error: Exception | None = None
+        self._stop_reason: Exception | None = None
+        self._stopped = threading.Event()
+
+    @property
+    def worker_id(self) -> str:
+        """With `release`: the id of its registration, once it has one."""
+        return self._fetcher.worker_id
+
+    def on(self, name: EventName, listener: Callable[[Event], object]) -> None:
+        """Listeners are called from the worker's threads. What they raise is logged."""
+        self._listeners.append((name, listener))
+
+    def run(self) -> None:
+        """Works until SIGTERM or SIGINT, and drains. Call it from the main thread. Raises why it stopped itself."""
+        before = {number: signal.getsignal(number) for number in (signal.SIGTERM, signal.SIGINT)}
+
+        def restore() -> None:
+            for number, handler in before.items():
+                signal.signal(number, handler)
+
+        def on_signal(*_: object) -> None:
+            # A second signal has its usual effect.
+            restore()
+            spawn("stop", self.stop)
+
+        for number in before:
+            signal.signal(number, on_signal)
+        try:
+            self.start()
+            while not self._stopped.wait(_TICK_SECONDS):
+                pass
+        finally:
+            restore()
+        if self._stop_reason is not None:
+            raise self._stop_reason
+
+    def start(self) -> None:
+        """Begins to fetch in the background. It does not wait for the engine, which may come later."""
+        with self._changed:
+            if self._loop is not None or self._is_stopping:
+                raise RuntimeError("a worker starts once")
+            self._start_loop()
+        spawn("watchdog", self._watch)
+
+    def wait_ready(self, timeout: Duration) -> bool:
+        """True once a fetch has succeeded."""
+        with self._changed:
+            self._changed.wait_for(lambda: self._has_polled or self._is_stopping, seconds_of(timeout, "timeout"))
+            return self._has_polled
+
+    def stop(self) -> None:
+        """Drains, and returns when the worker has stopped. It may be called at any time, and again."""
+        self._begin_stop(self._drain_timeout, None)
+        self._stopped.wait()
+
+    def health(self) -> Health:
+        with self._changed:
+            abandoned = sum(run.aborted.is_set() for run in self._runs)
+            is_failing = monotonic() - self._failing_since >= self._unhealthy_after or abandoned == self._concurrency
+            error = self._stop_reason or self._last_error
+            healthy = self._has_polled and not is_failing and not self._stopped.is_set()
+            return Health(healthy, None if error is None else str(error), len(self._runs), abandoned)
+
+    def _start_loop(self) -> None:
+        cancel = Signal()
+        self._loop, self._overdue_at = (spawn("poll", lambda: self._poll(cancel)), cancel), inf
+
+    def _watch(self) -> None:
+        ticks = 0
+        while not self._stopped.wait(_TICK_SECONDS):
+            with self._changed:
+                if self._loop is None or self._is_stopping:
+                    return
+                thread, cancel = self._loop
+                ticks = ticks + 1 if monotonic() > self._overdue_at or not thread.is_alive() else 0
+                if ticks >= _OVERDUE_TICKS:
+                    ticks = 0
+                    self._failed(CallError("the poll loop stood still; another takes its place"))
+                    cancel.set()
+                    self._start_loop()
+
+    def _poll(self, cancel: Signal) -> None:
+        fetcher = self._fetcher
+        backoff, hasty, waits = Backoff(fetcher.max_backoff), Backoff(min(fetcher.max_backoff, 1)), False
+        while True:
+            with self._changed:
+                if not cancel.is_set():
+                    self._overdue_at = inf
+                self._changed.wait_for(lambda: len(self._runs) < self._concurrency or cancel.is_set())
+                if cancel.is_set():
+                    return
+                room, began = self._concurrency - len(self._runs), monotonic()
+                self._overdue_at = began + fetcher.poll_timeout + 2 * fetcher.poll_margin + fetcher.max_backoff
+            try:
+                self._check_token()
+                self._emit(Event("polling"))
+                # The first fetch, and each after a failure, does not wait: it shows at once whether fetching works.
+                tasks = fetcher.fetch(room, waits, cancel)
+                self._begin(tasks, cancel)
+            except Exception as error:
+                if not cancel.is_set():
+                    waits = False
+                    self._failed(error)
+                    self._emit(Event("poll-failed", error=error))
+                    cancel.wait(backoff.next(error.retry_after if isinstance(error, CallError) else None))
+                continue
+            backoff.reset()
+            if tasks or not waits or monotonic() - began >= 0.1:
+                hasty.reset()
+            else:
+                # An engine that shuts down answers at once, and the loop must not spin.
+                cancel.wait(hasty.next())
+            waits = True
+
+    def _check_token(self) -> None:
+        """A task that is fetched now might finish after the token has expired, and could not be reported."""
+        authorizer = self._fetcher.engine.authorizer
+        if authorizer is None or authorizer.ends_at - monotonic() >= self._token_margin + self._fetcher.poll_timeout:
+            return
+        error = CallError("the access token expires within token_margin and could not be renewed")
+        if authorizer.is_fixed:
+            self._begin_stop(authorizer.ends_at - monotonic() - _TOKEN_RESERVE_SECONDS, error)
+        else:
+            authorizer.header()
+        raise error
+
+    def _failed(self, error: Exception) -> None:
+        with self._changed:
+            if self._failing_since == inf:
+                log.warning("a fetch failed and is tried again: %s", error)
+            self._failing_since, self._last_error = min(self._failing_since, monotonic()), error
+        self._stop_if_revoked(error)
+
+    def _begin(self, tasks: list[tuple[Task, Lock]], cancel: Signal) -> None:
+        with self._changed:
+            self._has_polled, self._failing_since, self._last_error = True, inf, None
+            self._changed.notify_all()
+            if not cancel.is_set():
+                for task, lock in tasks:
+                    for earlier in self._runs:
+                        if earlier.task.id == task.id:
+                            earlier.abort(LockLostError("it was handed out again", "SUTRA.EXTERNAL_TASK.LOCK_LOST"))
+                    run = Run(task, lock, self._ended)
+                    spawn("task", partial(self._work, run))
+                    self._runs.add(run)
+                return
+        for _, lock in tasks:
+            with suppress(CallError):
+                lock.call("unlock", lock.encode({}))
+
+    def _work(self, run: Run) -> None:
+        try:
+            self._emit(Event("task", run.task))
+            run.work(self._handlers[run.task.channel], self._classify)
+        finally:
+            with self._changed:
+                self._runs.discard(run)
+                self._changed.notify_all()
+
+    def _ended(self, event: Event) -> None:
+        self._emit(event)
+        self._stop_if_revoked(event.error)
+
+    def _stop_if_revoked(self, error: BaseException | None) -> None:
+        if isinstance(error, CallError | AbortedError) and error.code == REVOKED:
+            with self._changed:
+                for run in self._runs:
+                    run.abort(LockLostError("the worker's registration was revoked", REVOKED))
+            self._begin_stop(0, error)
+
+    def _begin_stop(self, drain_seconds: float, reason: Exception | None) -> None:
+        with self._changed:
+            if self._is_stopping:
+                return
+            self._is_stopping, self._stop_reason = True, reason
+            if self._loop is not None:
+                self._loop[1].set()
+            self._changed.notify_all()
+        if reason is not None:
+            log.warning("stopping: %s", reason)
+        spawn("drain", lambda: self._drain(drain_seconds))
+
+    def _drain(self, seconds: float) -> None:
+        reason = DrainError("the worker stops")
+        try:
+            with self._changed:
+                self._changed.wait_for(lambda: not self._runs, max(seconds, 0))
+                for run in self._runs:
+                    run.abort(reason)
+                self._changed.wait_for(lambda: not self._runs, self._abort_grace)
+                threads = [spawn("unlock", partial(run.give_back, reason)) for run in self._runs]
+            until = monotonic() + self._fetcher.call_timeout
+            for thread in threads + ([] if self._loop is None else [self._loop[0]]):
+                thread.join(max(until - monotonic(), 0))
+            self._fetcher.unregister()
+            self._fetcher.engine.http.close()
+            self._emit(Event("stopped", error=self._stop_reason))
+        finally:
+            self._stopped.set()
+
+    def _emit(self, event: Event) -> None:
+        for name, listener in self._listeners:
+            if name == event.name:
+                try:
+                    listener(event)
+                except Exception as error:
+                    log.warning("a listener of %s failed: %s", name, type(error).__name__)

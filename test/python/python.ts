@@ -1,0 +1,11 @@
+/** Where the Python SDK and its test programs are, and whether this machine can run them. */
+import { spawnSync } from 'node:child_process';
+import { fileURLToPath } from 'node:url';
+
+export const hasPython =
+  spawnSync('python3', ['-c', 'import sys; assert sys.version_info >= (3, 10)']).status === 0;
+
+export const PACKAGE_DIR = fileURLToPath(new URL('../../python', import.meta.url));
+export const PYTHON_ENV = { ...process.env, PYTHONPATH: PACKAGE_DIR, PYTHONDONTWRITEBYTECODE: '1' };
+
+export const pythonFile = (name: string) => fileURLToPath(new URL(name, import.meta.url));

@@ -1,0 +1,65 @@
+"""A worker whose handlers do what remote-worker.ts tells them."""
+
+import json
+import os
+import queue
+import sys
+import threading
+
+import sutra
+
+writing = threading.Lock()
+orders = {}
+
+
+def tell(kind, **fields):
+    with writing:
+        print(json.dumps({"kind": kind, **fields}), flush=True)
+
+
+def listen():
+    # Not sys.stdin, whose lock the interpreter needs when it exits.
+    for line in open(0, closefd=False):  # noqa: SIM115
+        order = json.loads(line)
+        orders[order["key"]].put(order)
+    os._exit(1)
+
+
+def error_of(told):
+    if told["name"] == "BpmnError":
+        return sutra.BpmnError(told["code"], told["variables"])
+    if told["name"] == "NonRetryableError":
+        return sutra.NonRetryableError(told["message"])
+    if told["name"] == "RetryableError":
+        return sutra.RetryableError(told["message"], retry_after=told["retryAfter"])
+    return RuntimeError(told["message"])
+
+
+def handle(task, context):
+    key = f"{task.id}#{task.attempts}"
+    mine = orders[key] = queue.Queue()
+    tell("begun", key=key, task={"id": task.id, "attempts": task.attempts, "channel": task.channel, "body": task.body})
+    with context.aborted.calling(lambda: tell("aborted", key=key, reason=type(context.reason).__name__)):
+        while (order := mine.get())["action"] not in ("return", "raise"):
+            try:
+                tell("answered", key=key, result=getattr(context, order["action"])(order["value"]))
+            except sutra.CallError as error:
+                tell("answered", key=key, error=str(error))
+    if order["action"] == "raise":
+        raise error_of(order["value"])
+    return order["value"]
+
+
+options = json.loads(sys.argv[1])
+worker = sutra.Worker(
+    options["baseUrl"],
+    dict.fromkeys(options["channels"], handle),
+    concurrency=options["concurrency"],
+    lock_duration=options["lockDuration"],
+    drain_timeout=options["drainTimeout"],
+)
+for name in ("completed", "failed", "lock-lost"):
+    worker.on(name, lambda e: tell(e.name, task={"id": e.task.id, "attempts": e.task.attempts}, status=e.status))
+worker.on("polling", lambda _: tell("started"))
+threading.Thread(target=listen, daemon=True).start()
+worker.run()

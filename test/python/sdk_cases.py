@@ -1,0 +1,146 @@
+"""The Python SDK against the engine that sdk.test.ts has started. That file runs each test here as one of its own."""
+
+import asyncio
+import base64
+import json
+import os
+import queue
+import threading
+import time
+import unittest
+from datetime import timedelta
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import sutra
+
+URL, KEY, RELEASE = (os.environ[name] for name in ("ENGINE_URL", "KEY", "RELEASE"))
+PATIENCE = 60
+
+
+class SdkTest(unittest.TestCase):
+    def setUp(self):
+        self.client = sutra.Client(URL, auth=KEY)
+        self.addCleanup(self.client.close)
+        self.events = {name: queue.Queue() for name in ("task", "completed", "failed", "lock-lost", "stopped")}
+
+    def work(self, channel, handler, **options):
+        worker = sutra.Worker(URL, {channel: handler}, **{"auth": KEY, **options})
+        for name, events in self.events.items():
+            worker.on(name, events.put)
+        self.addCleanup(worker.stop)
+        worker.start()
+        return worker
+
+    def next(self, name):
+        return self.events[name].get(timeout=PATIENCE)
+
+    def test_runs_a_job_once_for_each_key(self):
+        self.work("double@1", lambda task, _: task.body * 2)
+        job = self.client.enqueue("double@1", 2**70, idempotency_key="J-1", timeout=timedelta(minutes=1))
+        self.assertEqual(self.client.wait_for_result(job), 2**71)
+        again = self.client.enqueue("double@1", 1, idempotency_key="J-1")
+        self.assertEqual((again.id, again.duplicate), (job.id, True))
+        self.assertEqual(self.client.get_run(job.run_id)["status"], "SUCCEEDED")
+
+    def test_sends_messages_and_starts_processes(self):
+        first = self.client.send("/quotes", {"count": 2}, idempotency_key="Q-1")
+        self.assertEqual((first.reply, first.duplicate), ({"price": 6}, False))
+        self.assertTrue(self.client.send("/quotes", {"count": 2}, idempotency_key="Q-1").duplicate)
+        self.work("plain", lambda task, _: sutra.TaskResult(f"größe {task.body['n']}", "text/plain"))
+        instance = self.client.wait_for_instance(self.client.start("plain", {"n": 1}, business_key="B-1"))
+        self.assertEqual((instance["status"], instance["variables"]["result"]), ("completed", "größe 1"))
+
+    def test_raises_what_the_engine_refuses_and_ends_a_wait(self):
+        with self.assertRaises(sutra.CallError) as raised:
+            self.client.start("no/such")
+        self.assertEqual((raised.exception.code, raised.exception.status), ("SUTRA.PROCESS.NOT_FOUND", 404))
+        with self.assertRaises(TimeoutError):
+            self.client.wait_for_result(self.client.enqueue("nobody", None), "PT0.05S")
+        with self.assertRaisesRegex(ValueError, "lock_duration must be"):
+            sutra.Worker(URL, {"a": print}, lock_duration=30)
+
+    def test_classifies_foreign_errors_and_survives_a_faulty_classifier(self):
+        def handler(task, _):
+            return {"key": lambda: {}["x"], "value": lambda: int("x"), "nan": lambda: float("nan")}[task.body]()
+
+        def classify(error):
+            if isinstance(error, KeyError):
+                return sutra.NonRetryableError("no such key")
+            raise RuntimeError("the classifier is broken")
+
+        self.work("classify", handler, classify=classify)
+        for body, message in (("key", "no such key"), ("nan", "cannot be written as JSON")):
+            with self.assertRaisesRegex(sutra.StepFailedError, message):
+                self.client.wait_for_result(self.client.enqueue("classify", body))
+            self.assertEqual(self.next("failed").status, "TERMINAL")
+        job = self.client.enqueue("classify", "value")
+        self.assertEqual(self.next("failed").status, "PENDING")
+        self.assertEqual(self.client.get_step(job)["status"], "RETRY_SCHEDULED")
+
+    def test_registers_leases_a_credential_and_retries_only_a_known_failure(self):
+        def charge(task, context):
+            self.assertEqual(context.credential("api"), "the key of the bank")
+            if task.attempts == 1:
+                raise sutra.RetryableError("busy", outcome="failed", code="BUSY")
+            raise ConnectionResetError
+
+        self.work("charge@1", charge, release=RELEASE)
+        self.client.start("charge")
+        first, second = self.next("failed"), self.next("failed")
+        self.assertEqual((first.status, first.receipt["status"], second.status), ("PENDING", "failed", "TERMINAL"))
+        self.assertIsInstance(second.error, ConnectionResetError)
+
+    def test_cancels_a_coroutine_when_it_stops_and_does_not_unlock_work_that_must_not_run_twice(self):
+        async def forever(_task, _context):
+            await asyncio.Event().wait()
+
+        worker = self.work("once@1", forever, drain_timeout="PT0S", abort_grace="PT1M")
+        instance_id = self.client.start("once")
+        self.next("task")
+        worker.stop()
+        self.assertIsInstance(self.next("lock-lost").error, sutra.DrainError)
+        self.assertEqual([task["state"] for task in self.client.get_instance(instance_id)["openTasks"]], ["failed"])
+
+    def test_aborts_a_handler_at_the_deadline_of_its_attempt(self):
+        self.work(
+            "slow", lambda _, context: context.aborted.wait() and context.raise_if_aborted(), lock_duration="PT1M"
+        )
+        self.client.enqueue("slow", None, timeout="PT1S", max_attempts=1)
+        self.assertIsInstance(self.next("lock-lost").error, sutra.DeadlineError)
+
+    def test_replaces_a_poll_loop_that_stands_still(self):
+        calls = []
+
+        def headers():
+            calls.append(1)
+            return threading.Event().wait() if len(calls) == 1 else {}
+
+        short = {"poll_timeout": "PT0S", "poll_margin": "PT0.5S", "max_backoff": "PT0.1S"}
+        worker = self.work("idle", print, headers=headers, **short)
+        self.assertTrue(worker.wait_ready("PT1M"))
+
+    def test_gets_a_token_by_client_credentials(self):
+        asked = []
+
+        class Provider(BaseHTTPRequestHandler):
+            def do_POST(self):
+                asked.append((self.headers["authorization"], self.rfile.read(int(self.headers["content-length"]))))
+                self.send_response(200)
+                self.end_headers()
+                self.wfile.write(json.dumps({"access_token": KEY, "expires_in": 3600}).encode())
+
+        with HTTPServer(("127.0.0.1", 0), Provider) as server:
+            threading.Thread(target=server.handle_request, daemon=True).start()
+            auth = sutra.ClientCredentials(f"http://127.0.0.1:{server.server_port}/token", "a", "b", scope="work")
+            self.assertTrue(self.work("idle", print, auth=auth).wait_ready("PT1M"))
+        self.assertEqual(asked, [("Basic YTpi", b"grant_type=client_credentials&scope=work")])
+
+    def test_stops_before_any_fetch_when_its_fixed_token_is_too_short(self):
+        claims = base64.urlsafe_b64encode(json.dumps({"exp": time.time() + 200}).encode()).decode().rstrip("=")
+        worker = self.work("idle", print, auth=f"e30.{claims}.x")
+        self.assertIn("token_margin", str(self.next("stopped").error))
+        self.assertFalse(worker.health().healthy)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,114 @@
+/** What the methods of a `Client` take and return. Times are RFC 3339, and durations ISO 8601. */
+
+export interface CallOptions {
+  /** Ends the call. What the engine has accepted by then stays accepted. */
+  readonly signal?: AbortSignal;
+}
+
+export interface KeyedOptions extends CallOptions {
+  /** A second call with this key does nothing new. Default: one that covers only this call's own retries. */
+  readonly idempotencyKey?: string;
+}
+
+/** Needed only if the name and the caller's grants leave a choice. */
+export interface Place {
+  readonly tenant?: string;
+  readonly module?: string;
+}
+
+export interface SendOptions extends KeyedOptions {
+  /** They become the message's headers. */
+  readonly headers?: Readonly<Record<string, string>>;
+}
+
+export interface Sent<Reply = unknown> {
+  /** Null: the message is buffered until an instance waits for it. */
+  readonly instanceId: string | null;
+  readonly duplicate: boolean;
+  /** Present if the channel waits for the instance, and that has not replied. */
+  readonly status?: 'running' | 'completed' | 'terminated';
+  /** Present if the process replied: a JSON value, or the text of any other type. */
+  readonly reply?: Reply;
+}
+
+export interface StartOptions extends KeyedOptions, Place {
+  readonly businessKey?: string;
+}
+
+export interface Started {
+  readonly instanceId: string;
+  readonly duplicate: boolean;
+}
+
+export interface Instance<Variables = Readonly<Record<string, unknown>>> {
+  readonly id: string;
+  readonly processId: string;
+  readonly status: 'running' | 'failed' | 'completed' | 'terminated';
+  readonly variables: Variables;
+  readonly failure: { readonly code: string; readonly message: string } | null;
+}
+
+export interface WaitOptions extends CallOptions {
+  /** Default: PT5M. */
+  readonly timeout?: string;
+}
+
+export interface Run {
+  readonly id: string;
+  readonly name: string;
+  readonly tenant: string;
+  readonly module: string;
+  readonly status: 'RUNNING' | 'SUCCEEDED' | 'FAILED';
+  readonly isFinished: boolean;
+  readonly stepCount: number;
+  readonly createdAt: string;
+  readonly endedAt: string | null;
+}
+
+export interface RunPage extends Run {
+  readonly steps: readonly Step[];
+  /** Null: these are the last steps. */
+  readonly nextCursor: string | null;
+}
+
+export interface EnqueueOptions extends KeyedOptions, Place {
+  /** Default: the step gets a run of its own, which is named after the channel and finished at once. */
+  readonly runId?: string;
+  /** The id of a step of the run that must succeed first, or reach `status`. */
+  readonly after?: string | { readonly stepId: string; readonly status: 'SUCCEEDED' | 'FAILED' };
+  readonly maxAttempts?: number;
+  /** Of one attempt. */
+  readonly timeout?: string;
+  readonly priority?: number;
+}
+
+export interface StepReference {
+  readonly id: string;
+  readonly runId: string;
+}
+
+export interface Enqueued extends StepReference {
+  readonly duplicate: boolean;
+  readonly idempotencyKey: string;
+}
+
+export interface Step<Result = unknown> {
+  readonly id: string;
+  readonly channel: string;
+  readonly status:
+    | 'WAITING'
+    | 'QUEUED'
+    | 'RUNNING'
+    | 'RETRY_SCHEDULED'
+    | 'SUCCEEDED'
+    | 'EXHAUSTED'
+    | 'CANCELLED'
+    | 'SKIPPED';
+  readonly attempts: number;
+  readonly maxAttempts: number;
+  readonly dueAt: string | null;
+  readonly lastError: string | null;
+  readonly result?: Result;
+  /** In the place of `result`, if that is not JSON. */
+  readonly resultBase64?: string;
+}
