@@ -9,7 +9,7 @@
 import { Agent as HttpAgent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
 import { CappedBytes } from './output.ts';
-import type { TaskInput } from './task-input.ts';
+import { traceHeaders, type TaskInput } from './task-input.ts';
 
 export interface PostOptions {
   readonly url: URL;
@@ -81,6 +81,7 @@ function taskHeaders(task: TaskInput): Record<string, string> | null {
   if (all.length > MAX_HEADERS_BYTES) return null;
   return {
     ...ownHeaders(task.headers),
+    ...Object.fromEntries(traceHeaders(task)),
     'content-type': task.contentType,
     'content-length': String(task.body.length),
     'idempotency-key': task.idempotencyKey,

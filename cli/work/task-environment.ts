@@ -5,7 +5,7 @@
  * E1 No variable that begins with `SUTRA_`, no admin key and no credential of this process is handed on.
  * E2 `SUTRA_HEADERS` has all headers, as JSON. A variable of its own has each that can be told apart by such a name.
  */
-import type { TaskInput } from './task-input.ts';
+import { traceHeaders, type TaskInput } from './task-input.ts';
 
 const OWN_PREFIX = 'SUTRA_';
 /** Where the other commands look for it unless told otherwise. */
@@ -34,6 +34,8 @@ export function taskEnvironment(task: TaskInput): Environment | null {
   if (Buffer.byteLength(headers) > MAX_HEADERS_BYTES) return null;
   return {
     ...headerVariables(task.headers),
+    // OpenTelemetry's names for a context in the environment.
+    ...Object.fromEntries(traceHeaders(task).map(([name, value]) => [name.toUpperCase(), value])),
     SUTRA_HEADERS: headers,
     SUTRA_TASK_ID: task.id,
     SUTRA_CHANNEL: task.channel,

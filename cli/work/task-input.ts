@@ -16,3 +16,10 @@ export interface TaskInput {
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
 }
+
+/** The task's W3C trace context, by header name. Empty if it has none. */
+export function traceHeaders({ headers }: TaskInput): readonly (readonly [string, string])[] {
+  return Object.entries(headers).filter(
+    ([name, value]) => (name === 'traceparent' || name === 'tracestate') && /^[\x20-\x7e]+$/.test(value),
+  );
+}

@@ -18,6 +18,15 @@ const task: TaskInput = {
 };
 
 describe('the environment of a command', () => {
+  it("has the task's trace context under OpenTelemetry's names", () => {
+    const traceparent = '00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01';
+    const { TRACEPARENT, TRACESTATE } = taskEnvironment({
+      ...task,
+      headers: { traceparent, tracestate: 'a=1' },
+    });
+    assert.deepEqual([TRACEPARENT, TRACESTATE], [traceparent, 'a=1']);
+  });
+
   it("is that of the worker without the engine's variables and without credentials", () => {
     const own = {
       PATH: '/bin',
