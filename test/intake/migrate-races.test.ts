@@ -32,6 +32,14 @@ for (const target of allDatabases()) {
     let to = '';
     before(async () => {
       database = await target.open();
+      // A command waits for its audit entry, and would so never reach its queue while a test holds the only connection.
+      const run = database.run.bind(database);
+      database.run = (statement, values) => {
+        const rows = run(statement, values);
+        return target.name === 'embedded' && statement.name === 'open_audit_entry'
+          ? Promise.resolve([])
+          : rows;
+      };
       engine = await TestEngine.start({ database });
       from = await engine.deploy(old);
       to = await engine.deploy(renewed);

@@ -68,7 +68,8 @@ export class AuditLog {
       answer = await route.handle(call);
     } catch (error) {
       const { status, code } = problemOf(error, silentLog).problem;
-      await this.#close(id, { status, code, detail: {} });
+      // The outcome is unknown then, and a second wait for the database would only delay the answer.
+      if (code !== 'SUTRA.PERSISTENCE_UNAVAILABLE') await this.#close(id, { status, code, detail: {} });
       throw error;
     }
     await this.#close(id, { status: answer.status, code: null, detail: idsOf(answer) });

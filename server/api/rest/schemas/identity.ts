@@ -66,7 +66,10 @@ export const identitySchemas: Readonly<Record<string, Schema>> = {
     module: orNull(text),
     action: text,
     target: text,
-    status: { ...orNull(count), description: 'Null: the request is still running, or its replica died.' },
+    status: {
+      ...orNull(count),
+      description: 'Null: the request is still running, or its replica or the database failed.',
+    },
     code: orNull(text),
     detail: { type: 'object' },
   }),
