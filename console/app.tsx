@@ -14,12 +14,13 @@ import './styles/shell.css';
 import './styles/components.css';
 import './styles/charts.css';
 import './styles/diagram.css';
+import './styles/form.css';
 
 function App() {
   const [refusalCount, countRefusal] = useReducer<number, unknown>((count) => count + 1, 0);
   useEffect(() => apiEvents.addEventListener('unauthenticated', countRefusal), []);
   return (
-    <Loaded of={useLoad(String(refusalCount), loadSession, false)}>
+    <Loaded of={useLoad(String(refusalCount), loadSession, 'never')}>
       {(session) =>
         session.me === null ? (
           <Login {...session} />

@@ -22,6 +22,9 @@ const { metafile } = await build({
   logLevel: 'warning',
 });
 
+// The entry's style sheet has the styles of all chunks, so nothing loads theirs.
+for (const path of Object.keys(metafile.outputs)) if (/\/(?!app-)[^/]*\.css$/.test(path)) rmSync(path);
+
 function asset(pattern) {
   return `/console/assets/${Object.keys(metafile.outputs)
     .map((path) => basename(path))

@@ -47,6 +47,8 @@ export function hasCredential(): boolean {
 /** `changed`: a command has changed something. `unauthenticated`: the engine has refused the credential. */
 export const apiEvents = new EventTarget();
 
+/** A channel may ask for a credential of its own, and `/sutra/me` is how a new one is tried. */
+const NEEDS_OUR_CREDENTIAL = /^\/(?:admin|sutra)\/(?!me$)/;
 const TIMEOUT_MS = 60_000;
 
 export interface RequestOptions {
@@ -79,7 +81,8 @@ export async function request<Result>(
   const isJson = response.headers.get('content-type')?.includes('json') === true && text !== '';
   const answer = isJson ? parseJson(text) : {};
   if (response.ok) return answer as Result;
-  if (response.status === 401 && url !== '/sutra/me') apiEvents.dispatchEvent(new Event('unauthenticated'));
+  if (response.status === 401 && NEEDS_OUR_CREDENTIAL.test(url))
+    apiEvents.dispatchEvent(new Event('unauthenticated'));
   throw new ApiError(response.status, answer ?? {});
 }
 

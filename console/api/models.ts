@@ -20,7 +20,7 @@ export function useDiagram(
     deploymentId && processId
       ? path`/sutra/deployments/${deploymentId}/processes/${processId}/diagram`
       : null;
-  return useLoad(url, () => load(url ?? ''), false);
+  return useLoad(url, () => load(url ?? ''), 'never');
 }
 
 export type NameOf = (elementId: string | null) => string;

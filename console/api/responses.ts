@@ -11,6 +11,11 @@ export interface Owned {
   module: string;
 }
 
+/** The instance continues when its task is replayed or its result is recorded. */
+export const SUSPENDED = 'SUTRA.CORE.SUSPENDED';
+/** An administrator has stopped the instance. It can only be cancelled. */
+export const BLOCKED = 'SUTRA.CORE.BLOCKED';
+
 export interface Failure {
   code: string;
   message: string | null;
@@ -102,7 +107,7 @@ export interface Task extends Owned {
   deploymentId: string;
   processId: string;
   elementId: string;
-  state: 'open' | 'failed';
+  state: 'open' | 'failed' | 'blocked';
   attempts: number;
   retries: number;
   isHeld: boolean;
@@ -252,4 +257,55 @@ export interface Throughput {
   ended: readonly number[];
   channels: readonly (Owned & { channel: string; completed: readonly number[] })[];
   isCut: boolean;
+}
+
+export interface Attempt {
+  /** These three are of the receipts of an instance's tasks. */
+  channel?: string;
+  outcome?: string | null;
+  reasonCode?: string | null;
+  status: string;
+  workerId: string;
+  error: string | null;
+  endedAt: string;
+}
+
+export interface UserTask extends Owned {
+  id: string;
+  name: string | null;
+  elementId: string;
+  instanceId: string;
+  assignee: string | null;
+  candidateUsers: readonly string[];
+  candidateGroups: readonly string[];
+  dueAt: string | null;
+  priority: number;
+  createdAt: string;
+}
+
+export interface ServicePolicy {
+  policyVersion: number;
+  policyPreset: string | null;
+  retryPolicy: {
+    maxAttempts: number;
+    initialDelay: string;
+    multiplier: number;
+    maxDelay: string;
+    jitterPercent: number;
+  } | null;
+  defaultTimeout: string | null;
+  maxConcurrent: number | null;
+  rateLimitPerMinute: number | null;
+  circuit: { failures: number; openFor: string } | null;
+}
+
+export interface Service extends Owned {
+  name: string;
+  channels: readonly string[];
+  status: string;
+  reason: string | null;
+  pauseReason: string | null;
+  activeLocks: number | null;
+  startedLastMinute: number | null;
+  policy: ServicePolicy | null;
 }

@@ -60,3 +60,8 @@ export const MeContext = createContext<Me>({ name: null, permissions: [] });
 export function useCan(permission: Permission): boolean {
   return useContext(MeContext).permissions.includes(permission);
 }
+
+/** Null: authentication is off. */
+export function useName(): string | null {
+  return useContext(MeContext).name;
+}

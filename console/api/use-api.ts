@@ -8,6 +8,9 @@ export interface Resource<Data> {
   readonly error: Error | undefined;
 }
 
+/** When to load again. `live` is at intervals and after each command. */
+type Updates = 'live' | 'after-commands' | 'never';
+
 const POLL_MS = 2_000;
 /** The next load waits this many times as long as the last one took, so that a slow database is left alone. */
 const BACKOFF_FACTOR = 10;
@@ -17,18 +20,24 @@ export function asError(thrown: unknown): Error {
 }
 
 /**
- * Loads when `key` changes. While the page is visible, a live resource loads again at intervals and after each command.
+ * Loads when `key` changes, and again while the page is visible.
  * @param key null: nothing is loaded
  */
-export function useLoad<Data>(key: string | null, load: () => Promise<Data>, isLive = true): Resource<Data> {
+export function useLoad<Data>(
+  key: string | null,
+  load: () => Promise<Data>,
+  updates: Updates = 'live',
+): Resource<Data> {
   const [state, setState] = useState<Resource<Data> & { key: string }>();
   useEffect(() => {
     if (key === null) return undefined;
     let timer: number | undefined;
     let latest = 0;
+    const page = location.pathname;
     const run = async (): Promise<void> => {
       clearTimeout(timer);
-      if (document.hidden && latest > 0) return;
+      // After a deletion the console moves on, and must not ask for what is gone.
+      if (latest > 0 && (document.hidden || location.pathname !== page)) return;
       const own = ++latest;
       const startedAt = performance.now();
       const result = await load().then(
@@ -37,12 +46,12 @@ export function useLoad<Data>(key: string | null, load: () => Promise<Data>, isL
       );
       if (own !== latest) return;
       setState((before) => ({ key, data: before?.key === key ? before.data : undefined, ...result }));
-      if (isLive)
+      if (updates === 'live')
         timer = setTimeout(again, Math.max(POLL_MS, BACKOFF_FACTOR * (performance.now() - startedAt)));
     };
     const again = (): void => void run();
     const listening = new AbortController();
-    if (isLive) {
+    if (updates !== 'never') {
       apiEvents.addEventListener('changed', again, listening);
       document.addEventListener('visibilitychange', again, listening);
     }
@@ -56,6 +65,6 @@ export function useLoad<Data>(key: string | null, load: () => Promise<Data>, isL
   return state?.key === key ? state : { data: undefined, error: undefined };
 }
 
-export function useApi<Data>(url: string | null, isLive = true): Resource<Data> {
-  return useLoad(url, () => get<Data>(url ?? ''), isLive);
+export function useApi<Data>(url: string | null, updates: Updates = 'live'): Resource<Data> {
+  return useLoad(url, () => get<Data>(url ?? ''), updates);
 }

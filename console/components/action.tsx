@@ -48,7 +48,8 @@ export function CommandForm({
   isDisabled,
   children,
   onClose,
-}: CommandProps & { onClose?: () => void }) {
+  look = 'primary',
+}: CommandProps & { onClose?: () => void; look?: 'primary' | 'plain' }) {
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<Error>();
   const send = async (form: HTMLFormElement): Promise<void> => {
@@ -79,11 +80,7 @@ export function CommandForm({
             Close
           </button>
         )}
-        <button
-          type="submit"
-          class={isDanger ? 'danger' : 'primary'}
-          disabled={isBusy || isDisabled === true}
-        >
+        <button type="submit" class={isDanger ? 'danger' : look} disabled={isBusy || isDisabled === true}>
           {submit}
         </button>
       </div>
@@ -141,6 +138,23 @@ export function DialogButton({
         </Dialog>
       )}
     </>
+  );
+}
+
+export function DetailsButton({ title, children }: { title: string; children: ComponentChildren }) {
+  return (
+    <DialogButton label="Details" title={title} look="quiet">
+      {(close) => (
+        <div class="stack">
+          {children}
+          <div class="row end">
+            <button type="button" onClick={close}>
+              Close
+            </button>
+          </div>
+        </div>
+      )}
+    </DialogButton>
   );
 }
 

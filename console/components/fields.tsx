@@ -17,7 +17,7 @@ export function valuesOf(form: HTMLFormElement): FormValues {
 interface FieldProps {
   label: string;
   name?: string;
-  hint?: string;
+  hint?: string | undefined;
   /** The first value. Later changes of it are ignored, so that a refresh never overwrites what was typed. */
   initial?: string | undefined;
   isRequired?: boolean;
@@ -104,14 +104,14 @@ export function jsonOf(label: string, text: string | undefined): unknown {
   }
 }
 
-/** Its inputs are the page's query parameters. */
+/** Its inputs are the page's query parameters. Give each `Field` its parameter as its key, so that it follows the address. */
 export function Filters({ children }: { children: ComponentChildren }) {
   const apply = (event: Event & { currentTarget: HTMLFormElement }): void => {
     event.preventDefault();
     navigate(linkWith(valuesOf(event.currentTarget)));
   };
   return (
-    <form class="filters" key={location.search} onSubmit={apply}>
+    <form class="filters" onSubmit={apply}>
       {children}
       <button type="submit">Apply</button>
       {Object.keys(query()).length > 0 && (

@@ -19,15 +19,15 @@ const UNITS = [
   ['s', 1_000],
 ] as const;
 
-/** In the largest unit that fits. */
+/** In the largest unit that fits twice, so that 47 hours do not read as 1 day. */
 export function formatDuration(ms: number): string {
-  const [unit, size] = UNITS.find(([, each]) => ms >= each) ?? ['ms', 1];
+  const [unit, size] = UNITS.find(([, each]) => ms >= 2 * each) ?? ['ms', 1];
   return `${Math.max(0, Math.floor(ms / size))} ${unit}`;
 }
 
 export function formatRelative(instant: string): string {
   const ageMs = Date.now() - Date.parse(instant);
-  if (Math.abs(ageMs) < 1_000) return 'just now';
+  if (Math.abs(ageMs) < 2_000) return 'just now';
   return ageMs > 0 ? `${formatDuration(ageMs)} ago` : `in ${formatDuration(-ageMs)}`;
 }
 

@@ -13,8 +13,13 @@ import { PrincipalPage, Principals } from '../views/principals.tsx';
 import { ProcessPage } from '../views/process.tsx';
 import { Processes } from '../views/processes.tsx';
 import { QueuePage, Queues } from '../views/queues.tsx';
+import { RunPage, Runs } from '../views/runs.tsx';
+import { Services } from '../views/services.tsx';
 import { Settings } from '../views/settings.tsx';
 import { Start } from '../views/start.tsx';
+import { Inbox } from '../views/tasks/inbox.tsx';
+import { UserTaskPage } from '../views/tasks/user-task.tsx';
+import { Workers } from '../views/workers.tsx';
 
 export interface View {
   readonly group: 'Monitor' | 'Work' | 'Manage';
@@ -31,9 +36,13 @@ export const views: readonly View[] = [
   { group: 'Monitor', segment: '', label: 'Overview', icon: 'overview', needs: ['read'], List: Overview },
   { group: 'Monitor', segment: 'processes', label: 'Processes', icon: 'process', needs: ['read'], List: Processes, Detail: ProcessPage },
   { group: 'Monitor', segment: 'instances', label: 'Instances', icon: 'list', needs: ['read'], List: Instances, Detail: InstancePage },
+  { group: 'Monitor', segment: 'runs', label: 'Runs', icon: 'run', needs: ['read'], List: Runs, Detail: RunPage },
   { group: 'Monitor', segment: 'incidents', label: 'Incidents', icon: 'alert', needs: ['read'], List: Incidents },
   { group: 'Monitor', segment: 'dead-letters', label: 'Dead letters', icon: 'letter', needs: ['operate'], List: DeadLetters, Detail: DeadLetterPage },
   { group: 'Monitor', segment: 'queues', label: 'Queues', icon: 'queue', needs: ['read'], List: Queues, Detail: QueuePage },
+  { group: 'Monitor', segment: 'services', label: 'Services', icon: 'service', needs: ['read'], List: Services },
+  { group: 'Monitor', segment: 'workers', label: 'Workers', icon: 'worker', needs: ['read'], List: Workers },
+  { group: 'Work', segment: 'tasks', label: 'My tasks', icon: 'inbox', needs: ['user-tasks:read'], List: Inbox, Detail: UserTaskPage },
   { group: 'Work', segment: 'start', label: 'Start', icon: 'start', needs: ['read', 'messages:send'], List: Start },
   { group: 'Manage', segment: 'deployments', label: 'Deployments', icon: 'package', needs: ['deployments:read'], List: Deployments, Detail: DeploymentPage },
   { group: 'Manage', segment: 'principals', label: 'Principals', icon: 'key', needs: ['admin'], List: Principals, Detail: PrincipalPage },

@@ -33,8 +33,8 @@ export function Audit() {
     <Page title="Audit log">
       <Card>
         <Filters>
-          <Field label="Actor" name="actor" initial={actor} />
-          <Field label="Target contains" name="target" initial={target} />
+          <Field key={`actor ${actor ?? ''}`} label="Actor" name="actor" initial={actor} />
+          <Field key={`target ${target ?? ''}`} label="Target contains" name="target" initial={target} />
         </Filters>
         <PagedTable<AuditEntry>
           url="/admin/audit"

@@ -60,7 +60,7 @@ export function DeadLetters() {
 
 export function DeadLetterPage({ id }: { id: string }) {
   return (
-    <Loaded of={useApi<DeadLetter & Payload>(path`/admin/dead-letters/${id}`, false)}>
+    <Loaded of={useApi<DeadLetter & Payload>(path`/admin/dead-letters/${id}`, 'never')}>
       {(letter) => (
         <Page
           title={titleOf(letter)}

@@ -112,7 +112,7 @@ export function DeploymentPage({ id }: { id: string }) {
 
 function Contents({ id, processes, channels }: DeploymentDetail) {
   const canRead = useCan('read');
-  const findings = useApi<{ findings: readonly Finding[] }>(path`/sutra/deployments/${id}/findings`, false);
+  const findings = useApi<{ findings: readonly Finding[] }>(path`/sutra/deployments/${id}/findings`, 'never');
   return (
     <>
       <Card title="Processes">

@@ -12,13 +12,14 @@ import { plural } from '../components/format.ts';
 import { Card, CutNotice, Empty, Page } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PagedTable, Table } from '../components/table.tsx';
-import { Count, ElementName, InstanceLink, ownerOf, Time, TwoLines } from '../components/values.tsx';
+import { Count, ElementName, ownerOf, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
 import { RetryAll } from './retry-all.tsx';
+import { OwnerLink } from './task.tsx';
 
 const KINDS: Readonly<Record<IncidentCause['kind'], string>> = {
   'instance-failed': 'Instance failed',
-  'task-terminal': 'Task out of retries',
+  'task-terminal': 'Task failed',
   'delivery-poisoned': 'Delivery given up',
   'dead-letter': 'Dead letter',
 };
@@ -27,7 +28,7 @@ export function Incidents() {
   const { kind, code, processId, elementId } = query();
   const filter = { kind, code, processId, elementId };
   const summary = useApi<IncidentSummary>(withQuery('/sutra/incidents/summary', filter));
-  const processes = useApi<ProcessList>('/sutra/processes', false).data;
+  const processes = useApi<ProcessList>('/sutra/processes', 'never').data;
   const isFiltered = Object.values(filter).some(Boolean);
   return (
     <Page
@@ -73,8 +74,8 @@ export function Incidents() {
   );
 }
 
-function Subject({ instanceId, businessKey, subjectId }: Incident) {
-  if (instanceId !== null) return <InstanceLink id={instanceId} label={businessKey} />;
+function Subject({ instanceId, subjectId, ...rest }: Incident) {
+  if (instanceId !== null) return <OwnerLink instanceId={instanceId} {...rest} />;
   return (
     <a class="strong" href={path`/console/dead-letters/${subjectId ?? ''}`}>
       Dead letter

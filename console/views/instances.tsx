@@ -23,21 +23,19 @@ const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 export function Instances() {
   const { key, status = '', processId = '', elementId = '', from, to, deploymentId } = query();
-  const processes = useApi<ProcessList>('/sutra/processes', false).data?.processes ?? [];
+  const processes = useApi<ProcessList>('/sutra/processes', 'never').data?.processes ?? [];
   const diagram = useDiagram(processes.find(({ id }) => id === processId)?.deploymentId, processId).data;
   const names = new Map([
     ['', 'All'],
     [processId, processId || 'All'],
     ...processes.map(({ id, name }) => [id, name ?? id] as const),
   ]);
-  useEffect(() => {
-    if (key !== undefined && UUID.test(key)) void openUnlessKey(key);
-  }, [key]);
+  useEffect(() => void openUnlessKey(key ?? ''), [key]);
   return (
     <Page title="Instances">
       <Card>
         <Filters>
-          <Field label="Business key or id" name="key" initial={key} />
+          <Field key={`key ${key ?? ''}`} label="Business key or id" name="key" initial={key} />
           <Select
             label="State"
             value={status}
@@ -58,8 +56,14 @@ export function Instances() {
               onChange={(value) => navigate(linkWith({ elementId: value }))}
             />
           )}
-          <Field label="Started after" name="from" type="datetime-local" initial={from} />
-          <Field label="Started before" name="to" type="datetime-local" initial={to} />
+          <Field
+            key={`from ${from ?? ''}`}
+            label="Started after"
+            name="from"
+            type="datetime-local"
+            initial={from}
+          />
+          <Field key={`to ${to ?? ''}`} label="Started before" name="to" type="datetime-local" initial={to} />
         </Filters>
         <InstanceTable
           filter={{
@@ -79,6 +83,7 @@ export function Instances() {
 
 /** A business key may be a UUID too. Any other UUID is taken for an instance's id. */
 async function openUnlessKey(uuid: string): Promise<void> {
+  if (!UUID.test(uuid)) return;
   const url = withQuery('/sutra/instances', { key: uuid, limit: 1 });
   const found = await get<{ instances: unknown[] }>(url).catch(() => null);
   if (found?.instances.length === 0 && query()['key'] === uuid)

@@ -9,6 +9,7 @@ import { Loaded } from '../components/loaded.tsx';
 import { query } from '../shell/location.ts';
 import { CauseTable } from './incidents.tsx';
 import { QueueTable } from './queues.tsx';
+import { TasksDueFirst } from './tasks/inbox.tsx';
 
 const PERIODS = [
   ['5', '5 min'],
@@ -40,6 +41,7 @@ export function Overview() {
           {(data) => <QueueTable queues={data.queues} throughput={throughput.data} />}
         </Loaded>
       </Card>
+      <TasksDueFirst />
     </Page>
   );
 }

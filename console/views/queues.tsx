@@ -1,15 +1,16 @@
 /** The tasks that wait for workers, by channel: who holds them, and why they do not move. */
 import { path } from '../api/client.ts';
-import type { Queue, QueueList, Task, Throughput } from '../api/responses.ts';
+import type { Queue, QueueList, Service, Task, Throughput } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
 import { Meter, Sparkline } from '../components/charts.tsx';
 import { formatCount, formatDuration, sum } from '../components/format.ts';
 import { Card, CutNotice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { PagedTable, Table } from '../components/table.tsx';
-import { Count, InstanceLink, ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
+import { Count, ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
-import { TaskActions, TaskState } from './task.tsx';
+import { GateStatus, useServices } from './services.tsx';
+import { OwnerLink, TaskActions, TaskState } from './task.tsx';
 
 /** A worker that polls takes a ready task within milliseconds. */
 const UNATTENDED_MS = 10_000;
@@ -33,7 +34,16 @@ function ageOf({ oldestReadyAt }: Queue): number {
   return oldestReadyAt === null ? 0 : Date.now() - Date.parse(oldestReadyAt);
 }
 
-function Health({ queue }: { queue: Queue }) {
+function Health({ queue, services }: { queue: Queue; services: readonly Service[] | undefined }) {
+  const service = services?.find(
+    (each) => ownerOf(each) === ownerOf(queue) && each.channels.includes(queue.channel),
+  );
+  if (service !== undefined && service.status !== 'open')
+    return (
+      <a href="/console/services">
+        <GateStatus {...service} />
+      </a>
+    );
   const isLate = ageOf(queue) > UNATTENDED_MS;
   if (isLate) return <Status tone="warn" value={queue.locked === 0 ? 'no worker' : 'workers busy'} />;
   if (queue.ready + queue.locked > 0) return <Status tone="good" value="working" />;
@@ -62,6 +72,7 @@ export function QueueTable({
   queues: readonly Queue[];
   throughput: Throughput | undefined;
 }) {
+  const services = useServices().data?.services;
   const completed = new Map(throughput?.channels.map((row) => [keyOf(row), row.completed]));
   const idle = throughput?.channels.map((row): Queue => ({ ...row, ...NO_TASKS })) ?? [];
   const rows = [...new Map([...idle, ...queues].map((row) => [keyOf(row), row])).values()];
@@ -82,7 +93,7 @@ export function QueueTable({
             </TwoLines>
           ),
         ],
-        ['State', (row) => <Health queue={row} />],
+        ['State', (row) => <Health queue={row} services={services} />],
         ['Completed', (row) => <Completed values={completed.get(keyOf(row)) ?? []} />],
         [
           'Backlog',
@@ -135,7 +146,7 @@ export function QueuePage({ id: channel }: { id: string }) {
               'Instance',
               (row) => (
                 <TwoLines below={ownerOf(row)}>
-                  <InstanceLink id={row.instanceId} />
+                  <OwnerLink {...row} />
                 </TwoLines>
               ),
             ],

@@ -4,7 +4,14 @@
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { get, path, post, refresh, withQuery } from '../api/client.ts';
-import type { CommandResult, Incident, IncidentGroup, Page } from '../api/responses.ts';
+import {
+  BLOCKED,
+  SUSPENDED,
+  type CommandResult,
+  type Incident,
+  type IncidentGroup,
+  type Page,
+} from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { asError } from '../api/use-api.ts';
 import { Dialog } from '../components/action.tsx';
@@ -23,7 +30,7 @@ const RETRIES: Readonly<
     ({ instanceId }) => path`/admin/instances/${instanceId ?? ''}/retry`,
   ],
   'task-terminal': [
-    'Each task gets new retries, and workers can fetch it again.',
+    'Each task gets new retries, and workers run it again. If an earlier attempt had its effect, that may happen twice.',
     ({ subjectId }) => path`/admin/external-tasks/${subjectId ?? ''}/retries`,
   ],
   'delivery-poisoned': [
@@ -37,11 +44,7 @@ const RETRIES: Readonly<
 };
 
 /** The work of such a task may have been done, so a person must look at each. A retry repairs neither of the other two. */
-const ONE_BY_ONE = new Set([
-  'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
-  'SUTRA.CORE.SUSPENDED',
-  'SUTRA.CORE.BLOCKED',
-]);
+const ONE_BY_ONE = new Set(['SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN', SUSPENDED, BLOCKED]);
 
 interface Progress {
   total: number;

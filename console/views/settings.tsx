@@ -30,7 +30,7 @@ export function Settings() {
       }
     >
       <Card>
-        <Loaded of={useApi<{ settings: readonly Setting[] | null }>('/admin/settings', false)}>
+        <Loaded of={useApi<{ settings: readonly Setting[] | null }>('/admin/settings', 'never')}>
           {({ settings }) => (
             <Table
               rows={(settings ?? []).filter(({ source }) => isAll || source !== 'default')}

@@ -13,7 +13,7 @@ import { linkWith, navigate, query } from '../shell/location.ts';
 export function Start() {
   return (
     <Page title="Start" summary="Start a process, or send it a message.">
-      <Loaded of={useApi<ProcessList>('/sutra/processes', false)}>
+      <Loaded of={useApi<ProcessList>('/sutra/processes', 'never')}>
         {({ processes }) => <Forms processes={processes.filter(({ state }) => state === 'active')} />}
       </Loaded>
     </Page>
@@ -97,7 +97,7 @@ const CONTENT_TYPES = ['application/json', 'application/xml', 'application/yaml'
 
 function MessageForm({ process }: { process: Process }) {
   const send = useSend();
-  const deployment = useApi<DeploymentDetail>(path`/sutra/deployments/${process.deploymentId}`, false);
+  const deployment = useApi<DeploymentDetail>(path`/sutra/deployments/${process.deploymentId}`, 'never');
   const channels = (deployment.data?.channels ?? [])
     // A path that begins with two slashes would be another host's address.
     .filter(({ bind }) => /^POST \/(?![/\\])/.test(bind))

@@ -3,11 +3,14 @@ import { path, post } from '../api/client.ts';
 import type { Payload, Task } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
-import { Action, DialogButton } from '../components/action.tsx';
-import { formatRelative } from '../components/format.ts';
+import { Action, DetailsButton } from '../components/action.tsx';
+import { Field, jsonOf, TextArea, type FormValues } from '../components/fields.tsx';
+import { formatRelative, shortId } from '../components/format.ts';
 import { Facts, Notice } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
-import { Body, Json, Status, Time, TwoLines } from '../components/values.tsx';
+import { Body, InstanceLink, Json, Status, Time, TwoLines } from '../components/values.tsx';
+import { Attempts, useAttempts } from './attempts.tsx';
+import { Replay } from './replay.tsx';
 
 function phaseOf(task: Task): readonly [phase: string, note: string | null] {
   if (task.state !== 'open') return [task.state, task.lastError];
@@ -29,39 +32,72 @@ export function TaskState({ task }: { task: Task }) {
   );
 }
 
+/** The element id of a task that is a step of a run. Its `instanceId` is the run's id. */
+const STEP = '(step)';
+
+/** A link to the instance or the run that a task or an incident belongs to. */
+export function OwnerLink(props: {
+  instanceId: string;
+  elementId: string | null;
+  businessKey?: string | null;
+}) {
+  const { instanceId, elementId, businessKey = null } = props;
+  if (elementId !== STEP) return <InstanceLink id={instanceId} label={businessKey} />;
+  return (
+    <a href={path`/console/runs/${instanceId}`}>
+      Run <code>{shortId(instanceId)}</code>
+    </a>
+  );
+}
+
 export function TaskActions({ task }: { task: Task }) {
-  const canRetry = useCan('operate') && task.state === 'failed';
-  const retry = () =>
-    post(path`/admin/external-tasks/${task.id}/retries`).then(() => 'Workers can fetch the task again.');
+  const canRepair = useCan('operate') && task.state === 'failed';
+  const resolve = async ({ result, reason }: FormValues): Promise<string> => {
+    await post(path`/admin/external-tasks/${task.id}/resolve`, {
+      result: jsonOf('The result', result),
+      reason,
+    });
+    return 'The result is recorded.';
+  };
   return (
     <div class="row end">
-      <DialogButton label="Details" title={`Task on ${task.channel}`} look="quiet">
-        {(close) => (
-          <div class="stack">
-            <TaskDetails id={task.id} />
-            <div class="row end">
-              <button type="button" onClick={close}>
-                Close
-              </button>
-            </div>
-          </div>
-        )}
-      </DialogButton>
-      {canRetry && (
-        <Action label="Retry task" title={`Retry the task on ${task.channel}`} run={retry}>
-          <p>The task gets new retries, and a worker runs it again with the same body and idempotency key.</p>
-        </Action>
+      <DetailsButton title={`Task on ${task.channel}`}>
+        <TaskDetails {...task} />
+      </DetailsButton>
+      {canRepair && (
+        <>
+          <Action
+            label="Record result"
+            title={`Record the result of the task on ${task.channel}`}
+            look="quiet"
+            run={resolve}
+          >
+            <p>
+              Use this if the work was done after all. The task ends with your result, and no worker runs it
+              again.
+            </p>
+            <TextArea
+              label="Result"
+              name="result"
+              initial="{}"
+              hint="JSON, as the worker would have returned it."
+            />
+            <Field label="Reason" name="reason" isRequired />
+          </Action>
+          <Replay {...task} />
+        </>
       )}
     </div>
   );
 }
 
-function TaskDetails({ id }: { id: string }) {
+function TaskDetails({ id, instanceId, elementId }: Task) {
+  const attempts = useAttempts(elementId === STEP ? null : instanceId);
   return (
     <Loaded
       of={useApi<Task & Payload & { lastErrorDetails: string | null; progress: unknown }>(
         path`/sutra/external-tasks/${id}`,
-        false,
+        'never',
       )}
     >
       {(task) => (
@@ -82,6 +118,7 @@ function TaskDetails({ id }: { id: string }) {
               {task.lastErrorDetails !== null && <pre tabIndex={0}>{task.lastErrorDetails}</pre>}
             </Notice>
           )}
+          <Attempts attempts={attempts.filter(({ taskId }) => taskId === id)} />
           <Body of={task} />
         </>
       )}

@@ -26,6 +26,12 @@ const orders: readonly DemoOrder[] = [
   { order: { orderId: 'C-3', amount: 9900, country: 'FR' }, approve: null, expectedEnd: 'expired' },
 ];
 
+/** Each waits for a manager, in the console's list of tasks. */
+const expenses = [
+  { employee: 'Ada', purpose: 'a conference ticket', amount: 1450 },
+  { employee: 'Ben', purpose: 'a train to Hamburg', amount: 89.9 },
+];
+
 /** Until an order has ended: the review's 3 seconds, and room for a slow machine. */
 const patienceMs = 30_000;
 
@@ -56,7 +62,9 @@ async function main(): Promise<void> {
 
 /** Gives the console something to show, until the demo is interrupted. */
 async function stayUp(engine: RunningEngine, root: string): Promise<void> {
-  for (const folder of ['demo/shop', 'saga']) await deploy(engine, join(root, 'examples', folder));
+  for (const folder of ['demo/shop', 'expense-approval'])
+    await deploy(engine, join(root, 'examples', folder));
+  for (const expense of expenses) await call(engine, 'POST', '/channels/expenses', expense);
   const stopTraffic = await startShopTraffic(engine.url);
   tellNext(engine, true);
   await interrupted();

@@ -41,6 +41,8 @@ function shopWorker(baseUrl: string, booked: string[]): Worker {
         }
         return { paymentId: orderId.replace('ORD', 'pay') };
       },
+      // The payments of examples/expense-approval.
+      pay: () => ({}),
       'book-parcel': ({ body }) => {
         booked.push(orderIdOf(body));
         return sleep(300, { carrier: 'Parcel Post' });

@@ -91,6 +91,8 @@ describe('settings from their sources', () => {
       codec: { maxPayloadBytes: 10_485_760 },
       admin: { apiKey: null, isOpen: false },
       auth: { mode: 'off', oidc: null },
+      console: { isEnabled: true },
+      encryption: { keys: null },
       audit: { retentionMs: 400 * 86_400_000 },
       compat: {
         camunda7: false,

@@ -4,7 +4,8 @@ import { after, before, describe, it } from 'node:test';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
-import { flows, packageFiles } from '../support/packages.ts';
+import { BROWSER_CLIENT, startProvider } from '../support/oidc-provider.ts';
+import { call, flows, packageFiles } from '../support/packages.ts';
 import { ADMIN_KEY, principalWith, startSecured } from '../support/principals.ts';
 import { exampleFiles, paidOrder, work } from './shop.ts';
 import { openTab } from './tab.ts';
@@ -39,9 +40,9 @@ for (const target of anyDatabase()) {
 
 for (const target of hasBrowser ? anyDatabase() : []) {
   describe(`the console in Chromium on ${target.name}`, () => {
-    let browser, admin, shopId;
+    let browser, admin, shopId, runId;
     const tabOf = async (test, key = ADMIN_KEY, path = '') => {
-      const tab = await openTab(browser, `${admin.url}/console/${path}`, key);
+      const tab = await openTab(browser, `${admin.url}/console/${path}`, key ?? undefined);
       test.after(tab.close);
       return tab;
     };
@@ -146,11 +147,16 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     it('offers a viewer no action, and asks again when the key is revoked', async (test) => {
       const id = await paidOrder(admin, 'E-1', 'none');
       const viewer = await principalWith(admin, [{ role: 'viewer' }]);
-      const { page, go, see, button, errors } = await tabOf(test, viewer.key);
-      for (const path of ['', 'incidents', `processes/${shopId}/fulfilment`, `instances/${id}`]) {
+      const { page, go, see, button, errors } = await tabOf(test, null);
+      await page.getByLabel('API key').fill(viewer.key);
+      await button('Sign in').click();
+      await button('Sign out').waitFor();
+      for (const path of ['', 'incidents', 'services', `processes/${shopId}/fulfilment`, `instances/${id}`]) {
         await go(path);
         assert.equal(
-          await page.getByRole('button', { name: /^(Retry|Cancel|Move|Migrate|Edit|Add|Drain)/ }).count(),
+          await page
+            .getByRole('button', { name: /^(Retry|Cancel|Move|Migrate|Edit|Add|Drain|Pause)/ })
+            .count(),
           0,
           path,
         );
@@ -182,6 +188,96 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       );
       await go('audit');
       await see(/POST \/admin\/principals\/.*\/keys/);
+    });
+
+    it('lets a user claim an approval, refuses an incomplete form, and completes it', async (test) => {
+      const files = exampleFiles('expense-approval');
+      const form = JSON.parse(files['forms/review.form']);
+      form.components.push({ type: 'text', text: 'For **{{expense.purpose}}**' });
+      await admin.deploy({ ...files, 'forms/review.form': JSON.stringify(form) });
+      const expense = { employee: 'Ben', purpose: `[a](/x) ${MARKUP}`, amount: 80 };
+      const { instanceId } = (await admin.post('/channels/expenses', expense)).body;
+      const manager = await principalWith(admin, [{ role: 'user' }], { groups: ['managers'] });
+      const { page, button, see, checkAccessibility } = await tabOf(test, manager.key);
+      assert.deepEqual(
+        await page.getByRole('navigation', { name: 'Main' }).getByRole('link').allInnerTexts(),
+        ['My tasks'],
+      );
+      await page.getByRole('link', { name: 'for Ben' }).click();
+      await page.locator('.task-form strong').getByText(expense.purpose, { exact: true }).waitFor();
+      assert.ok(await button('Complete').isDisabled());
+      await button('Claim').click();
+      await button('Complete').click();
+      await see('Correct the marked fields.');
+      await checkAccessibility();
+      await page.getByLabel('Approve this expense').check();
+      await button('Complete').click();
+      await see('No task is waiting.');
+      const { variables, tokens } = await admin.instance(instanceId);
+      assert.deepEqual([variables.approved, variables.expense, tokens.length], [true, expense, 1]);
+      await work(admin, 'pay');
+    });
+
+    it('pauses a service, edits its policy, and resumes it', async (test) => {
+      const { page, confirm, see } = await tabOf(test, ADMIN_KEY, 'services');
+      const inRow = (name) => page.getByRole('row', { name: /^reserve-stock/ }).getByRole('button', { name });
+      await inRow('Pause').click();
+      await page.getByLabel('Reason').fill('stocktaking');
+      await confirm('Pause');
+      await see('stocktaking');
+      await admin.post('/channels/shop-orders', { orderId: 'P-1', shipping: 'express' });
+      assert.deepEqual(await admin.fetchTasks('reserve-stock', { asyncResponseTimeout: 'PT0S' }), []);
+      await inRow('Edit policy').click();
+      await page.getByLabel('Tasks at once').fill('3');
+      await confirm('Save');
+      await see('0 of 3 at once');
+      await inRow('Resume').click();
+      await confirm('Resume');
+      for (const channel of ['reserve-stock', 'charge-card']) await work(admin, channel);
+    });
+
+    it('shows a run with its steps, and replays one after a warning', async (test) => {
+      runId = (await admin.post('/sutra/runs', { name: 'refund 17', tenant: 'acme', module: 'shop' })).body
+        .id;
+      await admin.post(`/sutra/runs/${runId}/steps`, { channel: 'book-parcel', input: {}, maxAttempts: 1 });
+      const { id, lockToken } = await admin.fetchTask('book-parcel');
+      await admin.post(`/sutra/external-tasks/${id}/failure`, {
+        workerId: 'worker-1',
+        lockToken,
+        errorMessage: 'no label',
+      });
+      const { page, button, confirm, see } = await tabOf(test, ADMIN_KEY, 'runs');
+      await page.getByRole('link', { name: 'refund 17' }).click();
+      await see('no label');
+      await button('Replay').click();
+      await see('An earlier attempt may have had its effect.');
+      await confirm('Replay');
+      await work(admin, 'book-parcel');
+      await see('succeeded');
+    });
+
+    it('offers no bulk retry for a charge whose outcome is unknown, and records its result', async (test) => {
+      const channels =
+        '  - { name: charge, transport: pull, task: { effect: once, timeout: PT1M, on-terminal: suspend } }';
+      const inside = `<startEvent id="s"/>${call('c', 'charge')}${flows('s -> c')}`;
+      await admin.deploy(packageFiles({ module: 'bank', channels, processes: { bank: inside } }));
+      await admin.post('/sutra/processes/bank/start', { businessKey: 'PAY-1' });
+      const { id, lockToken } = await admin.fetchTask('charge');
+      await admin.post(`/sutra/external-tasks/${id}/failure`, {
+        workerId: 'worker-1',
+        lockToken,
+        errorMessage: 'timed out',
+      });
+      const { page, button, confirm, see } = await tabOf(test, ADMIN_KEY, 'incidents?processId=bank');
+      await see('Decide one by one');
+      assert.equal(await button('Retry all').count(), 0);
+      await page.getByRole('link', { name: 'PAY-1' }).first().click();
+      await page.getByLabel('Attempts').getByText('outcome unknown').waitFor();
+      assert.equal(await button('Retry').count(), 0);
+      await button('Record result').click();
+      await page.getByLabel('Reason').fill('seen at the bank');
+      await confirm('Record result');
+      await see('Instance completed');
     });
 
     it('shows markup in names, keys and variables as text', async (test) => {
@@ -223,6 +319,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const principal = await principalWith(admin, [{ role: 'worker', tenant: 'acme' }]);
       const { page, go, checkAccessibility } = await tabOf(test);
       const pages = [
+        ...['services', 'workers', 'runs', `runs/${runId}`, 'tasks'],
         ...['', 'processes', `processes/${shopId}/fulfilment`, 'instances', `instances/${id}`, 'incidents'],
         ...['dead-letters', `dead-letters/${deadLetterId}`, 'queues', 'queues/book-courier', 'start'],
         ...[
@@ -244,6 +341,22 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 375, path);
         await page.setViewportSize({ width: 1280, height: 900 });
       }
+    });
+
+    it('signs in at an OpenID Connect provider, and returns to the page that was asked for', async (test) => {
+      const provider = await startProvider({ [BROWSER_CLIENT]: {} });
+      const env = { ...provider.env, SUTRA_AUTH_OIDC_CLIENT_ID: BROWSER_CLIENT };
+      const engine = await startSecured({ database: await target.open(), env });
+      await principalWith(engine, [{ role: 'viewer' }], { name: 'Ada Lovelace', subject: 'ada' });
+      const url = `${engine.url}/console/instances?status=failed`;
+      const { page, button, see, close, checkAccessibility } = await openTab(browser, url);
+      test.after(() => close().finally(() => Promise.all([engine.stop(), provider.stop()])));
+      await see('Sign in to Sutra');
+      await checkAccessibility();
+      await button('Sign in with single sign-on').click();
+      await see('Ada Lovelace');
+      await see('No instance matches.');
+      assert.equal(page.url(), url);
     });
 
     it('can be read on a default engine, says how to enable repairs, and loads under 300 kB at first', async (test) => {

@@ -12,12 +12,11 @@ export async function openTab(browser: Browser, url: string, key?: string) {
   page.on('pageerror', (error) => errors.push(error.message));
   const button = (name: string) => page.getByRole('button', { name, exact: true });
   const inDialog = (name: string) => page.getByRole('dialog').getByRole('button', { name, exact: true });
+  // Skips the login page, which has tests of its own.
+  if (key !== undefined)
+    await page.addInitScript((given) => sessionStorage.setItem('sutra.credential', given), key);
   await page.goto(url);
-  if (key !== undefined) {
-    await page.getByLabel('API key').fill(key);
-    await button('Sign in').click();
-    await button('Sign out').waitFor();
-  }
+  await page.locator('h1').waitFor();
   recordEvidence('browser');
   const loaded = () => page.locator('body:has(h1):not(:has(.loading))').waitFor();
   return {

@@ -17,10 +17,11 @@ export function signingKey(kid: string) {
 /** @param clients by id, the claims that each one's tokens have besides the usual ones */
 export async function startProvider(clients: Record<string, object>) {
   const state = { keys: [signingKey('first')], isDown: false, lifeSeconds: 600, keyReads: 0 };
-  let serve;
+  let provider, serve;
   const server = createServer((request, response) => {
     if (request.url === '/jwks') state.keyReads += 1;
     if (state.isDown) response.writeHead(502).end();
+    else if (request.url.startsWith('/interaction/')) void signIn(provider, request, response);
     else serve(request, response);
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -28,7 +29,8 @@ export async function startProvider(clients: Record<string, object>) {
   /** The first key signs. */
   const useKeys = (keys): void => {
     state.keys = keys;
-    serve = new Provider(issuer, configurationOf(clients, state)).callback();
+    provider = new Provider(issuer, configurationOf(clients, state));
+    serve = provider.callback();
   };
   useKeys(state.keys);
   return {
@@ -53,22 +55,48 @@ export async function startProvider(clients: Record<string, object>) {
   };
 }
 
+/** The client with which a browser logs in. */
+export const BROWSER_CLIENT = 'console';
+
+/** A native client may be sent back to any port of a loopback address. */
+const browserClient = {
+  client_id: BROWSER_CLIENT,
+  application_type: 'native',
+  token_endpoint_auth_method: 'none',
+  redirect_uris: ['http://127.0.0.1/console/'],
+  id_token_signed_response_alg: 'ES256',
+};
+
+/** Stands for a person who enters the right password. Her subject is `ada`. */
+async function signIn(provider, request, response): Promise<void> {
+  const grant = new provider.Grant({ accountId: 'ada', clientId: BROWSER_CLIENT });
+  grant.addOIDCScope('openid profile');
+  const result = { login: { accountId: 'ada' }, consent: { grantId: await grant.save() } };
+  await provider.interactionFinished(request, response, result);
+}
+
 function configurationOf(clients, state) {
   return {
     jwks: { keys: state.keys },
-    clients: Object.keys(clients).map((id) => ({
-      client_id: id,
-      client_secret: CLIENT_SECRET,
-      grant_types: ['client_credentials'],
-      response_types: [],
-      id_token_signed_response_alg: 'ES256',
-    })),
+    clients: Object.keys(clients).map((id) =>
+      id === BROWSER_CLIENT
+        ? browserClient
+        : {
+            client_id: id,
+            client_secret: CLIENT_SECRET,
+            grant_types: ['client_credentials'],
+            response_types: [],
+            id_token_signed_response_alg: 'ES256',
+          },
+    ),
+    clientBasedCORS: () => true,
     ttl: { ClientCredentials: () => state.lifeSeconds },
     extraTokenClaims: (_context, token) => clients[token.clientId],
     features: {
       devInteractions: { enabled: false },
       clientCredentials: { enabled: true },
       resourceIndicators: {
+        useGrantedResource: () => true,
         defaultResource: () => `urn:${AUDIENCE}`,
         getResourceServerInfo: (_context, resource) => ({
           scope: '',

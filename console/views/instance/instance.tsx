@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { path } from '../../api/client.ts';
 import { namesOf, useDiagram, type NameOf } from '../../api/models.ts';
-import type { InstanceDetail } from '../../api/responses.ts';
+import { BLOCKED, SUSPENDED, type InstanceDetail } from '../../api/responses.ts';
 import { useApi } from '../../api/use-api.ts';
 import { Legend } from '../../components/charts.tsx';
 import { formatInstant, shortId } from '../../components/format.ts';
@@ -11,6 +11,7 @@ import { Loaded } from '../../components/loaded.tsx';
 import { ownerOf, Status } from '../../components/values.tsx';
 import { Diagram } from '../../diagram/diagram.tsx';
 import { query } from '../../shell/location.ts';
+import { Attempts, useAttempts } from '../attempts.tsx';
 import { durationOf } from '../instances.tsx';
 import { decorationOf } from './decoration.ts';
 import { describeEntry } from './describe-entry.ts';
@@ -37,6 +38,7 @@ function Instance({ instance }: { instance: InstanceDetail }) {
   const { deploymentId, processId } = instance;
   const diagram = useDiagram(deploymentId, processId);
   const history = useHistory(instance);
+  const attempts = useAttempts(instance.id);
   const [selected, select] = useState<string | null>(null);
   const nameOf = namesOf(diagram.data);
   const step = /^\d+$/.test(query()['step'] ?? '') ? Number(query()['step']) : null;
@@ -79,6 +81,7 @@ function Instance({ instance }: { instance: InstanceDetail }) {
         <div class="stack">
           <OpenWork instance={instance} nameOf={nameOf} />
           <Variables instance={instance} nameOf={nameOf} />
+          <Attempts attempts={attempts} />
         </div>
       </div>
     </Page>
@@ -92,7 +95,11 @@ function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameO
     <>
       {failure && (
         <Notice tone="bad">
-          <strong>Failed at {nameOf(failure.elementId)}</strong>
+          <strong>
+            {failure.code === BLOCKED
+              ? 'Blocked'
+              : `${failure.code === SUSPENDED ? 'Suspended' : 'Failed'} at ${nameOf(failure.elementId)}`}
+          </strong>
           <p>{failure.message}</p>
           <code>{failure.code}</code>
         </Notice>

@@ -1,5 +1,5 @@
 /** What an instance is waiting for: tasks, deliveries, timers, messages and people. */
-import { path, post } from '../../api/client.ts';
+import { path, post, withQuery } from '../../api/client.ts';
 import type { NameOf } from '../../api/models.ts';
 import type { Delivery, InstanceDetail, Wait } from '../../api/responses.ts';
 import { useCan } from '../../api/session.ts';
@@ -51,6 +51,9 @@ export function OpenWork({ instance, nameOf }: { instance: InstanceDetail; nameO
                 <strong>{nameOf(wait.elementId)}</strong>
               </TwoLines>
             </div>
+            {wait.kind === 'user-task' && (
+              <a href={withQuery('/console/tasks', { instanceId: instance.id })}>Show the task</a>
+            )}
           </li>
         ))}
         {parts.open > parts.listed && (

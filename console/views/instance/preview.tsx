@@ -36,7 +36,7 @@ export function PreviewedCommand({ url, body, nameOf, children, ...form }: Previ
   const preview = useLoad(
     key === settledKey ? key : null,
     () => post<Preview>(url, { ...fields, dryRun: true }),
-    false,
+    'never',
   );
   const run = async ({ reason }: FormValues): Promise<string> => {
     const { status } = await post<CommandResult>(url, { ...fields, ...(reason?.trim() ? { reason } : {}) });

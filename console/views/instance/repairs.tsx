@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { path } from '../../api/client.ts';
 import { namesOf, useDiagram } from '../../api/models.ts';
-import type { InstanceDetail, ProcessDiagram } from '../../api/responses.ts';
+import { BLOCKED, SUSPENDED, type InstanceDetail, type ProcessDiagram } from '../../api/responses.ts';
 import { useCan } from '../../api/session.ts';
 import { DialogButton } from '../../components/action.tsx';
 import { Select } from '../../components/fields.tsx';
@@ -19,8 +19,8 @@ interface RepairProps {
 }
 
 export function Repairs(props: RepairProps) {
-  const { id, status, endedAt } = props.instance;
-  const [canOperate, canWrite] = [useCan('operate'), useCan('instances:write')];
+  const { id, status, failure, endedAt } = props.instance;
+  const [canOperate, canWrite] = [useCan('operate') && failure?.code !== BLOCKED, useCan('instances:write')];
   const nameOf = namesOf(props.diagram);
   if (endedAt !== null) return null;
   return (
@@ -54,7 +54,7 @@ export function Repairs(props: RepairProps) {
           </DialogButton>
         </>
       )}
-      {canOperate && status === 'failed' && (
+      {canOperate && status === 'failed' && failure?.code !== SUSPENDED && (
         <DialogButton label="Retry" title="Retry the failed elements" look="primary">
           {(close) => (
             <PreviewedCommand

@@ -29,14 +29,25 @@ async function countBy<Row extends object>(
   const builder = knex
     .from(rows.limit(MAX_COUNTED_ROWS).as('counted'))
     .select(knex.raw(`${keys}, ${columns}, count(*) AS "rowCount"`))
-    .groupByRaw(keys)
-    .orderByRaw(keys);
+    .groupByRaw(keys);
   const groups = await runComposed<Row & { rowCount: number }>(database, name, builder);
+  const sorted = groups.toSorted((one, other) => (JSON.stringify(one) < JSON.stringify(other) ? -1 : 1));
   return {
-    rows: groups.map(({ rowCount: _, ...row }) => row as Row),
+    rows: sorted.map(({ rowCount: _, ...row }) => row as Row),
     isCut: groups.reduce((sum, { rowCount }) => sum + rowCount, 0) >= MAX_COUNTED_ROWS,
   };
 }
+
+/** These two join by one look-up for each row. A plain join may read every instance, whatever the limit is. */
+const INSTANCE_OF_INCIDENT = `CROSS JOIN LATERAL (
+  SELECT deployment_id, process_id FROM instance WHERE id = incident.instance_id LIMIT 1
+) AS instance`;
+const OWNER_OF_RECEIPT = `CROSS JOIN LATERAL (
+  SELECT tenant, module FROM instance WHERE id = receipt.instance_id
+  UNION ALL
+  SELECT tenant, module FROM run WHERE id = receipt.instance_id
+  LIMIT 1
+) AS owner`;
 
 export interface ProcessCount {
   readonly deploymentId: string;
@@ -77,7 +88,7 @@ export async function countByElement(
   const ofProcess = { 'instance.deployment_id': deploymentId, 'instance.process_id': processId };
   const live = knex('instance').select({ ids: 'active_elements' }).where(ofProcess).whereNull('ended_at');
   const open = knex('incident')
-    .join('instance', 'instance.id', 'incident.instance_id')
+    .joinRaw(INSTANCE_OF_INCIDENT)
     .select({ ids: 'incident.element_id' })
     .where({ ...ofProcess, 'incident.process_id': processId })
     .whereNull('incident.resolved_at');
@@ -110,6 +121,9 @@ export async function countByElement(
   };
 }
 
+/** The database may group by sorting, which is several times as fast by bytes as by a language's rules. */
+const CHANNEL_NAME = ['tenant', 'module', 'channel'].map((name) => `${name} COLLATE "C" AS ${name}`).join();
+
 interface ChannelName {
   readonly tenant: string;
   readonly module: string;
@@ -137,9 +151,7 @@ END AS phase`;
 export function countQueues(database: Database, scope: Scope): Promise<Counted<QueueCount>> {
   const { knex } = database;
   const tasks = rowsInScope(database, 'external_task', scope).select(
-    'tenant',
-    'module',
-    'channel',
+    knex.raw(CHANNEL_NAME),
     'visible_at',
     knex.raw(TASK_PHASE),
   );
@@ -193,7 +205,7 @@ export async function countThroughput(
   const instances = (): Knex.QueryBuilder => rowsInScope(database, 'instance', scope);
   const started = since(instances(), 'created_at').where('id', '>', firstIdAt(fromMs - CLOCK_SLACK_MS));
   const ended = since(instances(), 'ended_at');
-  const completed = since(completions(database, scope), 'created_at').select('tenant', 'module', 'channel');
+  const completed = since(completions(database, scope), 'created_at').select(knex.raw(CHANNEL_NAME));
   const count = (name: string, rows: Knex.QueryBuilder, keys = 'slot') =>
     countBy<SlotCount & ChannelName>(database, name, rows, { keys, columns: 'count(*) AS count' });
   const counts = await Promise.all([
@@ -219,11 +231,11 @@ export async function countThroughput(
   };
 }
 
-/** A receipt has no tenant, so it is counted only while its instance is kept. */
+/** A receipt has no tenant, so it is counted only while its instance or its run is kept. */
 function completions({ knex }: Database, scope: Scope): Knex.QueryBuilder {
   const receipts = knex('receipt')
-    .join('instance', 'instance.id', 'receipt.instance_id')
-    .select('instance.tenant', 'instance.module', 'receipt.channel', 'receipt.created_at')
+    .joinRaw(OWNER_OF_RECEIPT)
+    .select('owner.tenant', 'owner.module', 'receipt.channel', 'receipt.created_at')
     .where('receipt.outcome', 'completed');
   const rows = knex.from(receipts.as('completion'));
   return scope === null ? rows : rows.whereRaw(inScopeSql('?', 'completion', true), [JSON.stringify(scope)]);

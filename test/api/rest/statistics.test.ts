@@ -94,6 +94,14 @@ for (const target of testDatabases()) {
       );
     });
 
+    it('counts the completed steps of runs too', async () => {
+      const { id } = await post('/sutra/runs', { name: 'mail', tenant: 'acme', module: 'mailer' });
+      await post(`/sutra/runs/${id}/steps`, { channel: 'send', input: {} });
+      await work(admin, 'send');
+      const { channels } = await get('/sutra/throughput');
+      assert.equal(total(channels.find(({ module }) => module === 'mailer').completed), 1);
+    });
+
     it('shows the settings with their sources, and no secret', async () => {
       const { settings } = await get('/admin/settings');
       assert.deepEqual(

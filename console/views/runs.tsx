@@ -1,0 +1,181 @@
+/** Runs: work that a program enqueues step by step, without a model. */
+import { path, post, withQuery } from '../api/client.ts';
+import type { Attempt, Owned } from '../api/responses.ts';
+import { useCan } from '../api/session.ts';
+import { useApi } from '../api/use-api.ts';
+import { Action, DetailsButton } from '../components/action.tsx';
+import { shortId } from '../components/format.ts';
+import { Card, Facts, Page, Tabs } from '../components/layout.tsx';
+import { Loaded } from '../components/loaded.tsx';
+import { PagedTable } from '../components/table.tsx';
+import { Json, ownerOf, Status, Time, TwoLines } from '../components/values.tsx';
+import { query } from '../shell/location.ts';
+import { Attempts } from './attempts.tsx';
+import { Replay } from './replay.tsx';
+
+interface Run extends Owned {
+  id: string;
+  name: string;
+  status: string;
+  isFinished: boolean;
+  stepCount: number;
+  createdAt: string;
+  endedAt: string | null;
+}
+
+interface Step {
+  id: string;
+  channel: string;
+  idempotencyKey: string;
+  status: string;
+  after: { stepId: string; status: string } | null;
+  attempts: number;
+  maxAttempts: number;
+  dueAt: string | null;
+  lastError: string | null;
+  executions: readonly Attempt[];
+  result?: unknown;
+  endedAt: string | null;
+}
+
+const STATES = [
+  ['', 'All'],
+  ['RUNNING', 'Running'],
+  ['SUCCEEDED', 'Succeeded'],
+  ['FAILED', 'Failed'],
+] as const;
+
+function State({ status }: { status: string }) {
+  return <Status value={status.toLowerCase().replace('_', ' ')} />;
+}
+
+export function Runs() {
+  return (
+    <Page
+      title="Runs"
+      summary="Work that a program enqueues step by step, without a model."
+      actions={<Tabs name="status" label="State" tabs={STATES} />}
+    >
+      <Card>
+        <PagedTable<Run>
+          url="/sutra/runs"
+          field="runs"
+          filter={{ status: query()['status'] }}
+          empty="No run matches."
+          columns={[
+            [
+              'Run',
+              ({ id, name }) => (
+                <TwoLines below={shortId(id)}>
+                  <a class="strong" href={path`/console/runs/${id}`}>
+                    {name}
+                  </a>
+                </TwoLines>
+              ),
+            ],
+            ['Module', ownerOf],
+            ['State', (row) => <State {...row} />],
+            ['Started', ({ createdAt }) => <Time at={createdAt} />],
+            ['Steps', ({ stepCount }) => stepCount, 'number'],
+          ]}
+        />
+      </Card>
+    </Page>
+  );
+}
+
+export function RunPage({ id }: { id: string }) {
+  const url = path`/sutra/runs/${id}`;
+  const canCancel = useCan('instances:write');
+  return (
+    <Loaded of={useApi<Run>(withQuery(url, { limit: 1 }))}>
+      {(run) => (
+        <Page
+          title={run.name}
+          parent={['Runs', '/console/runs']}
+          badge={<State {...run} />}
+          actions={
+            canCancel &&
+            run.endedAt === null && (
+              <Action
+                label="Cancel run"
+                title={`Cancel ${run.name}`}
+                isDanger
+                run={() => post(`${url}/cancel`).then(() => 'Cancelled.')}
+              >
+                <p>Every step that has not ended is cancelled.</p>
+              </Action>
+            )
+          }
+        >
+          <Card>
+            <Facts
+              facts={{
+                Id: <code>{id}</code>,
+                Module: ownerOf(run),
+                Started: <Time at={run.createdAt} />,
+                Ended: run.endedAt && <Time at={run.endedAt} />,
+                'Takes more steps': run.isFinished ? 'no' : 'yes',
+              }}
+            />
+          </Card>
+          <Card title="Steps">
+            <Steps url={url} />
+          </Card>
+        </Page>
+      )}
+    </Loaded>
+  );
+}
+
+function StepActions(step: Step) {
+  return (
+    <div class="row end">
+      <DetailsButton title={`Step on ${step.channel}`}>
+        <Facts
+          facts={{
+            Id: <code>{step.id}</code>,
+            'Idempotency key': <code>{step.idempotencyKey}</code>,
+            Due: step.dueAt && <Time at={step.dueAt} />,
+            Result: step.result !== undefined && <Json value={step.result} />,
+          }}
+        />
+        <Attempts attempts={step.executions} />
+      </DetailsButton>
+      {(step.status === 'EXHAUSTED' || step.status === 'CANCELLED') && (
+        <Replay id={step.id} channel={step.channel} />
+      )}
+    </div>
+  );
+}
+
+function Steps({ url }: { url: string }) {
+  return (
+    <PagedTable<Step>
+      url={url}
+      field="steps"
+      empty="It has no step yet."
+      columns={[
+        [
+          'Step',
+          (row) => (
+            <TwoLines below={shortId(row.id)}>
+              <strong>{row.channel}</strong>
+            </TwoLines>
+          ),
+        ],
+        [
+          'State',
+          (row) => (
+            <TwoLines below={row.lastError}>
+              <State {...row} />
+            </TwoLines>
+          ),
+        ],
+        ['After', ({ after }) => (after ? `${shortId(after.stepId)} ${after.status.toLowerCase()}` : '–')],
+        ['Attempts', ({ attempts, maxAttempts }) => `${attempts} of ${maxAttempts}`, 'number'],
+        ['Actions', (row) => <StepActions {...row} />, 'actions'],
+      ]}
+    />
+  );
+}

@@ -1,0 +1,108 @@
+/** The open user tasks. */
+import { path, type Query } from '../../api/client.ts';
+import type { UserTask } from '../../api/responses.ts';
+import { useCan, useName } from '../../api/session.ts';
+import { useApi } from '../../api/use-api.ts';
+import { Card, Page, Tabs } from '../../components/layout.tsx';
+import { PagedTable, Table, type Column } from '../../components/table.tsx';
+import { ownerOf, Status, Time, TwoLines } from '../../components/values.tsx';
+import { query } from '../../shell/location.ts';
+
+const ORDERS = [
+  ['', 'Oldest'],
+  ['due', 'Due first'],
+  ['priority', 'Priority'],
+] as const;
+
+const COLUMNS: readonly Column<UserTask>[] = [
+  [
+    'Task',
+    (row) => (
+      <TwoLines below={ownerOf(row)}>
+        <a class="strong" href={path`/console/tasks/${row.id}`}>
+          {row.name ?? row.elementId}
+        </a>
+      </TwoLines>
+    ),
+  ],
+  [
+    'Assignee',
+    (row) => <TwoLines below={candidatesOf(row)}>{row.assignee ?? <Status value="unassigned" />}</TwoLines>,
+  ],
+  ['Due', ({ dueAt }) => <Due at={dueAt} />],
+  ['Created', ({ createdAt }) => <Time at={createdAt} />],
+  ['Priority', ({ priority }) => priority, 'number'],
+];
+
+export function Inbox() {
+  const name = useName();
+  const canSeeAll = useCan('read') && name !== null;
+  const filters: Readonly<Record<string, readonly [label: string, filter: Query]>> = {
+    '': name === null ? ['All', {}] : ['Inbox', { mine: true }],
+    assigned: name === null ? ['Assigned', { assigned: true }] : ['Assigned to me', { assignee: name }],
+    unassigned: ['Unassigned', { assigned: false }],
+    ...(canSeeAll ? { all: ['All', {}] } : {}),
+  };
+  const { show = '', order, instanceId } = query();
+  return (
+    <Page
+      title="My tasks"
+      actions={
+        <>
+          {instanceId === undefined ? (
+            <Tabs
+              name="show"
+              label="Tasks"
+              tabs={Object.entries(filters).map(([value, [label]]) => [value, label])}
+            />
+          ) : (
+            <a class="button" href="/console/tasks">
+              Show those of all instances
+            </a>
+          )}
+          <Tabs name="order" label="Order" tabs={ORDERS} />
+        </>
+      }
+    >
+      <Card>
+        <TaskTable filter={{ ...(instanceId === undefined ? filters[show]?.[1] : { instanceId }), order }} />
+      </Card>
+    </Page>
+  );
+}
+
+export function candidatesOf({ candidateUsers, candidateGroups }: UserTask): string | null {
+  return [...candidateGroups, ...candidateUsers].join(', ') || null;
+}
+
+export function Due({ at }: { at: string | null }) {
+  return (
+    <span class={at !== null && Date.parse(at) < Date.now() ? 'bad-text' : undefined}>
+      <Time at={at} />
+    </span>
+  );
+}
+
+function TaskTable({ filter }: { filter: Query }) {
+  return (
+    <PagedTable<UserTask>
+      url="/sutra/user-tasks"
+      field="userTasks"
+      filter={filter}
+      empty="No task is waiting."
+      columns={COLUMNS}
+    />
+  );
+}
+
+/** For the overview. It shows nothing while no user task is open. */
+export function TasksDueFirst() {
+  const tasks =
+    useApi<{ userTasks: readonly UserTask[] }>('/sutra/user-tasks?order=due&limit=3').data?.userTasks ?? [];
+  if (tasks.length === 0) return null;
+  return (
+    <Card title="User tasks that are due first" actions={<a href="/console/tasks">All user tasks</a>}>
+      <Table rows={tasks} columns={COLUMNS} empty="" />
+    </Card>
+  );
+}
