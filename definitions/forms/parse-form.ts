@@ -15,7 +15,7 @@ export function parseObject(content: Uint8Array): Context | string {
   if (content.length > MAX_FORM_BYTES)
     return `it has ${content.length} bytes, and the limit is ${MAX_FORM_BYTES}`;
   const parsed = parseExactJsonFile(content, { ...defaultJsonLimits, numbers: 'doubles' });
-  if (!parsed.ok) return `${parsed.message} (line ${parsed.line}, column ${parsed.column})`;
+  if (!parsed.ok) return parsed.message;
   const value = parsed.value as Value;
   return isContext(value) ? value : 'it must be a JSON object';
 }

@@ -39,6 +39,7 @@ CREATE TABLE user_task (
 ) WITH (autovacuum_vacuum_scale_factor = 0.02, autovacuum_analyze_scale_factor = 0.02);
 -- LIST_USER_TASKS: one for each filter that narrows a list much, and one for each order.
 CREATE INDEX user_task_assignee ON user_task (assignee, id);
+CREATE INDEX user_task_tenant ON user_task (tenant, id);
 CREATE INDEX user_task_process ON user_task (process_id, id);
 CREATE INDEX user_task_users ON user_task USING gin (candidate_users);
 CREATE INDEX user_task_groups ON user_task USING gin (candidate_groups);

@@ -55,7 +55,9 @@ interface Filters {
 }
 
 const DUE = `COALESCE(due_at, 'infinity')`;
-const IS_CANDIDATE = '(candidate_users && ?::text[] OR candidate_groups && ?::text[])';
+/** The first test is for the planner. If no row has a name, it guesses that many match, and reads the whole table. */
+const overlaps = (column: string): string => `(${column} <> '{}' AND ${column} && ?::text[])`;
+const IS_CANDIDATE = `(${overlaps('candidate_users')} OR ${overlaps('candidate_groups')})`;
 
 type Condition = readonly [sql: string, ...bindings: Knex.RawBinding[]];
 
@@ -71,8 +73,8 @@ const CONDITIONS: { readonly [Name in keyof Filters]: (value: Filters[Name]) => 
   elementId: (id) => ['element_id = ?', id],
   assignee: (name) => ['assignee = ?', name],
   isAssigned: (isAssigned) => [isAssigned ? 'assignee IS NOT NULL' : 'assignee IS NULL'],
-  candidateUser: (name) => ['candidate_users && ?::text[]', [name]],
-  candidateGroups: (groups) => ['candidate_groups && ?::text[]', [...groups]],
+  candidateUser: (name) => [overlaps('candidate_users'), [name]],
+  candidateGroups: (groups) => [overlaps('candidate_groups'), [...groups]],
   inboxOf: ({ name, groups }) => [
     `(assignee = ? OR assignee IS NULL AND ${IS_CANDIDATE})`,
     name,
@@ -185,16 +187,22 @@ function matching({ knex }: Database, access: UserTaskAccess, filter: UserTaskFi
   for (const name of Object.keys(CONDITIONS) as (keyof Filters)[]) add(name, filter[name]);
   const { all, own, person } = access;
   if (all === null) return builder;
-  const inScope = inScopeSql('?', 'user_task', false);
   return builder.where((either) => {
-    either.whereRaw(all.length === 0 ? 'false' : inScope, all.length === 0 ? [] : [JSON.stringify(all)]);
+    whereInScope(either, all);
     if (person === null) return;
     const { name, groups } = person;
     either.orWhere((theirs) => {
       theirs.whereRaw(`(assignee = ? OR ${IS_CANDIDATE})`, [name, [name], [...groups]]);
-      if (own !== null) theirs.whereRaw(inScope, [JSON.stringify(own)]);
+      if (own !== null) whereInScope(theirs, own);
     });
   });
+}
+
+/** The planner can estimate the list of tenants, and use an index for it. */
+function whereInScope(builder: Knex.QueryBuilder, scope: NonNullable<Scope>): void {
+  const tenants = scope.flatMap(({ tenant }) => tenant ?? []);
+  if (tenants.length === scope.length) builder.whereIn('tenant', tenants);
+  builder.whereRaw(inScopeSql('?', 'user_task', false), [JSON.stringify(scope)]);
 }
 
 function planned<Result>(
