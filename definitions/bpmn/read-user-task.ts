@@ -28,11 +28,14 @@ export function readUserTaskDetails(
     return setting === null ? [] : [[name, setting] as const];
   });
   const schema = inline === null ? null : parseExactJsonText(attributeOf(inline, 'schema') ?? '');
+  const described = settings.find(([name]) => name === 'description')?.[1];
+  const isFixed = typeof described === 'string';
+  const description = isFixed ? described.trim() : documentation;
   const details: UserTaskDetails = {
-    settings,
+    settings: settings.filter(([name]) => !isFixed || name !== 'description'),
     formId: element === null ? null : attributeOf(element, 'form'),
     inlineForm: schema?.ok === true ? (schema.value as Context) : null,
-    documentation: documentation === '' ? null : documentation,
+    description: description === '' ? null : description,
     isLenient: context.edition === 1,
   };
   return { details };

@@ -30,7 +30,8 @@ export interface UserTaskDetails {
   readonly formId: string | null;
   /** A form-js schema that is written in the model itself. */
   readonly inlineForm: Context | null;
-  readonly documentation: string | null;
+  /** One that is no expression, or the documentation. It is the same for every task, so no snapshot holds it. */
+  readonly description: string | null;
   /** A setting that cannot be evaluated is left out. Release 0.1.0 read no setting, so its packages must not fail for one. */
   readonly isLenient: boolean;
 }

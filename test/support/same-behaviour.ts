@@ -114,5 +114,7 @@ function isPassed(node: FlowNode): boolean {
 }
 
 function isPlainEnd(node: FlowNode): boolean {
-  return node.kind === 'endEvent' && node.name === null && node.results.length === 0 && node.reply === null;
+  return (
+    node.kind === 'endEvent' && (node.name ?? '') === '' && node.results.length === 0 && node.reply === null
+  );
 }

@@ -100,8 +100,8 @@ function lostSemantics(document: XmlDocument, element: XmlElement): readonly Fin
     case 'camunda8Variables':
       return [];
     case 'inlineForm': {
-      const message = 'the flow does not keep this form; save it in forms/ and name it with form';
-      return [{ code: NOTE, severity: 'warning', message, place }];
+      const message = 'a flow cannot hold a form; save it in forms/, and name it in the task instead';
+      return [{ code: NOT_CONVERTIBLE, severity: 'error', message, place }];
     }
     case 'strictConditions': {
       const message =

@@ -3,9 +3,10 @@ import type { NodeDraft } from '../../bpmn/graph.ts';
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { bpmnChildren, label, qChild, qChildren, withoutPrefix } from '../../bpmn/read-context.ts';
 import { DECISION_PREFIX } from '../../bpmn/read-decision.ts';
+import { isSettingExpression, settingFault } from '../../model/user-task.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
-import { part, trimmed } from '../../xml/source-text.ts';
+import { filled, part, trimmed, type Written } from '../../xml/source-text.ts';
 import { type Pair, type Step, USER_TASK_KEYS } from '../flow.ts';
 import {
   readFlowAliases,
@@ -175,7 +176,16 @@ export function readUserTask(source: BpmnSource, draft: NodeDraft): Step | null 
     return null;
   const details = qChild(draft.element, 'userTask');
   const settings = attributes.map((name) => [name, details && attribute(source, details, name)] as const);
-  return { ...headOf(source, draft), verb: 'user-task', settings: Object.fromEntries(settings) };
+  const said = Object.fromEntries(settings);
+  const description = said['description'] ?? descriptionOf(source, draft.element);
+  return { ...headOf(source, draft), verb: 'user-task', settings: { ...said, description } };
+}
+
+/** A user task shows its documentation, so the flow keeps it if a description can say it. */
+function descriptionOf(source: BpmnSource, task: XmlElement): Written | null {
+  const written = filled(childText(source, task, 'documentation'));
+  if (written === null || isSettingExpression(written.text)) return null;
+  return settingFault('description', written.text) === null ? trimmed(written) : null;
 }
 
 export function readCallActivity(source: BpmnSource, draft: NodeDraft): Step | null {

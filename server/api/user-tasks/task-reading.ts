@@ -62,13 +62,13 @@ export async function readTask(
     shown = { ...shownIn.get(scope.id), ...shown };
     stored = { ...scope.variables, ...stored };
   }
-  const { inlineForm = null, formId = null, documentation = null } = node.details ?? {};
+  const { inlineForm = null, formId = null, description: fixed = null } = node.details ?? {};
   const { description } = wait.task ?? {};
   const key = formId ?? formKey;
   const inline = inlineForm && { id: key ?? elementId, path: null, schema: inlineForm, jsonSchema: null };
   return {
     description:
-      description === undefined ? documentation : sensitiveValuesOf(snapshot, processOf).redact(description),
+      description === undefined ? fixed : sensitiveValuesOf(snapshot, processOf).redact(description),
     form: inline ?? (key === null ? null : findForm(model.forms, key)),
     shown,
     stored,

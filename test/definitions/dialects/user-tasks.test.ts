@@ -99,9 +99,9 @@ steps:
     const [back] = bpmnToFlows(file('p.bpmn', bpmn)).flows;
     const ofFlow = (text) => new Instance(compileFlow(file('flows/p.yaml', text)).processes[0]);
     for (const instance of [ofFlow(flow), instanceOf(bpmn), ofFlow(back.text)]) {
+      assert.equal(instance.process.nodes.get('n').details.description, 'Look closely.');
       assert.deepEqual(factsOf(instance), {
         title: 'Check for ann',
-        description: 'Look closely.',
         assignee: 'ann',
         candidateUsers: ['bob', 'cy'],
         candidateGroups: ['a', 'b'],
