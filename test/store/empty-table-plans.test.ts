@@ -60,6 +60,7 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
   text: `'a'`,
   'text[]': `'{a,b}'`,
   integer: '1',
+  bigint: '1',
   'integer[]': `'{1,2}'`,
   'bigint[]': `'{1,2}'`,
   'double precision': '1000',
