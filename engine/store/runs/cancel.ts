@@ -34,13 +34,17 @@ interrupted AS (
 ),
 resolved AS (
   UPDATE incident
-  SET resolved_at = now()
-  WHERE instance_id = $1::uuid AND subject_id IN (SELECT id FROM taken) AND resolved_at IS NULL
+  SET resolved_at = COALESCE(resolved_at, now())
+  WHERE instance_id = $1::uuid AND subject_id IN (SELECT id FROM taken)
+),
+wanted AS MATERIALIZED (
+  SELECT t.id
+  FROM external_task AS t
+  WHERE ${CANCELLABLE}
 )
-SELECT t.id, taken.generation AS attempts
-FROM external_task AS t
-LEFT JOIN taken ON taken.id = t.id
-WHERE ${CANCELLABLE}`,
+SELECT wanted.id, taken.generation AS attempts
+FROM wanted
+LEFT JOIN taken ON taken.id = wanted.id`,
 };
 
 /** Returns the steps that were to be cancelled. `attempts` is null for one whose row a turn has: it is left as it was. */
