@@ -118,14 +118,15 @@ function detailRoute(deps: InstanceDeps): RestRoute {
     answers: { 200: jsonDoc('The instance.', 'InstanceDetail') },
     codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
     handle: async ({ params, query: { partsAfter } }) => {
-      const [row, aliases, openTasks, deliveries] = await Promise.all([
-        readInstance(database, params.id),
+      const row = await readInstance(database, params.id);
+      const found = row === null ? null : await wholeInstance(database, row);
+      if (found === null) throw instanceNotFound(params.id);
+      // Read after the instance, so that the answer never lists a task that the shown state has already withdrawn.
+      const [aliases, openTasks, deliveries] = await Promise.all([
         readInstanceAliases(database, params.id),
         readInstanceTasks(database, params.id),
         readInstanceDeliveries(database, params.id),
       ]);
-      const found = row === null ? null : await wholeInstance(database, row);
-      if (found === null) throw instanceNotFound(params.id);
       const { snapshot, parts } = await withParts(deps, found.snapshot, partsAfter);
       return jsonAnswer(200, {
         ...summaryView(found.summary),
