@@ -34,7 +34,21 @@ function ageOf({ oldestReadyAt }: Queue): number {
   return oldestReadyAt === null ? 0 : Date.now() - Date.parse(oldestReadyAt);
 }
 
-function Health({ queue, services }: { queue: Queue; services: readonly Service[] | undefined }) {
+interface Backlog {
+  readonly queues: readonly (Pick<Queue, 'tenant' | 'module' | 'channel'> & {
+    readonly unserved: string | null;
+  })[];
+}
+
+function Health({
+  queue,
+  services,
+  backlog,
+}: {
+  queue: Queue;
+  services: readonly Service[] | undefined;
+  backlog: Backlog | undefined;
+}) {
   const service = services?.find(
     (each) => ownerOf(each) === ownerOf(queue) && each.channels.includes(queue.channel),
   );
@@ -44,8 +58,9 @@ function Health({ queue, services }: { queue: Queue; services: readonly Service[
         <GateStatus {...service} />
       </a>
     );
-  const isLate = ageOf(queue) > UNATTENDED_MS;
-  if (isLate) return <Status tone="warn" value={queue.locked === 0 ? 'no worker' : 'workers busy'} />;
+  const { unserved } = backlog?.queues.find((each) => keyOf(each) === keyOf(queue)) ?? {};
+  if (unserved) return <Status tone="warn" value="no worker" />;
+  if (ageOf(queue) > UNATTENDED_MS) return <Status tone="warn" value="workers busy" />;
   if (queue.ready + queue.locked > 0) return <Status tone="good" value="working" />;
   if (queue.delayed > 0) return <Status tone="warn" value="retrying" />;
   return <Status value="idle" />;
@@ -73,6 +88,7 @@ export function QueueTable({
   throughput: Throughput | undefined;
 }) {
   const services = useServices().data?.services;
+  const backlog = useApi<Backlog>('/sutra/backlog').data;
   const completed = new Map(throughput?.channels.map((row) => [keyOf(row), row.completed]));
   const idle = throughput?.channels.map((row): Queue => ({ ...row, ...NO_TASKS })) ?? [];
   const rows = [...new Map([...idle, ...queues].map((row) => [keyOf(row), row])).values()];
@@ -93,7 +109,7 @@ export function QueueTable({
             </TwoLines>
           ),
         ],
-        ['State', (row) => <Health queue={row} services={services} />],
+        ['State', (row) => <Health queue={row} services={services} backlog={backlog} />],
         ['Completed', (row) => <Completed values={completed.get(keyOf(row)) ?? []} />],
         [
           'Backlog',

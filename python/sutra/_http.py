@@ -1,6 +1,7 @@
 """HTTP calls that end in time whatever the peer does: the timeout covers the whole answer, not each read."""
 
 import io
+import selectors
 import socket
 import ssl
 from collections.abc import Mapping
@@ -110,12 +111,19 @@ class Http:
         with suppress(IndexError):
             while True:
                 connection, since = self._idle.pop()
-                if connection.sock is not None and monotonic() - since < _IDLE_SECONDS:
+                if connection.sock is not None and monotonic() - since < _IDLE_SECONDS and _is_open(connection.sock):
                     return connection
                 connection.close()
         if self._tls is None:
             return HTTPConnection(self._url.netloc, timeout=timeout)
         return HTTPSConnection(self._url.netloc, timeout=timeout, context=self._tls)
+
+
+def _is_open(sock: socket.socket) -> bool:
+    """An idle connection has something to read only if the server has closed it."""
+    with selectors.DefaultSelector() as selector:
+        selector.register(sock, selectors.EVENT_READ)
+        return not selector.select(0)
 
 
 def _read(response: HTTPResponse) -> bytes:
