@@ -35,7 +35,7 @@ class Run:
         self.reason: AbortedError | None = None
         self._lock, self._on_end = lock, on_end
         self._stop_keeping, self._stop_reporting = Signal(), Signal()
-        self._state = threading.Lock()
+        self._state, self._giving_back = threading.Lock(), threading.Lock()
         self._has_ended = self._is_reporting = False
 
     def raise_if_aborted(self) -> None:
@@ -87,7 +87,11 @@ class Run:
             self._lose(LockLostError("the run ended in a fault"))
 
     def give_back(self, reason: AbortedError) -> None:
-        """Ends the run whatever its handler does, with one call."""
+        """Ends the run whatever its handler does, with one call. A second caller waits for that call too."""
+        with self._giving_back:
+            self._give_back(reason)
+
+    def _give_back(self, reason: AbortedError) -> None:
         self.abort(reason)
         self._stop_keeping.set()
         self._stop_reporting.set()
