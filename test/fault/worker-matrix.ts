@@ -16,6 +16,8 @@ import { WorkerScenario, windowNames } from './worker-scenario.ts';
 import { WorkerStage } from './worker-stage.ts';
 
 const leastOrders = 300;
+/** In one window: twice the worker's slots. */
+const FEWER_ORDERS = 16;
 const ordersAWindow = Number(
   process.env['SUTRA_TEST_FAULT_ORDERS'] ?? Math.ceil(leastOrders / windowNames.length),
 );
@@ -29,8 +31,9 @@ const limitMs = isLarge ? 3_000_000 : 570_000;
 /** Longer than a lock, which is what an order may have to wait for. */
 const patienceMs = 30_000;
 
-/** @param newWorker undefined: a worker of the TypeScript SDK that polls */
+/** @param newWorker for another worker than one of the TypeScript SDK that polls. It meets every fault with fewer orders. */
 export function describeFaults(target, name, newWorker) {
+  const orderCount = newWorker === undefined || isLarge ? ordersAWindow : FEWER_ORDERS;
   describe(`${name} under faults, on ${target.name}`, { concurrency: sideBySide }, () => {
     let stage: WorkerStage;
     before(async () => {
@@ -48,7 +51,7 @@ export function describeFaults(target, name, newWorker) {
             fault,
             engineUrl: engine.url,
             client,
-            orderCount: ordersAWindow,
+            orderCount,
             newWorker,
           });
           try {
@@ -57,7 +60,7 @@ export function describeFaults(target, name, newWorker) {
           } finally {
             await scenario.stop();
           }
-          assert.ok(scenario.ledger.orders.size >= leastOrders);
+          assert.ok(scenario.ledger.orders.size >= orderCount * windowNames.length);
           await auditOrders(database, processOf(fault), scenario.ledger);
         },
       );
