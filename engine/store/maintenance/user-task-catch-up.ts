@@ -21,13 +21,16 @@ export function readCatchUps(runner: StatementRunner): Promise<readonly CatchUp[
   return runner.run<CatchUp>(READ_CATCH_UPS, []);
 }
 
-/** The live instances that run a process of the deployment, their own or a called one. */
+/**
+ * The live instances that run a process of the deployment, their own or a called one. Uses `instance_pkey`. The test for
+ * `ended_at` is written so that `instance_live` cannot serve it: that index would be read whole for every page.
+ */
 export const READ_CHANGED_INSTANCES = {
   name: 'read_changed_instances',
   text: `
 SELECT id, tenant, module, turn
 FROM instance
-WHERE id > $3::uuid AND ended_at IS NULL AND updated_at >= $2::timestamptz
+WHERE id > $3::uuid AND num_nulls(ended_at) = 1 AND updated_at >= $2::timestamptz
   AND (deployment_id = $1::text
     OR EXISTS (SELECT FROM instance_call AS c WHERE c.deployment_id = $1::text AND c.instance_id = instance.id))
 ORDER BY id
