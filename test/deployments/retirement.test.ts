@@ -95,7 +95,7 @@ for (const target of testDatabases()) {
       const id = await deploy('behind', '1.0.0');
       let hears = Promise.resolve();
       const behind = await startRegistry(20, 0, async (statement, values) => {
-        if (statement.name === 'list_live_deployments') await hears;
+        if (statement.name === 'list_served_deployments') await hears;
         return database.run(statement, values);
       });
       let hearAgain = (): void => {};
@@ -119,7 +119,7 @@ for (const target of testDatabases()) {
       };
       await startRegistry(5, 60_000, run);
       await becomes(
-        () => Promise.resolve(seen.filter((name) => name === 'list_live_deployments').length > 5),
+        () => Promise.resolve(seen.filter((name) => name === 'list_served_deployments').length > 5),
         true,
       );
       assert.ok(!seen.includes('reopen_deployments'));

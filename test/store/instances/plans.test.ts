@@ -49,9 +49,9 @@ const keys = `'{acme,acme}', '{scoring,scoring}'`;
 
 /** Two updates and two tasks that go; no insert. */
 const writeTurnsCall = `(${[
-  ...Array<string>(12).fill(`'{}'`),
+  ...Array<string>(14).fill(`'{}'`),
   `${ids}, '{d,e}', '{running,running}', '{a,b}', '{2,2}', '{1,1}'`,
-  ...Array<string>(4).fill(`'{NULL,NULL}'`),
+  ...Array<string>(5).fill(`'{NULL,NULL}'`),
   ...Array<string>(6).fill(`'{}'`),
   ids,
   ...Array<string>(11).fill(`'{}'`),

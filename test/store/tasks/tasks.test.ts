@@ -323,7 +323,15 @@ for (const target of testDatabases()) {
       const failed = await reportFailure(database, failure(id));
       assert.deepEqual(
         { ...failed, instanceId: null },
-        { taskId: id, channel: 'score', instanceId: null, retries: 2, isTerminal: false, delayMs: 10_000 },
+        {
+          taskId: id,
+          channel: 'score',
+          deploymentId: 'dep-1',
+          instanceId: null,
+          retries: 2,
+          isTerminal: false,
+          delayMs: 10_000,
+        },
       );
       assert.deepEqual(await row(id), {
         state: 'open',
