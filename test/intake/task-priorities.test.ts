@@ -160,8 +160,9 @@ for (const target of testDatabases()) {
     });
 
     it('of another engine that are none keep the instance at the element', async () => {
-      for (const [process, variables] of [
-        ['seven', {}],
+      for (const [process, variables, code = 'TASK_PRIORITY_INVALID'] of [
+        // JUEL fails on a missing variable.
+        ['seven', {}, 'EXPRESSION_FAILED'],
         ['seven', { rank: 'high' }],
         ['eight', {}],
         ['eight', { rank: 0.25 }],
@@ -169,7 +170,7 @@ for (const target of testDatabases()) {
         const { status, failure } = await engine.instance(await startById(process, variables));
         assert.deepEqual(
           [status, failure?.code, failure?.elementId],
-          ['failed', 'SUTRA.CORE.TASK_PRIORITY_INVALID', 'high'],
+          ['failed', `SUTRA.CORE.${code}`, 'high'],
           JSON.stringify(variables),
         );
       }
