@@ -17,6 +17,7 @@ const DEFAULT_PORTS: Readonly<Record<string, string>> = {
   'mqtt:': '1883',
   'mqtts:': '8883',
   'nats:': '4222',
+  'tls:': '4222',
 };
 
 const PATTERN =

@@ -12,6 +12,7 @@ import { consoleRows } from './rows/console.ts';
 import { credentialRows } from './rows/credentials.ts';
 import { encryptionRows } from './rows/encryption.ts';
 import { limitRows } from './rows/limits.ts';
+import { mqttRows } from './rows/mqtt.ts';
 import { outboxRows } from './rows/outbox.ts';
 import { perimeterRows } from './rows/perimeter.ts';
 import { retentionRows } from './rows/retention.ts';
@@ -25,6 +26,7 @@ export const settingRows = {
   ...taskRows,
   ...credentialRows,
   ...outboxRows,
+  ...mqttRows,
   ...retentionRows,
   ...limitRows,
   ...apiRows,

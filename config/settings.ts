@@ -88,6 +88,8 @@ export interface Settings {
   readonly auth?: { readonly mode: 'off' | 'required'; readonly oidc: OidcSettings | null };
   /** Absent: entries are kept for ever. */
   readonly audit?: { readonly retentionMs: number };
+  /** Absent: this replica has no MQTT sessions of its own. */
+  readonly mqtt?: { readonly replicaName: string | null };
   /** Absent: the web console is served. */
   readonly console?: { readonly isEnabled: boolean };
   /** Which facades of other systems are served. */

@@ -59,6 +59,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
     compat: compatSettings(values),
     auth: { mode: values['sutra.auth.mode'] === 'off' ? 'off' : 'required', oidc: oidcSettings(values) },
     audit: { retentionMs: values['sutra.audit.retention'] },
+    mqtt: { replicaName: values['sutra.mqtt.replica-name'] },
     console: { isEnabled: values['sutra.console.enabled'] },
   });
 }

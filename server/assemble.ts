@@ -40,6 +40,7 @@ import type { HttpServer } from './api/http/http-server.ts';
 import { Identity } from './api/identity/identity.ts';
 import type { Services } from './api/services.ts';
 import { bindTransports } from './bind-transports.ts';
+import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
 import { deadLetterCommands } from './dead-letter-commands.ts';
 import { deliveryCommands } from './delivery-commands.ts';
@@ -97,7 +98,9 @@ export function assemble(deps: EngineDeps): Components {
   const pull = createPullTransport({ ...intakeParts, ...pullParts });
   const access = packageAccess(settings, deps.secrets);
   const http = httpTransport(deps, access, meter);
-  const transports: readonly Transport[] = [http.transport, pull.transport, createLocalTransport()];
+  const brokers = brokerTransports(settings, { inbound: intake, access, meter, log });
+  const builtIn = [http.transport, pull.transport, createLocalTransport()];
+  const transports: readonly Transport[] = [...builtIn, ...brokers];
   const sinks = directSinks(transports);
   const loops = createLoops(deps, { intake, registry, transports, tasks: pull.tasks }, meter);
   const { relay, startTimerLoop, signals } = loops;
@@ -259,7 +262,7 @@ function createDeployer(
     registry,
     ceilings: { maxBufferMs: settings.buffer.maxDurationMs, ...settings.externalTask },
     access,
-    transportNames: transports.map((transport) => transport.name),
+    transports,
     registeredNames: new Set(Object.keys(functions)),
     activated,
     log,

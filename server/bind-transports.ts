@@ -34,7 +34,7 @@ function endpointsOf(
     .map((channel) => [channel, sharingOf(deployment.model, channel, services)] as const)
     .map(
       ([
-        { name, direction, bind, ackMode, payloadCapBytes, auth, task, connector, cloudEvent },
+        { name, direction, bind, ackMode, payloadCapBytes, auth, task, connector, cloudEvent, broker },
         sharing,
       ]) => ({
         name,
@@ -47,6 +47,7 @@ function endpointsOf(
         ...sharing,
         ...base,
         ...(cloudEvent && { cloudEvent }),
+        ...(broker && { broker }),
         ...(connector && {
           connector: {
             isAnyHost: connector.isAnyHost,

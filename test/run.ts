@@ -230,6 +230,9 @@ function printSummary(
         : 'PostgreSQL was not tested; set SUTRA_TEST_DATABASE_URL to a server where databases may be created',
     );
   }
+  const brokers = ['rabbitmq', 'nats', 'mqtt'].filter((name) => !ran.includes(name));
+  if (brokers.length > 0 && tier !== 'fast')
+    console.log(`not tested: ${brokers.join(', ')}; CONTRIBUTING.md says which servers their tests need`);
   if (!hasCorpus && tier !== 'fast')
     console.log('the corpus of public models was not tested; CONTRIBUTING.md says where it goes');
   if (failures.length > 0) {

@@ -16,6 +16,18 @@ export const SUSPENDED = 'SUTRA.CORE.SUSPENDED';
 /** An administrator has stopped the instance. It can only be cancelled. */
 export const BLOCKED = 'SUTRA.CORE.BLOCKED';
 
+export interface ConnectionList {
+  connections: readonly (Owned & {
+    transport: string;
+    channel: string;
+    direction: string;
+    bind: string;
+    state: 'connecting' | 'up' | 'paused' | 'down';
+    detail: string | null;
+    since: string;
+  })[];
+}
+
 export interface Failure {
   code: string;
   message: string | null;

@@ -7,6 +7,7 @@ import { formatCount, formatDuration, sum } from '../components/format.ts';
 import { Card, CutNotice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { query } from '../shell/location.ts';
+import { Connections } from './connections.tsx';
 import { CauseTable } from './incidents.tsx';
 import { QueueTable } from './queues.tsx';
 import { TasksDueFirst } from './tasks/inbox.tsx';
@@ -35,6 +36,7 @@ export function Overview() {
           {({ groups }) => <CauseTable groups={groups.slice(0, SHOWN_CAUSES)} processes={processes.data} />}
         </Loaded>
       </Card>
+      <Connections />
       <Charts throughput={throughput} />
       <Card title="Channels" actions={<a href="/console/queues">All queues</a>}>
         <Loaded of={queues}>

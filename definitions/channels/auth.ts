@@ -24,15 +24,19 @@ export function readAuth(channel: YamlEntry): ChannelAuth | null {
   entry.refuseUnknownKeys(authKeys);
   for (const key of ['kind', 'reference']) if (!entry.has(key)) entry.missing(key);
   const kind = entry.choice('kind', authKinds, false);
-  const reference = entry.text('reference');
-  if (reference !== undefined && !REFERENCE.test(reference)) {
-    const message =
-      'reference of auth must be env:NAME or secret:NAME; a secret itself is never written here';
-    entry.error('SUTRA.CHANNELS.SECRET_LITERAL', message, 'reference');
-    return null;
-  }
+  const reference = readReference(entry, 'reference', 'auth');
+  if (reference === undefined && entry.has('reference')) return null;
   const name = readName(entry, kind);
   return kind === undefined || reference === undefined ? null : { kind, reference, name };
+}
+
+/** Undefined when there is none, or when it is wrong, which is noted. */
+export function readReference(entry: YamlEntry, key: string, owner: string): string | undefined {
+  const reference = entry.text(key);
+  if (reference === undefined || REFERENCE.test(reference)) return reference;
+  const message = `${key} of ${owner} must be env:NAME or secret:NAME; a secret itself is never written here`;
+  entry.error('SUTRA.CHANNELS.SECRET_LITERAL', message, key);
+  return undefined;
 }
 
 function readName(entry: YamlEntry, kind: ChannelAuth['kind'] | undefined): string | null {

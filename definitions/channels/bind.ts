@@ -7,10 +7,11 @@
  * | http out  | an `http(s)` URL                      | never                              |
  * | pull      | `pull://tenant/module/version/name`   | the same                           |
  * | local     | `local://tenant/module/version/name`  | the same                           |
+ * | others    | the URL of a broker or a folder       | never                              |
  */
 import { isBelow } from '../../base/destination-pattern.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import type { ChannelDirection, PackageIdentity } from '../model/package-model.ts';
+import type { ChannelDefinition, ChannelDirection, PackageIdentity } from '../model/package-model.ts';
 import type { TransportKind } from './transports.ts';
 
 export type BindResult =
@@ -31,7 +32,7 @@ const MAX_BIND_LENGTH = 2_048;
 /** The engine's own routes. */
 const RESERVED_PREFIXES = ['/sutra', '/admin', '/metrics', '/openapi.json'];
 
-const resolvers = { address: resolveHttp, derived: resolveInternal };
+const resolvers = { address: resolveHttp, broker: resolveBroker, derived: resolveInternal };
 
 /** The bind and direction that hold for a channel. */
 export function resolveBind(written: WrittenBind, identity: PackageIdentity): BindResult {
@@ -44,6 +45,14 @@ export function resolveBind(written: WrittenBind, identity: PackageIdentity): Bi
 /** Whether a URL has the origin of an outbound bind, and its path or one below. */
 export function isUnder(url: URL, bind: URL): boolean {
   return url.origin === bind.origin && isBelow(url.pathname, bind.pathname);
+}
+
+/** Where a channel takes messages in. Two channels with the same text would compete for them. */
+export function listensAt({ bind, broker }: ChannelDefinition): string {
+  if (broker === undefined || bind === '') return bind;
+  return broker.source === '.'
+    ? bind.replace(/\/$/, '')
+    : `${bind.replace(/\/$/, '')}/${broker.source ?? ''}`;
 }
 
 function refuse(fault: 'bind' | 'direction' | 'missing', message: string): BindResult {
@@ -66,6 +75,24 @@ function resolveInternal(written: WrittenBind, identity: PackageIdentity): BindR
     return refuse('direction', message);
   }
   return { ok: true, bind: derived, direction };
+}
+
+function resolveBroker({ transport, bind, direction }: WrittenBind): BindResult {
+  const { schemes = [], example = '', place } = transport.broker ?? {};
+  if (bind === undefined)
+    return refuse('missing', `a ${transport.name} channel needs a bind such as ${example}`);
+  if (direction === undefined)
+    return refuse('missing', `a ${transport.name} channel needs a direction: inbound, outbound or both`);
+  const fault = urlFault(bind);
+  if (fault !== null) return refuse('bind', fault);
+  const { protocol, host, pathname } = new URL(bind);
+  const hasPlace =
+    place === 'folder'
+      ? /^file:\/\/\/[^/]/i.test(bind) && !/%(?:2f|5c|00|(?![0-9a-f]{2}))/i.test(pathname)
+      : host !== '' && (place === 'queue' ? /^(?:\/[^/]*)?$/ : /^\/?$/).test(pathname);
+  const isRight =
+    hasPlace && schemes.some((scheme) => protocol === `${scheme ?? ''}:`) && !bind.includes('?');
+  return isRight ? { ok: true, bind, direction } : refuse('bind', `the bind must have the form ${example}`);
 }
 
 function resolveHttp(written: WrittenBind, identity: PackageIdentity): BindResult {

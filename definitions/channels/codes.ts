@@ -57,12 +57,12 @@ export const channelsCodes = {
   'SUTRA.CHANNELS.TRANSPORT_UNKNOWN': {
     ...refused,
     meaning: 'A channel names a transport that does not exist.',
-    remedy: 'Use http, pull or local.',
+    remedy: 'Use http, pull, local, rabbitmq, nats, mqtt or file.',
   },
   'SUTRA.CHANNELS.TRANSPORT_NOT_BUILT_IN': {
     ...refused,
     meaning: 'A channel names a transport that this build of the engine does not contain.',
-    remedy: 'Use http, pull or local, or a build that contains the transport.',
+    remedy: 'Use one that the finding names. For AMQP 0-9-1, that is rabbitmq.',
   },
   'SUTRA.CHANNELS.DIRECTION_INVALID': {
     ...refused,

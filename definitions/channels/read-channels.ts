@@ -23,14 +23,15 @@ import type {
 } from '../model/package-model.ts';
 import { YamlFile, type YamlCodes, type YamlEntry } from '../yaml/reader.ts';
 import { readAuth } from './auth.ts';
-import { resolveBind } from './bind.ts';
+import { listensAt, resolveBind } from './bind.ts';
+import { readBroker } from './read-broker.ts';
 import { readConnector } from './read-connector.ts';
 import { readDuration } from './read-duration.ts';
 import { readCloudEvent, readCsvOptions } from './read-formats.ts';
 import { readServices } from './read-services.ts';
 import { schemaNameOf } from './task-contract.ts';
 import { readTaskPolicy, type TaskCeilings } from './task-policy.ts';
-import { transportKindOf, transportKinds, type TransportKind } from './transports.ts';
+import { transportKeys, transportKindOf, transportKinds, type TransportKind } from './transports.ts';
 
 export type { TaskCeilings } from './task-policy.ts';
 
@@ -60,22 +61,15 @@ const channelKeys = [
   'codec',
   'schema',
   'csv',
-  'cloudevents',
   'ack-mode',
   'dedup-key',
   'broadcast',
-  'max-concurrent-instances',
   'payload-cap-bytes',
-  'auth',
-  'dead-letters',
-  'buffer',
-  'task',
-  'request',
-  'response',
+  ...transportKeys,
 ] as const;
 
 /** Transports of the protocol that this build does not contain. */
-const notBuiltInTransports = ['file', 'amqp', 'mqtt', 'nats', 'kafka', 'jms', 'stomp', 'redis'];
+const notBuiltInTransports = ['amqp', 'kafka', 'jms', 'stomp', 'redis'];
 const codecs = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv'] as const satisfies readonly Codec[];
 /** Formats that people ask for, and for which the engine has no decoder. */
 const notBuiltInCodecs: readonly string[] = ['avro', 'protobuf', 'cbor', 'msgpack'];
@@ -154,8 +148,9 @@ function refuseSharedBind(
 ): void {
   if (channel.direction === 'outbound') return;
   for (const other of channels.values()) {
-    if (other.direction === 'outbound' || other.bind !== channel.bind || other.bind === '') continue;
-    const message = `the channels ${quoteText(other.name)} and ${quoteText(channel.name)} are both bound to ${quoteText(other.bind)}`;
+    if (other.direction === 'outbound' || listensAt(other) !== listensAt(channel) || other.bind === '')
+      continue;
+    const message = `the channels ${quoteText(other.name)} and ${quoteText(channel.name)} are both bound to ${quoteText(listensAt(other))}`;
     entry.error('SUTRA.CHANNELS.BIND_DUPLICATE', message, 'bind');
   }
 }
@@ -207,7 +202,8 @@ class ChannelReader {
       maxConcurrentInstances: entry.integer('max-concurrent-instances', 1, MAX_INSTANCES) ?? null,
       payloadCapBytes: entry.integer('payload-cap-bytes', 1, MAX_PAYLOAD_CAP_BYTES) ?? null,
       auth: readAuth(entry),
-      keepsDeadLetters: entry.boolean('dead-letters') ?? false,
+      keepsDeadLetters:
+        entry.boolean('dead-letters') ?? (transport?.broker !== undefined && bound.direction !== 'outbound'),
       task: readTaskPolicy(entry, this.#ceilings),
       place: entry.place,
       ...(connector === null ? {} : { connector }),
@@ -219,7 +215,9 @@ class ChannelReader {
       entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', 'csv needs codec: csv', 'csv');
     if (transport !== null) this.#warnOfIdleKeys(transport, channel);
     if (transport !== null) this.#refuseMisplacedKeys(transport, bound.direction);
-    return name === null || transport === null ? null : { name, transport: transport.name, ...channel };
+    const broker = transport?.broker && readBroker(entry, transport.broker, channel, this.#identity);
+    if (name === null || transport === null) return null;
+    return { name, transport: transport.name, ...channel, ...(broker && { broker }) };
   }
 
   #name(): string | null {
@@ -347,16 +345,7 @@ class ChannelReader {
     const refuse = (key: string, reason: string): void => {
       if (entry.has(key)) entry.error('SUTRA.CHANNELS.KEY_NOT_APPLICABLE', `${key} ${reason}`, key);
     };
-    for (const key of [
-      'task',
-      'auth',
-      'dead-letters',
-      'buffer',
-      'request',
-      'response',
-      'cloudevents',
-      'max-concurrent-instances',
-    ] as const) {
+    for (const key of transportKeys) {
       const owners = transportKinds.flatMap((kind) => (kind.keys.includes(key) ? kind.name : [])).join(', ');
       const whom =
         key === 'dead-letters' ? `channels that take messages in over ${owners}` : `${owners} channels`;

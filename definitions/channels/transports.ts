@@ -1,5 +1,30 @@
 /** The transports as data, so that packages are checked without loading one. Other code asks this table and compares no names. */
 
+export const transportKeys = [
+  'task',
+  'auth',
+  'dead-letters',
+  'buffer',
+  'request',
+  'response',
+  'cloudevents',
+  'max-concurrent-instances',
+  'queue',
+  'exchange',
+  'routing-key',
+  'subject',
+  'stream',
+  'consumer',
+  'topic',
+  'require-subscriber',
+  'settle',
+  'header-files',
+  'reply-to',
+  'create',
+  'prefetch',
+  'tls',
+] as const;
+
 export interface TransportKind {
   readonly name: string;
   /** Other systems send messages to its channels, and the engine sends to theirs. */
@@ -8,18 +33,25 @@ export interface TransportKind {
   readonly hasWorkers: boolean;
   readonly defaultAck: 'on-persist' | 'on-complete';
   /** The keys of `channels.yaml` that only some transports accept. */
-  readonly keys: readonly (
-    | 'auth'
-    | 'buffer'
-    | 'dead-letters'
-    | 'task'
-    | 'request'
-    | 'response'
-    | 'cloudevents'
-    | 'max-concurrent-instances'
-  )[];
-  /** An HTTP path or URL, or derived from the package's labels; see bind.ts. */
-  readonly bindForm: 'address' | 'derived';
+  readonly keys: readonly (typeof transportKeys)[number][];
+  /** An HTTP path or URL, a broker's or folder's URL, or derived from the package's labels; see bind.ts. */
+  readonly bindForm: 'address' | 'broker' | 'derived';
+  /** Of a broker or a folder. */
+  readonly broker?: BrokerKind;
+}
+
+export interface BrokerKind {
+  readonly schemes: readonly [plain: string, secure?: string];
+  readonly example: string;
+  /** Where messages are. Except for a folder, it is also the key that names the place. */
+  readonly place: 'queue' | 'subject' | 'topic' | 'folder';
+  /** Makes the default place for replies from that of the requests. */
+  readonly replySuffix: string;
+  /** Each module that listens at a place gets every message. */
+  readonly isFanOut: boolean;
+  readonly authKinds: readonly string[];
+  /** A CloudEvent's attributes may travel as `ce-*` headers. */
+  readonly hasBinaryEvents: boolean;
 }
 
 export const http: TransportKind = {
@@ -38,7 +70,62 @@ export const local: TransportKind = {
   keys: ['buffer', 'max-concurrent-instances'],
   ...internal,
 };
-export const transportKinds: readonly TransportKind[] = [http, pull, local];
+
+function brokerKind(name: string, keys: TransportKind['keys'], broker: BrokerKind): TransportKind {
+  const shared = [
+    'buffer',
+    'dead-letters',
+    'cloudevents',
+    'max-concurrent-instances',
+    'reply-to',
+    'create',
+    'prefetch',
+  ] as const;
+  const fixed = { isRemote: true, hasWorkers: false, defaultAck: 'on-persist', bindForm: 'broker' } as const;
+  return { name, keys: [...shared, ...keys], broker, ...fixed };
+}
+
+export const transportKinds: readonly TransportKind[] = [
+  http,
+  pull,
+  local,
+  brokerKind('rabbitmq', ['auth', 'tls', 'queue', 'exchange', 'routing-key'], {
+    schemes: ['amqp', 'amqps'],
+    example: 'amqp://host:5672/vhost',
+    place: 'queue',
+    replySuffix: '.replies',
+    isFanOut: false,
+    authKinds: ['basic'],
+    hasBinaryEvents: true,
+  }),
+  brokerKind('nats', ['auth', 'tls', 'subject', 'stream', 'consumer'], {
+    schemes: ['nats', 'tls'],
+    example: 'nats://host:4222',
+    place: 'subject',
+    replySuffix: '.replies',
+    isFanOut: true,
+    authKinds: ['basic', 'bearer'],
+    hasBinaryEvents: true,
+  }),
+  brokerKind('mqtt', ['auth', 'tls', 'topic', 'require-subscriber'], {
+    schemes: ['mqtt', 'mqtts'],
+    example: 'mqtt://host:1883',
+    place: 'topic',
+    replySuffix: '/replies',
+    isFanOut: true,
+    authKinds: ['basic'],
+    hasBinaryEvents: false,
+  }),
+  brokerKind('file', ['settle', 'header-files'], {
+    schemes: ['file'],
+    example: 'file:///folder',
+    place: 'folder',
+    replySuffix: '',
+    isFanOut: false,
+    authKinds: [],
+    hasBinaryEvents: false,
+  }),
+];
 
 /** Undefined without a channel, or for an unknown transport. */
 export function transportKindOf(

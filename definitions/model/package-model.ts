@@ -1,6 +1,7 @@
 /**
  * A checked package: everything that one deployment brings, compiled and immutable.
  */
+import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { Place } from '../../base/engine-error.ts';
 import type { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { CompiledExpression } from '../feel.ts';
@@ -85,6 +86,8 @@ export interface ChannelDefinition {
   readonly task: TaskPolicy | null;
   /** Absent: an outbound HTTP channel posts each message to its bind. */
   readonly connector?: Connector;
+  /** Of a channel on a broker or a folder. */
+  readonly broker?: BrokerAddress;
   readonly place: Place;
 }
 

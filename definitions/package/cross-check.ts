@@ -144,7 +144,7 @@ function checkUse(use: Use, channels: Channels, findings: Finding[]): void {
 function checkAnswer(node: ServiceTask, channels: Channels, findings: Finding[]): void {
   if (node.implementation.kind !== 'channel' || node.responseSource !== null) return;
   const channel = channels.get(node.implementation.channel);
-  if (channel?.direction !== 'outbound' || transportKindOf(channel)?.isRemote) return;
+  if (channel?.direction !== 'outbound' || transportKindOf(channel)?.bindForm === 'address') return;
   const message = `No answer can come to this call: channel ${quoteText(channel.name)} is outbound, and there is no q:source for the answer`;
   report(findings, 'SUTRA.PACKAGE.CHANNEL_DIRECTION', message, node.place);
 }

@@ -30,6 +30,6 @@ export function checkAccess({ identity, channels }: PackageModel, access: Packag
   throw new EngineError(first.code, first.message, { attributes: { findings }, place: first.place });
 }
 
-function referencesOf({ auth }: ChannelDefinition): readonly string[] {
-  return auth === null ? [] : [auth.reference];
+function referencesOf({ auth, broker }: ChannelDefinition): readonly string[] {
+  return [...(auth === null ? [] : [auth.reference]), ...Object.values(broker?.tls ?? {})];
 }

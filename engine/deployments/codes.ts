@@ -53,6 +53,13 @@ export const deploymentCodes = {
     meaning: 'A channel names a transport that this server does not have; nothing was deployed.',
     remedy: 'Use one of the transports that the error lists.',
   },
+  'SUTRA.DEPLOYMENT.CLIENT_MISSING': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'A channel uses a broker whose client library is not installed beside the engine; nothing was deployed.',
+    remedy: 'Run the npm command that the error names for every replica, and restart them.',
+  },
   'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN': {
     httpStatus: 422,
     retry: 'after-change',

@@ -9,12 +9,14 @@
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
+import { listensAt } from '../../definitions/channels/bind.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { packageIdOf, packageSteps, type TaskCeilings } from '../../definitions/package/package.ts';
 import { savedPackageSteps, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
+import type { Transport } from '../ports/transport.ts';
 import {
   activateDeployment,
   drainDeployment,
@@ -42,7 +44,7 @@ export interface DeployerOptions {
   readonly registry: DeploymentRegistry;
   readonly ceilings: TaskCeilings;
   readonly access: PackageAccess;
-  readonly transportNames: readonly string[];
+  readonly transports: readonly Pick<Transport, 'name' | 'missingClient'>[];
   /** Names of the embedding program's `registered:` functions. */
   readonly registeredNames: ReadonlySet<string>;
   /** Called after a commit that made a deployment active: timers may start instances of it from now on. */
@@ -91,7 +93,8 @@ export class Deployer {
     );
     if (model === null) throw invalid(findings);
     requirePlace(scope, model.identity);
-    this.#checkParts(model);
+    await this.#checkTransports(model);
+    this.#checkFunctions(model);
     checkAccess(model, this.#options.access);
     this.#checkBinds(model, scope);
     const triggersAt = startTriggersOf(model);
@@ -139,15 +142,29 @@ export class Deployer {
     }
   }
 
-  #checkParts(model: PackageModel): void {
+  async #checkTransports(model: PackageModel): Promise<void> {
+    const { transports } = this.#options;
     for (const channel of model.channels.values()) {
-      if (this.#options.transportNames.includes(channel.transport)) continue;
-      throw new EngineError(
-        'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
-        `Channel ${channel.name} uses transport ${channel.transport}; this server has ${this.#options.transportNames.join(', ')}.`,
-        { attributes: { channel: channel.name }, place: channel.place },
-      );
+      const where = { attributes: { channel: channel.name }, place: channel.place };
+      const transport = transports.find(({ name }) => name === channel.transport);
+      if (transport === undefined) {
+        throw new EngineError(
+          'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
+          `Channel ${channel.name} uses transport ${channel.transport}; this server has ${transports.map(({ name }) => name).join(', ')}.`,
+          where,
+        );
+      }
+      const missing = (await transport.missingClient?.()) ?? null;
+      if (missing !== null)
+        throw new EngineError(
+          'SUTRA.DEPLOYMENT.CLIENT_MISSING',
+          `Channel ${channel.name}: ${missing}.`,
+          where,
+        );
     }
+  }
+
+  #checkFunctions(model: PackageModel): void {
     const unknown = [...model.processes.values()].flatMap((process) => this.#unknownFunctions(process));
     const [first] = unknown;
     if (first === undefined) return;
@@ -176,18 +193,19 @@ export class Deployer {
 
   #checkBinds(model: PackageModel, scope: Scope): void {
     for (const channel of model.channels.values()) {
-      if (!transportKindOf(channel)?.isRemote || channel.direction === 'outbound') continue;
+      const kind = transportKindOf(channel);
+      if (!kind?.isRemote || kind.broker?.isFanOut || channel.direction === 'outbound') continue;
       for (const live of this.#options.registry.live()) {
         const { tenant, module } = live.model.identity;
         if (tenant === model.identity.tenant && module === model.identity.module) continue;
         const taken = [...live.model.channels.values()].find(
-          (other) => other.direction !== 'outbound' && other.bind === channel.bind,
+          (other) => other.direction !== 'outbound' && listensAt(other) === listensAt(channel),
         );
         if (taken === undefined) continue;
         const owner = isInScope(scope, { tenant, module }) ? { tenant, module } : null;
         throw new EngineError(
           'SUTRA.DEPLOYMENT.BIND_CONFLICT',
-          `Channel ${channel.name} binds ${channel.bind}, where ${owner === null ? 'another module' : `${tenant}/${module}`} already listens.`,
+          `Channel ${channel.name} binds ${listensAt(channel)}, where ${owner === null ? 'another module' : `${tenant}/${module}`} already listens.`,
           { attributes: { bind: channel.bind, ...owner }, place: channel.place },
         );
       }

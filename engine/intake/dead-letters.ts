@@ -73,6 +73,12 @@ export class DeadLetters {
     if (!channel.keepsDeadLetters || !(refusal instanceof EngineError) || !isMessageForGood(refusal)) {
       return refusal;
     }
+    return this.store(route, delivery, refusal);
+  }
+
+  /** As `keep`, whatever the refusal is. */
+  async store(route: ChannelRoute, delivery: InboundDelivery, refusal: EngineError): Promise<EngineError> {
+    const { channel } = route;
     const { database, budget, maxCount, log } = this.#options;
     const letter = messageLetter(delivery, keyOfRefused(route, delivery, budget()), refusal);
     try {

@@ -252,6 +252,12 @@ export class Intake
     }
   }
 
+  /** Stores a refused message as a dead letter, for a transport that cannot tell the sender. False: that is not possible now. */
+  async keepRefused(delivery: InboundDelivery, refusal: EngineError): Promise<boolean> {
+    const route = this.#options.deployments.route(delivery.tenant, delivery.module, delivery.channel);
+    return route !== undefined && (await this.deadLetters.store(route, delivery, refusal)) !== refusal;
+  }
+
   async publish(
     delivery: PublishedDelivery,
     keepMs: number,

@@ -7,6 +7,7 @@
  * T2 A *network* sink is dialled outside any transaction, under a visibility timeout on the row; it may
  *    see the same delivery again, with the same idempotency key.
  */
+import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { Service } from './service.ts';
 import type { StatementRunner } from './statement-runner.ts';
 
@@ -144,6 +145,7 @@ export interface ChannelEndpoint {
     /** The operator's handle for each slot. */
     readonly credentials: ReadonlyMap<string, string>;
   };
+  readonly broker?: BrokerAddress;
   /** Its deliveries leave as CloudEvents, whose attributes they have as `ce-*` headers. */
   readonly cloudEvent?: { readonly mode: 'binary' | 'structured' };
   /** Of an HTTP connector, whose deliveries name their method and URL in the headers `:method` and `:url`. */
@@ -250,6 +252,25 @@ export interface Transport extends Service {
   bind(endpoints: readonly ChannelEndpoint[]): void;
   /** A replica with a transport that is down is not ready. `detail` says why, without secrets. */
   health(): { readonly isUp: boolean; readonly detail: string | null };
+  /** This replica's connections to brokers and folders. One that is down does not make the replica unready. */
+  connections?(): readonly ConnectionStatus[];
+  /** What to install before a channel can use this transport. Null: nothing. */
+  missingClient?(): Promise<string | null>;
+}
+
+export interface ConnectionStatus {
+  readonly transport: string;
+  readonly tenant: string;
+  readonly module: string;
+  readonly channel: string;
+  readonly direction: 'inbound' | 'outbound';
+  readonly bind: string;
+  /** `paused`: connected, and holding messages that the engine cannot take now. */
+  readonly state: 'connecting' | 'up' | 'paused' | 'down';
+  /** Why it is down or paused, without secrets. */
+  readonly detail: string | null;
+  /** When it last connected or lost its connection. */
+  readonly since: Date;
 }
 
 /** The life cycle of a transport that holds no connection of its own. */

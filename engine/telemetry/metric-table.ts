@@ -44,6 +44,16 @@ export const metricTable = {
     help: 'Outgoing requests of HTTP channels, by result: delivered, answered, retry or refused.',
     labels: ['result'],
   },
+  sutra_broker_up: {
+    kind: 'gauge',
+    help: "1 while a channel's connection to its broker or folder is open, otherwise 0.",
+    labels: ['transport', ...QUEUE, 'direction'],
+  },
+  sutra_broker_messages_total: {
+    kind: 'counter',
+    help: 'Messages received from brokers and folders, by result: accepted, duplicate, dead-lettered or rejected.',
+    labels: ['transport', 'result'],
+  },
   sutra_messages_total: {
     kind: 'counter',
     help: 'Incoming messages, by outcome.',

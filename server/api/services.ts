@@ -206,7 +206,7 @@ export interface Services {
   readonly httpChannel: HttpIntake;
   /** Messages that no HTTP channel brings: those of the Camunda APIs. Call `httpChannel.checkSender` first. */
   readonly inbound: AddressedInboundPort;
-  readonly transports: readonly Pick<Transport, 'name' | 'health'>[];
+  readonly transports: readonly Pick<Transport, 'name' | 'health' | 'connections'>[];
   readonly metrics: Metrics;
   readonly log: Log;
   /** Has everything started, and is nothing stopping? The database is probed beside this. */

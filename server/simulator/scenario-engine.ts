@@ -19,6 +19,7 @@ import type { InboundPort, Transport } from '../../engine/ports/transport.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../engine/telemetry/observe.ts';
 import { bindTransports } from '../bind-transports.ts';
+import { scriptedBrokers } from './scripted-brokers.ts';
 
 export interface ScenarioEngineOptions {
   readonly database: Database;
@@ -74,14 +75,20 @@ export class ScenarioEngine {
       replicaId: 'scenario',
       ...observed,
     });
-    this.http = createHttpTransport({
+    const network = {
       maxHoldMs: HOLD_MS,
       maxPayloadBytes: settings.codec.maxPayloadBytes,
       access,
       fetch: options.fetch,
       ...observed,
-    });
-    this.transports = [this.http.transport, this.pull.transport, createLocalTransport()];
+    };
+    this.http = createHttpTransport(network);
+    this.transports = [
+      this.http.transport,
+      this.pull.transport,
+      createLocalTransport(),
+      ...scriptedBrokers(network),
+    ];
   }
 
   async start(): Promise<void> {
@@ -105,7 +112,7 @@ export class ScenarioEngine {
       registry: this.registry,
       ceilings: { maxBufferMs: settings.buffer.maxDurationMs, ...settings.externalTask },
       access,
-      transportNames: this.transports.map(({ name }) => name),
+      transports: this.transports,
       registeredNames: new Set(this.#registeredNames),
       activated: () => {},
       log: silentLog,

@@ -52,7 +52,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       ...['ajv', 'ajv-formats', 'node:buffer', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
     ],
   },
-  'engine/ports': { ours: [], packages: [] },
+  'engine/ports': { ours: ['base/broker-address.ts'], packages: [] },
   'engine/telemetry': {
     ours: ['base'],
     packages: [
@@ -109,6 +109,11 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     packages: ['node:'],
   },
   'channels/http': { ours: transport, packages: ['node:'] },
+  // Messages have the same headers and CloudEvents as over HTTP.
+  'channels/broker': {
+    ours: [...transport, 'channels/http', 'engine/scheduler/backoff.ts', 'engine/scheduler/refusal.ts'],
+    packages: ['amqplib', '@nats-io/transport-node', '@nats-io/jetstream', 'mqtt', 'node:'],
+  },
   'channels/local': { ours: transport, packages: ['node:'] },
   'channels/pull': {
     ours: [...transport, 'engine/store', 'definitions/model/vendor-model.ts'],

@@ -7,6 +7,8 @@ import * as encryption from '../../base/encryption-keys.ts';
 import { heapLimitsOf } from '../../base/heap-limits.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import { MAX_TRACESTATE_CHARACTERS } from '../../base/trace-context.ts';
+import { MAX_KEPT_BYTES, MAX_MESSAGE_ATTEMPTS } from '../../channels/broker/consumer.ts';
+import { MAX_HEADER_BYTES } from '../../channels/broker/messages.ts';
 import { TIMESTAMP_TOLERANCE_SECONDS } from '../../channels/http/signatures.ts';
 import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
 import { DEFAULT_MAX_WAITING } from '../../channels/pull/dispatch/dispatcher.ts';
@@ -15,6 +17,7 @@ import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../channels/pull/task
 import { settingRows } from '../../config/schema.ts';
 import { MAX_SECRET_BYTES } from '../../config/secrets.ts';
 import * as configFile from '../../config/yaml-file.ts';
+import { MAX_ADDRESS_BYTES, MAX_PREFETCH } from '../../definitions/channels/read-broker.ts';
 import * as channels from '../../definitions/channels/read-channels.ts';
 import { MAX_CREDENTIAL_SLOTS } from '../../definitions/channels/worker-rules.ts';
 import { MAX_LAID_OUT_NODES } from '../../definitions/diagram/process-diagram.ts';
@@ -91,6 +94,10 @@ const values: Record<string, string> = {
   'Rows of a list in a submitted form': count(MAX_FORM_ROWS, MAX_FIELD_ERRORS),
   'User tasks in a page': count(MAX_TASKS_PER_PAGE, MAX_COUNTED_TASKS),
   'Size of a form': size(MAX_FORM_BYTES),
+  'Unacknowledged messages of a': count(MAX_PREFETCH, MAX_ADDRESS_BYTES),
+  'Attempts to take a message': count(MAX_MESSAGE_ATTEMPTS),
+  'Oversized message from a broker': size(MAX_KEPT_BYTES),
+  'Headers of a message to a broker': size(MAX_HEADER_BYTES),
   'Idle connection': `${DEFAULT_TIMEOUTS.keepAliveMs / 1000} s`,
   'Requests under way': count(MAX_PIPELINED),
   'Bodies over 1 KiB': size(heap.requestBytes),

@@ -44,6 +44,8 @@ test('the public types compile, and need no package that users do not have', (co
   const packages = new Set(
     [...stdout.matchAll(/node_modules\/((?:@[^/]+\/)?[^/]+)\//g)].map(([, name]) => name),
   );
+  // Node's own types import `buffer`, and find the package of that name which the MQTT client brings.
+  packages.delete('buffer');
   const others = [...packages].filter((name) => !/^(?:@?typescript|@types\/node$|undici-types$)/.test(name));
   assert.deepEqual(others.sort(), ['knex', 'tarn']);
 });

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
+import { freePort } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
 import { BROWSER_CLIENT, startProvider } from '../support/oidc-provider.ts';
 import { call, flows, packageFiles } from '../support/packages.ts';
@@ -54,6 +55,25 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       shopId = await admin.deploy(exampleFiles('demo/shop'));
     });
     after(() => Promise.all([browser.close(), admin.stop()]));
+
+    it('shows a broker that is down, with the reason, to its tenant alone', async (test) => {
+      const engine = await startSecured({
+        database: await target.open(),
+        env: { SUTRA_OUTBOUND_ALLOW: '127.0.0.1' },
+      });
+      const files = exampleFiles('broker-orders');
+      await engine.deploy({
+        ...files,
+        'channels.yaml': files['channels.yaml'].replaceAll('5672', String(await freePort())),
+      });
+      const tab = await openTab(browser, `${engine.url}/console/`, ADMIN_KEY);
+      test.after(() => tab.close().finally(() => engine.stop()));
+      await tab.page
+        .getByRole('row', { name: /confirmations.*rabbitmq, outbound.*down.*ECONNREFUSED/ })
+        .waitFor();
+      const stranger = await principalWith(engine, [{ role: 'viewer', tenant: 'other' }]);
+      assert.deepEqual((await stranger.get('/sutra/connections')).body.connections, []);
+    });
 
     it('finds a failed order by its key, fixes a variable, retries, and sees it end', async (test) => {
       const id = await paidOrder(admin, 'A-1', 'standrad', ',"iban":12345678901234567890.12');

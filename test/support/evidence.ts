@@ -14,6 +14,9 @@ export const evidenceParts = [
   'initdb',
   'browser',
   'promtool',
+  'rabbitmq',
+  'nats',
+  'mqtt',
 ] as const;
 export type EvidencePart = (typeof evidenceParts)[number];
 

@@ -34,7 +34,7 @@ describe('the buffer of a channel', () => {
   it('is refused on a channel that takes no messages in', () => {
     assert.match(
       faults('transport: pull', 'buffer: PT1H').join(),
-      /NOT_APPLICABLE buffer is for http, local channels/,
+      /NOT_APPLICABLE buffer is for http, local, rabbitmq, nats, mqtt, file channels/,
     );
     assert.match(
       faults('transport: http', 'bind: https://example.com/a', 'buffer: PT1H').join(),
@@ -182,7 +182,13 @@ const faults: readonly Row[] = [
   ],
   [`${pull()}  - name: a\n    transport: pull\n`, 'NAME_DUPLICATE', 4, 11, /"a" is used twice/],
   [channel('name: a', 'transport: htp'), 'TRANSPORT_UNKNOWN', 3, 16, /"htp"; the nearest is http/],
-  [channel('name: a', 'transport: file'), 'TRANSPORT_NOT_BUILT_IN', 3, 16, /not built in yet/],
+  [
+    channel('name: a', 'transport: amqp'),
+    'TRANSPORT_NOT_BUILT_IN',
+    3,
+    16,
+    /not built in yet; use .*rabbitmq/,
+  ],
   [channel('name: a', 'transport: kafka'), 'TRANSPORT_NOT_BUILT_IN', 3, 16, /not built in yet/],
   [http('direction: in'), 'VALUE_INVALID', 4, 16, /must be one of inbound, outbound, both/],
   [http('direction: both'), 'DIRECTION_INVALID', 4, 16, /inbound or outbound/],
@@ -263,11 +269,23 @@ const faults: readonly Row[] = [
   ],
   [http('auth: {kind: api-key, reference: env:X, name: a b}'), 'VALUE_INVALID', 4, 51, /header name/],
   [http('auth: {kind: bearer, reference: env:X, token: hunter2}'), 'KEY_UNKNOWN', 4, 44, /"token"/],
-  [pull('auth: {kind: bearer, reference: env:X}'), 'KEY_NOT_APPLICABLE', 4, 11, /for http channels/],
+  [
+    pull('auth: {kind: bearer, reference: env:X}'),
+    'KEY_NOT_APPLICABLE',
+    4,
+    11,
+    /for http, rabbitmq, nats, mqtt channels/,
+  ],
   [http('task: {retries: 1}'), 'KEY_NOT_APPLICABLE', 4, 11, /for pull channels/],
   [http('bind: http://x.example', 'broadcast: true'), 'KEY_NOT_APPLICABLE', 5, 16, /take messages in/],
   [http('bind: http://x.example', 'dead-letters: true'), 'KEY_NOT_APPLICABLE', 5, 19, /this one is outbound/],
-  [pull('dead-letters: true'), 'KEY_NOT_APPLICABLE', 4, 19, /over http; this one is pull/],
+  [
+    pull('dead-letters: true'),
+    'KEY_NOT_APPLICABLE',
+    4,
+    19,
+    /over http, rabbitmq, nats, mqtt, file; this one is pull/,
+  ],
   [http('dead-letters: 1'), 'VALUE_INVALID', 4, 19, /true or false/],
   [pull('task: []'), 'VALUE_INVALID', 4, 11, /must be a mapping/],
   [pull('task: {retry: 1}'), 'KEY_UNKNOWN', 4, 12, /nearest is retries/],

@@ -1,5 +1,6 @@
-/** Liveness and readiness. */
+/** Liveness, readiness, and the state of connections to brokers. */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import { probeDatabase } from '../../../../engine/store/queries/deployments.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -47,10 +48,33 @@ export function healthRoutes(
         }
         const problem = await probe.problem(PROBE_LIMIT_MS);
         if (problem !== null) throw notReady('database', problem);
-        return jsonAnswer(200, { status: 'ready', database: deps.database.kind });
+        const degraded = deps.transports
+          .filter((transport) => transport.connections?.().some(({ state }) => state === 'down'))
+          .map(({ name }) => name);
+        const more = degraded.length === 0 ? {} : { degraded };
+        return jsonAnswer(200, { status: 'ready', database: deps.database.kind, ...more });
       },
     }),
+    connectionsRoute(deps),
   ];
+}
+
+function connectionsRoute({ transports }: Pick<Services, 'transports'>): RestRoute {
+  return defineRoute({
+    method: 'GET',
+    path: '/sutra/connections',
+    grant: 'read',
+    operationId: 'listConnections',
+    tag: 'health',
+    summary: "This replica's connections to brokers and folders, one for each channel and direction.",
+    answers: { 200: jsonDoc('The connections.', 'ConnectionList') },
+    handle: ({ scope }) => {
+      const connections = transports
+        .flatMap((transport) => transport.connections?.() ?? [])
+        .filter((connection) => isInScope(scope, connection));
+      return Promise.resolve(jsonAnswer(200, { connections }));
+    },
+  });
 }
 
 function notReady(reason: string, message: string): EngineError {

@@ -49,7 +49,26 @@ const service: Readonly<Record<string, Schema>> = {
     'What every route answers when it does not do what was asked. `code` is stable.',
   ),
   Live: object({ status: { const: 'live' } }),
-  Ready: object({ status: { const: 'ready' }, database: oneOf(['postgresql', 'embedded']) }),
+  Ready: object({
+    status: { const: 'ready' },
+    database: oneOf(['postgresql', 'embedded']),
+    'degraded?': { ...listOf(text), description: 'The transports that have a connection which is down.' },
+  }),
+  ConnectionList: object({
+    connections: listOf(
+      object({
+        transport: text,
+        tenant: text,
+        module: text,
+        channel: text,
+        direction: oneOf(['inbound', 'outbound']),
+        bind: text,
+        state: oneOf(['connecting', 'up', 'paused', 'down']),
+        detail: { ...orNull(text), description: 'Why it is down or paused.' },
+        since: instant,
+      }),
+    ),
+  }),
 };
 
 const deploymentFields: Readonly<Record<string, Schema>> = {

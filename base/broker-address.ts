@@ -1,0 +1,24 @@
+/** Where a channel's messages are on a broker or in a folder. It holds references to secrets, and never a secret. */
+export interface BrokerAddress {
+  /** The queue, subject, topic or subfolder that the engine consumes. Null: the channel only sends. */
+  readonly source: string | null;
+  /** The queue, routing key, subject, topic or subfolder that the engine sends to. Null: the channel only receives. */
+  readonly target: string | null;
+  /** RabbitMQ. An inbound channel binds its queue to it with `routingKey`; any other publishes to it. */
+  readonly exchange: string | null;
+  readonly routingKey: string | null;
+  /** NATS. */
+  readonly stream: string | null;
+  /** The name under which the broker remembers what the module has consumed of `source`. */
+  readonly consumer: string;
+  readonly mayCreate: boolean;
+  /** How many messages one replica holds unacknowledged. */
+  readonly prefetch: number;
+  /** MQTT: a message that matches no subscription is not delivered. */
+  readonly needsSubscriber: boolean;
+  /** Files: how long one must be unchanged before it is taken. */
+  readonly settleMs: number;
+  readonly hasHeaderFiles: boolean;
+  /** References to PEM texts. */
+  readonly tls: Readonly<Partial<Record<'ca' | 'cert' | 'key', string>>>;
+}

@@ -1,0 +1,80 @@
+/**
+ * What differs between RabbitMQ, NATS, MQTT and folders. An adapter opens one connection and translates messages. It never
+ * reconnects, retries or decides what becomes of a message.
+ */
+import type { BrokerAddress } from '../../base/broker-address.ts';
+
+/** For connecting, and for an answer of the broker while setting up. A guess. */
+export const CONNECT_TIMEOUT_MS = 15_000;
+/** A connection that is silent for about twice as long counts as lost. */
+export const HEARTBEAT_SECONDS = 20;
+
+/** One attempt to connect, with its secrets resolved. */
+export interface Connection {
+  readonly url: URL;
+  readonly address: BrokerAddress;
+  /** A null user means that the secret is a token. */
+  readonly login: { readonly user: string | null; readonly secret: string } | null;
+  /** PEM texts. */
+  readonly tls: BrokerAddress['tls'];
+  /** Aborts when the connection is lost, or is about to be closed. */
+  readonly ended: AbortSignal;
+  /** Aborts after the closing steps have run, or have taken too long: sockets are to be destroyed. */
+  readonly closed: AbortSignal;
+  readonly lost: (cause: unknown) => void;
+  /** Adds a closing step. The last one added runs first. */
+  readonly onClose: (step: () => Promise<unknown>) => void;
+}
+
+export interface OutgoingMessage {
+  readonly id: string;
+  readonly contentType: string;
+  /** Names in lower case. `correlation-id` and `reply-to` go where the protocol has a place for them. */
+  readonly headers: Readonly<Record<string, string>>;
+  readonly body: Buffer;
+}
+
+/** `dead-lettered`: the engine has kept it, and why. `rejected`: it is too large to be kept. */
+export type Settlement =
+  | { readonly kind: 'accepted' }
+  | { readonly kind: 'dead-lettered' | 'rejected'; readonly reason: string };
+
+export interface IncomingMessage {
+  /** The sender's id for it. */
+  readonly id: string | undefined;
+  /** The broker's id for it, which is the same when it is delivered again. */
+  readonly storedId?: string;
+  readonly contentType: string | undefined;
+  /** A later entry replaces an earlier one. Undefined values are left out. */
+  readonly headers: readonly (readonly [name: string, value: unknown])[];
+  readonly body: Uint8Array;
+  /** Acknowledges or rejects it. A message that is never settled is delivered again. */
+  settle(settlement: Settlement): void | Promise<void>;
+  /** Sends an answer to the message's `reply-to`. */
+  reply?(to: string, message: OutgoingMessage): Promise<void>;
+}
+
+/** Resolves when the message is settled or left to the broker. Never rejects. */
+export type Receive = (message: IncomingMessage) => Promise<void>;
+
+/** Resolves when the broker has stored the message. @throws UnsendableError; after any other error it is sent again. */
+export type Publish = (message: OutgoingMessage) => Promise<void>;
+
+export interface BrokerAdapter {
+  readonly name: string;
+  /** The optional packages that it imports. */
+  readonly client: { readonly install: string; load(): Promise<unknown> } | null;
+  /** Resolves when messages flow. At most `address.prefetch` of them are unsettled at a time. */
+  consume(connection: Connection, source: string, receive: Receive): Promise<void>;
+  produce(connection: Connection, target: string): Promise<Publish>;
+}
+
+/** The broker will never take this message. */
+export class UnsendableError extends Error {
+  override readonly name = 'UnsendableError';
+}
+
+/** The `code` of a system's or a client library's error. */
+export function codeOf(error: unknown): unknown {
+  return error instanceof Error && 'code' in error ? error.code : undefined;
+}

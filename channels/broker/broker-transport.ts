@@ -1,0 +1,181 @@
+/**
+ * A transport over a broker or a folder. It has one connection for each channel and direction, so that a channel's
+ * credentials, failures and backlog are its own. Without such a channel it loads no library and opens nothing.
+ *
+ * B1 Versions of a module that declare a channel alike share its connections, so a deployment does not interrupt them.
+ * B2 A request is not sent before its replies have a place to go.
+ */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import type {
+  ChannelEndpoint,
+  ConnectionStatus,
+  Delivery,
+  DeliveryResult,
+  Transport,
+} from '../../engine/ports/transport.ts';
+import { peerKey } from '../http/bindings.ts';
+import { asCloudEvent } from '../http/cloud-events.ts';
+import { UnsendableError, type BrokerAdapter, type Publish } from './adapter.ts';
+import { Consumer, type ConsumerOptions } from './consumer.ts';
+import { Link, missingClient, reasonOf, unlessAborted, type BrokerEndpoint } from './link.ts';
+import { outgoing } from './messages.ts';
+
+interface Outlet {
+  readonly endpoint: BrokerEndpoint;
+  readonly link: Link<Publish>;
+  readonly replies: Consumer | undefined;
+}
+
+export class BrokerTransport implements Transport {
+  readonly name: string;
+  readonly #adapter: BrokerAdapter;
+  readonly #options: ConsumerOptions;
+  /** Both by `declarationOf`. */
+  #consumers = new Map<string, Consumer>();
+  #producers = new Map<string, Link<Publish>>();
+  /** By deployment and channel. */
+  #outlets = new Map<string, Outlet>();
+  readonly #closing = new Set<Promise<void>>();
+  #isSending = false;
+  #isConsuming = false;
+
+  readonly sink = {
+    kind: 'network',
+    deliver: (delivery: Delivery, signal: AbortSignal) => this.#deliver(delivery, signal),
+  } as const;
+
+  readonly source = {
+    open: (): void => {
+      this.#isConsuming = true;
+      this.#startLinks();
+    },
+    drain: (): Promise<void> => {
+      this.#isConsuming = false;
+      return this.#close(this.#consumers.values());
+    },
+  };
+
+  constructor(adapter: BrokerAdapter, options: ConsumerOptions) {
+    this.name = adapter.name;
+    this.#adapter = adapter;
+    this.#options = options;
+  }
+
+  start(): Promise<void> {
+    this.#isSending = true;
+    this.#startLinks();
+    return Promise.resolve();
+  }
+
+  async stop(): Promise<void> {
+    this.#isSending = false;
+    await this.source.drain();
+    await this.#close(this.#producers.values());
+  }
+
+  /** A broker that is down is down for every replica, and their other channels still work. */
+  health(): ReturnType<Transport['health']> {
+    return { isUp: true, detail: null };
+  }
+
+  connections(): readonly ConnectionStatus[] {
+    return [...this.#consumers.values(), ...this.#producers.values()].map((each) => each.status());
+  }
+
+  missingClient(): Promise<string | null> {
+    return missingClient(this.#adapter);
+  }
+
+  /** `endpoints` come in order of preference, so the active version decides how a queue is consumed. */
+  bind(endpoints: readonly ChannelEndpoint[]): void {
+    const [oldConsumers, oldProducers] = [this.#consumers, this.#producers];
+    this.#consumers = new Map();
+    this.#producers = new Map();
+    this.#outlets = new Map();
+    const bySource = new Map<string, Consumer>();
+    for (const { broker, ...rest } of endpoints) {
+      if (broker === undefined) continue;
+      const endpoint = { ...rest, broker };
+      const { source, target } = broker;
+      const key = declarationOf(endpoint);
+      const replies =
+        source === null
+          ? undefined
+          : getOrAdd(bySource, JSON.stringify([rest.tenant, rest.module, rest.bind, source]), () => {
+              const consumer =
+                oldConsumers.get(key) ?? new Consumer(this.#adapter, endpoint, source, this.#options);
+              this.#consumers.set(key, consumer);
+              return consumer;
+            });
+      if (target === null) continue;
+      const link = getOrAdd(
+        this.#producers,
+        key,
+        () => oldProducers.get(key) ?? this.#producer(endpoint, target),
+      );
+      this.#outlets.set(peerKey(rest.deploymentId, rest.name), { endpoint, link, replies });
+    }
+    for (const key of this.#consumers.keys()) oldConsumers.delete(key);
+    for (const key of this.#producers.keys()) oldProducers.delete(key);
+    void this.#close([...oldConsumers.values(), ...oldProducers.values()]);
+    this.#startLinks();
+  }
+
+  #producer(endpoint: BrokerEndpoint, target: string): Link<Publish> {
+    const adapter = this.#adapter;
+    return new Link({
+      ...this.#options,
+      adapter,
+      endpoint,
+      direction: 'outbound',
+      open: (connection) => adapter.produce(connection, target),
+    });
+  }
+
+  #startLinks(): void {
+    if (this.#isSending) for (const link of this.#producers.values()) link.start();
+    if (this.#isConsuming) for (const consumer of this.#consumers.values()) consumer.start();
+  }
+
+  /** Also waits for those that an earlier call is still closing. */
+  async #close(links: Iterable<{ stop(): Promise<void> }>): Promise<void> {
+    for (const link of links) {
+      const closing = link.stop().finally(() => this.#closing.delete(closing));
+      this.#closing.add(closing);
+    }
+    await Promise.all(this.#closing);
+  }
+
+  async #deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
+    try {
+      await unlessAborted(this.#send(delivery), signal);
+      return { kind: 'delivered' };
+    } catch (error) {
+      if (error instanceof UnsendableError) return { kind: 'refused', error: reasonOf(error) };
+      const reason = signal.aborted ? 'it was not confirmed in time' : reasonOf(error);
+      return { kind: 'retry', error: `not sent over ${this.name}: ${reason}`, retryAfterMs: null };
+    }
+  }
+
+  async #send(delivery: Delivery): Promise<void> {
+    const outlet = this.#outlets.get(peerKey(delivery.deploymentId, delivery.channel));
+    if (outlet === undefined) throw new Error(`no live deployment here has channel ${delivery.channel}`);
+    const { endpoint, link, replies } = outlet;
+    const { cloudEvent, broker } = endpoint;
+    const { idempotencyKey: id, expectsAnswer } = delivery;
+    const sent = cloudEvent === undefined ? delivery : asCloudEvent(delivery, cloudEvent.mode);
+    const message = outgoing(id, sent, {
+      ...(broker.source !== null && { 'reply-to': broker.source, 'correlation-id': id }),
+      ...sent.headers,
+      ...(expectsAnswer && { 'correlation-id': id }),
+    });
+    await link.use(async (publish) => {
+      if ((await replies?.hasSubscribed()) === false) throw new Error('replies cannot be received yet');
+      await publish(message);
+    });
+  }
+}
+
+function declarationOf({ tenant, module, name, bind, auth, broker }: BrokerEndpoint): string {
+  return JSON.stringify([tenant, module, name, bind, auth, broker]);
+}

@@ -1,0 +1,65 @@
+/** Converts between the engine's messages and those of a broker, by the same rules for every broker. */
+import { sha256 } from '../../base/sha256.ts';
+import type { InboundDelivery } from '../../engine/ports/transport.ts';
+import { inboundHeaders } from '../http/headers.ts';
+import { UnsendableError, type IncomingMessage, type OutgoingMessage } from './adapter.ts';
+
+/** The longest dedup key, and the longest short string of AMQP. */
+const MAX_SHORT = 255;
+/** Half of what amqplib can encode. */
+export const MAX_HEADER_BYTES = 32_768;
+const HEADER_NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]{1,255}$/;
+/** NATS cannot carry line breaks, and an MQTT broker disconnects a client that sends any of these. */
+const UNSENDABLE = /[\p{Cc}\p{Surrogate}\p{Noncharacter_Code_Point}]/u;
+/** These are commands to a broker, or the channel sets them itself. */
+const RESERVED = /^(?:nats-.*|cc|bcc|content-type|idempotency-key)$/;
+
+export function contentOf(
+  message: IncomingMessage,
+): Pick<InboundDelivery, 'headers' | 'contentType' | 'body'> {
+  const all = Object.fromEntries(
+    message.headers.flatMap(([name, value]) =>
+      value === undefined ? [] : [[textOf(name).toLowerCase(), textOf(value)] as const],
+    ),
+  );
+  const contentType = textOf(message.contentType ?? '') || all['content-type'] || null;
+  // A CloudEvent has an id of its own, which also holds when it is published twice.
+  const isEvent = 'ce-id' in all || contentType?.startsWith('application/cloudevents') === true;
+  const id = all['idempotency-key'] || textOf(message.id ?? '') || (isEvent ? '' : (message.storedId ?? ''));
+  if (id.trim() === '') delete all['idempotency-key'];
+  else all['idempotency-key'] = id.length > MAX_SHORT ? `sha256:${sha256(id).toString('hex')}` : id;
+  return { headers: inboundHeaders(all, null), contentType, body: message.body };
+}
+
+/** A header may have any type and any bytes, but PostgreSQL must be able to store it, at least as a dead letter. */
+function textOf(value: unknown): string {
+  const text = typeof value === 'string' || Buffer.isBuffer(value) ? value.toString() : JSON.stringify(value);
+  return text.toWellFormed().replaceAll('\u0000', '\uFFFD');
+}
+
+/** @throws UnsendableError naming the header that a broker cannot carry. */
+export function outgoing(
+  id: string,
+  { contentType, body }: { readonly contentType: string; readonly body: Uint8Array },
+  given: Readonly<Record<string, string>>,
+): OutgoingMessage {
+  const entries = Object.entries(given)
+    .map(([name, value]) => [name.toLowerCase(), value] as const)
+    .filter(([name]) => !RESERVED.test(name));
+  let size = 0;
+  for (const [name, value] of [...entries, ['content-type', contentType] as const]) {
+    const bytes = Buffer.byteLength(value);
+    if (!HEADER_NAME.test(name))
+      throw new UnsendableError(`${JSON.stringify(name.slice(0, 60))} is not a header name`);
+    if (UNSENDABLE.test(value))
+      throw new UnsendableError(`header ${name} has a character that a broker cannot carry`);
+    if (bytes > MAX_SHORT && /^(?:content-type|correlation-id|reply-to)$/.test(name))
+      throw new UnsendableError(`header ${name} is longer than ${MAX_SHORT} bytes`);
+    // Each header also takes a few bytes for its lengths.
+    size += name.length + bytes + 6;
+  }
+  if (size > MAX_HEADER_BYTES)
+    throw new UnsendableError(`the headers have ${size} bytes; the limit is ${MAX_HEADER_BYTES}`);
+  const headers = { ...Object.fromEntries(entries), 'idempotency-key': id };
+  return { id, contentType, headers, body: Buffer.from(body.buffer, body.byteOffset, body.byteLength) };
+}

@@ -1,0 +1,179 @@
+/** MQTT 5 at QoS 1. The broker keeps messages in a persistent session while the engine is away. */
+import { randomBytes } from 'node:crypto';
+import type { IClientOptions, IPublishPacket, MqttClient } from 'mqtt';
+import { hostOf } from '../../base/http/proxy.ts';
+import {
+  codeOf,
+  CONNECT_TIMEOUT_MS,
+  HEARTBEAT_SECONDS,
+  UnsendableError,
+  type BrokerAdapter,
+  type Connection,
+  type IncomingMessage,
+  type OutgoingMessage,
+  type Receive,
+} from './adapter.ts';
+
+/** Source of these numbers: MQTT 5.0 §3.1.2.11.2 and §3.4. */
+const NEVER_EXPIRES = 0xff_ff_ff_ff;
+const PUBACK = 0x40;
+const NO_MATCHING_SUBSCRIBERS = 0x10;
+const PACKET_TOO_LARGE = 0x95;
+const PLAIN_TOPIC = /^(?!\$)[^+#\p{Cc}\p{Noncharacter_Code_Point}]{1,1024}$/u;
+
+/**
+ * @param replicaName gives this replica a session of its own in a shared subscription. Null: the channel has one session,
+ *   which any replica resumes. A name is never made up, because messages would stay in its session after a restart.
+ */
+export function mqtt(replicaName: string | null): BrokerAdapter {
+  return {
+    name: 'mqtt',
+    client: { install: 'mqtt@5', load: () => import('mqtt') },
+
+    async consume(connection, topic, receive) {
+      const { consumer, prefetch } = connection.address;
+      const session = {
+        clientId: replicaName === null ? consumer : `${consumer}-${replicaName}`,
+        clean: false,
+        properties: { sessionExpiryInterval: NEVER_EXPIRES, receiveMaximum: prefetch },
+      };
+      const client = await connect(connection, session, receive);
+      const filter = replicaName === null ? topic : `$share/${consumer}/${topic}`;
+      // A retained message would come again with every connection.
+      const [granted] = await client.subscribeAsync(filter, { qos: 1, rh: 2 });
+      if (granted?.qos !== 1) throw new Error(`the broker does not grant QoS 1 for topic ${topic}`);
+    },
+
+    async produce(connection, topic) {
+      const session = { clientId: `sutra${randomBytes(9).toString('hex')}`, clean: true };
+      const client = await connect(connection, session, null);
+      // The library hides this reason code from the publisher.
+      const unheard = new Set<number | undefined>();
+      client.on('packetreceive', (packet) => {
+        if (packet.cmd === 'puback' && packet.reasonCode === NO_MATCHING_SUBSCRIBERS)
+          unheard.add(packet.messageId);
+      });
+      return async (message) => {
+        const packetId = await publish(client, topic, message);
+        if (unheard.delete(packetId) && connection.address.needsSubscriber)
+          throw new Error(`nobody subscribes to topic ${topic}`);
+      };
+    },
+  };
+}
+
+async function connect(
+  { url, address, login, tls, closed, lost, onClose }: Connection,
+  session: IClientOptions,
+  receive: Receive | null,
+): Promise<MqttClient> {
+  const library = await import('mqtt');
+  const isSecure = url.protocol === 'mqtts:';
+  const client = library.connect({
+    protocol: isSecure ? 'mqtts' : 'mqtt',
+    host: hostOf(url),
+    port: Number(url.port || (isSecure ? 8883 : 1883)),
+    protocolVersion: 5,
+    ...session,
+    ...tls,
+    ...(login && { username: login.user ?? '', password: login.secret }),
+    reconnectPeriod: 0,
+    connectTimeout: CONNECT_TIMEOUT_MS,
+    keepalive: HEARTBEAT_SECONDS,
+  });
+  // The messages of a resumed session arrive at once, before any subscription.
+  if (receive !== null) acknowledgeLater(client, address.prefetch, receive);
+  const hint =
+    receive === null ? '' : '; if several replicas run, each needs its own sutra.mqtt.replica-name';
+  client.on('error', lost).on('close', () => lost(new Error(`the broker closed the connection${hint}`)));
+  closed.addEventListener('abort', () => client.stream.destroy());
+  onClose(() => client.endAsync(!client.connected || receive === null));
+  await new Promise((resolve) => client.once('connect', resolve));
+  if ('setNoDelay' in client.stream && typeof client.stream.setNoDelay === 'function')
+    (client.stream.setNoDelay as (isOn: boolean) => void)(true);
+  return client;
+}
+
+/**
+ * The library reads no further packet until a message is acknowledged, which would mean one commit for each message, and no
+ * heartbeat during a pause. So it is told that handling failed, and the acknowledgements are written here. They must be in
+ * the order of arrival (MQTT 5.0 §4.6).
+ */
+function acknowledgeLater(client: MqttClient, prefetch: number, receive: Receive): void {
+  const notNow = new Error('acknowledged later');
+  const held: { readonly packetId: number | undefined; isSettled: boolean }[] = [];
+  let resume: (() => void) | null = null;
+  const flush = (): void => {
+    for (let first = held[0]; first?.isSettled === true; first = held[0]) {
+      held.shift();
+      if (first.packetId !== undefined && client.connected)
+        client.stream.write(Buffer.from([PUBACK, 2, first.packetId >> 8, first.packetId & 0xff]));
+    }
+    if (held.length > prefetch) return;
+    // Reading on may hand over the next message at once, which sets `resume` again.
+    const readOn = resume;
+    resume = null;
+    readOn?.();
+  };
+  client.handleMessage = (packet, done) => {
+    const entry = { packetId: packet.qos === 0 ? undefined : packet.messageId, isSettled: false };
+    // The broker does not count messages of QoS 0, so only the socket can hold them back.
+    if (held.push(entry) > prefetch) resume = () => done(notNow);
+    else done(notNow);
+    void receive(
+      incoming(client, packet, () => {
+        entry.isSettled = true;
+        flush();
+      }),
+    );
+  };
+}
+
+function incoming(client: MqttClient, packet: IPublishPacket, settle: () => void): IncomingMessage {
+  const { userProperties = {}, contentType, correlationData, responseTopic } = packet.properties ?? {};
+  const headers = Object.entries(userProperties).map(
+    ([name, value]) => [name, [value].flat().join(', ')] as const,
+  );
+  return {
+    id: headers.find(([name]) => /^message-id$/i.test(name))?.[1],
+    contentType,
+    headers: [
+      ...headers,
+      ['correlation-id', correlationData],
+      ['reply-to', responseTopic],
+      ['topic', packet.topic],
+    ],
+    body: typeof packet.payload === 'string' ? Buffer.from(packet.payload) : packet.payload,
+    settle,
+    reply: async (to, reply) => {
+      if (!PLAIN_TOPIC.test(to)) throw new UnsendableError('the response topic is not a plain topic');
+      await publish(client, to, reply, correlationData);
+    },
+  };
+}
+
+/** Returns the packet's id. */
+async function publish(
+  client: MqttClient,
+  topic: string,
+  { contentType, headers, body }: OutgoingMessage,
+  echoed?: Buffer,
+): Promise<number | undefined> {
+  const { 'correlation-id': correlationId, 'reply-to': responseTopic, ...userProperties } = headers;
+  const correlationData = echoed ?? (correlationId === undefined ? undefined : Buffer.from(correlationId));
+  if (responseTopic !== undefined && !PLAIN_TOPIC.test(responseTopic))
+    throw new UnsendableError('header reply-to is not a plain topic');
+  const properties = {
+    contentType,
+    userProperties,
+    ...(correlationData && { correlationData }),
+    ...(responseTopic !== undefined && { responseTopic }),
+  };
+  try {
+    return (await client.publishAsync(topic, body, { qos: 1, properties }))?.messageId;
+  } catch (error) {
+    if (codeOf(error) === PACKET_TOO_LARGE || String(error).includes('Maximum Packet Size'))
+      throw new UnsendableError('the broker takes no message so large');
+    throw error;
+  }
+}

@@ -1,0 +1,150 @@
+/** RabbitMQ over AMQP 0-9-1: durable queues, persistent messages, publisher confirms and manual acknowledgements. */
+import type { Channel, ChannelModel, ConfirmChannel, Message } from 'amqplib';
+import {
+  codeOf,
+  CONNECT_TIMEOUT_MS,
+  HEARTBEAT_SECONDS,
+  UnsendableError,
+  type BrokerAdapter,
+  type Connection,
+  type IncomingMessage,
+  type OutgoingMessage,
+} from './adapter.ts';
+
+const NOT_FOUND = 404;
+
+export const rabbitmq: BrokerAdapter = {
+  name: 'rabbitmq',
+  client: { install: 'amqplib@2', load: () => import('amqplib') },
+
+  async consume(connection, queue, receive) {
+    const { routingKey, prefetch, mayCreate, target } = connection.address;
+    // On a channel that also sends, the exchange is for the requests.
+    const exchange = target === null ? connection.address.exchange : null;
+    const { model, channel } = await connect(connection);
+    await ensure(model, mayCreate, 'queue', queue);
+    if (exchange !== null && mayCreate) {
+      await ensure(model, mayCreate, 'exchange', exchange);
+      await channel.bindQueue(queue, exchange, routingKey ?? '');
+    }
+    await channel.prefetch(prefetch);
+    await channel.consume(queue, (message) => {
+      if (message === null) connection.lost(new Error(`the broker cancelled the consumer of queue ${queue}`));
+      else void receive(incoming(channel, message));
+    });
+  },
+
+  async produce(connection, target) {
+    const { exchange, mayCreate } = connection.address;
+    const { model, channel } = await connect(connection);
+    await ensure(model, mayCreate, exchange === null ? 'queue' : 'exchange', exchange ?? target);
+    // The broker returns an unroutable message, and then confirms it all the same.
+    const returned = new Set<unknown>();
+    channel.on('return', ({ properties }) => returned.add(properties.messageId));
+    // The broker names its limit only when it closes the channel over a message that exceeds it.
+    channel.prependListener('error', ({ message }: Error) => {
+      const limit = /larger than (?:configured )?max size (\d+)/.exec(message)?.[1];
+      if (limit !== undefined) sizeLimits.set(connection.address, Number(limit));
+    });
+    return async (message) => {
+      const limit = sizeLimits.get(connection.address) ?? Infinity;
+      if (message.body.length > limit) throw new UnsendableError(`the broker takes at most ${limit} bytes`);
+      await publish(channel, exchange ?? '', target, message, true);
+      if (!returned.delete(message.id)) return;
+      if (exchange !== null) throw new Error(`exchange ${exchange} routes the key ${target} to no queue`);
+      const error = new Error(`there is no queue ${target}`);
+      connection.lost(error);
+      throw error;
+    };
+  },
+};
+
+/** By channel, because the limit must outlive the connection on which it was learnt. */
+const sizeLimits = new WeakMap<Connection['address'], number>();
+
+async function connect(connection: Connection): Promise<{ model: ChannelModel; channel: ConfirmChannel }> {
+  const amqp = await import('amqplib');
+  const { url, login, tls, closed, lost, onClose } = connection;
+  const options = {
+    ...tls,
+    ...(login && { credentials: amqp.credentials.plain(login.user ?? '', login.secret) }),
+    noDelay: true,
+    timeout: CONNECT_TIMEOUT_MS,
+    signal: closed,
+  };
+  const model = await amqp.connect(`${url.href}?heartbeat=${HEARTBEAT_SECONDS}`, options);
+  model.on('error', lost).on('close', lost);
+  onClose(() => model.close());
+  const channel = await model.createConfirmChannel();
+  channel.on('error', lost);
+  // Closing the connection alone would drop acknowledgements that are not written yet.
+  onClose(() => channel.close());
+  return { model, channel };
+}
+
+/** It checks before it declares, because declaring fails if the operator chose other arguments, such as a quorum queue. */
+async function ensure(
+  model: ChannelModel,
+  mayCreate: boolean,
+  kind: 'queue' | 'exchange',
+  name: string,
+): Promise<void> {
+  const ask = async (question: (channel: Channel) => Promise<unknown>): Promise<void> => {
+    const channel = await model.createChannel();
+    // A refusal closes the channel, and also rejects the question.
+    channel.on('error', () => {});
+    await question(channel);
+    await channel.close();
+  };
+  try {
+    await ask((channel) => (kind === 'queue' ? channel.checkQueue(name) : channel.checkExchange(name)));
+  } catch (error) {
+    if (codeOf(error) !== NOT_FOUND || !mayCreate) throw error;
+    await ask((channel) =>
+      kind === 'queue'
+        ? channel.assertQueue(name, { durable: true })
+        : channel.assertExchange(name, 'topic', { durable: true }),
+    );
+  }
+}
+
+function incoming(channel: ConfirmChannel, message: Message): IncomingMessage {
+  const text = (name: keyof Message['properties']): string | undefined => {
+    const value: unknown = message.properties[name];
+    return typeof value === 'string' && value !== '' ? value : undefined;
+  };
+  return {
+    id: text('messageId'),
+    contentType: text('contentType'),
+    headers: [
+      ['message-type', text('type')],
+      ...Object.entries<unknown>(message.properties.headers ?? {}),
+      ['correlation-id', text('correlationId')],
+      ['reply-to', text('replyTo')],
+      ['routing-key', message.fields.routingKey],
+    ],
+    body: message.content,
+    settle: ({ kind }) => (kind === 'rejected' ? channel.reject(message, false) : channel.ack(message)),
+    reply: async (to, reply) => {
+      if (Buffer.byteLength(to) > 255) throw new UnsendableError('reply-to is not the name of a queue');
+      await publish(channel, '', to, reply, false);
+    },
+  };
+}
+
+function publish(
+  channel: ConfirmChannel,
+  exchange: string,
+  routingKey: string,
+  { id: messageId, contentType, headers: all, body }: OutgoingMessage,
+  mandatory: boolean,
+): Promise<void> {
+  const { 'correlation-id': correlationId, 'reply-to': replyTo, ...headers } = all;
+  const replying = { ...(correlationId && { correlationId }), ...(replyTo && { replyTo }) };
+  const options = { messageId, contentType, headers, mandatory, persistent: true, ...replying };
+  return new Promise((resolve, reject) => {
+    channel.publish(exchange, routingKey, body, options, (error: Error | null) =>
+      error === null ? resolve() : reject(error),
+    );
+  });
+}

@@ -1,0 +1,214 @@
+/**
+ * Takes the files of a folder as messages.
+ *
+ *   <name> --unchanged for `settle`--> .taken/<id>/<name> --> done/<name>, or failed/<name>
+ *
+ * S1 A file is claimed by a rename, so one replica gets it, and a new file of the same name cannot be mistaken for it.
+ * S2 A claim that stays for a while is taken over, as its replica may have died. If it lives, the dedup key protects.
+ * S3 Only regular files are read, never a link.
+ */
+import { constants, type Stats } from 'node:fs';
+import { lstat, mkdir, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
+import { extname, join } from 'node:path';
+import { decodeFileText } from '../../base/file-text.ts';
+import { newId } from '../../base/new-id.ts';
+import { sha256 } from '../../base/sha256.ts';
+import { codeOf, type Connection, type IncomingMessage, type Receive, type Settlement } from './adapter.ts';
+import { pause, reasonOf } from './link.ts';
+import { MAX_HEADER_BYTES } from './messages.ts';
+
+/** The folder is polled, because change notifications do not work on network file systems. */
+const POLL_MS = 250;
+const TAKE_OVER_MS = 5_000;
+/** Files whose size is watched at a time. The others wait. */
+const MAX_WATCHED = 1_000;
+/** Names under which programs write before they rename, and files that desktops leave behind. */
+const IGNORED = /^[.~]|~$|\.(?:tmp|temp|part|partial|filepart|crdownload)$|^(?:thumbs\.db|desktop\.ini)$/i;
+const CLAIMED_HEADERS = '.headers';
+
+export const CONTENT_TYPES: ReadonlyMap<string, string> = new Map([
+  ['.json', 'application/json'],
+  ['.yaml', 'application/yaml'],
+  ['.yml', 'application/yaml'],
+  ['.csv', 'text/csv'],
+  ['.xml', 'application/xml'],
+  ['.txt', 'text/plain'],
+]);
+
+export function headerFileOf(folder: string, name: string): string {
+  return join(folder, 'headers', `${name}.json`);
+}
+
+export class Spool {
+  readonly #folder: string;
+  readonly #connection: Connection;
+  readonly #receive: Receive;
+  readonly #maxBytes: number;
+  /** By claim. */
+  readonly #held = new Map<string, Promise<void>>();
+  /** What the last scan saw, and since when each entry has looked like that. */
+  #seen = new Map<string, number>();
+
+  constructor(folder: string, connection: Connection, receive: Receive, maxBytes: number) {
+    this.#folder = folder;
+    this.#connection = connection;
+    this.#receive = receive;
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Until the connection ends. */
+  async run(): Promise<void> {
+    const { ended } = this.#connection;
+    while (!ended.aborted) if (!(await this.#scan())) await pause(POLL_MS, ended);
+    await Promise.all(this.#held.values());
+  }
+
+  /** Whether it took a file. */
+  async #scan(): Promise<boolean> {
+    const { address, ended } = this.#connection;
+    const [before, taken] = [this.#seen, join(this.#folder, '.taken')];
+    this.#seen = new Map();
+    const ageOf = (look: string): number => {
+      const since = before.get(look) ?? performance.now();
+      this.#seen.set(look, since);
+      return performance.now() - since;
+    };
+    const entries = await readdir(this.#folder, { withFileTypes: true });
+    for (const id of (await readdir(taken).catch(ifGone)) ?? []) {
+      const claim = join(taken, id);
+      if (id.startsWith('.') || this.#held.has(claim) || ageOf(claim) < TAKE_OVER_MS) continue;
+      if (await this.#hasRoom()) this.#hold(claim);
+    }
+    const names = entries
+      .filter((entry) => entry.isFile() && !IGNORED.test(entry.name))
+      .map(({ name }) => name);
+    let hasTaken = false;
+    for (const name of names.sort().slice(0, MAX_WATCHED)) {
+      // The file is looked at after the wait for room, in which it may have grown.
+      if (!(await this.#hasRoom()) || ended.aborted) break;
+      const stats = await lstat(join(this.#folder, name)).catch(ifGone);
+      if (stats === undefined || ageOf(lookOf(name, stats)) < address.settleMs) continue;
+      const claim = join(taken, newId());
+      this.#hold(claim, this.#claim(claim, name));
+      hasTaken = true;
+    }
+    return hasTaken;
+  }
+
+  /** Waits for room. False: the connection has ended. */
+  async #hasRoom(): Promise<boolean> {
+    while (this.#held.size >= this.#connection.address.prefetch) await Promise.race(this.#held.values());
+    return !this.#connection.ended.aborted;
+  }
+
+  async #claim(claim: string, name: string): Promise<void> {
+    await mkdir(claim, { recursive: true });
+    try {
+      await rename(join(this.#folder, name), join(claim, name));
+    } catch (error) {
+      await rmdir(claim);
+      throw error;
+    }
+  }
+
+  #hold(claim: string, claimed = Promise.resolve()): void {
+    const work = claimed
+      .then(() => this.#take(claim))
+      .catch(ifGone)
+      .catch(this.#connection.lost);
+    this.#held.set(
+      claim,
+      work.finally(() => this.#held.delete(claim)),
+    );
+  }
+
+  async #take(claim: string): Promise<void> {
+    const name = (await readdir(claim)).find((each) => each !== CLAIMED_HEADERS);
+    if (name === undefined) {
+      await rm(join(claim, CLAIMED_HEADERS), { force: true });
+      // Not recursive: another replica may be about to move a file in.
+      return rmdir(claim).catch(() => {});
+    }
+    const settle = (settlement: Settlement): Promise<void> =>
+      this.#settle(claim, name, settlement).catch(ifGone);
+    let headers: IncomingMessage['headers'];
+    let body: Buffer;
+    try {
+      // The headers first: they are removed last, so a body that can still be read proves that none were missed.
+      headers = this.#connection.address.hasHeaderFiles ? await this.#headersOf(claim, name) : [];
+      body = await readBounded(join(claim, name), this.#maxBytes);
+    } catch (error) {
+      if (!(error instanceof UnreadableError) && codeOf(error) !== 'EACCES') throw error;
+      return settle({ kind: 'rejected', reason: reasonOf(error) });
+    }
+    const isTyped = headers.some(([header]) => /^content-type$/i.test(header));
+    await this.#receive({
+      id: undefined,
+      storedId: `${name} ${sha256(body).toString('hex')}`,
+      contentType: isTyped ? undefined : CONTENT_TYPES.get(extname(name).toLowerCase()),
+      headers: [...headers, ['file-name', name]],
+      body,
+      settle,
+    });
+  }
+
+  async #headersOf(claim: string, name: string): Promise<IncomingMessage['headers']> {
+    const path = join(claim, CLAIMED_HEADERS);
+    if (!(await exists(path))) await rename(headerFileOf(this.#folder, name), path).catch(ifGone);
+    const bytes = await readBounded(path, 2 * MAX_HEADER_BYTES).catch(ifGone);
+    if (bytes === undefined) return [];
+    let parsed: unknown = null;
+    try {
+      parsed = JSON.parse(decodeFileText(bytes) ?? '');
+    } catch {
+      // Refused below. The parser's message would quote the file.
+    }
+    if (typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed))
+      return Object.entries(parsed);
+    throw new UnreadableError('its header file is not a JSON object');
+  }
+
+  async #settle(claim: string, name: string, settlement: Settlement): Promise<void> {
+    const folder = join(this.#folder, settlement.kind === 'accepted' ? 'done' : 'failed');
+    await mkdir(folder, { recursive: true });
+    // An earlier file of this name stays, and there must be room in the name for an ending.
+    const isFree = Buffer.byteLength(name) <= 240 && !(await exists(join(folder, name)));
+    const path = join(folder, isFree ? name : `${newId()}-${name.slice(-60).toWellFormed()}`);
+    await rename(join(claim, name), path);
+    if (settlement.kind !== 'accepted') {
+      await writeFile(`${path}.error.txt`, `${settlement.reason}\n`, { flag: 'wx' }).catch(() => {});
+      await rename(join(claim, CLAIMED_HEADERS), `${path}.headers.json`).catch(ifGone);
+    }
+    await rm(claim, { recursive: true, force: true });
+  }
+}
+
+class UnreadableError extends Error {
+  override readonly name = 'UnreadableError';
+}
+
+function lookOf(name: string, { ino, size, mtimeMs }: Stats): string {
+  return `${ino} ${size} ${mtimeMs} ${name}`;
+}
+
+async function exists(path: string): Promise<boolean> {
+  return (await lstat(path).catch(ifGone)) !== undefined;
+}
+
+/** Another replica may have moved the file. A name that is too long cannot exist either. */
+function ifGone(error: unknown): undefined {
+  if (codeOf(error) !== 'ENOENT' && codeOf(error) !== 'ENAMETOOLONG') throw error;
+  return undefined;
+}
+
+async function readBounded(path: string, maxBytes: number): Promise<Buffer> {
+  if (!(await lstat(path)).isFile()) throw new UnreadableError('it is not a regular file');
+  const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+  try {
+    const { size } = await file.stat();
+    if (size > maxBytes) throw new UnreadableError(`it has ${size} bytes; the limit is ${maxBytes}`);
+    return await file.readFile();
+  } finally {
+    await file.close();
+  }
+}

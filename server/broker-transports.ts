@@ -1,0 +1,34 @@
+/** The transports over brokers and folders, and the gauge of their connections. */
+import { heapLimits } from '../base/heap-limits.ts';
+import { MemoryGate } from '../base/memory-gate.ts';
+import { BrokerTransport } from '../channels/broker/broker-transport.ts';
+import type { ConsumerOptions } from '../channels/broker/consumer.ts';
+import { file } from '../channels/broker/file.ts';
+import { mqtt } from '../channels/broker/mqtt.ts';
+import { nats } from '../channels/broker/nats.ts';
+import { rabbitmq } from '../channels/broker/rabbitmq.ts';
+import type { Settings } from '../config/settings.ts';
+import type { Transport } from '../engine/ports/transport.ts';
+import type { GaugeValue } from '../engine/telemetry/observe.ts';
+
+export function brokerTransports(
+  settings: Settings,
+  parts: Pick<ConsumerOptions, 'inbound' | 'access' | 'meter' | 'log'>,
+): readonly Transport[] {
+  const { maxPayloadBytes } = settings.codec;
+  const memory = new MemoryGate(heapLimits.requestBytes);
+  const options = { ...parts, memory, maxPayloadBytes, maxHoldMs: settings.http.maxHoldMs };
+  const adapters = [rabbitmq, nats, mqtt(settings.mqtt?.replicaName ?? null), file(maxPayloadBytes)];
+  const transports = adapters.map((adapter) => new BrokerTransport(adapter, options));
+  parts.meter.gauge('sutra_broker_up', () =>
+    transports
+      .flatMap((each) => each.connections())
+      .map(({ transport, tenant, module, channel, direction, state }): GaugeValue => ({
+        labels: { transport, tenant, module, channel, direction },
+        value: state === 'up' || state === 'paused' ? 1 : 0,
+      }))
+      // Two versions may give one series. The later value counts, and that must be the one that is down.
+      .sort((one, other) => other.value - one.value),
+  );
+  return transports;
+}

@@ -1,0 +1,14 @@
+/** In a scenario, a channel on a broker or a folder reaches the same scripted peers as an HTTP channel. */
+import { HttpSink, type HttpSinkOptions } from '../../channels/http/sink.ts';
+import { transportKinds } from '../../definitions/channels/transports.ts';
+import { connectionless, type ChannelEndpoint, type Transport } from '../../engine/ports/transport.ts';
+
+export function scriptedBrokers(options: HttpSinkOptions): Transport[] {
+  return transportKinds.flatMap(({ name, broker }) => {
+    if (broker === undefined) return [];
+    const sink = new HttpSink(options);
+    const bind = (endpoints: readonly ChannelEndpoint[]): void =>
+      sink.bind(endpoints.map((endpoint) => ({ ...endpoint, bind: 'http://broker.invalid/', auth: null })));
+    return [{ ...connectionless, name, sink, source: null, bind }];
+  });
+}

@@ -1,0 +1,310 @@
+/** What every transport must do, against its real server. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { anyDatabase } from '../../support/database.ts';
+import { EngineProcess } from '../../support/engine-process.ts';
+import { TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
+import { sql } from '../../support/own-servers.ts';
+import type { FarEnd } from './far-ends.ts';
+import { filesOf, Stage } from './stage.ts';
+
+const numbers = (count: number) => Array.from({ length: count }, (_, index) => index);
+const numbersIn = (messages) =>
+  [...new Set(messages.map(({ body }) => body.payload.n))].sort((a, b) => a - b);
+const TRACE_ID = '4bf92f3577b34da6a3ce929d0e0e4736';
+
+/** @param ownRules adds the tests of what only this transport does */
+export function describeTransport(end: FarEnd, ownRules?: (stage: Stage) => void): void {
+  const [target] = anyDatabase();
+  describe(`the ${end.name} transport on ${target.name}`, () => {
+    const stage = new Stage(end);
+    before(() => stage.open(target));
+    after(() => stage.close());
+    // First, while the engine has few channels to connect at each start.
+    underLoad(stage, target);
+    messages(stage);
+    if (end.secureBind) brokerRules(stage);
+    ownRules?.(stage);
+  });
+}
+
+function messages(stage: Stage): void {
+  const { end } = stage;
+
+  it('carries headers, the trace and the id in both directions, and no credentials', async () => {
+    const out = await stage.relay('headers');
+    const headers = {
+      'X-Shape': 'round',
+      authorization: 'Bearer x',
+      traceparent: `00-${TRACE_ID}-00f067aa0ba902b7-01`,
+    };
+    await stage.send('headers', { colour: 'green', text: 'größer 😀' }, 'H-1', headers);
+    const { id, headers: sent, body } = await eventually(() => out[0]);
+    assert.deepEqual(body.payload, { colour: 'green', text: 'größer 😀' });
+    assert.deepEqual(
+      [body.got['x-shape'], body.got['idempotency-key'], body.got.authorization],
+      ['round', 'H-1', undefined],
+    );
+    assert.deepEqual(
+      [sent['x-colour'], sent['content-type'], sent['idempotency-key']],
+      ['green', 'application/json', id],
+    );
+    assert.match(id, /^[0-9a-f-]{36}:\d+$/);
+    assert.match(sent.traceparent, new RegExp(TRACE_ID));
+  });
+
+  it('carries a body of 1 MB', async () => {
+    const out = await stage.relay('large');
+    const text = '0123456789'.repeat(100_000);
+    await stage.send('large', { text });
+    assert.ok((await eventually(() => out[0])).body.payload.text === text);
+  });
+
+  it('applies a message once, however often its id comes', async () => {
+    const out = await stage.relay('twice');
+    const duplicates = () => stage.metric('sutra_messages_total{outcome="duplicate"}');
+    const known = await duplicates();
+    await stage.send('twice', { n: 1 }, 'D-1');
+    await stage.send('twice', { n: 1 }, 'D-1');
+    await stage.send('twice', { n: 1 }, 'D-2', { 'idempotency-key': 'D-1' });
+    // NATS drops the second message itself.
+    await eventually(
+      async () => out.length > 0 && (await duplicates()) >= known + (end.name === 'nats' ? 1 : 2),
+    );
+    assert.equal(await stage.instanceCount('twice'), 1);
+  });
+
+  it('keeps a poison message as a dead letter, goes on, and takes it when it is corrected', async () => {
+    const out = await stage.relay('poison', end.name === 'http' ? {} : { prefetch: 1 });
+    await stage.peer.publish('poison-in', { id: 'P-1', body: '{"n":' });
+    await stage.send('poison', { n: 1 }, 'P-2');
+    const letters = async () =>
+      (await stage.engine.get('/admin/dead-letters?module=poison')).body.deadLetters;
+    await eventually(async () => out.length === 1 && (await letters()).length === 1);
+    const [{ id, code }] = await letters();
+    assert.equal(code, 'SUTRA.CODEC.JSON_INVALID');
+    assert.equal(
+      (await stage.engine.post(`/admin/dead-letters/${id}/replay`, { body: { n: 0 } })).status,
+      200,
+    );
+    await eventually(() => out.length === 2);
+    assert.deepEqual(numbersIn(out), [0, 1]);
+  });
+
+  it('gives up a delivery whose header cannot be sent', async () => {
+    await stage.relay('unsendable');
+    await stage.send('unsendable', { colour: '\uFFFF' });
+    await stage.deliveryError('unsendable', /header x-colour/);
+    assert.equal((await stage.engine.get('/sutra/incidents?module=unsendable')).body.incidents.length, 1);
+  });
+
+  it('answers the calls of a model that was written for a pull channel', async () => {
+    const steps = [
+      { start: 'in' },
+      { call: 'work', input: { n: '=payload.n' } },
+      { send: 'out', body: '=double' },
+    ];
+    const channels = { in: end.channel('call-in', 'inbound'), out: end.channel('call-out', 'outbound') };
+    await stage.engine.deploy(filesOf('call', { ...channels, work: { transport: 'pull' } }, steps));
+    await stage.engine.deploy({
+      ...filesOf('call', { ...channels, work: end.channel('call-work', 'both') }, steps),
+      'package.yaml': 'labels: { tenant: test, module: call, version: 2.0.0 }',
+    });
+    await stage.until('call', 'up');
+    const out = await stage.listen('call-out');
+    await stage.listen('call-work', ({ id, headers, body, response }) => {
+      const answer = {
+        id,
+        headers: { 'correlation-id': headers['correlation-id'] },
+        body: `{"double":${JSON.parse(body).n * 2}}`,
+      };
+      if (response) response.writeHead(200, { 'content-type': 'application/json' }).end(answer.body);
+      else void stage.peer.publish(headers['reply-to'], answer);
+    });
+    for (const n of [1, 2, 3]) await stage.send('call', { n });
+    await eventually(() => out.length === 3);
+    assert.deepEqual(out.map(({ body }) => body).sort(), [2, 4, 6]);
+  });
+
+  it('holds messages back while the engine has no room, and loses none', async () => {
+    const limited = { 'max-concurrent-instances': 3, ...(end.name !== 'http' && { prefetch: 2 }) };
+    const channels = {
+      in: { ...end.channel('full-in', 'inbound'), ...limited },
+      slow: { transport: 'pull' },
+    };
+    await stage.engine.deploy(filesOf('full', channels, [{ start: 'in' }, { call: 'slow' }]));
+    await stage.until('full', 'up');
+    for (const n of numbers(8)) await stage.send('full', { n });
+    for (const { detail } of await stage.until('full', 'paused'))
+      assert.equal(detail, 'SUTRA.INBOUND.CHANNEL_FULL');
+    await eventually(async () => (await stage.instanceCount('full')) === 3);
+    const done = [];
+    while (done.length < 8) {
+      const task = await stage.engine.fetchTask('slow', { asyncResponseTimeout: 'PT30S' });
+      done.push(task.body.payload.n);
+      await stage.engine.complete(task, {});
+    }
+    assert.deepEqual(done.sort(), numbers(8));
+    assert.doesNotMatch(stage.engine.log.lines.join('\n'), /broker\.down.*"full"/);
+    assert.deepEqual((await stage.engine.get('/admin/dead-letters?module=full')).body.deadLetters, []);
+  });
+
+  it('refuses a destination that the operator has not allowed', async () => {
+    const { bind } = end.channel('place', 'outbound');
+    const elsewhere = bind.replace('127.0.0.1', 'localhost').replace('/live/', '/live/../real/');
+    const files = Object.entries(stage.relayFiles('elsewhere', {}, { bind: elsewhere })).map(
+      ([path, text]) => ({ path, text }),
+    );
+    const { body } = await stage.engine.post('/admin/deployments', { files });
+    assert.equal(body.code, 'SUTRA.DEPLOYMENT.DESTINATION_FORBIDDEN');
+  });
+}
+
+function underLoad(stage: Stage, target): void {
+  const { end } = stage;
+  const hasQueue = end.name !== 'http';
+  const slowly = hasQueue ? { prefetch: 4 } : {};
+  const COUNT = 50;
+
+  it('drains: what was committed is acknowledged, so even messages without an id are applied once', async () => {
+    const out = await stage.relay('drain', slowly);
+    await stage.engine.stop();
+    await Promise.all(numbers(COUNT).map((n) => stage.send('drain', { n })));
+    await stage.startEngine();
+    await eventually(async () => (await stage.instanceCount('drain')) > 0);
+    await stage.engine.stop();
+    await stage.startEngine();
+    await eventually(
+      () => numbersIn(out).length === COUNT,
+      () => `${numbersIn(out).length} arrived`,
+    );
+    assert.equal(await stage.instanceCount('drain'), COUNT);
+  });
+
+  it('loses nothing and applies nothing twice when the engine is killed and the far end restarts', async () => {
+    const out = await stage.relay('restart', slowly);
+    await stage.engine.stop();
+    await Promise.all(numbers(2 * COUNT).map((n) => stage.send('restart', { n }, `R-${n}`)));
+    const doomed = new EngineProcess(Number(stage.env.SUTRA_HTTP_PORT), {
+      ...stage.env,
+      ...stage.database.env,
+    });
+    await doomed.start();
+    await eventually(() => out.length > 5).finally(() => doomed.kill());
+    await stage.startEngine();
+    // Deliveries that the dead engine had claimed would be hidden for most of a minute.
+    await stage.rows('UPDATE outbox SET visible_at = now()');
+    const known = await stage.instanceCount('restart');
+    await eventually(async () => (await stage.instanceCount('restart')) > Math.min(known, 2 * COUNT - 1));
+    await end.halt();
+    if (hasQueue) {
+      const [{ detail }] = await stage.until('restart', 'down', 'inbound');
+      const { status, body } = await stage.engine.get('/sutra/health/ready');
+      assert.deepEqual([status, body.degraded, typeof detail], [200, [end.name], 'string']);
+      assert.match(
+        (await stage.engine.get('/metrics')).body,
+        /^sutra_broker_up\{.*module="restart".*"inbound"\} 0$/m,
+      );
+    }
+    await end.start();
+    await stage.connect();
+    await stage.until('restart', 'up');
+    await stage.send('restart', { n: 2 * COUNT }, 'the last');
+    await eventually(
+      () => numbersIn(out).length > 2 * COUNT,
+      () => `${numbersIn(out).length} arrived`,
+      120_000,
+    );
+    assert.equal(await stage.instanceCount('restart'), 2 * COUNT + 1);
+    assert.equal(new Set(out.map(({ id }) => id)).size, 2 * COUNT + 1);
+    await eventually(async () => (await stage.engine.get('/sutra/health/ready')).body.degraded === undefined);
+  });
+
+  if (!hasQueue || target.name !== 'postgresql') return;
+  it('shares the messages of one queue between replicas', async (test) => {
+    const database = await target.create();
+    const replicas = [];
+    test.after(async () => {
+      await Promise.all(replicas.map((replica) => replica.stop()));
+      await database.drop();
+    });
+    for (const name of ['a', 'b']) {
+      const env = { ...stage.env, SUTRA_HTTP_PORT: '0', SUTRA_MQTT_REPLICA_NAME: name };
+      replicas.push(await TestEngine.start({ database: await database.open(), env }));
+    }
+    const channels = { in: { ...end.channel('shared-in', 'inbound'), prefetch: 1 } };
+    await replicas[0].deploy(filesOf('shared', channels, [{ start: 'in' }, { set: { seen: '=true' } }]));
+    for (const replica of replicas) await stage.until('shared', 'up', 'inbound', replica);
+    const series = `sutra_broker_messages_total{transport="${end.name}",result="accepted"}`;
+    const counts = () => Promise.all(replicas.map((replica) => stage.metric(series, replica)));
+    let sent = 0;
+    await eventually(async () => {
+      await Promise.all(numbers(4).map(() => stage.send('shared', { n: sent++ })));
+      return (await counts()).every((count) => count > 0);
+    });
+    await eventually(async () => (await counts()).reduce((one, other) => one + other) >= sent);
+    assert.equal((await sql(database.url, 'SELECT id FROM instance')).length, sent);
+  });
+}
+
+function brokerRules(stage: Stage): void {
+  const { end } = stage;
+
+  it('sends the reply of a process to where the request asks for it', async () => {
+    const channels = { in: { ...end.channel('serve-in', 'inbound'), 'ack-mode': 'on-complete' } };
+    await stage.engine.deploy(filesOf('serve', channels, [{ start: 'in' }, { reply: '=payload.n + 1' }]));
+    await stage.until('serve', 'up');
+    const replies = await stage.listen('serve-replies');
+    await stage.send('serve', { n: 41 }, 'S-1', { 'reply-to': 'serve-replies', 'correlation-id': 'mine' });
+    const { body, headers } = await eventually(() => replies[0]);
+    assert.deepEqual([body, headers['correlation-id']], [42, 'mine']);
+  });
+
+  it("keeps a message over the channel's size limit, and gives up a delivery over the broker's", async () => {
+    await stage.relay('cap', { 'payload-cap-bytes': 10 });
+    await stage.send('cap', { text: 'more than ten bytes' });
+    const letter = await eventually(
+      async () => (await stage.engine.get('/admin/dead-letters?module=cap')).body.deadLetters[0],
+    );
+    assert.equal(letter.code, 'SUTRA.CODEC.PAYLOAD_TOO_LARGE');
+    // The limit of the machine's RabbitMQ is not ours to lower.
+    if (end.name === 'rabbitmq') return;
+    const channels = { in: end.channel('huge-in', 'inbound'), out: end.channel('huge-out', 'outbound') };
+    await stage.engine.deploy(
+      filesOf('huge', channels, [{ start: 'in' }, { send: 'out', body: '=[payload, payload]' }]),
+    );
+    await stage.until('huge', 'up');
+    await stage.send('huge', 'x'.repeat(600_000));
+    await eventually(
+      async () => (await stage.engine.get('/sutra/incidents?module=huge')).body.incidents.length === 1,
+    );
+  });
+
+  it('sends and receives CloudEvents', async () => {
+    const out = await stage.relay('events', {}, { cloudevents: { type: 'relayed', mode: 'structured' } });
+    const event = { specversion: '1.0', id: 'E-1', source: '/shop', type: 'placed', data: { n: 1 } };
+    await stage.send('events', event, undefined, { 'content-type': 'application/cloudevents+json' });
+    const { id, body } = await eventually(() => out[0]);
+    assert.deepEqual(
+      [body.id, body.type, body.data.payload, body.data.got['idempotency-key']],
+      [id, 'relayed', { n: 1 }, undefined],
+    );
+  });
+
+  it('uses TLS with a client certificate', async () => {
+    const secure = { bind: end.secureBind(), tls: { ca: 'env:CA', cert: 'env:CERT', key: 'env:KEY' } };
+    const out = await stage.relay('tls', secure, secure);
+    await stage.send('tls', { n: 1 });
+    assert.deepEqual((await eventually(() => out[0])).body.payload, { n: 1 });
+  });
+
+  it('is down with a wrong password or an unknown authority, and says why without the secret', async () => {
+    const auth = { kind: 'basic', name: 'sutra', reference: 'env:WRONG' };
+    await stage.engine.deploy(stage.relayFiles('denied', { auth }, { bind: end.secureBind() }));
+    const [inbound, outbound] = await stage.until('denied', 'down');
+    assert.match(inbound.detail, /ACCESS.REFUSED|Authorization Violation|Not authorized/);
+    assert.match(outbound.detail, /certificate/);
+    assert.doesNotMatch(stage.engine.log.lines.join(), /a wrong password|of the broker/);
+  });
+}

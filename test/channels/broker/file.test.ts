@@ -1,0 +1,96 @@
+/** Folders: the rules of every transport, and their own. */
+import assert from 'node:assert/strict';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { it } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { eventually } from '../../support/eventually.ts';
+import { describeTransport } from './behaviour.ts';
+import { farEnds } from './far-ends.ts';
+
+for (const end of farEnds.file())
+  describeTransport(end, (stage) => {
+    const pathIn =
+      (place) =>
+      (...names) =>
+        join(fileURLToPath(end.channel(place, 'inbound').bind), ...names);
+    const appears = (path) => eventually(() => fs.existsSync(path), path);
+
+    it('leaves alone a file that still grows, temporary files and links', async () => {
+      const out = await stage.relay('slow', { settle: 'PT2S', codec: 'text' });
+      const at = pathIn('slow-in');
+      for (const name of ['.hidden', 'a.json.part', '~$sheet.xlsx', 'growing.txt'])
+        fs.writeFileSync(at(name), 'x');
+      fs.symlinkSync(at('.hidden'), at('link.txt'));
+      fs.writeFileSync(at('whole.txt'), 'whole');
+      // Both files are of one age, so the engine has looked at the growing one when it takes the other.
+      const writer = setInterval(() => fs.appendFileSync(at('growing.txt'), 'x'), 20);
+      await appears(at('done', 'whole.txt')).finally(() => clearInterval(writer));
+      const grown = fs.readFileSync(at('growing.txt'), 'utf8');
+      await eventually(() => out.length === 2);
+      await appears(at('done', 'growing.txt'));
+      assert.deepEqual(out.map(({ body }) => body.payload).sort(), ['whole', grown]);
+      assert.deepEqual(fs.readdirSync(at()).sort(), [
+        '.hidden',
+        '.taken',
+        'a.json.part',
+        'done',
+        'link.txt',
+        '~$sheet.xlsx',
+      ]);
+    });
+
+    it('knows a file by its name and content, and overwrites nothing in done', async () => {
+      await stage.relay('again');
+      const at = pathIn('again-in');
+      for (const [index, body] of ['{"n":1}', '{"n":1}', '{"n":2}'].entries()) {
+        fs.writeFileSync(at('.new'), body);
+        fs.renameSync(at('.new'), at('daily.json'));
+        await eventually(() => fs.existsSync(at('done')) && fs.readdirSync(at('done')).length === index + 1);
+      }
+      assert.equal(await stage.instanceCount('again'), 2);
+    });
+
+    it('moves what it cannot take to failed, beside the reason', async () => {
+      await stage.relay('bad');
+      const at = pathIn('bad-in');
+      fs.mkdirSync(at('headers'));
+      fs.writeFileSync(at('headers', 'headed.json.json'), '[');
+      const cases = [
+        ['broken.json', '{', /JSON_INVALID/],
+        ['headed.json', '{}', /header file is not a JSON object/],
+        ['huge.json', Buffer.alloc(10 * 2 ** 20 + 1), /the limit is 10485760/],
+      ];
+      for (const [name, body, reason] of cases) {
+        fs.writeFileSync(at('.new'), body);
+        fs.renameSync(at('.new'), at(name));
+        const note = at('failed', `${name}.error.txt`);
+        await eventually(() => fs.existsSync(note) && reason.test(fs.readFileSync(note, 'utf8')), note);
+        assert.equal(fs.statSync(at('failed', name)).size, body.length);
+      }
+    });
+
+    it('writes under the name that the model chooses, never outside the folder or over another file', async () => {
+      await stage.relay('named');
+      const at = pathIn('named-out');
+      await stage.send('named', { name: '../escape.dat' });
+      await stage.deliveryError('named', /not a plain file name/);
+      fs.writeFileSync(at('report.dat'), 'not collected yet');
+      await stage.send('named', { name: 'report.dat' });
+      await stage.deliveryError('named', /another file of this name/);
+      fs.rmSync(at('report.dat'));
+      await appears(at('report.dat'));
+      assert.equal(JSON.parse(fs.readFileSync(at('report.dat'), 'utf8')).payload.name, 'report.dat');
+    });
+
+    it('gives a folder to one module only', async () => {
+      const deploy = (module) => {
+        const files = stage.relayFiles(module, end.channel('contested', 'inbound'));
+        return stage.engine.post('/admin/deployments', {
+          files: Object.entries(files).map(([path, text]) => ({ path, text })),
+        });
+      };
+      assert.equal((await deploy('first')).status, 201);
+      assert.equal((await deploy('second')).body.code, 'SUTRA.DEPLOYMENT.BIND_CONFLICT');
+    });
+  });

@@ -1,0 +1,157 @@
+import { freePort } from '../../support/engine-process.ts';
+import { TestEngine } from '../../support/engine.ts';
+/** An engine with its database, and the far end of one transport. */
+import { eventually } from '../../support/eventually.ts';
+import { LOGIN, TLS } from '../../support/own-brokers.ts';
+import { flows, packageFiles } from '../../support/packages.ts';
+import type { FarEnd } from './far-ends.ts';
+
+/** Sends each message of `in` to `out`, with the headers that it came with. */
+const RELAY = `<dataObject id="got" name="got"/>
+  <startEvent id="start"><extensionElements><q:source channel="in"/></extensionElements>
+    <dataOutputAssociation id="keep"><targetRef>got</targetRef><assignment><from>header</from><to>got</to></assignment></dataOutputAssociation>
+    <messageEventDefinition id="message"/></startEvent>
+  <sendTask id="send"><extensionElements><q:send channel="out" body="={payload: payload, got: got}">
+    <q:header name="x-colour" value="=payload.colour"/><q:header name="file-name" value="=payload.name"/>
+  </q:send></extensionElements></sendTask><endEvent id="end"/>${flows('start -> send', 'send -> end')}`;
+
+/** @param steps of a flow that takes the place of the relay */
+export function filesOf(module: string, channels: object, steps?: object[]) {
+  return packageFiles({
+    module,
+    channels: Object.entries(channels)
+      .map(([name, keys]) => `  - ${JSON.stringify({ name, ...keys })}`)
+      .join('\n'),
+    processes: steps ? {} : { relay: RELAY },
+    files: steps ? { 'flows/main.yaml': JSON.stringify({ steps }) } : {},
+  });
+}
+
+export class Stage {
+  readonly end: FarEnd;
+  database;
+  engine: TestEngine;
+  peer;
+  env;
+  readonly #listeners = [];
+
+  constructor(end: FarEnd) {
+    this.end = end;
+  }
+
+  async open(target): Promise<void> {
+    await this.end.start();
+    this.database = await target.create();
+    this.env = {
+      SUTRA_HTTP_PORT: String(await freePort()),
+      GUEST: 'guest',
+      SUTRA_OUTBOUND_ALLOW: this.end.allowed(),
+      SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.2S',
+      SUTRA_OUTBOX_RETRY_MAX_DELAY: 'PT1S',
+      ...{
+        BROKER_PASSWORD: LOGIN.password,
+        WRONG: 'a wrong password',
+        CA: TLS.ca,
+        CERT: TLS.cert,
+        KEY: TLS.key,
+      },
+    };
+    await this.startEngine();
+    await this.connect();
+  }
+
+  async close(): Promise<void> {
+    try {
+      await this.peer?.close();
+      await this.engine?.stop();
+    } finally {
+      await this.end.remove();
+      await this.database?.drop();
+    }
+  }
+
+  async startEngine(): Promise<void> {
+    this.engine = await TestEngine.start({ database: await this.database.open(), env: this.env });
+  }
+
+  /** Also after the far end has come back. */
+  async connect(): Promise<void> {
+    await this.peer?.close();
+    this.peer = await this.end.connect(this.engine.url);
+    for (const [place, receive] of this.#listeners) await this.peer.listen(place, receive);
+  }
+
+  /** The list grows with each message that arrives there. Bodies are parsed. */
+  async listen(place: string, then = (_message) => {}) {
+    const messages = [];
+    const receive = (message) => {
+      messages.push({ ...message, body: JSON.parse(message.body) });
+      then(message);
+    };
+    this.#listeners.push([place, receive]);
+    await this.peer.listen(place, receive);
+    return messages;
+  }
+
+  /** The module relays from the place `<module>-in` to `<module>-out`. */
+  relayFiles(module: string, inbound = {}, outbound = {}) {
+    return filesOf(module, {
+      in: { ...this.end.channel(`${module}-in`, 'inbound'), ...inbound },
+      out: { ...this.end.channel(`${module}-out`, 'outbound'), ...outbound },
+    });
+  }
+
+  async relay(module: string, inbound = {}, outbound = {}) {
+    await this.engine.deploy(this.relayFiles(module, inbound, outbound));
+    await this.until(module, 'up');
+    return this.listen(`${module}-out`);
+  }
+
+  send(module: string, payload: unknown, id?: string, headers = {}): Promise<void> {
+    return this.peer.publish(`${module}-in`, { id, headers, body: JSON.stringify(payload) });
+  }
+
+  /** Waits until all connections of the module, or those of one direction, are in this state. */
+  until(module: string, state: string, direction?: string, engine = this.engine) {
+    let own = [];
+    return eventually(
+      async () => {
+        const { connections } = (await engine.get('/sutra/connections')).body;
+        own = connections.filter(
+          (each) => each.module === module && (direction ?? each.direction) === each.direction,
+        );
+        return (
+          (own.length > 0 || this.end.name === 'http') && own.every((each) => each.state === state) && own
+        );
+      },
+      () => `${state}: ${JSON.stringify(own)}`,
+    );
+  }
+
+  async rows(sql: string, ...values: string[]) {
+    return (await this.engine.engine.database.knex.raw(sql, values)).rows;
+  }
+
+  async instanceCount(module: string): Promise<number> {
+    return (await this.rows('SELECT id FROM instance WHERE module = ?', module)).length;
+  }
+
+  /** Waits for a delivery of the module whose last attempt has failed, and gives its error. */
+  async deliveryError(module: string, pattern: RegExp): Promise<void> {
+    let rows = [];
+    await eventually(
+      async () =>
+        (rows = await this.rows('SELECT last_error FROM outbox WHERE module = ?', module)).some((row) =>
+          pattern.test(row.last_error ?? ''),
+        ),
+      () => `${pattern}: ${JSON.stringify(rows)}`,
+    );
+  }
+
+  async metric(series: string, engine = this.engine): Promise<number> {
+    const line = (await engine.get('/metrics')).body
+      .split('\n')
+      .find((each) => each.startsWith(`${series} `));
+    return Number(line?.slice(series.length) ?? 0);
+  }
+}

@@ -1,0 +1,82 @@
+/** The keys of channels on brokers and folders. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { readChannels } from '../../../definitions/channels/read-channels.ts';
+
+const read = (...channels) =>
+  readChannels(
+    {
+      path: 'channels.yaml',
+      content: Buffer.from(
+        JSON.stringify({ channels: channels.map((keys, index) => ({ name: `c${index}`, ...keys })) }),
+      ),
+    },
+    { tenant: 'acme', module: 'shop', version: '1.0.0' },
+  );
+const rabbitmq = { transport: 'rabbitmq', direction: 'inbound', bind: 'amqp://mq/vhost', queue: 'a' };
+const nats = { transport: 'nats', direction: 'inbound', bind: 'nats://mq:4222', subject: 'a.*', stream: 'A' };
+const mqtt = { transport: 'mqtt', direction: 'inbound', bind: 'mqtts://mq', topic: 'a/+/#' };
+const file = { transport: 'file', direction: 'inbound', bind: 'file:///spool/in' };
+
+it('reads a channel of each transport, and gives replies a place of their own', () => {
+  const both = [rabbitmq, { ...nats, subject: 'a' }, { ...mqtt, topic: 'a' }, file].map((keys) => ({
+    ...keys,
+    direction: 'both',
+  }));
+  const { findings, channels } = read(rabbitmq, nats, mqtt, file, ...both);
+  assert.deepEqual(findings, []);
+  assert.deepEqual(
+    [...channels.values()].map(({ broker }) => broker.source),
+    ['a', 'a.*', 'a/+/#', '.', 'a.replies', 'a.replies', 'a/replies', 'replies'],
+  );
+});
+
+it('names the one mistake of a channel', () => {
+  const cases = [
+    [{ ...rabbitmq, direction: undefined }, /KEY_MISSING .*needs a direction/],
+    [{ ...rabbitmq, bind: undefined }, /KEY_MISSING .*amqp:\/\/host/],
+    [
+      { ...rabbitmq, bind: 'amqp://me:secret@mq' },
+      /BIND_INVALID the bind holds credentials; use auth: with a reference\.$/,
+    ],
+    [{ ...rabbitmq, bind: 'amqp://mq?heartbeat=0' }, /BIND_INVALID/],
+    [{ ...rabbitmq, bind: 'nats://mq' }, /BIND_INVALID/],
+    [{ ...rabbitmq, queue: undefined }, /KEY_MISSING .*queue/],
+    [{ ...rabbitmq, queue: 'é'.repeat(121) }, /longer than 240 bytes/],
+    [{ ...rabbitmq, exchange: 'x' }, /KEY_MISSING .*routing-key/],
+    [
+      { ...rabbitmq, direction: 'outbound', exchange: 'x', 'routing-key': '' },
+      /to a queue or to an exchange/,
+    ],
+    [{ ...rabbitmq, direction: 'both', 'reply-to': 'a' }, /must differ/],
+    [{ ...rabbitmq, 'reply-to': 'b' }, /needs direction: both/],
+    [{ ...rabbitmq, topic: 'b' }, /topic is for mqtt channels/],
+    [{ ...rabbitmq, prefetch: 0 }, /VALUE_INVALID/],
+    [{ ...rabbitmq, 'dead-letters': false }, /cannot be false/],
+    [{ ...rabbitmq, auth: { kind: 'bearer', reference: 'env:A' } }, /kind basic/],
+    [{ ...rabbitmq, tls: { ca: 'env:CA' } }, /begins with amqps/],
+    [{ ...nats, stream: undefined }, /KEY_MISSING .*stream/],
+    [{ ...nats, direction: 'outbound' }, /without wildcards/],
+    [{ ...nats, subject: '$JS.API.>' }, /leading \$/],
+    [{ ...mqtt, topic: 'a/#/b' }, /VALUE_INVALID topic/],
+    [{ ...mqtt, tls: { ca: '-----BEGIN' } }, /SECRET_LITERAL/],
+    [{ ...mqtt, tls: { cert: 'env:A' } }, /KEY_MISSING .*key/],
+    [{ ...mqtt, direction: 'outbound', topic: 'a', cloudevents: { type: 'a' } }, /mode: structured/],
+    [{ ...file, bind: 'file://host/share' }, /BIND_INVALID/],
+    [{ ...file, bind: 'file:///a%2f..%2fb' }, /BIND_INVALID/],
+    [{ ...file, direction: 'both', 'reply-to': '../up' }, /subfolder/],
+  ];
+  for (const [keys, expected] of cases) {
+    const found = read(keys).findings.map(({ code, message }) => `${code} ${message}`);
+    assert.equal(found.length, 1, `${JSON.stringify(keys)}: ${found.join('; ')}`);
+    assert.match(found[0], expected);
+  }
+});
+
+it('lets channels share a broker, but not a queue', () => {
+  assert.deepEqual(read(rabbitmq, { ...rabbitmq, queue: 'b' }).findings, []);
+  assert.deepEqual(
+    read(rabbitmq, rabbitmq).findings.map(({ code }) => code),
+    ['SUTRA.CHANNELS.BIND_DUPLICATE'],
+  );
+});

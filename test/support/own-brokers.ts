@@ -1,0 +1,128 @@
+/**
+ * Brokers of a test's own, on free loopback ports, so that the test may restart them. Each needs the user `sutra`, and
+ * also takes TLS with a client certificate.
+ */
+import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir, userInfo } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { certificate } from './certificates.ts';
+import { freePort } from './engine-process.ts';
+import { recordEvidence } from './evidence.ts';
+
+export const LOGIN = { user: 'sutra', password: 'pässword of the broker' };
+const authority = certificate('brokers');
+const own = certificate('localhost', authority);
+export const TLS = { ca: authority.cert, cert: own.cert, key: own.key };
+
+const PROGRAMS = { nats: 'nats-server', mqtt: 'mosquitto' };
+export type BrokerName = keyof typeof PROGRAMS;
+
+const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin'];
+const pathOf = (program: string) => folders.map((folder) => join(folder, program)).find(existsSync);
+
+export const hasBroker = (name: BrokerName) => pathOf(PROGRAMS[name]) !== undefined;
+
+const running = new Set<ChildProcess>();
+process.once('exit', () => running.forEach((child) => child.kill('SIGKILL')));
+
+export class OwnBroker {
+  readonly #name: BrokerName;
+  readonly #directory = mkdtempSync(join(tmpdir(), 'sutra-broker-'));
+  #launch: () => Promise<ChildProcess>;
+  #server: ChildProcess | undefined;
+  port = 0;
+  tlsPort = 0;
+
+  constructor(name: BrokerName) {
+    this.#name = name;
+  }
+
+  async start(): Promise<void> {
+    if (this.port === 0) {
+      this.port = await freePort();
+      this.tlsPort = this.#name === 'nats' ? this.port : await freePort();
+      const tls = Object.fromEntries(
+        Object.entries(TLS).map(([name, pem]) => [name, this.#write(name, pem)]),
+      );
+      if (this.#name === 'nats') this.#prepareNats(tls);
+      else this.#prepareMosquitto(tls);
+    }
+    this.#server = await this.#launch();
+    recordEvidence(this.#name);
+  }
+
+  /** Mosquitto saves its messages only when it is asked to stop. */
+  halt(): Promise<void> {
+    return end(this.#server, 'SIGINT');
+  }
+
+  async remove(): Promise<void> {
+    await end(this.#server, 'SIGKILL');
+    rmSync(this.#directory, { recursive: true, force: true, maxRetries: 3 });
+  }
+
+  #prepareNats({ ca, cert, key }): void {
+    const config = this.#write(
+      'nats.conf',
+      `listen: "127.0.0.1:${this.port}"
+      jetstream { store_dir: "${this.#directory}" }
+      authorization { user: ${LOGIN.user}, password: "${LOGIN.password}", timeout: 30 }
+      tls { ca_file: "${ca}", cert_file: "${cert}", key_file: "${key}", verify: true, timeout: 30 }
+      allow_non_tls: true`,
+    );
+    this.#launch = () => this.#run(PROGRAMS.nats, ['-c', config], /Server is ready/);
+  }
+
+  #prepareMosquitto({ ca, cert, key }): void {
+    const passwords = this.#write('passwords', '');
+    execFileSync('mosquitto_passwd', ['-b', passwords, LOGIN.user, LOGIN.password]);
+    const lines = [
+      ...[
+        `user ${userInfo().username}`,
+        `password_file ${passwords}`,
+        'max_packet_size 1048576',
+        'set_tcp_nodelay true',
+      ],
+      ...['persistence true', `persistence_location ${this.#directory}/`, `listener ${this.port} 127.0.0.1`],
+      ...[
+        `listener ${this.tlsPort} 127.0.0.1`,
+        `cafile ${ca}`,
+        `certfile ${cert}`,
+        `keyfile ${key}`,
+        'require_certificate true',
+      ],
+    ];
+    const config = this.#write('mosquitto.conf', `${lines.join('\n')}\n`);
+    this.#launch = () => this.#run(PROGRAMS.mqtt, ['-c', config], /mosquitto version \S+ running/);
+  }
+
+  #write(name: string, text: string): string {
+    writeFileSync(join(this.#directory, name), text, { mode: 0o600 });
+    return join(this.#directory, name);
+  }
+
+  #run(program: string, args: string[], ready: RegExp): Promise<ChildProcess> {
+    const child = spawn(pathOf(program) ?? program, args, {
+      cwd: this.#directory,
+      env: { PATH: process.env['PATH'] },
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
+    running.add(child);
+    let log = '';
+    return new Promise((resolve, reject) => {
+      for (const stream of [child.stdout, child.stderr])
+        stream.on('data', (chunk: Buffer) => {
+          log = (log + chunk.toString()).slice(-4_000);
+          if (ready.test(log)) resolve(child);
+        });
+      child.once('error', reject).once('exit', () => reject(new Error(`${program} ended: ${log}`)));
+    });
+  }
+}
+
+async function end(child: ChildProcess | undefined, signal: NodeJS.Signals): Promise<void> {
+  if (child === undefined || !running.delete(child)) return;
+  if (child.exitCode === null && child.kill(signal)) await once(child, 'exit');
+}
