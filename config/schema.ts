@@ -12,6 +12,7 @@ import { consoleRows } from './rows/console.ts';
 import { credentialRows } from './rows/credentials.ts';
 import { encryptionRows } from './rows/encryption.ts';
 import { limitRows } from './rows/limits.ts';
+import { matchingRows } from './rows/matching.ts';
 import { mqttRows } from './rows/mqtt.ts';
 import { outboxRows } from './rows/outbox.ts';
 import { perimeterRows } from './rows/perimeter.ts';
@@ -24,6 +25,7 @@ export const settingRows = {
   ...serverRows,
   ...perimeterRows,
   ...taskRows,
+  ...matchingRows,
   ...credentialRows,
   ...outboxRows,
   ...mqttRows,

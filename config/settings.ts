@@ -48,6 +48,14 @@ export interface Settings {
     /** Absent: false. */
     readonly requiresLockToken?: boolean;
   };
+  /** Of streams and queries. Absent: the defaults. */
+  readonly matching?: {
+    readonly dispatchWaitMs: number;
+    readonly queryTimeoutMs: number;
+    readonly pingIntervalMs: number;
+    readonly maxSlotsPerStream: number;
+    readonly maxSlots: number;
+  };
   /** Absent: no credential can be leased. */
   readonly credentials?: { readonly handles: readonly CredentialHandle[] };
   readonly outbox: {

@@ -24,6 +24,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
       pollIntervalMs: values['sutra.deployments.poll-interval'],
     },
     externalTask: taskSettings(values),
+    matching: matchingSettings(values),
     credentials: credentialSettings(values),
     outbox: {
       tickIntervalMs: values['sutra.outbox.tick-interval'],
@@ -104,6 +105,16 @@ function taskSettings(values: SettingValues): Settings['externalTask'] {
     maxRetryTimeoutMs: values['sutra.external-task.max-retry-timeout'],
     maxAttempts: values['sutra.external-task.max-attempts'],
     requiresLockToken: values['sutra.external-task.require-lock-token'],
+  };
+}
+
+function matchingSettings(values: SettingValues): NonNullable<Settings['matching']> {
+  return {
+    dispatchWaitMs: values['sutra.matching.dispatch-wait'],
+    queryTimeoutMs: values['sutra.matching.query-timeout'],
+    pingIntervalMs: values['sutra.matching.ping-interval'],
+    maxSlotsPerStream: values['sutra.matching.max-slots-per-stream'],
+    maxSlots: values['sutra.matching.max-slots'],
   };
 }
 

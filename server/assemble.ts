@@ -222,11 +222,11 @@ function proxiedFetch(secrets: SecretSource): typeof fetch {
 
 function workerServices(
   { settings, secrets, log }: EngineDeps,
-  { tasks, workers, presence, backlog, dispatcher }: PullTransport,
-): Pick<Services, 'tasks' | 'workers' | 'presence' | 'backlog' | 'credentials'> {
+  { tasks, workers, presence, backlog, streams, dispatcher }: PullTransport,
+): Pick<Services, 'tasks' | 'workers' | 'presence' | 'backlog' | 'streams' | 'credentials'> {
   const handles = settings.credentials?.handles ?? [];
   const credentials = new CredentialLeases({ tasks, dispatcher, handles, secrets, log });
-  return { tasks, workers, presence, backlog, credentials };
+  return { tasks, workers, presence, backlog, streams, credentials };
 }
 
 function directSinks(transports: readonly Transport[]): DirectSinks {

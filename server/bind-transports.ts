@@ -75,10 +75,16 @@ function sharingOf(
   return { gate: { id, tenant, module, name, ...rules }, ...fairness };
 }
 
-function workerRulesOf({ release, credentials, contract }: TaskPolicy): NonNullable<ChannelEndpoint['task']> {
+function workerRulesOf({
+  release,
+  credentials,
+  contract,
+  stickyMs,
+}: TaskPolicy): NonNullable<ChannelEndpoint['task']> {
   return {
     release: release ?? null,
     effect: contract?.terms.effect ?? null,
     credentials: credentials ?? new Map(),
+    ...(stickyMs === undefined ? {} : { stickyMs }),
   };
 }

@@ -7,7 +7,7 @@
  */
 import { messageOf } from './errors.ts';
 import { HttpCaller } from './http-call.ts';
-import { isObject } from './task.ts';
+import { isObject, objectOf } from './task.ts';
 import { monotonicNow } from './timing.ts';
 
 /** For the OAuth 2.0 client credentials grant. */
@@ -156,13 +156,4 @@ async function requestToken(client: ClientCredentials, send: typeof fetch): Prom
     throw new Error(`the token endpoint answered ${answer.status}${code}, without a token`);
   }
   return Number(seconds) > 0 ? { token, expiresAt: new Date(askedAt + Number(seconds) * 1_000) } : { token };
-}
-
-function objectOf(text: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isObject(value) ? value : {};
-  } catch {
-    return {};
-  }
 }

@@ -6,7 +6,7 @@
  * C2 Every call about a lock carries its token, so that two processes of one worker id never act on each other's locks.
  */
 import { parseHttpDate, retryAfterMs } from './backoff.ts';
-import type { HttpAnswer, HttpCaller } from './http-call.ts';
+import type { HttpAnswer, HttpCall, HttpCaller } from './http-call.ts';
 import { isObject } from './task.ts';
 
 export type Reply = TakenReply | RefusedReply | UnansweredReply;
@@ -45,7 +45,8 @@ export interface UnansweredReply {
 }
 
 export interface EngineClientOptions {
-  readonly http: HttpCaller;
+  /** Or the worker's stream. */
+  readonly http: Pick<HttpCaller, 'call'>;
   /** Without a slash at its end. */
   readonly baseUrl: string;
   readonly workerId: string;
@@ -107,7 +108,7 @@ export class EngineClient {
       'POST',
       `${TASKS}/fetch-and-lock`,
       this.#bodyOf(fields),
-      bounds,
+      { frame: { type: 'fetch' }, ...bounds },
       MAX_FETCH_BYTES,
     );
     return reply.kind === 'taken' && !Array.isArray(reply.body['tasks']) ? strange(200) : reply;
@@ -120,8 +121,9 @@ export class EngineClient {
   about({ call, taskId, lockToken, fields }: TaskCall): (bounds: CallBounds) => Promise<Reply> {
     const path = `${TASKS}/${encodeURIComponent(taskId)}/${call}`;
     const body = this.#bodyOf({ lockToken, ...fields });
+    const streamed = call === 'credentials' ? {} : { frame: { type: 'call', call, taskId } as const };
     return async (bounds) => {
-      const reply = await this.#request('POST', path, body, bounds, MAX_ANSWER_BYTES);
+      const reply = await this.#request('POST', path, body, { ...streamed, ...bounds }, MAX_ANSWER_BYTES);
       if (reply.kind !== 'taken') return reply;
       if (call === 'credentials') return typeof reply.body['value'] === 'string' ? reply : strange(200);
       const isIts = Object.entries(ANSWER_FIELDS[call] ?? {}).every(([name, values]) =>
@@ -150,7 +152,7 @@ export class EngineClient {
     method: string,
     path: string,
     body: string | null,
-    bounds: CallBounds,
+    bounds: CallBounds & Pick<HttpCall, 'frame'>,
     maxAnswerBytes: number,
   ): Promise<Reply> {
     const { http, baseUrl, onRevoked } = this.#options;

@@ -54,6 +54,7 @@ export class HealthRecord {
   #lastError: string | null = null;
   #isToldUnhealthy = false;
   #isStopped = false;
+  #rejection: Error | null = null;
 
   constructor(options: HealthRecordOptions) {
     this.#options = options;
@@ -73,6 +74,13 @@ export class HealthRecord {
     this.#lastError = messageOf(error);
   }
 
+  /** The engine has refused the worker's stream permanently. Before its first registration that ends the wait for it. */
+  rejected(error: Error): void {
+    this.#rejection = error;
+    for (const { reject } of this.#waiting) reject(error);
+    this.#waiting.clear();
+  }
+
   /** @param cause null: the program asked for it */
   stopped(cause: Error | null): void {
     this.#isStopped = true;
@@ -85,6 +93,7 @@ export class HealthRecord {
   ready(): Promise<void> {
     return new Promise((resolve, reject) => {
       if (this.#lastPollAt !== null) resolve();
+      else if (this.#rejection !== null) reject(this.#rejection);
       else if (this.#isStopped) reject(new Error('the worker has stopped'));
       else this.#waiting.add({ resolve, reject });
     });

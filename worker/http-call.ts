@@ -37,6 +37,10 @@ export interface HttpCall {
   readonly timeoutMs: number;
   readonly maxAnswerBytes: number;
   readonly signal?: AbortSignal;
+  /** The head of the frame by which a stream makes the same call. Absent: only HTTP can. */
+  readonly frame?:
+    | { readonly type: 'fetch' }
+    | { readonly type: 'call'; readonly call: string; readonly taskId: string };
   /** The answer has begun. */
   readonly onHeaders?: () => void;
 }
@@ -44,7 +48,7 @@ export interface HttpCall {
 export interface HttpAnswer {
   readonly kind: 'answer';
   readonly status: number;
-  readonly headers: Headers;
+  readonly headers: Pick<Headers, 'get' | 'has'>;
   readonly text: string;
   /** When the call was made; monotonic milliseconds. */
   readonly sentAt: number;

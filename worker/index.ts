@@ -18,6 +18,9 @@ export type {
 } from './client-types.ts';
 export type { ChannelOptions, ClientOptions, WorkerOptions } from './options.ts';
 export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './auth.ts';
+export type { Query, QueryHandler } from './queries.ts';
+export type { SlotReadiness, WorkerReadiness } from './stream.ts';
+export type { OpenWebSocket, StreamSocket } from './web-socket.ts';
 export type { Receipt } from './run-end.ts';
 export type { WorkerHealth, WorkerState } from './health.ts';
 export type { Handler, Task, TaskContext } from './task.ts';

@@ -10,8 +10,10 @@ import { parseDuration } from './duration.ts';
 import { WorkerOptionsError } from './errors.ts';
 import type { HeaderSource } from './http-call.ts';
 import type { Classify } from './outcome.ts';
+import type { QueryHandler } from './queries.ts';
 import type { StandardSchemaV1 } from './standard-schema.ts';
 import { isObject, type Handler } from './task.ts';
+import { openWebSocket, type OpenWebSocket } from './web-socket.ts';
 
 export interface ChannelOptions<Body = unknown> {
   readonly handler: Handler<Body>;
@@ -27,10 +29,20 @@ export interface ChannelOptions<Body = unknown> {
 export interface WorkerOptions<Bodies extends object = Readonly<Record<string, unknown>>> {
   /** Of the engine, such as `http://127.0.0.1:8080`; may have a path. */
   readonly baseUrl: string;
-  /** By the name of a channel: 1 to 100 of them. */
+  /** By the name of a channel: 1 to 100 of them, or none if there are `queries`. */
   readonly channels: {
     readonly [Name in keyof Bodies]: Handler<Bodies[Name]> | ChannelOptions<Bodies[Name]>;
   };
+  /** `stream`: tasks, cancellations and queries come over one WebSocket. Default: `poll`. */
+  readonly transport?: 'poll' | 'stream';
+  /** With a stream: handlers by the name of a query, at most 100. */
+  readonly queries?: Readonly<Record<string, QueryHandler>>;
+  /** With `queries`: how many of the `concurrency` slots no task may take. Default: 1, or 0 if there is only one slot. */
+  readonly reservedSlots?: number;
+  /** With a stream: stop when the engine refuses it permanently. Default: try again. */
+  readonly stopOnRejection?: boolean;
+  /** With a stream: opens the socket. Default: the runtime's `WebSocket`, or the package `ws` where there is none. */
+  readonly webSocket?: OpenWebSocket;
   /** 1 to 255 characters. Default: random, so that no two processes share one. */
   readonly workerId?: string;
   /** How many tasks run at once; no more are claimed. Default: 8. */
@@ -105,8 +117,16 @@ export interface ChannelSettings {
   readonly maxTasks: number | null;
 }
 
+interface StreamSettings {
+  readonly isStreaming: boolean;
+  readonly queries: ReadonlyMap<string, QueryHandler>;
+  readonly reservedSlots: number;
+  readonly stopsOnRejection: boolean;
+  readonly webSocket: OpenWebSocket;
+}
+
 /** The options with their defaults; times in milliseconds. */
-export interface Settings extends Connection {
+export interface Settings extends Connection, StreamSettings {
   readonly channels: ReadonlyMap<string, ChannelSettings>;
   readonly workerId: string;
   readonly concurrency: number;
@@ -128,8 +148,11 @@ export interface Settings extends Connection {
 }
 
 const CONNECTION_KEYS = ['baseUrl', 'auth', 'headers', 'fetch', 'parseJson', 'stringify'] as const;
+const STREAM_KEYS = ['queries', 'reservedSlots', 'stopOnRejection', 'webSocket'] as const;
 const KEYS = [
   ...CONNECTION_KEYS,
+  'transport',
+  ...STREAM_KEYS,
   'channels',
   'workerId',
   'concurrency',
@@ -153,17 +176,23 @@ const CHANNEL_KEYS = ['handler', 'schema', 'lockDuration', 'maxTasks'] as const;
 const CLIENT_KEYS = ['tokenUrl', 'clientId', 'clientSecret', 'scope', 'audience'] as const;
 const MAX_NAME_LENGTH = 255;
 const MAX_CHANNELS = 100;
+const MAX_QUERIES = 100;
 const MAX_CONCURRENCY = 10_000;
 
 /** @throws WorkerOptionsError */
 export function readOptions(options: unknown): Settings {
   const reader = new OptionsReader(isObject(options) ? options : {});
   reader.refuseUnknown(KEYS);
+  const connection = readConnection(reader);
+  const channels = reader.channels();
+  const workerId = reader.name('workerId') ?? `worker-${crypto.randomUUID()}`;
+  const concurrency = reader.count('concurrency', MAX_CONCURRENCY) ?? 8;
   const settings: Settings = {
-    ...readConnection(reader),
-    channels: reader.channels(),
-    workerId: reader.name('workerId') ?? `worker-${crypto.randomUUID()}`,
-    concurrency: reader.count('concurrency', MAX_CONCURRENCY) ?? 8,
+    ...connection,
+    ...reader.stream(concurrency),
+    channels,
+    workerId,
+    concurrency,
     lockDurationMs: reader.duration('lockDuration', 1),
     pollTimeoutMs: reader.duration('pollTimeout', 0) ?? 20_000,
     isPollTimeoutAsked: reader.has('pollTimeout'),
@@ -246,7 +275,10 @@ class OptionsReader {
   channels(): ReadonlyMap<string, ChannelSettings> {
     const value = this.#values['channels'];
     const entries = isObject(value) ? Object.entries(value) : [];
-    if (entries.length === 0 || entries.length > MAX_CHANNELS) {
+    if (
+      (entries.length === 0 && !(isObject(value) && this.has('queries'))) ||
+      entries.length > MAX_CHANNELS
+    ) {
       this.#fault('channels', `must be an object of 1 to ${MAX_CHANNELS} handlers by the names of channels`);
     }
     return new Map(entries.map(([name, entry]) => [name, this.#channel(name, entry)]));
@@ -260,11 +292,43 @@ class OptionsReader {
     return null;
   }
 
-  count(key: string, max: number): number | null {
+  stream(concurrency: number): StreamSettings {
+    const { transport = 'poll', stopOnRejection = false } = this.#values;
+    if (transport !== 'poll' && transport !== 'stream')
+      this.#fault('transport', "must be 'poll' or 'stream'");
+    if (typeof stopOnRejection !== 'boolean') this.#fault('stopOnRejection', 'must be true or false');
+    for (const key of transport === 'poll' ? STREAM_KEYS : []) {
+      if (this.has(key)) this.#fault(key, "has an effect only together with transport: 'stream'");
+    }
+    const queries = this.#queries();
+    const usual = queries.size > 0 && concurrency > 1 ? 1 : 0;
+    return {
+      isStreaming: transport === 'stream',
+      queries,
+      reservedSlots: this.count('reservedSlots', queries.size > 0 ? concurrency - 1 : 0, 0) ?? usual,
+      stopsOnRejection: stopOnRejection === true,
+      webSocket: this.callable<OpenWebSocket>('webSocket') ?? openWebSocket,
+    };
+  }
+
+  #queries(): StreamSettings['queries'] {
+    const value = this.#values['queries'];
+    const entries = isObject(value) ? Object.entries(value) : [];
+    const isFine = entries.every(([name, handler]) => isName(name) && typeof handler === 'function');
+    if (value !== undefined && (!isFine || entries.length === 0 || entries.length > MAX_QUERIES)) {
+      this.#fault(
+        'queries',
+        `must be an object of 1 to ${MAX_QUERIES} functions by names of 1 to ${MAX_NAME_LENGTH} characters`,
+      );
+    }
+    return new Map(entries as [string, QueryHandler][]);
+  }
+
+  count(key: string, max: number, min = 1): number | null {
     const value = this.#values[key];
     if (value === undefined) return null;
-    if (typeof value === 'number' && Number.isInteger(value) && value >= 1 && value <= max) return value;
-    this.#fault(key, `must be a whole number from 1 to ${max}`);
+    if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value;
+    this.#fault(key, `must be a whole number from ${min} to ${max}`);
     return null;
   }
 
@@ -296,6 +360,8 @@ class OptionsReader {
 
   release(): Settings['release'] {
     const given = ['release', 'tenant', 'module'].filter((key) => this.has(key));
+    if (this.has('release') && Object.keys(Object(this.#values['channels']) as object).length === 0)
+      this.#fault('release', 'needs a channel');
     if (this.has('release')) return Object.fromEntries(given.map((key) => [key, this.name(key) ?? '']));
     for (const key of given) this.#fault(key, 'has an effect only together with release');
     return null;

@@ -31,7 +31,7 @@ import { failureId, failureReport, outcomeOf, type OutcomeOptions, type Report }
 import { repeatCall, type RepeatedReply } from './repeat-call.ts';
 import { endOf, type RunEnd } from './run-end.ts';
 import type { Running } from './slots.ts';
-import type { LockedTask, Task, TaskContext } from './task.ts';
+import type { LockedTask, LockReference, Task, TaskContext } from './task.ts';
 import { monotonicNow, startTimer } from './timing.ts';
 import { callErrorOf, lossOf, type Loss } from './verdict.ts';
 
@@ -89,6 +89,15 @@ export class TaskRun implements Running {
 
   get channel(): string {
     return this.task.channel;
+  }
+
+  get lock(): LockReference {
+    return { id: this.task.id, lockToken: this.#options.locked.lockToken };
+  }
+
+  /** Its handler is done, and its outcome is on its way to the engine. */
+  get isReporting(): boolean {
+    return this.#isReporting;
   }
 
   /** Its handler was told to stop. */

@@ -17,7 +17,10 @@ const GONE: Readonly<Record<string, string>> = {
 };
 
 /** @returns the reason to stop the work; null: the refusal says nothing about the lock. */
-export function lossOf({ code, attributes }: RefusedReply): LockLostError | WithdrawnError | null {
+export function lossOf({
+  code,
+  attributes,
+}: Pick<RefusedReply, 'code' | 'attributes'>): LockLostError | WithdrawnError | null {
   const lost = LOST[code];
   if (lost !== undefined) return new LockLostError(lost);
   const gone =

@@ -6,24 +6,26 @@
  * I2 A slot is taken by a run and freed by the same run: by its result, or else its end.
  * I3 What is locked for this worker is run, or given back.
  * I4 A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
- * I5 `stop` always resolves, within the drain time, the grace and one call's time; then no timer and no call is left.
+ * I5 `stop` always resolves, within the drain time, the graces and one call's time; then no timer and no call is left.
  */
 import { Authorizer } from './auth.ts';
 import { Emitter, type Listener } from './emitter.ts';
-import { EngineClient, REVOKED, type RefusedReply } from './engine-client.ts';
-import { DrainError, LockLostError, messageOf, type AbortReason } from './errors.ts';
+import { EngineClient, REVOKED } from './engine-client.ts';
+import { DrainError, LockLostError, messageOf, type AbortReason, type CallError } from './errors.ts';
 import { TaskFetcher, type FetchedTask } from './fetch-tasks.ts';
 import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';
 import { HttpCaller } from './http-call.ts';
 import { readOptions, type Settings, type WorkerOptions } from './options.ts';
 import { PollLoop, type Poll, type PollOutcome } from './poll-loop.ts';
+import { runQuery } from './queries.ts';
 import { Registration } from './registration.ts';
 import type { Receipt, RunEnd } from './run-end.ts';
 import { Slots } from './slots.ts';
+import { Stream, type WorkerReadiness } from './stream.ts';
 import { TaskRun } from './task-run.ts';
-import type { LockReference, Task } from './task.ts';
+import { objectOf, readReference, type LockReference, type Task } from './task.ts';
 import { monotonicNow, sleep, startTimer } from './timing.ts';
-import { callErrorOf } from './verdict.ts';
+import { callErrorOf, lossOf } from './verdict.ts';
 import { Watchdog } from './watchdog.ts';
 
 export interface WorkerEvents {
@@ -55,9 +57,13 @@ export interface WorkerEvents {
   polling: { readonly maxTasks: number; readonly channels: readonly string[] };
   /** A fetch had no usable answer. */
   'poll-failed': { readonly error: Error; readonly failures: number; readonly nextPollInMs: number };
+  /** The engine has registered the worker's stream, for the first time or again. */
+  registered: Readonly<Record<string, never>>;
+  /** The engine refuses the stream, and will do so until something is changed. */
+  rejected: { readonly error: CallError };
   unhealthy: { readonly reason: string; readonly since: Date };
   healthy: Readonly<Record<string, never>>;
-  /** `reason`: the worker stopped itself, because its registration was revoked or its token is about to expire. */
+  /** `reason`: the worker stopped itself, because its registration was revoked, its stream rejected, or its token is about to expire. */
   stopped: { readonly reason?: Error };
 }
 
@@ -65,6 +71,8 @@ export interface WorkerEvents {
 const ANSWER_GRACE_MS = 1_000;
 /** The end of a fixed token's life is kept for giving tasks back. */
 const TOKEN_RESERVE_MS = 15_000;
+/** After the drain time, for outcomes that are on their way on a stream. */
+const FLUSH_GRACE_MS = 5_000;
 
 export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   readonly #settings: Settings;
@@ -76,6 +84,9 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   readonly #fetcher: TaskFetcher;
   readonly #watchdog: Watchdog;
   readonly #health: HealthRecord;
+  /** Null: it polls. */
+  readonly #stream: Stream | null;
+  readonly #queries = new Set<Promise<void>>();
   /** Calls that nobody waits for but `stop`. */
   readonly #givingBack = new Set<Promise<unknown>>();
   #loop: PollLoop | null = null;
@@ -91,11 +102,17 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     const { baseUrl, workerId, parseJson, headers } = settings;
     this.#authorizer = settings.auth === null ? null : new Authorizer(settings.auth, settings.fetch);
     const http = new HttpCaller({ fetch: settings.fetch, headers, authorizer: this.#authorizer });
-    const onRevoked = (reply: RefusedReply): void => this.#onRevoked(reply);
-    this.#client = new EngineClient({ http, baseUrl, workerId, parseJson, onRevoked });
+    this.#stream = settings.isStreaming ? this.#createStream(http) : null;
+    this.#client = new EngineClient({
+      http: this.#stream ?? http,
+      baseUrl,
+      workerId,
+      parseJson,
+      onRevoked: (reply) => this.#onRevoked(callErrorOf(reply)),
+    });
     this.#registration = new Registration(settings, this.#client);
     this.#events = new Emitter((line) => this.#log(line));
-    this.#slots = new Slots(settings.concurrency, [...settings.channels.values()]);
+    this.#slots = new Slots(settings.concurrency - settings.reservedSlots, [...settings.channels.values()]);
     this.#health = new HealthRecord({
       unhealthyAfterMs: settings.unhealthyAfterMs,
       onUnhealthy: (reason, since) => {
@@ -137,6 +154,10 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     if (this.#state !== 'new') throw new Error(`a worker starts once; this one is ${this.state}`);
     this.#state = 'running';
     this.#watchdog.start();
+    const { queries, concurrency } = this.#settings;
+    if (queries.size > 0 && concurrency === 1)
+      this.#log('with a concurrency of 1, queries wait behind tasks; use 2 or more');
+    if (!this.#registration.isNeeded) this.#stream?.start();
     this.#startLoop();
   }
 
@@ -149,9 +170,14 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     return this.#stopping;
   }
 
-  /** Resolves once a fetch has succeeded. @throws when it stops before. */
+  /** Resolves once a fetch has succeeded, or its stream is registered. @throws when it stops or is rejected before. */
   ready(): Promise<void> {
     return this.#health.ready();
+  }
+
+  /** For a readiness probe. Stopping does not change it. */
+  readiness(): WorkerReadiness {
+    return this.#stream?.readiness() ?? { isReady: this.health().lastPollAt !== null, slots: [] };
   }
 
   health(): WorkerHealth {
@@ -167,6 +193,54 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   /** @returns what removes the listener again. What a listener throws is logged. */
   on<Name extends keyof WorkerEvents>(name: Name, listener: Listener<WorkerEvents[Name]>): () => void {
     return this.#events.on(name, listener);
+  }
+
+  #createStream(http: HttpCaller): Stream {
+    const settings = this.#settings;
+    const { channels, queries, concurrency: slots, reservedSlots } = settings;
+    return new Stream({
+      settings,
+      http,
+      authorizer: this.#authorizer,
+      registration: () => ({
+        workerId: this.workerId,
+        channels: [...channels.keys()],
+        queries: [...queries.keys()],
+        slots,
+        reservedSlots,
+        held: [...this.#slots.runs].map(({ lock }) => ({ taskId: lock.id, lockToken: lock.lockToken })),
+      }),
+      onRegistered: () => {
+        this.#health.polled();
+        this.#events.emit('registered', {});
+      },
+      onFailed: (error) => this.#health.failed(error),
+      onRejected: (error) => this.#onRejected(error),
+      onCancel: (lockToken, code) => {
+        const reason = lossOf({ code, attributes: {} });
+        const run = [...this.#slots.runs].find(({ lock }) => lock.lockToken === lockToken);
+        // For a run that reports, the reply decides: its own outcome may be what ended the lock.
+        if (reason !== null && run?.isReporting === false) run.abort({ reason, code });
+      },
+      onQuery: (name, request, connection, queryId) => {
+        const running = runQuery(settings, { name, request, queryId }, connection);
+        this.#queries.add(running);
+        void running.then(() => this.#queries.delete(running));
+      },
+      onLateReply: (text) => {
+        const { tasks } = objectOf(text);
+        if (Array.isArray(tasks)) this.#returnLocks(tasks.flatMap((task) => readReference(task) ?? []));
+      },
+    });
+  }
+
+  #onRejected(error: CallError): void {
+    this.#log(`the engine refuses the stream: ${error.message}`);
+    this.#health.rejected(error);
+    this.#events.emit('rejected', { error });
+    if (error.code === REVOKED) this.#onRevoked(error);
+    else if (this.#settings.stopsOnRejection)
+      this.#stopping ??= this.#stop(this.#settings.drainTimeoutMs, error);
   }
 
   #startLoop(): void {
@@ -196,6 +270,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       return this.#holdBack(authorizer);
     }
     if (this.#registration.isNeeded) return this.#registration.register(poll.signal);
+    this.#stream?.start();
     this.#isAnswerComing = false;
     this.#events.emit('polling', {
       maxTasks: wish.maxTasks,
@@ -224,10 +299,10 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     return { kind: 'failed', error, retryAfterMs: null };
   }
 
-  #onRevoked(reply: RefusedReply): void {
+  #onRevoked(cause: CallError): void {
     const reason = new LockLostError("the worker's registration was revoked");
     for (const run of this.#slots.runs) run.abort({ reason, code: REVOKED });
-    this.#stopping ??= this.#stop(0, callErrorOf(reply));
+    this.#stopping ??= this.#stop(0, cause);
   }
 
   #overdueAt(): number {
@@ -333,22 +408,32 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     const wasRunning = this.#state === 'running';
     this.#state = 'draining';
     if (wasRunning) {
-      await this.#endLoop();
+      const ending = this.#endLoop();
+      this.#stream?.drain();
+      await ending;
       await this.#within(drainTimeoutMs, (signal) => this.#slots.empty(signal));
       const reason = new DrainError('the worker stops');
       for (const run of this.#slots.runs) run.abort({ reason, code: null });
       await this.#within(abortGraceMs, (signal) => this.#slots.empty(signal));
+      if (this.#stream !== null) await this.#within(FLUSH_GRACE_MS, (signal) => this.#flushed(signal));
       for (const run of [...this.#slots.runs]) {
         this.#await(run.giveBack(reason));
         this.#slots.release(run);
       }
       await Promise.all(this.#givingBack);
+      await this.#stream?.close();
       await this.#registration.end();
       this.#watchdog.stop();
     }
     this.#state = 'stopped';
     this.#health.stopped(cause);
     this.#events.emit('stopped', cause === null ? {} : { reason: cause });
+  }
+
+  async #flushed(signal: AbortSignal): Promise<void> {
+    await Promise.all(this.#queries);
+    while (!signal.aborted && [...this.#slots.runs].some(({ isReporting }) => isReporting))
+      await this.#slots.released(signal);
   }
 
   async #endLoop(): Promise<void> {

@@ -15,13 +15,15 @@ import { Backlog } from './monitoring/backlog.ts';
 import { Presence } from './monitoring/presence.ts';
 import { Circuits } from './services/circuits.ts';
 import { ServiceRules } from './services/service-rules.ts';
+import type { StickyRouting } from './streams/sticky-routing.ts';
+import { Streams } from './streams/streams.ts';
 import { TaskService } from './task-service.ts';
 import { capacityGate } from './workers/capacity-gate.ts';
 import { WorkerRegistry } from './workers/worker-registry.ts';
 
 export interface PullTransportOptions {
   readonly database: Database;
-  readonly settings: Pick<Settings, 'externalTask'>;
+  readonly settings: Pick<Settings, 'externalTask' | 'matching'>;
   readonly completions: TaskCompletionPort;
   readonly meter: Meter;
   readonly log: Log;
@@ -39,20 +41,19 @@ export interface PullTransport {
   readonly workers: WorkerRegistry;
   readonly presence: Presence;
   readonly backlog: Backlog;
+  readonly streams: Streams;
 }
 
 export function createPullTransport(options: PullTransportOptions): PullTransport {
   const { database, settings, completions, meter, log, replicaId, serviceList } = options;
   const { defaultLockDurationMs, maxAttempts } = settings.externalTask;
+  const common = { database, defaultLockDurationMs, meter, log };
   const dispatcher = new TaskDispatcher({
-    database,
-    defaultLockDurationMs,
+    ...common,
     maxAttempts,
     replicaId,
     gates: [capacityGate],
     serviceList,
-    meter,
-    log,
   });
   const handOff = new HandOff({ dispatcher, defaultLockDurationMs, meter });
   const workers = new WorkerRegistry({ database, dispatcher, log });
@@ -69,21 +70,25 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     meter,
     log,
   });
-  const sink = taskSink(handOff, dispatcher);
+  const streams = new Streams({ ...common, dispatcher, completions, presence, matching: settings.matching });
+  const sink = taskSink(handOff, streams.sticky, dispatcher);
+  const drain = (): Promise<void> => dispatcher.stop().then(() => streams.stop());
   return {
     sink,
     transport: {
       name: 'pull',
       sink,
-      // Results come in through `completions`, so there is nothing to open. Draining answers the waiting fetches.
-      source: { open: () => {}, drain: () => dispatcher.stop() },
+      // Results come in through `completions`, so there is nothing to open. Draining answers the waiting fetches
+      // and moves the streams away.
+      source: { open: () => {}, drain },
       bind: (endpoints) => {
         dispatcher.bind(endpoints);
         backlog.bind(endpoints);
+        streams.sticky.bind(endpoints);
       },
       start: () => dispatcher.start(),
       stop: async () => {
-        await dispatcher.stop();
+        await drain();
         await Promise.all([circuits.stop(), presence.stop()]);
       },
       health: () =>
@@ -96,13 +101,22 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
     workers,
     presence,
     backlog,
+    streams,
   };
 }
 
-function taskSink(handOff: HandOff, dispatcher: TaskDispatcher): TransactionalSink {
+function taskSink(handOff: HandOff, sticky: StickyRouting, dispatcher: TaskDispatcher): TransactionalSink {
   return {
     kind: 'transactional',
-    park: (runner, rows, failedInstances) => handOff.park(runner, rows, failedInstances),
+    park: (runner, rows, failedInstances) => {
+      const kept = sticky.isInUse ? rows.filter((row) => sticky.waitOf(row) !== null) : [];
+      if (kept.length === 0) return handOff.park(runner, rows, failedInstances);
+      const parts = [handOff.park(runner, rows, failedInstances, new Set(kept)), sticky.park(runner, kept)];
+      return {
+        written: Promise.all(parts.map(({ written }) => written)).then(() => {}),
+        settled: (isCommitted) => parts.forEach((part) => part.settled(isCommitted)),
+      };
+    },
     move: (runner, limit) => parkTasks(runner, limit),
     moved: (counts) => dispatcher.parked(counts),
   };

@@ -2,6 +2,7 @@
  * `task:` of a pull channel: what holds for its parked tasks. A value over the operator's ceiling refuses
  * the deployment; nothing is lowered silently.
  */
+import { formatDuration } from '../../base/iso8601.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { constantOf } from '../lint-checks/constant-values.ts';
@@ -28,10 +29,12 @@ const taskKeys = [
   'priority',
   'service',
   'fairness-key',
+  'sticky',
   ...CONTRACT_KEYS,
 ] as const;
 /** The largest failure budget that the operator's own key takes. */
 const MAX_RETRIES = 1_000_000;
+export const MAX_STICKY_MS = 60_000;
 
 /** Null when there is none, or when it is no mapping, which is noted. */
 export function readTaskPolicy(channel: YamlEntry, ceilings: TaskCeilings | null): TaskPolicy | null {
@@ -45,6 +48,7 @@ export function readTaskPolicy(channel: YamlEntry, ceilings: TaskCeilings | null
     retryTimeoutMs: readDuration(entry, 'retry-timeout', ' of task', 0, ceilings?.maxRetryTimeoutMs),
     priority: readPriority(entry),
     ...readSharing(entry),
+    ...readSticky(entry),
     ...readWorkerRules(entry),
     ...(contract === null ? {} : { contract }),
   };
@@ -75,6 +79,15 @@ function readSharing(entry: YamlEntry): Pick<TaskPolicy, 'service' | 'fairnessKe
     ...(service === undefined ? {} : { service }),
     ...(fairnessKey === undefined ? {} : { fairnessKey }),
   };
+}
+
+function readSticky(entry: YamlEntry): Pick<TaskPolicy, 'stickyMs'> {
+  const stickyMs = readDuration(entry, 'sticky', ' of task', 1, undefined);
+  if (stickyMs === null) return {};
+  if (stickyMs <= MAX_STICKY_MS) return { stickyMs };
+  const message = `sticky of task is ${formatDuration(stickyMs)}; it must be at most ${formatDuration(MAX_STICKY_MS)}`;
+  entry.error('SUTRA.CHANNELS.VALUE_INVALID', message, 'sticky');
+  return {};
 }
 
 function readRetries(entry: YamlEntry, ceiling: number | undefined): number | null {

@@ -43,6 +43,8 @@ export interface TaskPolicy {
   /** Absent: the channel's name says its service. */
   readonly service?: string;
   readonly fairnessKey?: CompiledExpression;
+  /** How long a task waits for the worker that had its instance's last one. Absent: it prefers nobody. */
+  readonly stickyMs?: number;
   /** The digest of the only release whose workers get the tasks. Absent: any worker does. */
   readonly release?: string;
   /** The operator's handle for each slot whose secret a worker may lease. */

@@ -142,6 +142,8 @@ export interface ChannelEndpoint {
     /** The digest of the only release that may. Null: any worker may. */
     readonly release: string | null;
     readonly effect: string | null;
+    /** How long a task waits for the worker that had its instance's last one. */
+    readonly stickyMs?: number;
     /** The operator's handle for each slot. */
     readonly credentials: ReadonlyMap<string, string>;
   };

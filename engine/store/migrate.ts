@@ -42,6 +42,7 @@ import * as services from './migrations/0017-services.ts';
 import * as userTasks from './migrations/0018-user-tasks.ts';
 import * as pollers from './migrations/0019-pollers.ts';
 import * as runs from './migrations/0020-runs.ts';
+import * as streams from './migrations/0021-streams.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -72,6 +73,7 @@ export const migrations: readonly Migration[] = [
   userTasks,
   pollers,
   runs,
+  streams,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -141,6 +141,18 @@ export const metricTable = {
     labels: ['reason'],
   },
   sutra_fetches_waiting: { kind: 'gauge', help: 'Fetches that are waiting for tasks.' },
+  sutra_streams_open: { kind: 'gauge', help: 'Streams that workers have registered on this replica.' },
+  sutra_stream_slots: { kind: 'gauge', help: 'Slots of those streams, free or busy.' },
+  sutra_stream_lost_tasks_total: {
+    kind: 'counter',
+    help: 'Locks that ended because their stream broke.',
+    labels: [],
+  },
+  sutra_sticky_tasks_total: {
+    kind: 'counter',
+    help: 'Sticky tasks that went to their preferred worker.',
+    labels: [],
+  },
   sutra_fetch_claims_total: {
     kind: 'counter',
     help: 'SQL statements that tried to lock tasks. Concurrent fetches share one.',

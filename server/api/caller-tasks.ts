@@ -9,6 +9,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { FetchDemand } from '../../channels/pull/dispatch/open-fetch.ts';
+import type { QueueAccess } from '../../channels/pull/dispatch/queue.ts';
 import type { LockProof, TaskService } from '../../channels/pull/task-service.ts';
 import type { CredentialLease } from '../../channels/pull/workers/credential-leases.ts';
 import { scopeWithin, type WorkerCaller } from '../../channels/pull/workers/worker-registry.ts';
@@ -62,10 +63,24 @@ export class CallerTasks {
     demand: Omit<FetchDemand, 'access'>,
     signal: AbortSignal,
   ): ReturnType<TaskService['fetch']> {
-    const worker = await this.#identify(demand.workerId);
-    this.#deps.workers.checkChannels(worker, demand.channels);
-    const access = { scope: scopeWithin(worker, this.#scope), release: worker.releaseDigest };
+    const { access } = await this.admit(demand.workerId, demand.channels);
     return this.#deps.tasks.fetch({ access, ...demand }, signal);
+  }
+
+  /** Checks a worker as a fetch does, and says under which name and with which access it takes tasks. */
+  async admit(
+    workerId: string,
+    channels: readonly string[],
+  ): Promise<{ readonly lockOwner: string; readonly access: QueueAccess }> {
+    const scope = this.#scope;
+    if (scope !== null) for (const channel of channels) requireChannel(scope, channel);
+    if (!isRegistrationId(workerId)) return { lockOwner: this.#ownerOf(workerId), access: { scope } };
+    const worker = await this.#identify(workerId);
+    this.#deps.workers.checkChannels(worker, channels);
+    return {
+      lockOwner: workerId,
+      access: { scope: scopeWithin(worker, scope), release: worker.releaseDigest },
+    };
   }
 
   /** The route's guard has checked the scope. */

@@ -31,6 +31,7 @@ import { workerRoutes } from './rest/routes/workers.ts';
 import { publishedContractRoutes } from './rest/runs/published-contracts.ts';
 import { replayRoutes } from './rest/runs/replay.ts';
 import { runRoutes } from './rest/runs/runs.ts';
+import { queryRoute, streamRoute } from './rest/streams/stream-routes.ts';
 import { credentialRoute } from './rest/tasks/credential-route.ts';
 import { fetchRoute } from './rest/tasks/fetch-route.ts';
 import { lockRoutes } from './rest/tasks/lock-routes.ts';
@@ -52,10 +53,10 @@ export function routeTable(services: Services): readonly Route[] {
 
 /** Our own API, in the order of `/openapi.json`. */
 export function restRoutes(services: Services): readonly RestRoute[] {
+  const taskRoutes = [fetchRoute(services), ...outcomeRoutes(services), ...lockRoutes(services)];
   const routes: readonly RestRoute[] = [
-    fetchRoute(services),
-    ...outcomeRoutes(services),
-    ...lockRoutes(services),
+    ...taskRoutes,
+    streamRoute(services, taskRoutes),
     credentialRoute(services),
     ...externalTaskRoutes(services),
     ...servicePolicyRoutes(services),
@@ -64,6 +65,7 @@ export function restRoutes(services: Services): readonly RestRoute[] {
     backlogRoute(services),
     ...instanceRoutes(services),
     ...instanceCommandRoutes(services),
+    queryRoute(services),
     ...userTaskRoutes(services),
     ...startRoutes(services),
     ...runRoutes(services),

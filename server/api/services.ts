@@ -5,6 +5,7 @@
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import type { Backlog } from '../../channels/pull/monitoring/backlog.ts';
 import type { Presence } from '../../channels/pull/monitoring/presence.ts';
+import type { Streams } from '../../channels/pull/streams/streams.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
 import type { CredentialLeases } from '../../channels/pull/workers/credential-leases.ts';
 import type { WorkerRegistry } from '../../channels/pull/workers/worker-registry.ts';
@@ -192,6 +193,7 @@ export interface Services {
   readonly workers: Pick<WorkerRegistry, keyof WorkerRegistry>;
   readonly credentials: Pick<CredentialLeases, keyof CredentialLeases>;
   readonly policies: ServiceCommands;
+  readonly streams: Streams;
   readonly presence: Pick<Presence, 'catchUp'>;
   readonly backlog: Pick<Backlog, 'read' | 'openEnded' | 'beforeScrape'>;
   readonly instances: InstanceCommands;

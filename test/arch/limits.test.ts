@@ -13,12 +13,14 @@ import { TIMESTAMP_TOLERANCE_SECONDS } from '../../channels/http/signatures.ts';
 import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
 import { DEFAULT_MAX_WAITING } from '../../channels/pull/dispatch/dispatcher.ts';
 import { MAX_COUNTED_QUEUES } from '../../channels/pull/monitoring/backlog.ts';
+import { MAX_WAITING_CHARACTERS, MAX_WAITING_QUERIES } from '../../channels/pull/streams/query-router.ts';
 import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../channels/pull/task-service.ts';
 import { settingRows } from '../../config/schema.ts';
 import { MAX_SECRET_BYTES } from '../../config/secrets.ts';
 import * as configFile from '../../config/yaml-file.ts';
 import { MAX_ADDRESS_BYTES, MAX_PREFETCH } from '../../definitions/channels/read-broker.ts';
 import * as channels from '../../definitions/channels/read-channels.ts';
+import { MAX_STICKY_MS } from '../../definitions/channels/task-policy.ts';
 import { MAX_CREDENTIAL_SLOTS } from '../../definitions/channels/worker-rules.ts';
 import { MAX_LAID_OUT_NODES } from '../../definitions/diagram/process-diagram.ts';
 import { MAX_EXPRESSIONS } from '../../definitions/expression-count.ts';
@@ -65,6 +67,8 @@ import { MAX_ENTRIES } from '../../server/api/rest/routes/principals.ts';
 import { MAX_LISTED_PROCESSES } from '../../server/api/rest/routes/processes.ts';
 import * as releases from '../../server/api/rest/routes/releases.ts';
 import { MAX_CAPACITY } from '../../server/api/rest/routes/workers.ts';
+import * as frames from '../../server/api/rest/streams/frames.ts';
+import { CALLS_PER_SLOT, REGISTER_WITHIN_MS } from '../../server/api/rest/streams/stream-socket.ts';
 import * as fetchRoute from '../../server/api/rest/tasks/fetch-route.ts';
 import { MAX_PROGRESS_BYTES } from '../../server/api/rest/tasks/lock-routes.ts';
 import { MAX_SEARCHED } from '../../server/api/views/sensitive-values.ts';
@@ -145,6 +149,12 @@ const values: Record<string, string> = {
   'Attempts of a step': count(MAX_BACKOFF_ATTEMPTS),
   'Published contracts': count(MAX_RUN_CHANNELS),
   'Inputs of steps': size(MAX_WAITING_BYTES),
+  'Head and body of a frame': `${size(frames.MAX_HEAD_BYTES)}, ${size(frames.MAX_FRAME_BODY_BYTES)}`,
+  'Time to register a stream': `${REGISTER_WITHIN_MS / 1000} s`,
+  'Queries that a stream registers': count(frames.MAX_QUERIES),
+  'Unanswered calls of a stream': count(CALLS_PER_SLOT),
+  'Queries that wait': count(MAX_WAITING_QUERIES, MAX_WAITING_CHARACTERS),
+  'Wait of a sticky task': formatDuration(MAX_STICKY_MS),
   'Progress note': size(MAX_PROGRESS_BYTES),
   'Principals, and keys': count(MAX_PRINCIPALS, MAX_KEYS),
   'Grants or groups': count(MAX_ENTRIES),

@@ -65,10 +65,18 @@ describe('settings from their sources', () => {
         maxLockDurationMs: 3_600_000,
         maxAsyncResponseTimeoutMs: 30_000,
         maxTasks: 100,
+        requiresLockToken: false,
         retries: 3,
         maxRetries: 1_000,
         retryTimeoutMs: 10_000,
         maxRetryTimeoutMs: 86_400_000,
+      },
+      matching: {
+        dispatchWaitMs: 10_000,
+        queryTimeoutMs: 10_000,
+        pingIntervalMs: 20_000,
+        maxSlotsPerStream: 256,
+        maxSlots: 100_000,
       },
       credentials: { handles: [] },
       outbox: {

@@ -14,6 +14,7 @@ export const evidenceParts = [
   'initdb',
   'browser',
   'promtool',
+  'nginx',
   'rabbitmq',
   'nats',
   'mqtt',

@@ -31,6 +31,7 @@ import {
   type FaultName,
   type ServerAnswer,
 } from './fault-proxy-faults.ts';
+import { relayStream } from './fault-proxy-streams.ts';
 
 /** Of the pull surface; `other` is everything else. */
 export const callKinds = [
@@ -66,7 +67,7 @@ export class FaultProxy {
   readonly #struck = new Map<CallKind, number>();
   readonly #passed = new Map<CallKind, number>();
   /** Fetches that are with the server, or on their way there. */
-  readonly #openPolls = new Set<IncomingMessage>();
+  readonly #openPolls = new Set<object>();
   #lastPolledAt = Number.NEGATIVE_INFINITY;
   #listener: Listener;
   #faultEnd = newEnd();
@@ -84,6 +85,9 @@ export class FaultProxy {
         forward: () => this.#forward(request, null),
       });
     });
+    this.#http.on('upgrade', (request, _socket, head) =>
+      relayStream(request, head, target, (kind) => this.#judgeFrame(kind)),
+    );
     // The worker's patience is what is tested, not this server's.
     this.#http.requestTimeout = 0;
     this.#http.headersTimeout = 0;
@@ -193,6 +197,23 @@ export class FaultProxy {
       // The server or the caller has gone: to the other one it is the connection that ends.
       call.socket.destroy();
     }
+  }
+
+  #judgeFrame(kind: CallKind) {
+    const fault = this.#strikes.get(kind);
+    if (fault !== undefined)
+      return {
+        fault,
+        number: this.#count(this.#struck, kind),
+        end: isEndless(fault) ? NO_END : this.#faultEnd.signal,
+      };
+    this.#count(this.#passed, kind);
+    const poll = {};
+    if (kind === 'fetch') {
+      this.#openPolls.add(poll);
+      this.#lastPolledAt = performance.now();
+    }
+    return { answered: () => this.#openPolls.delete(poll) };
   }
 
   #notePoll(poll: IncomingMessage, { response }: Call): void {

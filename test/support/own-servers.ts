@@ -1,4 +1,4 @@
-/** A PostgreSQL server and a PgBouncer of a test's own, for what must not be done to the shared server. */
+/** A PostgreSQL server, a PgBouncer and an nginx of a test's own, for what must not be done to the shared server. */
 import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -25,9 +25,10 @@ const serverFolder = folders.find((folder) =>
 );
 
 export const hasPgBouncer = folderOf('pgbouncer') !== undefined;
+export const hasNginx = folderOf('nginx') !== undefined;
 export const hasServerPrograms = serverFolder !== undefined && folderOf('openssl') !== undefined;
 
-/** Neither server runs as root. */
+/** No server runs as root. */
 const idOf = (flag: string) => Number(spawnSync('id', [flag, 'nobody'], { encoding: 'utf8' }).stdout);
 const user = process.getuid?.() === 0 ? { uid: idOf('-u'), gid: idOf('-g') } : undefined;
 
@@ -38,7 +39,10 @@ function makeDirectory(): string {
 }
 
 function pathOf(program: string): string {
-  return join((/^(?:openssl|pgbouncer)$/.test(program) ? folderOf(program) : serverFolder) ?? '', program);
+  return join(
+    (/^(?:openssl|pgbouncer|nginx)$/.test(program) ? folderOf(program) : serverFolder) ?? '',
+    program,
+  );
 }
 
 /** Resolves when the server has written `ready` to its log. */
@@ -183,4 +187,39 @@ export async function startPgBouncer(serverUrl: string, settings: Record<string,
     adminUrl: `${base}/pgbouncer`,
     stop: () => end(child, 'SIGTERM', directory),
   };
+}
+
+/** A load balancer in front of the engines at `ports`, which closes a connection that is idle for `idleSeconds`. */
+export async function startNginx(ports: readonly number[], idleSeconds: number) {
+  const directory = makeDirectory();
+  const port = await freePort();
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
+    (name) => `${name}_temp_path ${name};`,
+  );
+  const config = `daemon off; pid nginx.pid; error_log stderr notice; events {}
+http {
+  access_log off; ${temporary.join(' ')}
+  upstream sutra { ${ports.map((each) => `server 127.0.0.1:${each} max_fails=0;`).join(' ')} }
+  server {
+    listen 127.0.0.1:${port};
+    location / { proxy_pass http://sutra; }
+    location = /sutra/streams {
+      proxy_pass http://sutra;
+      proxy_http_version 1.1;
+      proxy_set_header Host $http_host;
+      proxy_set_header Upgrade $http_upgrade;
+      proxy_set_header Connection upgrade;
+      proxy_read_timeout ${idleSeconds}s;
+    }
+  }
+}`;
+  writeFileSync(join(directory, 'nginx.conf'), config);
+  const child = await launch(
+    'nginx',
+    ['-p', directory, '-c', 'nginx.conf', '-e', 'stderr'],
+    directory,
+    /start worker process/,
+  );
+  recordEvidence('nginx');
+  return { url: `http://127.0.0.1:${port}`, stop: () => end(child, 'SIGTERM', directory) };
 }

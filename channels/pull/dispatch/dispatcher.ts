@@ -6,8 +6,9 @@
  * empty (`empty-queues.ts`). An idle fetch costs only memory and one timer. It is woken when a task is parked here or on
  * another replica, a lock expires or is released, a retry is due, a deployment arrives, or the wake timer ticks (`wake-ups.ts`).
  *
- * A task is locked in three ways: by a claim, by a hand-off in the commit that parks it (`hand-off.ts`), and by its id
- * (`TaskService.lock`). Any rule about who may lock a task, or when, must cover all three.
+ * A task is locked in four ways: by a claim, by a hand-off in the commit that parks it (`hand-off.ts`), by its id
+ * (`TaskService.lock`), and by the worker that it prefers (`sticky-routing.ts`). Any rule about who may lock a task, or
+ * when, must cover all four.
  *
  * D1 Each queue is first come, first served: a wake-up takes the oldest idle fetch, and a claim serves the oldest first.
  * D2 Parking k tasks wakes at most k fetches here, and other replicas are notified of the rest. A notification of several
@@ -41,7 +42,7 @@ import { EmptyQueues } from './empty-queues.ts';
 import type { Gate, Stop } from './gates.ts';
 import { LiveQueues } from './live-queues.ts';
 import { startLongTimer } from './long-timer.ts';
-import { openFetch, type FetchDemand, type OpenFetch } from './open-fetch.ts';
+import { END_WAIT, openFetch, type FetchDemand, type OpenFetch } from './open-fetch.ts';
 import { QueueLists } from './queue-lists.ts';
 import { gateOf, type Queue, type QueueEndpoint } from './queue.ts';
 import { ServiceGates, type ServiceList } from './service-gates.ts';
@@ -301,7 +302,7 @@ export class TaskDispatcher implements Service {
     const nowMs = performance.now();
     if (isPolling && this.#empty.without(queues, nowMs).length === 0) return resolve([]);
     const isBehindOthers = waitMs > 0 && queues.every((key) => this.#waiting.idleCount(key) > 0);
-    const onGone = (): void => this.#hungUp(fetch);
+    const onGone = (): void => (disconnected.reason === END_WAIT ? this.#expire(fetch) : this.#hungUp(fetch));
     const timer = startLongTimer(waitLengthMs(waitMs, this.#waiting.size, nowMs), () => this.#expire(fetch));
     const finish = (): void => {
       timer.cancel();

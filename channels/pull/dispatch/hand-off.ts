@@ -48,11 +48,16 @@ export class HandOff {
     this.#options = options;
   }
 
-  /** As `TransactionalSink.park`. */
-  park(runner: StatementRunner, rows: readonly OutgoingRow[], failedInstances: ReadonlySet<string>): Parking {
+  /** As `TransactionalSink.park`. @param kept rows that are not handed off */
+  park(
+    runner: StatementRunner,
+    rows: readonly OutgoingRow[],
+    failedInstances: ReadonlySet<string>,
+    kept?: ReadonlySet<OutgoingRow>,
+  ): Parking {
     const { dispatcher, defaultLockDurationMs, meter } = this.#options;
     const fetchable = rows.filter((row) => !failedInstances.has(row.instanceId));
-    const deals = this.#deal(fetchable);
+    const deals = this.#deal(kept === undefined ? fetchable : fetchable.filter((row) => !kept.has(row)));
     const locks = rows.map((row) => newLock(row, deals.get(row.id)));
     let born: readonly BornLocked[] = [];
     const written = insertTasks(runner, rows, locks, defaultLockDurationMs).then((answer) => {

@@ -16,6 +16,9 @@ export interface FetchDemand extends FetchTerms {
   readonly isPolling?: boolean;
 }
 
+/** As the reason of a fetch's abort: its wait ends, but it still takes the tasks that are being locked for it. */
+export const END_WAIT = Symbol('end the wait');
+
 /** A fetch that waits, until it is answered. */
 export interface OpenFetch extends WaitingFetch {
   state: FetchState;

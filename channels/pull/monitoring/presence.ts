@@ -30,6 +30,7 @@ export interface Contact {
   readonly demand: FetchDemand;
   slots: number;
   openCount: number;
+  isStreaming: boolean;
 }
 
 export class Presence {
@@ -54,7 +55,7 @@ export class Presence {
     let contact = contacts.find((known) => isSameDemand(known.demand, demand));
     if (contact === undefined) {
       if (contacts.length >= MAX_LISTS) return null;
-      contact = { demand, slots: 0, openCount: 0 };
+      contact = { demand, slots: 0, openCount: 0, isStreaming: false };
       contacts.push(contact);
       this.#hasNews = true;
       this.#arm();
@@ -128,7 +129,11 @@ function isSameDemand({ channels }: FetchDemand, other: FetchDemand): boolean {
   );
 }
 
-function rowOf({ demand: { workerId, access, channels: asked }, slots }: Contact): PollerContact {
+function rowOf({
+  demand: { workerId, access, channels: asked },
+  slots,
+  isStreaming,
+}: Contact): PollerContact {
   const channels = [...new Set(asked)].toSorted();
   return {
     id: sha256(JSON.stringify([workerId, channels, access])).toString('base64url'),
@@ -138,5 +143,6 @@ function rowOf({ demand: { workerId, access, channels: asked }, slots }: Contact
     channels,
     access,
     slots,
+    isStreaming,
   };
 }

@@ -43,6 +43,12 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     isLockedByInstance: true,
     hashColumn: 'id',
   },
+  {
+    name: 'worker_query',
+    key: { id: 'uuid' },
+    owner: 'instance_id',
+    columns: { request: 'text', response: 'text' },
+  },
   { name: 'user_task', key: { id: 'uuid' }, owner: 'instance_id', columns: { title: 'text' } },
   {
     name: 'outbox',

@@ -31,7 +31,7 @@ export function listReleases(
   return readPage<Release>(database, { list, builder, page }, ({ id }) => [id]);
 }
 
-export const WORKER_KINDS = ['registered', 'polling'] as const;
+export const WORKER_KINDS = ['registered', 'polling', 'streaming'] as const;
 export const WORKER_STATUSES = ['active', 'revoked'] as const;
 
 /** Null: not filtered by. */
@@ -63,9 +63,9 @@ export interface WorkerSummary extends NewRegistration {
 
 type OfRegistration = 'releaseId' | 'releaseDigest' | 'capacity' | 'activeLocks' | 'registeredAt';
 
-/** A worker that is known only from its fetches. */
+/** A worker that is known only from its fetches or its stream. */
 export type PollerSummary = Omit<WorkerSummary, 'kind' | OfRegistration> &
-  Readonly<Record<OfRegistration, null>> & { readonly kind: 'polling' };
+  Readonly<Record<OfRegistration, null>> & { readonly kind: 'polling' | 'streaming' };
 
 const REGISTERED = `
 SELECT w.id::text AS id, 'registered' AS kind, w.name, w.principal_id AS "principalId", w.release_id AS "releaseId",
@@ -85,12 +85,12 @@ CROSS JOIN LATERAL (
 
 /** The id is the lock owner here. A worker that fetched under two scopes belongs to no single tenant. */
 const POLLING = `
-SELECT p.lock_owner, 'polling', NULL, NULL, NULL, NULL,
+SELECT p.lock_owner, CASE WHEN bool_or(p.is_streaming) THEN 'streaming' ELSE 'polling' END, NULL, NULL, NULL, NULL,
   CASE WHEN count(DISTINCT COALESCE(p.tenant, '')) = 1 THEN min(p.tenant) END,
   CASE WHEN count(DISTINCT COALESCE(p.module, '')) = 1 THEN min(p.module) END,
-  array_agg(DISTINCT asked.channel), max(p.slots), NULL, NULL, 'active', true, NULL, max(p.last_contact_at), NULL
+  array_remove(array_agg(DISTINCT asked.channel), NULL), max(p.slots), NULL, NULL, 'active', true, NULL, max(p.last_contact_at), NULL
 FROM poller AS p
-CROSS JOIN LATERAL jsonb_array_elements_text(p.channels) AS asked (channel)
+LEFT JOIN LATERAL jsonb_array_elements_text(p.channels) AS asked (channel) ON true
 WHERE ${isLately('p.last_contact_at')}
   AND p.access -> 'release' IS NULL
 GROUP BY p.lock_owner`;
@@ -110,15 +110,15 @@ export async function listWorkers(
   if (present !== null) builder.where('isPresent', present);
   if (page.cursor !== null) {
     const key = decodeCursor(WORKER_LIST, page.cursor, [/^[a-z]+$/, /^.+$/s]);
-    builder.whereRaw('(kind, id COLLATE "C") < (?, ?)', [...key]);
+    builder.whereRaw(`(kind = 'registered', id COLLATE "C") < (? = 'registered', ?)`, [...key]);
   }
   const { rows, nextCursor } = await readPage<WorkerSummary | PollerSummary>(
     database,
-    { list: WORKER_LIST, builder: builder.orderByRaw('kind DESC, id COLLATE "C" DESC'), page },
+    { list: WORKER_LIST, builder: builder.orderByRaw(`kind = 'registered' DESC, id COLLATE "C" DESC`), page },
     ({ kind, id }) => [kind, id],
   );
   const named = rows.map((row) =>
-    row.kind === 'polling' ? { ...row, id: workerIdOf(row.id), principalId: principalIdOf(row.id) } : row,
+    row.kind !== 'registered' ? { ...row, id: workerIdOf(row.id), principalId: principalIdOf(row.id) } : row,
   );
   return { rows: named, nextCursor };
 }

@@ -209,8 +209,12 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
       if (typeof row.nextKey === 'string') nextKeys?.set(queue, row.nextKey);
     }
   }
-  const result = { tasks: withoutDamaged(openTasks, connection.cipher, tasks), contendedIds, leftover };
+  const result = { tasks: openFetched(connection, tasks), contendedIds, leftover };
   return nextKeys === null ? result : { nextKeys, ...result };
+}
+
+export function openFetched(connection: Connection, tasks: readonly FetchedTask[]): readonly FetchedTask[] {
+  return withoutDamaged(openTasks, connection.cipher, tasks);
 }
 
 /** The cheapest statement that can do the claim, and the values that it takes beyond those of the usual one. */

@@ -20,18 +20,20 @@ export interface PollerContact extends Poller {
   readonly module: string | null;
   /** The most tasks that it asked for in one fetch. */
   readonly slots: number;
+  readonly isStreaming: boolean;
 }
 
 /** Uses `poller_pkey`. Rows are locked in the order of their ids, so two replicas cannot deadlock. */
 export const NOTE_POLLERS: Statement = {
   name: 'note_pollers',
   text: `
-INSERT INTO poller (id, lock_owner, tenant, module, channels, access, slots, last_contact_at)
-SELECT p.id, p."lockOwner", p.tenant, p.module, p.channels, p.access, p.slots, now()
+INSERT INTO poller (id, lock_owner, tenant, module, channels, access, slots, is_streaming, last_contact_at)
+SELECT p.id, p."lockOwner", p.tenant, p.module, p.channels, p.access, p.slots, p."isStreaming", now()
 FROM jsonb_to_recordset($1::jsonb)
-  AS p (id text, "lockOwner" text, tenant text, module text, channels jsonb, access jsonb, slots integer)
+  AS p (id text, "lockOwner" text, tenant text, module text, channels jsonb, access jsonb, slots integer, "isStreaming" boolean)
 ORDER BY p.id
-ON CONFLICT (id) DO UPDATE SET slots = excluded.slots, last_contact_at = excluded.last_contact_at`,
+ON CONFLICT (id) DO UPDATE SET slots = excluded.slots, is_streaming = excluded.is_streaming,
+  last_contact_at = excluded.last_contact_at`,
 };
 
 /** Each id once. */

@@ -4,6 +4,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { httpChannelCodes } from '../../../channels/http/codes.ts';
 import { pullCodes } from '../../../channels/pull/codes.ts';
 import { serviceCodes } from '../../../channels/pull/services/codes.ts';
+import { streamCodes } from '../../../channels/pull/streams/codes.ts';
 import { workerCodes } from '../../../channels/pull/workers/codes.ts';
 import { configCodes } from '../../../config/codes.ts';
 import { bpmnCodes } from '../../../definitions/bpmn/codes.ts';
@@ -44,6 +45,7 @@ export const codeTables: ReadonlyArray<readonly [folder: string, table: CodeTabl
   ['engine/runs', runCodes],
   ['channels/pull', pullCodes],
   ['channels/pull/services', serviceCodes],
+  ['channels/pull/streams', streamCodes],
   ['channels/pull/workers', workerCodes],
   ['server/api/errors', compatCodes],
   ['channels/http', httpChannelCodes],

@@ -1,4 +1,5 @@
 /** A route's response, before it is written to the socket. */
+import type { IncomingMessage } from 'node:http';
 
 export type AnswerBody =
   | { readonly kind: 'json'; readonly value: unknown }
@@ -10,6 +11,8 @@ export interface Answer {
   readonly status: number;
   readonly body: AnswerBody;
   readonly headers?: Readonly<Record<string, string>>;
+  /** Accepts a WebSocket handshake: it gets the request's connection, and writes the response itself. */
+  readonly upgrade?: (request: IncomingMessage) => void;
   /** Called once if the answer could not be handed over whole. */
   readonly undelivered?: (() => Promise<void>) | undefined;
 }

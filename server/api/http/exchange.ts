@@ -18,6 +18,7 @@ import type { Connection } from './connection.ts';
 import type { Protocol } from './protocol.ts';
 import { ClientGoneError, discardBody, readBody } from './read-body.ts';
 import type { HeaderList } from './security-headers.ts';
+import { switchProtocols } from './upgrade.ts';
 
 /** A flat list, which Node does not take apart. An answer's own headers come before the common ones. */
 function headersOf(
@@ -122,6 +123,11 @@ export class Exchange {
   async answer(answer: Answer): Promise<void> {
     if (this.#state !== 'open') {
       this.#giveBack(answer.undelivered);
+      return;
+    }
+    if (answer.upgrade !== undefined) {
+      switchProtocols(this.response);
+      answer.upgrade(this.request);
       return;
     }
     // Before the state changes: a value that JSON cannot hold must still be answered, as our own fault.

@@ -27,6 +27,7 @@ import { RequestBatch } from './request-batch.ts';
 import type { Router } from './router.ts';
 import { securityHeaders } from './security-headers.ts';
 import type { TlsFiles } from './tls-files.ts';
+import { Request, responseToHandshake } from './upgrade.ts';
 
 export interface HttpServerOptions {
   readonly host: string;
@@ -94,7 +95,8 @@ export class HttpServer {
       keepAlive: `timeout=${Math.floor(timeouts.keepAliveMs / 1000)}`,
       commonHeaders: securityHeaders(options.tls !== null),
     };
-    const serverOptions = {
+    const serverOptions: ServerOptions = {
+      IncomingMessage: Request,
       connectionsCheckingInterval: Math.min(TIMEOUT_CHECK_MS, timeouts.headersMs),
       headersTimeout: timeouts.headersMs,
       requestTimeout: timeouts.requestMs,
@@ -179,6 +181,10 @@ export class HttpServer {
       this.#trackSocket(socket);
     });
     server.on('request', take);
+    server.on('upgrade', (request: IncomingMessage, _socket: Socket, head: Buffer) => {
+      const response = responseToHandshake(request, head);
+      if (response !== null) take(request, response);
+    });
     // The body reader sends "100 Continue" itself, once it wants the body.
     server.on('checkContinue', take);
     server.on('checkExpectation', (request: IncomingMessage, response: ServerResponse) => {

@@ -31,6 +31,8 @@ const ID_FIELDS = [
   'processInstanceKey',
 ];
 
+type Target = Pick<Exchange, 'path' | 'query'>;
+
 export class AuditLog {
   readonly #database: Database;
   readonly #log: Log;
@@ -44,13 +46,13 @@ export class AuditLog {
   }
 
   /** Runs the route's handler. */
-  handle(route: Route, call: Call, exchange: Exchange): Promise<Answer> {
+  handle(route: Route, call: Call, exchange: Target): Promise<Answer> {
     return isRecorded(route, call.caller.principal)
       ? this.#record(route, call, exchange)
       : route.handle(call);
   }
 
-  async #record(route: Route, call: Call, { path, query }: Exchange): Promise<Answer> {
+  async #record(route: Route, call: Call, { path, query }: Target): Promise<Answer> {
     const id = newId();
     // A query that no schema checks, such as that of a channel's path, may hold a sender's secret.
     const target = route.query === null || query === '' ? path : `${path}?${query}`;

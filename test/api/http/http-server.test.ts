@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
-import { IncomingMessage, ServerResponse } from 'node:http';
+import { ServerResponse } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
+import { Request } from '../../../server/api/http/upgrade.ts';
 import {
   assertProblem,
   fetchBody,
@@ -501,7 +502,7 @@ describe('the HTTP server bounds what a client can hold', () => {
     const onFinish = (message: unknown): void => {
       const { request, response } = message as { request: object; response: object };
       seen.push(
-        Object.getPrototypeOf(request) === IncomingMessage.prototype,
+        Object.getPrototypeOf(request) === Request.prototype,
         Object.getPrototypeOf(response) === ServerResponse.prototype,
         'params' in request,
       );

@@ -24,6 +24,8 @@ const nameOf = ({ method, path }): string => `${method} ${path}`;
 const ALLOWED: [RegExp, string][] = [
   [/^GET \/(sutra\/(health\/|login$)|console\b)/, 'anybody'],
   [/\/statistics$/, 'viewer operator'],
+  [/\/queries\//, 'viewer operator'],
+  [/^GET \/sutra\/streams$/, 'worker'],
   [/^GET \/(sutra\/me|openapi.json|v2\/topology|engine-rest\/(version|engine))$/, ROLES.join(' ')],
   [/^\w+ \/admin\/(principals|audit|settings|instances\/\{id\}\/block)/, ''],
   [/^POST \/admin\/contracts$/, 'deployer'],

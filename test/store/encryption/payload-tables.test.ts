@@ -33,6 +33,7 @@ const READABLE = {
   service: 'policy pause_reason starts',
   schema_migration: 'checksum',
   worker: 'principal_id channels',
+  worker_stream: 'channels queries access',
   worker_release: 'digest capabilities metadata',
   task_attempt: 'token_hash completion_id reason_code error_code',
   user_task: 'assignee candidate_users candidate_groups form_key',

@@ -55,7 +55,7 @@ export const releaseSchemas: Readonly<Record<string, Schema>> = {
       lastContactAt: { ...instant, description: 'Exact to ten seconds.' },
       revokedAt: orNull(instant),
     },
-    'What only a registration knows is null for a worker of the kind `polling`.',
+    'What only a registration knows is null for a worker of the kind `polling` or `streaming`.',
   ),
   WorkerPage: object({ workers: listOf(schemaRef('Worker')), nextCursor: orNull(text) }),
   Backlog: object({

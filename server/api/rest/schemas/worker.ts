@@ -1,5 +1,6 @@
 /** JSON Schemas of the responses to workers, and to operators' commands on tasks. */
 import {
+  anyJson,
   count,
   flag,
   instant,
@@ -37,6 +38,8 @@ function verdicts(answer: string): Schema {
 }
 
 export const workerSchemas: Readonly<Record<string, Schema>> = {
+  StreamFrameHead: { type: 'object', properties: { type: text }, required: ['type'] },
+  QueryAnswer: object({ result: anyJson }),
   FetchedTasks: object({ tasks: listOf(schemaRef('LockedTask')) }),
   LockedTask: object({
     id: uuid,

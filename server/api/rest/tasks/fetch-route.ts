@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { simplifyTerms, type FetchTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
 import type { FetchDemand } from '../../../../channels/pull/dispatch/open-fetch.ts';
-import { invalidField } from '../../../../channels/pull/task-limits.ts';
+import { invalidField, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { bytesAnswer } from '../../http/answer.ts';
@@ -17,6 +17,14 @@ export const MAX_CHANNELS = 100;
 type Entry =
   | string
   | { readonly name: string; readonly lockDuration: number | null; readonly maxTasks: number | null };
+
+export interface FetchBody {
+  readonly workerId: string;
+  readonly channels: readonly Entry[];
+  readonly lockDuration: number | null;
+  readonly maxTasks: number | null;
+  readonly asyncResponseTimeout: number | null;
+}
 
 export function fetchRoute(deps: TaskDeps): RestRoute {
   const { limits } = deps.tasks;
@@ -53,23 +61,22 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
       'SUTRA.WORKER.EFFECT_MISMATCH',
     ],
     handle: async (call) => {
-      const { body, signal } = call;
-      const forAll = { maxTasks: body.maxTasks ?? limits.maxTasks.max, lockDurationMs: body.lockDuration };
-      const waitMs = body.asyncResponseTimeout ?? limits.wait.max;
-      const { channels } = body;
-      const wanted = channels.every((channel) => typeof channel === 'string')
-        ? { channels, ...forAll }
-        : withTerms(channels, forAll);
-      const fetched = await tasksFor(deps, call).fetch(
-        { workerId: body.workerId, waitMs, ...wanted },
-        signal,
-      );
+      const fetched = await tasksFor(deps, call).fetch(demandOf(call.body, limits), call.signal);
       return {
         undelivered: fetched.release,
         ...bytesAnswer(200, 'application/json', encodeFetchAnswer(fetched.tasks)),
       };
     },
   });
+}
+
+export function demandOf(body: FetchBody, limits: TaskLimits): Omit<FetchDemand, 'access'> {
+  const forAll = { maxTasks: body.maxTasks ?? limits.maxTasks.max, lockDurationMs: body.lockDuration };
+  const { channels } = body;
+  const wanted = channels.every((channel) => typeof channel === 'string')
+    ? { channels, ...forAll }
+    : withTerms(channels, forAll);
+  return { workerId: body.workerId, waitMs: body.asyncResponseTimeout ?? limits.wait.max, ...wanted };
 }
 
 /** A plain name may come twice. An object must be the only entry of its name, because two could ask for different things. */

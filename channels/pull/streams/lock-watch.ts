@@ -1,0 +1,85 @@
+/**
+ * Tells streams when one of their locks has ended. It polls the locks, because a lock can end in many ways and on any
+ * replica, and a notification from each of those commits would slow down installations that use no stream.
+ * A task that is done within `MIN_AGE_MS` costs nothing.
+ */
+import { clearTimeout, setTimeout } from 'node:timers';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { findEndedLocks } from '../../../engine/store/streams/locks.ts';
+import { explainTasks } from '../../../engine/store/tasks/tasks.ts';
+import { taskRefusal } from '../../../engine/store/tasks/verdict.ts';
+import type { Stream, StreamLock } from './stream.ts';
+
+/** Together they keep the promise that a handler is aborted within a second. */
+const INTERVAL_MS = 400;
+const MIN_AGE_MS = 200;
+const LOCKS_PER_STATEMENT = 2_000;
+
+interface Watched extends StreamLock {
+  readonly workerId: string;
+  readonly stream: Stream;
+}
+
+export class LockWatch {
+  readonly #database: Database;
+  readonly #warn: (error: unknown) => void;
+  readonly #streams = new Set<Stream>();
+  #timer: NodeJS.Timeout | null = null;
+  #checking: Promise<void> = Promise.resolve();
+  #isStopped = false;
+
+  constructor(database: Database, warn: (error: unknown) => void) {
+    this.#database = database;
+    this.#warn = warn;
+  }
+
+  /** Until it holds no lock. */
+  watch(stream: Stream): void {
+    this.#streams.add(stream);
+    this.#arm();
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    if (this.#timer !== null) clearTimeout(this.#timer);
+    await this.#checking;
+  }
+
+  #arm(): void {
+    if (this.#isStopped || this.#streams.size === 0) return;
+    this.#timer ??= setTimeout(() => {
+      this.#checking = this.#check()
+        .catch(this.#warn)
+        .then(() => {
+          this.#timer = null;
+          this.#arm();
+        });
+    }, INTERVAL_MS).unref();
+  }
+
+  async #check(): Promise<void> {
+    const before = performance.now() - MIN_AGE_MS;
+    const locks: Watched[] = [];
+    for (const stream of this.#streams) {
+      if (stream.locks.size === 0) this.#streams.delete(stream);
+      for (const lock of stream.locks.values()) {
+        if (lock.heldSince < before) locks.push({ ...lock, workerId: stream.terms.lockOwner, stream });
+      }
+    }
+    while (locks.length > 0) {
+      const ended = await findEndedLocks(this.#database, locks.splice(0, LOCKS_PER_STATEMENT));
+      if (ended.length > 0) await this.#cancel(ended);
+    }
+  }
+
+  async #cancel(ended: readonly Watched[]): Promise<void> {
+    const explained = await explainTasks(this.#database, ended);
+    for (const lock of ended) {
+      const { stream, lockToken, taskId } = lock;
+      const verdict = explained.get(taskId)?.verdict ?? 'NOT_FOUND';
+      if (verdict === 'HOLDS_LOCK' || !stream.locks.has(lockToken)) continue;
+      stream.forget(lockToken);
+      stream.peer.cancel(lock, taskRefusal(verdict, taskId));
+    }
+  }
+}

@@ -1,0 +1,237 @@
+/**
+ * One registered stream: its slots, the locks that it holds, its one open fetch and its running queries. It knows no frames.
+ *
+ * M1 A task is held from before it is sent until its outcome is taken, its lock ends, or the stream closes.
+ * M2 A task that was locked for a stream but not sent is released, and uses no retry.
+ * M3 On a stream that answers queries, tasks and queries share the slots. Tasks never get the reserved ones, and a slot that
+ *    becomes free is offered to waiting queries first.
+ */
+import { clearTimeout, setTimeout } from 'node:timers';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { EngineError } from '../../../base/engine-error.ts';
+import { newId } from '../../../base/new-id.ts';
+import type { Query } from '../../../engine/store/streams/queries.ts';
+import type { TaskLock } from '../../../engine/store/tasks/tasks.ts';
+import type { LockedTask } from '../dispatch/claim-plan.ts';
+import { END_WAIT, type FetchDemand } from '../dispatch/open-fetch.ts';
+import type { QueueAccess } from '../dispatch/queue.ts';
+
+export interface StreamTerms {
+  /** The worker's id as `lock_owner` has it. */
+  readonly lockOwner: string;
+  readonly access: QueueAccess;
+  readonly channels: readonly string[];
+  readonly queries: readonly string[];
+  /** The reserved ones included. */
+  readonly slots: number;
+  readonly reservedSlots: number;
+}
+
+export interface StreamLock extends TaskLock {
+  readonly lockToken: string;
+  /** Monotonic milliseconds. */
+  readonly heldSince: number;
+}
+
+export type StreamDemand = Omit<FetchDemand, 'access'>;
+
+/** The worker's end of a stream. */
+export interface StreamPeer {
+  /** Fetches as the stream's caller. */
+  fetch(demand: StreamDemand, signal: AbortSignal): Promise<readonly LockedTask[]>;
+  cancel(lock: StreamLock, refusal: EngineError): void;
+  query(query: Query): void;
+}
+
+export type QueryOutcome =
+  /** `text` is JSON for a result, and a message for a failure. */
+  { readonly kind: 'result' | 'failure'; readonly text: string } | { readonly kind: 'timeout' | 'lost' };
+
+/** What a stream needs of its replica. */
+export interface StreamHost {
+  /** Resolves when the queries that wait have been offered the free slots. */
+  dispatchQueries(): Promise<void>;
+  /** `hasMore`: some are left for a later fetch. */
+  claimSticky(
+    demand: FetchDemand,
+  ): Promise<{ readonly tasks: readonly LockedTask[]; readonly hasMore: boolean }>;
+  /** The tasks are about to be sent. Never rejects. */
+  serving(stream: Stream, tasks: readonly LockedTask[]): Promise<void>;
+  release(tasks: readonly LockedTask[]): Promise<void>;
+}
+
+interface OpenFetch {
+  /** Ends the current wait. The fetch then starts another, unless it is no longer the stream's. */
+  wait: AbortController;
+  room: number;
+}
+
+export class Stream {
+  readonly id = newId();
+  readonly terms: StreamTerms;
+  readonly peer: StreamPeer;
+  /** Without those that it has declined. */
+  channels: readonly string[];
+  readonly #host: StreamHost;
+  /** By token. */
+  readonly #locks = new Map<string, StreamLock>();
+  /** The tokens of the tasks whose outcome has not arrived. */
+  readonly #working = new Set<string>();
+  /** By the id of the query. Null: the slot is kept for it. */
+  readonly #running = new Map<string, ((outcome: QueryOutcome) => void) | null>();
+  #fetch: OpenFetch | null = null;
+  #hasStickyTasks = false;
+  #state: 'active' | 'draining' | 'closed' = 'active';
+
+  constructor(terms: StreamTerms, peer: StreamPeer, host: StreamHost) {
+    this.terms = terms;
+    this.peer = peer;
+    this.channels = terms.channels;
+    this.#host = host;
+  }
+
+  get locks(): ReadonlyMap<string, StreamLock> {
+    return this.#locks;
+  }
+
+  get isActive(): boolean {
+    return this.#state === 'active';
+  }
+
+  get freeSlots(): number {
+    return this.terms.slots - this.#working.size - this.#running.size;
+  }
+
+  /** Waits for tasks and holds them. It ends the fetch before it. */
+  async fetch(demand: StreamDemand): Promise<readonly LockedTask[]> {
+    this.endFetch();
+    const open: OpenFetch = { wait: new AbortController(), room: 0 };
+    this.#fetch = open;
+    const until = performance.now() + demand.waitMs;
+    for (let { waitMs } = demand; ; waitMs = Math.max(until - performance.now(), 0)) {
+      if (this.terms.queries.length > 0) await this.#host.dispatchQueries();
+      if (this.#fetch !== open || !this.isActive) return [];
+      if (open.wait.signal.aborted) open.wait = new AbortController();
+      open.room = this.#roomForTasks();
+      const channels = demand.channels.filter((name) => this.channels.includes(name));
+      const maxTasks = Math.min(demand.maxTasks, open.room);
+      const tasks = await this.#wait({ ...demand, channels, maxTasks, waitMs }, open.wait.signal);
+      if (tasks.length > 0) return this.#handOut(tasks);
+      if (!open.wait.signal.aborted) return tasks;
+    }
+  }
+
+  /** The open fetch is answered now, with the tasks that are already being locked for it. */
+  endFetch(): void {
+    this.#interrupt();
+    this.#fetch = null;
+  }
+
+  /** A task waits for this worker. */
+  noticeStickyTask(): void {
+    this.#hasStickyTasks = true;
+    this.#interrupt();
+  }
+
+  hold({ taskId, tokenHash }: TaskLock, lockToken: string): void {
+    this.#locks.set(lockToken, { taskId, tokenHash, lockToken, heldSince: performance.now() });
+    this.#working.add(lockToken);
+  }
+
+  /** The task's outcome has arrived, so its slot is free. */
+  handled(lockToken: string): void {
+    if (this.#working.delete(lockToken)) this.#slotFreed();
+  }
+
+  forget(lockToken: string): void {
+    this.#locks.delete(lockToken);
+    this.handled(lockToken);
+  }
+
+  /** It is not offered this channel again. */
+  decline(channel: string): void {
+    this.channels = this.channels.filter((name) => name !== channel);
+    this.#interrupt();
+  }
+
+  /** Keeps a slot until `endQuery`. */
+  reserve(queryId: string): void {
+    this.#running.set(queryId, null);
+    this.#roomChanged();
+  }
+
+  ask(query: Query, timeoutMs: number): Promise<QueryOutcome> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => this.endQuery(query.id, { kind: 'timeout' }), timeoutMs);
+      this.#running.set(query.id, (outcome) => {
+        clearTimeout(timer);
+        resolve(outcome);
+      });
+      this.#roomChanged();
+      if (this.#state === 'closed') this.endQuery(query.id, { kind: 'lost' });
+      else this.peer.query(query);
+    });
+  }
+
+  /** Does nothing for a query that is not running here. */
+  endQuery(id: string, outcome: QueryOutcome): void {
+    this.#running.get(id)?.(outcome);
+    if (this.#running.delete(id)) this.#slotFreed();
+  }
+
+  /** It gets no more work. */
+  drain(): void {
+    if (this.isActive) this.#state = 'draining';
+    this.endFetch();
+  }
+
+  /** Nothing more may be sent. */
+  close(): void {
+    this.#state = 'closed';
+    this.endFetch();
+    for (const id of [...this.#running.keys()]) this.endQuery(id, { kind: 'lost' });
+  }
+
+  async #wait(demand: StreamDemand, signal: AbortSignal): Promise<readonly LockedTask[]> {
+    if (demand.maxTasks < 1 || demand.channels.length === 0)
+      return sleep(demand.waitMs, [], { signal }).catch(() => []);
+    if (this.#hasStickyTasks) {
+      this.#hasStickyTasks = false;
+      const { lockOwner: workerId, access } = this.terms;
+      const { tasks, hasMore } = await this.#host.claimSticky({ ...demand, workerId, access });
+      if (hasMore) this.#hasStickyTasks = true;
+      if (tasks.length > 0) return tasks;
+    }
+    return this.peer.fetch(demand, signal);
+  }
+
+  async #handOut(tasks: readonly LockedTask[]): Promise<readonly LockedTask[]> {
+    for (const { id: taskId, tokenHash, lockToken } of tasks) this.hold({ taskId, tokenHash }, lockToken);
+    await this.#host.serving(this, tasks);
+    if (this.#state !== 'closed') return tasks;
+    for (const { lockToken } of tasks) this.forget(lockToken);
+    await this.#host.release(tasks);
+    return [];
+  }
+
+  /** Without queries the worker alone decides, by what it fetches. */
+  #roomForTasks(): number {
+    const { slots, reservedSlots, queries } = this.terms;
+    if (queries.length === 0) return slots;
+    return slots - Math.max(reservedSlots, this.#running.size) - this.#working.size;
+  }
+
+  #slotFreed(): void {
+    if (this.terms.queries.length === 0) return;
+    void this.#host.dispatchQueries();
+    this.#roomChanged();
+  }
+
+  #roomChanged(): void {
+    if (this.#fetch?.room !== this.#roomForTasks()) this.#interrupt();
+  }
+
+  #interrupt(): void {
+    this.#fetch?.wait.abort(END_WAIT);
+  }
+}

@@ -1,0 +1,46 @@
+/** The locks that streams hold. */
+import type { Connection, Statement } from '../driver/database.ts';
+import type { TaskLock } from '../tasks/tasks.ts';
+
+/** Uses `external_task_pkey`. */
+export const FIND_ENDED_LOCKS: Statement = {
+  name: 'find_ended_locks',
+  text: `
+SELECT held.position::integer - 1 AS index
+FROM unnest($1::uuid[], $2::bytea[]) WITH ORDINALITY AS held (id, token_hash, position)
+LEFT JOIN external_task AS t ON t.id = held.id AND t.id = ANY ($1::uuid[])
+WHERE (t.lock_token_hash = held.token_hash AND t.lock_owner IS NOT NULL AND t.visible_at > now()) IS NOT TRUE`,
+};
+
+export async function findEndedLocks<Lock extends TaskLock>(
+  connection: Connection,
+  locks: readonly Lock[],
+): Promise<readonly Lock[]> {
+  const rows = await connection.run<{ readonly index: number }>(FIND_ENDED_LOCKS, [
+    locks.map(({ taskId }) => taskId),
+    locks.map(({ tokenHash }) => tokenHash),
+  ]);
+  return rows.flatMap(({ index }) => locks[index] ?? []);
+}
+
+/** Uses `external_task_pkey`. One row, because to wait for a turn's row while holding others could deadlock. */
+export const EXPIRE_LOCK: Statement = {
+  name: 'expire_lock',
+  text: `
+UPDATE external_task
+SET visible_at = now()
+WHERE id = $1::uuid
+  AND lock_token_hash = $2::bytea
+  AND lock_owner IS NOT NULL
+  AND visible_at > now()
+RETURNING channel`,
+};
+
+/** The owner stays, so that the channel's rules for a lost lock apply. Answers the channel; null: the lock had ended. */
+export async function expireLock(connection: Connection, lock: TaskLock): Promise<string | null> {
+  const [row] = await connection.run<{ readonly channel: string }>(EXPIRE_LOCK, [
+    lock.taskId,
+    lock.tokenHash,
+  ]);
+  return row?.channel ?? null;
+}

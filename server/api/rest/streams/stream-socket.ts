@@ -1,0 +1,300 @@
+/**
+ * The WebSocket of one stream: it reads frames, answers calls, and pings.
+ *
+ * K1 Every call gets exactly one reply, unless the socket closes first. Any other frame that is refused ends the stream.
+ * K2 The calls that have arrived are finished before the locks of a broken stream are ended.
+ * K3 Once the credential has ended, no call is run and no task or query is sent.
+ */
+import type { Socket } from 'node:net';
+import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from 'node:timers';
+import type { WebSocket } from 'ws';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { formatDuration } from '../../../../base/iso8601.ts';
+import { streamError } from '../../../../channels/pull/streams/codes.ts';
+import type { QueryOutcome, Stream, StreamPeer } from '../../../../channels/pull/streams/stream.ts';
+import type { Movable } from '../../../../channels/pull/streams/streams.ts';
+import { tasksFor, type CallerTasks } from '../../caller-tasks.ts';
+import { encodeProblem, problemOf } from '../../errors/problem.ts';
+import { admitBody, UNCOUNTED_BODY_BYTES } from '../../http/body-gate.ts';
+import { mendText } from '../../http/json-body.ts';
+import type { Call } from '../../http/route.ts';
+import * as frames from './frames.ts';
+import { StreamCalls, type StreamDeps, type WorkerRoutes } from './stream-calls.ts';
+
+export const REGISTER_WITHIN_MS = 10_000;
+/** What a worker gets to finish its calls and queries on a stream that it is asked to leave. */
+const CLOSE_GRACE_MS = 5_000;
+const MISSED_PINGS = 2;
+/** Above the largest answer to a fetch. A worker that calls and does not read is cut off here. */
+const MAX_UNSENT_BYTES = 128 * 1024 * 1024;
+/** A slot may have a result, a lock extension and a note under way, and its next task's too. */
+export const CALLS_PER_SLOT = 8;
+/** Source: RFC 6455, 7.4.1. */
+const POLICY_VIOLATION = 1008;
+
+export class StreamSocket implements Movable {
+  readonly #deps: StreamDeps;
+  readonly #routes: WorkerRoutes;
+  readonly #opening: Call;
+  readonly #tasks: CallerTasks;
+  readonly #webSocket: WebSocket;
+  readonly #socket: Socket;
+  readonly #maxBodyBytes: number;
+  readonly #working = new Set<Promise<void>>();
+  readonly #closed: Promise<void>;
+  #stream: Stream | null = null;
+  #calls: StreamCalls | null = null;
+  #fetching: Promise<void> = Promise.resolve();
+  #deadline: NodeJS.Timeout;
+  #isRegistering = false;
+  #isMoving = false;
+  /** The credential has ended, or the stream was rejected. */
+  #isRefusing = false;
+  #isCorked = false;
+
+  /** @param opening the authorised request whose connection this is */
+  constructor(deps: StreamDeps, routes: WorkerRoutes, opening: Call, webSocket: WebSocket, socket: Socket) {
+    this.#deps = deps;
+    this.#routes = routes;
+    this.#opening = opening;
+    this.#tasks = tasksFor(deps, opening);
+    this.#webSocket = webSocket;
+    this.#socket = socket;
+    this.#maxBodyBytes = Math.min(frames.MAX_FRAME_BODY_BYTES, deps.settings.codec.maxPayloadBytes);
+    this.#deadline = setTimeout(() => {
+      this.#reject(
+        frames.frameInvalid(`no register frame came within ${formatDuration(REGISTER_WITHIN_MS)}`),
+      );
+    }, REGISTER_WITHIN_MS);
+    const pings = this.#startPings();
+    this.#closed = new Promise((resolve) => webSocket.once('close', resolve)).then(() => {
+      clearInterval(pings);
+      return this.#end();
+    });
+    // `ws` closes the connection itself, with the code of the violation.
+    webSocket.on('error', () => this.#cutOffLater());
+    webSocket.on('message', (message: Buffer) => this.#receive(message));
+    const { signal } = opening;
+    if (signal.aborted) this.#credentialEnded();
+    else signal.addEventListener('abort', () => this.#credentialEnded(), { once: true });
+  }
+
+  move(): Promise<void> {
+    if (this.#isMoving || this.#webSocket.readyState !== this.#webSocket.OPEN) return this.#closed;
+    this.#isMoving = true;
+    this.#cutOffLater();
+    if (this.#stream !== null) this.#track(this.#deps.streams.drain(this.#stream));
+    // After the last tasks, so that the worker names them on its next stream.
+    void this.#fetching.then(() => this.#send({ type: 'reconnect' }));
+    return this.#closed;
+  }
+
+  /** The signal also aborts when the connection closes. */
+  #credentialEnded(): void {
+    if (this.#socket.destroyed) return;
+    this.#isRefusing = true;
+    void this.move();
+    this.#stream?.close();
+  }
+
+  #startPings(): NodeJS.Timeout {
+    let [bytesRead, missedCount] = [-1, 0];
+    return setInterval(() => {
+      missedCount = this.#socket.bytesRead === bytesRead ? missedCount + 1 : 0;
+      ({ bytesRead } = this.#socket);
+      if (missedCount >= MISSED_PINGS) this.#webSocket.terminate();
+      else this.#send({ type: 'ping' });
+    }, this.#deps.streams.settings.pingIntervalMs);
+  }
+
+  #receive(message: Buffer): void {
+    if (this.#webSocket.bufferedAmount > MAX_UNSENT_BYTES) return this.#webSocket.terminate();
+    try {
+      const { head, body } = frames.readFrame(message);
+      if (head.type === 'pong') return;
+      if (head.type === 'register' && !this.#isRegistering) {
+        this.#isRegistering = true;
+        const registration = frames.readRegistration(head.version, body);
+        this.#track(this.#register(registration).catch((error: unknown) => this.#reject(error)));
+      } else if (this.#stream === null || this.#calls === null) {
+        throw frames.frameInvalid(`the frame ${head.type} came before the stream was registered`);
+      } else this.#take(head, body, this.#stream, this.#calls);
+    } catch (error) {
+      this.#reject(error);
+    }
+  }
+
+  #take(
+    head: Exclude<frames.Head, { type: 'pong' }>,
+    body: Buffer,
+    stream: Stream,
+    calls: StreamCalls,
+  ): void {
+    switch (head.type) {
+      case 'fetch':
+        this.#fetching = this.#reply(head.id, body, () => calls.fetch(body), true);
+        return this.#track(this.#fetching);
+      case 'call':
+        return this.#track(this.#reply(head.id, body, () => calls.call(head, body), false));
+      case 'end-fetch':
+        return stream.endFetch();
+      case 'drain':
+        return this.#track(this.#deps.streams.drain(stream));
+      case 'query-result':
+      case 'query-failure':
+        return stream.endQuery(head.queryId, outcomeOf(head.type, body));
+      case 'register':
+        throw frames.frameInvalid('a stream registers once');
+    }
+  }
+
+  async #register({ workerId, held, ...terms }: frames.Registration): Promise<void> {
+    const { streams } = this.#deps;
+    const admit = (): ReturnType<CallerTasks['admit']> => this.#tasks.admit(workerId, terms.channels);
+    const admitted = await admit();
+    if (this.#isMoving || this.#isRefusing || this.#socket.destroyed) return;
+    clearTimeout(this.#deadline);
+    const peer: StreamPeer = {
+      fetch: async (demand, signal) => (await this.#tasks.fetch(demand, signal)).tasks,
+      cancel: (lock, refusal) => this.#cancel(lock, refusal),
+      // A registration may have been revoked while its worker was idle.
+      query: ({ id: queryId, name, request }) =>
+        void admit().then(
+          () => this.#send({ type: 'query', queryId, name }, request),
+          (error: unknown) => this.#reject(error),
+        ),
+    };
+    const stream = streams.open({ ...terms, ...admitted }, peer);
+    this.#stream = stream;
+    await streams.activate(stream, () => {
+      this.#calls = new StreamCalls(this.#deps, this.#routes, this.#opening, stream, workerId);
+      const { pingIntervalMs, maxSlotsPerStream: maxSlots } = streams.settings;
+      const limits = {
+        pingInterval: formatDuration(pingIntervalMs),
+        maxSlots,
+        maxBodyBytes: this.#maxBodyBytes,
+      };
+      this.#send({ type: 'registered', version: frames.PROTOCOL_VERSION, ...limits });
+    });
+    for (const lock of held) {
+      try {
+        await this.#tasks.readHeld({ workerId, ...lock });
+        streams.adopt(stream, lock.taskId, lock.lockToken);
+      } catch (error) {
+        // If the database has failed, the worker learns of a lost lock from its next extension.
+        if (error instanceof EngineError) this.#cancel(lock, error);
+      }
+    }
+  }
+
+  async #reply(
+    id: number,
+    body: Buffer,
+    run: () => Promise<string | Uint8Array>,
+    isFetch: boolean,
+  ): Promise<void> {
+    let releaseBody: (() => void) | undefined;
+    try {
+      this.#admitCall(body);
+      if (!isFetch && body.length > UNCOUNTED_BODY_BYTES) releaseBody = await admitBody(body.length);
+      const answer = await run();
+      this.#send(
+        { type: 'reply', id, status: 200, date: isFetch ? new Date().toUTCString() : undefined },
+        answer,
+      );
+    } catch (error) {
+      const { problem, headers } = problemOf(error, this.#deps.log);
+      this.#send(
+        { type: 'reply', id, status: problem.status, retryAfter: headers['retry-after'] },
+        encodeProblem(problem),
+      );
+    } finally {
+      releaseBody?.();
+    }
+  }
+
+  #admitCall({ length }: Buffer): void {
+    if (this.#isRefusing) throw streamError('SUTRA.STREAM.MOVED', 'This stream has ended; open a new one.');
+    if (length > this.#maxBodyBytes)
+      throw frames.frameInvalid(
+        `the body has ${length} bytes; at most ${this.#maxBodyBytes} are taken on a stream`,
+      );
+    const limit = CALLS_PER_SLOT * (this.#stream?.terms.slots ?? 0);
+    if (this.#working.size >= limit)
+      throw streamError(
+        'SUTRA.STREAM.CAPACITY',
+        `${limit} calls of this stream are unanswered, which is its limit.`,
+        { limit },
+      );
+  }
+
+  #cancel(
+    { taskId, lockToken }: { readonly taskId: string; readonly lockToken: string },
+    refusal: EngineError,
+  ): void {
+    this.#send({ type: 'cancel', taskId, lockToken, code: refusal.code });
+  }
+
+  #reject(error: unknown): void {
+    const { problem } = problemOf(error, this.#deps.log);
+    if (this.#webSocket.readyState !== this.#webSocket.OPEN) return;
+    this.#isRefusing = true;
+    this.#deps.log.warn('stream.rejected', { code: problem.code, detail: problem.detail });
+    this.#send({ type: 'rejected', status: problem.status }, encodeProblem(problem));
+    this.#webSocket.close(POLICY_VIOLATION, problem.code);
+    this.#stopWork();
+    this.#cutOffLater();
+  }
+
+  #cutOffLater(): void {
+    clearTimeout(this.#deadline);
+    this.#deadline = setTimeout(() => this.#webSocket.terminate(), CLOSE_GRACE_MS);
+  }
+
+  /** The frames of one iteration of the event loop leave in one system call. */
+  #send(head: Readonly<Record<string, unknown>>, body?: string | Uint8Array): void {
+    if (this.#webSocket.readyState !== this.#webSocket.OPEN) return;
+    if (!this.#isCorked) {
+      this.#isCorked = true;
+      this.#socket.cork();
+      setImmediate(() => {
+        this.#isCorked = false;
+        this.#socket.uncork();
+      });
+    }
+    this.#webSocket.send(frames.writeFrame(head, body), { binary: false });
+  }
+
+  #track(work: Promise<void>): void {
+    this.#working.add(work);
+    void work.then(() => this.#working.delete(work));
+  }
+
+  #stopWork(): void {
+    if (this.#stream === null) return;
+    this.#track(this.#deps.streams.drain(this.#stream));
+    this.#stream.close();
+  }
+
+  async #end(): Promise<void> {
+    clearTimeout(this.#deadline);
+    this.#stopWork();
+    while (this.#working.size > 0) await Promise.all(this.#working);
+    if (this.#stream !== null) await this.#deps.streams.close(this.#stream, this.#isMoving);
+    this.#deps.streams.sockets.delete(this);
+  }
+}
+
+/** A result that the engine cannot read fails its query, and not the stream. */
+function outcomeOf(type: 'query-result' | 'query-failure', body: Buffer): QueryOutcome {
+  try {
+    if (type === 'query-failure') {
+      const message: unknown = Reflect.get(Object(frames.readJson(mendText(body))), 'message');
+      return { kind: 'failure', text: typeof message === 'string' ? message : 'it gave no message' };
+    }
+    frames.readJson(body);
+    return { kind: 'result', text: new TextDecoder().decode(body) };
+  } catch (error) {
+    return { kind: 'failure', text: error instanceof Error ? error.message : String(error) };
+  }
+}

@@ -1,0 +1,44 @@
+/** Runs the handlers of queries. Whatever a handler does, its query is answered once and the worker goes on. */
+import type { Stringify } from './body.ts';
+import { messageOf } from './errors.ts';
+import type { StreamConnection } from './stream-connection.ts';
+
+export interface Query<Input = unknown> {
+  readonly instanceId: string;
+  /** The body of the request; null: it had none. */
+  readonly input: Input;
+  /** Those of the process itself, without the sensitive ones. */
+  readonly variables: Readonly<Record<string, unknown>>;
+}
+
+/** Its result is sent as JSON. It should change nothing. */
+// A method's type, so that a handler may annotate its input.
+export type QueryHandler = { handle(query: Query): unknown }['handle'];
+
+interface QuerySettings {
+  readonly queries: ReadonlyMap<string, QueryHandler>;
+  readonly parseJson: (text: string) => unknown;
+  readonly stringify: Stringify | null;
+}
+
+const MAX_MESSAGE_LENGTH = 1_000;
+
+/** Never rejects. */
+export async function runQuery(
+  { queries, parseJson, stringify }: QuerySettings,
+  query: { readonly name: string; readonly request: string; readonly queryId: string },
+  connection: StreamConnection,
+): Promise<void> {
+  try {
+    const handler = queries.get(query.name);
+    if (handler === undefined) throw new Error('the worker has no such query');
+    const result: unknown = await handler(parseJson(query.request) as Query);
+    const json: unknown = (stringify ?? JSON.stringify)(result ?? null);
+    if (typeof json !== 'string') throw new Error('the result cannot be written as JSON');
+    if (!connection.fits(json)) throw new Error(`the result has more than ${connection.maxBodyBytes} bytes`);
+    connection.answerQuery(query.queryId, 'query-result', json);
+  } catch (error) {
+    const message = messageOf(error).slice(0, MAX_MESSAGE_LENGTH);
+    connection.answerQuery(query.queryId, 'query-failure', JSON.stringify({ message }));
+  }
+}

@@ -1,0 +1,33 @@
+/** Opens a WebSocket with headers. Node 20 has none, so there the package `ws` is looked up at run time. */
+
+/** The part of the standard `WebSocket` that a stream uses. */
+export interface StreamSocket {
+  send(text: string): void;
+  close(): void;
+  /** Of `ws`: closes without waiting for the other side. */
+  terminate?(): void;
+  addEventListener(name: 'open' | 'close' | 'error' | 'message', listener: (event: unknown) => void): void;
+}
+
+export type OpenWebSocket = (url: string, headers: Readonly<Record<string, string>>) => StreamSocket;
+
+type SocketClass = new (url: string, options: object) => StreamSocket;
+
+interface Runtime {
+  readonly WebSocket?: SocketClass;
+  readonly process?: {
+    getBuiltinModule?(id: 'node:module'): { createRequire(from: string): (name: string) => SocketClass };
+  };
+}
+
+/** As much as the answer to a fetch over HTTP may have. */
+const MAX_FRAME_BYTES = 256 * 1024 * 1024;
+
+/** @throws Error when the runtime has no WebSocket and `ws` is not installed */
+export function openWebSocket(url: string, headers: Readonly<Record<string, string>>): StreamSocket {
+  const { WebSocket: Own, process } = globalThis as unknown as Runtime;
+  if (Own !== undefined) return new Own(url, { headers });
+  const Ws = process?.getBuiltinModule?.('node:module').createRequire(import.meta.url)('ws');
+  if (Ws === undefined) throw new Error('this runtime has no WebSocket; pass the option webSocket');
+  return new Ws(url, { headers, maxPayload: MAX_FRAME_BYTES, perMessageDeflate: false });
+}
