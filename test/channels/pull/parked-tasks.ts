@@ -119,7 +119,10 @@ export function counted(inner: Database): CountedDatabase {
       statementCount: () => inner.statementCount(),
       commitCount: () => inner.commitCount(),
       knex: inner.knex,
-      cipher: inner.cipher,
+      get cipher() {
+        return inner.cipher;
+      },
+      useCipher: (cipher, onRefused) => inner.useCipher(cipher, onRefused),
       run: async <Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]> => {
         const { name } = statement;
         counts.set(name, (counts.get(name) ?? 0) + 1);
