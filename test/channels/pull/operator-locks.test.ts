@@ -6,6 +6,8 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { pullCodes } from '../../../channels/pull/codes.ts';
 import { hashToken } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
+import { Circuits } from '../../../channels/pull/services/circuits.ts';
+import { ServiceRules } from '../../../channels/pull/services/service-rules.ts';
 import { TaskService, type TaskChange } from '../../../channels/pull/task-service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { reportFailure } from '../../../engine/store/tasks/failure.ts';
@@ -65,6 +67,11 @@ for (const target of testDatabases()) {
         settings,
         dispatcher,
         completions,
+        services: new ServiceRules(
+          database,
+          dispatcher,
+          new Circuits({ database, meter: silentMeter, log: silentLog }),
+        ),
         meter: silentMeter,
         log: silentLog,
       });
