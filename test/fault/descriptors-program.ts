@@ -4,6 +4,7 @@
  */
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
+import { runAtOnce } from '../../base/steps.ts';
 import { readPackageArchive } from '../../definitions/package/archive.ts';
 import { readSchemas } from '../../definitions/package/schemas.ts';
 
@@ -20,7 +21,7 @@ function orCode(work: () => unknown): unknown {
 
 const attempt = () => ({
   paths: orCode(() => readPackageArchive(archive).files.map(({ path }) => path)),
-  findings: orCode(() => readSchemas([{ folder: 'order', name: 'default', file }]).findings),
+  findings: orCode(() => runAtOnce(readSchemas([{ folder: 'order', name: 'default', file }])).findings),
 });
 
 const taken: number[] = [];

@@ -119,14 +119,14 @@ function detailRoute(deps: InstanceDeps): RestRoute {
     codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
     handle: async ({ params, query: { partsAfter } }) => {
       const row = await readInstance(database, params.id);
-      const found = row === null ? null : await wholeInstance(database, row);
-      if (found === null) throw instanceNotFound(params.id);
-      // Read after the instance, so that the answer never lists a task that the shown state has already withdrawn.
+      // Read after the instance's row, so that the answer does not list a task that the shown state has already withdrawn.
       const [aliases, openTasks, deliveries] = await Promise.all([
         readInstanceAliases(database, params.id),
         readInstanceTasks(database, params.id),
         readInstanceDeliveries(database, params.id),
       ]);
+      const found = row === null ? null : await wholeInstance(database, row);
+      if (found === null) throw instanceNotFound(params.id);
       const { snapshot, parts } = await withParts(deps, found.snapshot, partsAfter);
       return jsonAnswer(200, {
         ...summaryView(found.summary),
