@@ -39,8 +39,9 @@ describe('the route table', () => {
     const posted = routes
       .filter(({ grant, method }) => grant.endsWith('read') && method !== 'GET')
       .map(nameOf);
-    // The Camunda APIs take the filter of a query as a body.
+    // A worker's query takes its input as a body, and the Camunda APIs take their filters so.
     assert.deepEqual(posted, [
+      'POST /sutra/instances/{id}/queries/{name}',
       ...['external-task', 'process-instance', 'task'].flatMap((path) => [
         `POST /engine-rest/${path}`,
         `POST /engine-rest/${path}/count`,
@@ -53,7 +54,7 @@ describe('the route table', () => {
   it("serves all of a worker's calls about tasks in front of Express", () => {
     assert.deepEqual(
       routes.filter(({ grant, isHot }) => grant === 'tasks:work' && isHot !== true).map(nameOf),
-      ['POST /sutra/workers', 'DELETE /sutra/workers/{id}'],
+      ['GET /sutra/streams', 'POST /sutra/workers', 'DELETE /sutra/workers/{id}'],
     );
   });
 });

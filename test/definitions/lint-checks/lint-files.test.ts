@@ -34,7 +34,7 @@ ${flow('s', 'x')}${flow('x', 'j', 'payload.isGood')}${flow('x', 'a', 'payload.is
 ${begin}<parallelGateway id="f"/><task id="a"/><task id="b"/><exclusiveGateway id="m1"/>
 ${flow('s', 'f')}${flow('f', 'a')}${flow('f', 'b')}${flow('a', 'm1')}${flow('b', 'm1')}${flow('m1', 'w')}
 <receiveTask id="w"><extensionElements><q:source channel="near"/></extensionElements></receiveTask>
-<receiveTask id="v"><extensionElements><q:source channel="orders" name="v"/></extensionElements></receiveTask>
+<receiveTask id="v"><extensionElements><q:source channel="orders" name="v" ack="on-persist"/></extensionElements></receiveTask>
 <receiveTask id="u"><extensionElements><q:source channel="orders" name="u"/><q:alias name="all" expression="&quot;x&quot;"/></extensionElements></receiveTask>
 <scriptTask id="r"><extensionElements><q:output variable="o"/></extensionElements><script>=order.id</script></scriptTask>
 <serviceTask id="c" implementation="channel:work"><extensionElements><q:param name="a" expression="1"/><q:output variable="t"/><q:timeout duration="PT5S"/></extensionElements></serviceTask>
