@@ -181,7 +181,8 @@ for (const target of testDatabases()) {
         { circuit: null },
         { circuit: { circuit: { failures: 2, 'open-for': 'PT1S' } } },
       );
-      const one = async () => (await it.poll({ maxTasks: 1 }))[0];
+      // It waits, because a success is recorded in the gate's row after its answer, and a claim skips a row that is in use.
+      const one = async () => (await it.wait({ maxTasks: 1 }))[0];
       const state = async () => (await it.service('circuit')).status;
       await it.park(8);
       await it.fail(await one(), AT_ONCE);
