@@ -14,6 +14,7 @@ import { cpuSecondsOf, postgresqlCpuSeconds } from './peers/cpu.ts';
 import { PeerDatabase, readServer } from './peers/database.ts';
 import { DriverProcess } from './peers/driver-process.ts';
 import { numberOf, settingsOf, type SettingsOf } from './peers/settings.ts';
+import { CALL_COUNT } from './peers/unit.ts';
 import { withCleanup, type Cleanup } from './support/cleanup.ts';
 import { readMetrics } from './support/counted-engine.ts';
 import { median, quantile, Report, requireServer, wholeNumber } from './support/report.ts';
@@ -29,6 +30,7 @@ options of Node, and numbers of peers/settings.ts: ". --max-semi-space-size=64 m
 the orders go to so many processes in turn, each with a pull channel that one worker serves.
 With "encrypted=1" the engine encrypts its payloads. With "auth=1" it requires authentication, and the load
 comes from a principal of one tenant. With "gated=500" the workers' channel has a circuit and that limit on its locks.
+With "fiveCallBytes=50000" an order has that size, and is sent to five calls in a row, each with a timeout.
 In the place of a build may stand a peer: ${QUEUES.join(', ')}.
 
   --workers N   1 sends one order at a time (64)
@@ -179,11 +181,13 @@ class Side {
   }
 
   async #read(): Promise<Omit<Spent, 'postgresql'>> {
-    const { recorded } = await this.#driver.ask({ kind: 'count' });
+    const { begun, recorded } = await this.#driver.ask({ kind: 'count' });
+    // Orders with five calls end in waves, which a short slice would hit or miss.
+    const orders = this.#settings['fiveCallBytes'] ? begun / CALL_COUNT : recorded;
     const elapsed = performance.now();
     const ms = async (pid: number): Promise<number> => 1000 * ((await cpuSecondsOf([pid])) ?? NaN);
     const engine = this.#engine === null ? 0 : await ms(this.#engine.process.pid ?? 0);
-    return { orders: recorded, elapsed, engine, load: await ms(this.#driver.pid) };
+    return { orders, elapsed, engine, load: await ms(this.#driver.pid) };
   }
 }
 

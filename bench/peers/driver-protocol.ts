@@ -14,6 +14,8 @@ export type DriverRequest =
 
 export interface Count {
   readonly sent: number;
+  /** Tasks that workers have had in their hands. */
+  readonly begun: number;
   readonly recorded: number;
   /** By this process's own monotonic clock: to be compared with no other's. */
   readonly atMs: number;

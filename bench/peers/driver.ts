@@ -20,6 +20,7 @@ const IDLE_MS = 25;
 
 let adapter: Adapter | null = null;
 let sent = 0;
+let begunCount = 0;
 let recorded = 0;
 let maxOpen = 0;
 let isLoaded = false;
@@ -31,6 +32,7 @@ let onRecorded: (() => void) | null = null;
 
 const events = {
   begun(): void {
+    begunCount += 1;
     onBegun?.();
   },
   recorded(count: number): void {
@@ -58,7 +60,7 @@ const handlers: {
     return null;
   },
   async count(): Promise<Count> {
-    return { sent, recorded, atMs: performance.now() };
+    return { sent, begun: begunCount, recorded, atMs: performance.now() };
   },
   async unload() {
     isLoaded = false;

@@ -33,6 +33,7 @@ export const usage = `npm run bench:peers -- [options]
   --warm-up N        seconds before each, for every peer (12)
   --pick-ups N       units of pickUp (200)
   --commit-delay N   microseconds that each flush of PostgreSQL's log takes more, as on a slower disk; not for Restate (none)
+  --five-calls N     a unit is an order of N bytes with five calls or steps; for sutra, sutra-batch, dbos and restate
   --settings JSON    overrides, as {"pg-boss":{"batchSize":50}}; see settings.ts
   --engine-env K=V   a setting of our engine, as SUTRA_DATASOURCE_POOL_MAX=20; may be repeated
   --data-dir PATH    on a disk; Restate's folder is made in it (${tmpdir()})
@@ -54,6 +55,7 @@ export function readOptions(args: readonly string[]): BenchOptions | null {
       'warm-up': { type: 'string', default: '12' },
       'pick-ups': { type: 'string', default: '200' },
       'commit-delay': { type: 'string' },
+      'five-calls': { type: 'string' },
       settings: { type: 'string', default: '{}' },
       'engine-env': { type: 'string', multiple: true, default: [] },
       'data-dir': { type: 'string', default: tmpdir() },
@@ -64,10 +66,15 @@ export function readOptions(args: readonly string[]): BenchOptions | null {
   if (values.help) return null;
   const settings = JSON.parse(values.settings) as Record<string, Record<string, Setting>>;
   const commitDelay = values['commit-delay'];
+  const peers = among('--peers', values.peers, peerNames);
+  if (values['five-calls'] !== undefined) {
+    const fiveCallBytes = positive('--five-calls', values['five-calls']);
+    for (const peer of peers) settings[peer] = { fiveCallBytes, ...settings[peer] };
+  }
   // Refused here, not in the middle of a run.
   for (const [peer, overrides] of Object.entries(settings)) settingsOf(peer, 1, overrides);
   return {
-    peers: among('--peers', values.peers, peerNames),
+    peers,
     measure: among('--measure', values.measure, measurements),
     rounds: positive('--rounds', values.rounds),
     workers: values.workers.split(',').map((text) => positive('--workers', text)),

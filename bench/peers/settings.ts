@@ -4,7 +4,7 @@
  *
  * Every row has `processes` (drivers, each with its share of senders and workers), `senders` (sends under way at
  * once) and `maxOpen` (units sent and not yet recorded: the closed loop, so that a figure is what is sustained).
- * The rest is the peer's own.
+ * Engines have `fiveCallBytes`: 0 for the small order with one call, or the size of an order with five (unit.ts). The rest is the peer's own.
  */
 
 export type Setting = number | boolean | string;
@@ -41,6 +41,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     maxOpen: BACKLOG,
     maxTasks: isSingle(workers) ? 1 : 5,
     batchComplete: false,
+    fiveCallBytes: 0,
   }),
 
   /** Ours without a process: a unit is a step of a run, and a run has `stepsPerRun` of them. */
@@ -60,6 +61,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     maxOpen: BACKLOG,
     maxTasks: isSingle(workers) ? 1 : 20,
     batchComplete: true,
+    fiveCallBytes: 0,
   }),
 
   /**
@@ -119,6 +121,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     maxOpen: workers,
     poolSize: 20,
     useListenNotify: false,
+    fiveCallBytes: 0,
   }),
 
   /**
@@ -133,6 +136,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     partitions: 4,
     kind: 'service',
     client: 'http',
+    fiveCallBytes: 0,
   }),
 
   /** The raw batched cycle behind HTTP: called as ours is, by the same client. */

@@ -7,11 +7,16 @@ import { channelsOf, MEASURED, orderChannels, type OrderChannels } from '../../g
 import { HttpClient } from '../../http-client.ts';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
 import { numberOf } from '../settings.ts';
-import { orderText, outcomeText } from '../unit.ts';
+import { CALL_COUNT, LargeOrders, orderText, outcomeText } from '../unit.ts';
+
+/** Of bench/package/flows/bench-five.yaml. */
+const FIVE_CALLS: OrderChannels = { path: '/channels/bench-five', pull: 'bench-step' };
+const LAST_CALL = `step-${String(CALL_COUNT)}`;
 
 interface Task {
   readonly id: string;
   readonly lockToken: string;
+  readonly elementId: string;
 }
 
 export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Adapter {
@@ -26,6 +31,7 @@ class SutraAdapter implements Adapter {
   readonly #isBatch: boolean;
   readonly #channels: readonly OrderChannels[];
   readonly #stepsPerRun: number | null;
+  readonly #largeOrders: LargeOrders | null;
   #run = Promise.resolve('');
   #sentCount = 0;
   #running: Promise<void>[] = [];
@@ -39,12 +45,13 @@ class SutraAdapter implements Adapter {
     this.#maxTasks = numberOf(settings, 'maxTasks');
     this.#isBatch = settings['batchComplete'] === true;
     this.#stepsPerRun = 'stepsPerRun' in settings ? numberOf(settings, 'stepsPerRun') : null;
+    this.#largeOrders = LargeOrders.of(settings);
     // Of `bench:builds`, which deploys as many.
     const count = settings['channels'];
     this.#channels =
       typeof count === 'number'
         ? Array.from({ length: count }, (_, index) => orderChannels(index))
-        : [MEASURED];
+        : [this.#largeOrders === null ? MEASURED : FIVE_CALLS];
   }
 
   async start(): Promise<void> {
@@ -54,7 +61,7 @@ class SutraAdapter implements Adapter {
   async send(): Promise<void> {
     if (this.#stepsPerRun !== null) return this.#enqueue(this.#stepsPerRun);
     const { path } = this.#channels[this.#sentCount++ % this.#channels.length] ?? MEASURED;
-    const answer = await this.#client.post(path, orderText);
+    const answer = await this.#client.post(path, this.#largeOrders?.nextText() ?? orderText);
     if (answer.status !== 202)
       throw new Error(`the order was answered ${String(answer.status)}: ${answer.text}`);
   }
@@ -101,7 +108,7 @@ class SutraAdapter implements Adapter {
     for (const task of tasks) {
       const body = `{"workerId":"${workerId}","lockToken":"${task.lockToken}","result":${outcomeText}}`;
       await this.#post(`${task.id}/complete`, body);
-      this.#events.recorded(1);
+      if (this.#endsUnit(task)) this.#events.recorded(1);
     }
   }
 
@@ -114,7 +121,11 @@ class SutraAdapter implements Adapter {
       ({ error }) => error !== undefined,
     );
     if (refused.length > 0) throw new Error(`completions were refused: ${JSON.stringify(refused[0])}`);
-    this.#events.recorded(tasks.length);
+    this.#events.recorded(tasks.filter((task) => this.#endsUnit(task)).length);
+  }
+
+  #endsUnit({ elementId }: Task): boolean {
+    return this.#largeOrders === null || elementId === LAST_CALL;
   }
 
   async #post(path: string, body: string): Promise<unknown> {

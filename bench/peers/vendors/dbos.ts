@@ -1,11 +1,12 @@
 /**
  * DBOS Transact. A unit: a workflow with one step, started directly in the process that runs it. Three commits, each
  * awaited: the workflow's row and input; the step's output; the workflow's status and output. All rows are kept.
+ * With `fiveCallBytes` it has five steps. They have the order in memory, so it is stored once and never sent.
  */
 import { DBOS } from '@dbos-inc/dbos-sdk';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
 import { numberOf } from '../settings.ts';
-import { order, outcome, type Order } from '../unit.ts';
+import { CALL_COUNT, LargeOrders, order, outcome, type LargeOrder, type Order } from '../unit.ts';
 
 export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Adapter {
   return new DbosAdapter(options, events);
@@ -14,13 +15,20 @@ export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Ada
 class DbosAdapter implements Adapter {
   readonly #options: AdapterOptions;
   readonly #events: AdapterEvents;
-  readonly #workflow: (order: Order) => Promise<typeof outcome>;
+  readonly #workflow: (order: Order | LargeOrder) => Promise<typeof outcome>;
+  readonly #largeOrders: LargeOrders | null;
 
   constructor(options: AdapterOptions, events: AdapterEvents) {
     this.#options = options;
     this.#events = events;
+    this.#largeOrders = LargeOrders.of(options.settings);
+    const stepCount = this.#largeOrders === null ? 1 : CALL_COUNT;
+    const step = (): Promise<typeof outcome> => DBOS.runStep(async () => this.#score(), { name: 'score' });
     this.#workflow = DBOS.registerWorkflow(
-      async () => DBOS.runStep(async () => this.#score(), { name: 'score' }),
+      async () => {
+        for (let index = 1; index < stepCount; index += 1) await step();
+        return step();
+      },
       { name: 'unit' },
     );
   }
@@ -42,7 +50,7 @@ class DbosAdapter implements Adapter {
 
   /** Resolves at the commit of the workflow's row; the result, which comes after the last commit, is what is recorded. */
   async send(): Promise<void> {
-    const handle = await DBOS.startWorkflow(this.#workflow)(order);
+    const handle = await DBOS.startWorkflow(this.#workflow)(this.#largeOrders?.next() ?? order);
     void handle.getResult().then(() => this.#events.recorded(1));
   }
 

@@ -3,6 +3,7 @@
  * the invocation, the step and the result in its log (RocksDB, its write-ahead log synced: `rocksdb-disable-wal-fsync` is
  * false by default), and the finished invocation for a day (`default-journal-retention`). The server gathers records
  * of invocations that run side by side into one sync.
+ * With `fiveCallBytes` the handler has five steps. They have the order in memory, so it is stored and sent once.
  */
 import { randomUUID } from 'node:crypto';
 import type { Http2Server } from 'node:http2';
@@ -12,7 +13,7 @@ import * as restate from '@restatedev/restate-sdk';
 import * as clients from '@restatedev/restate-sdk-clients';
 import { HttpClient } from '../../http-client.ts';
 import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
-import { order, orderText, outcome, type Order } from '../unit.ts';
+import { CALL_COUNT, LargeOrders, order, orderText, outcome, type LargeOrder, type Order } from '../unit.ts';
 
 const NAME = 'unit';
 
@@ -38,6 +39,7 @@ class RestateAdapter implements Adapter {
   readonly #isWorkflow: boolean;
   readonly #ingress: clients.Ingress | null;
   readonly #http: HttpClient;
+  readonly #largeOrders: LargeOrders | null;
   #endpoint: Http2Server | null = null;
   #oneWay = 0;
 
@@ -47,11 +49,14 @@ class RestateAdapter implements Adapter {
     this.#isWorkflow = options.settings['kind'] === 'workflow';
     this.#ingress = options.settings['client'] === 'sdk' ? clients.connect({ url: options.url }) : null;
     this.#http = new HttpClient(options.url, Math.max(1, options.senders));
+    this.#largeOrders = LargeOrders.of(options.settings);
   }
 
   async start(): Promise<void> {
     if (this.#options.role === 'send') return;
+    const stepCount = this.#largeOrders === null ? 1 : CALL_COUNT;
     const handle = async (ctx: restate.Context): Promise<typeof outcome> => {
+      for (let index = 1; index < stepCount; index += 1) await ctx.run('step', () => outcome);
       const result = await ctx.run('score', () => {
         this.#events.begun();
         return outcome;
@@ -78,11 +83,14 @@ class RestateAdapter implements Adapter {
     if (this.#ingress === null) await this.#post(`/${NAME}${this.#key()}/run`);
     else {
       const key = this.#isWorkflow ? { key: randomUUID() } : {};
-      const input = { input: restate.serde.json as restate.Serde<Order>, output: restate.serde.json };
+      const input = {
+        input: restate.serde.json as restate.Serde<Order | LargeOrder>,
+        output: restate.serde.json,
+      };
       await this.#ingress.call({
         service: NAME,
         handler: 'run',
-        parameter: order,
+        parameter: this.#largeOrders?.next() ?? order,
         ...key,
         opts: clients.Opts.from(input as never),
       });
@@ -108,7 +116,7 @@ class RestateAdapter implements Adapter {
   }
 
   async #post(path: string): Promise<void> {
-    const answer = await this.#http.post(path, orderText);
+    const answer = await this.#http.post(path, this.#largeOrders?.nextText() ?? orderText);
     if (answer.status >= 300) throw new Error(`Restate answered ${String(answer.status)}: ${answer.text}`);
   }
 
