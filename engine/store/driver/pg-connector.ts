@@ -22,13 +22,19 @@ export interface ServerFacts {
   readonly version: number;
   readonly isStandby: boolean;
   readonly isReadOnly: boolean;
+  /** The server has LZ4, and nobody has chosen how it compresses large values. */
+  readonly mayUseLz4: boolean;
 }
 
 const READ_FACTS = `
 SELECT pg_backend_pid() AS "pid",
   current_setting('server_version_num')::integer AS "version",
   pg_is_in_recovery() AS "isStandby",
-  current_setting('transaction_read_only') = 'on' AS "isReadOnly"`;
+  current_setting('transaction_read_only') = 'on' AS "isReadOnly",
+  EXISTS (
+    SELECT FROM pg_catalog.pg_settings
+    WHERE name = 'default_toast_compression' AND source = 'default' AND 'lz4' = ANY (enumvals)
+  ) AS "mayUseLz4"`;
 
 export interface Connected {
   readonly client: PooledClient;

@@ -11,7 +11,7 @@ import pg from 'pg';
 import type { DatabaseHost } from '../../../base/database-url.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import { codeOf } from './connection-errors.ts';
-import { PgConnector, type Connected } from './pg-connector.ts';
+import { PgConnector, type Connected, type ServerFacts } from './pg-connector.ts';
 import { findInstallation, findSchema } from './pg-schema.ts';
 import type { PgTarget } from './pg-target.ts';
 import type { PooledClient } from './pooled-client.ts';
@@ -60,7 +60,7 @@ export class PgSessions {
       const isProxied = isShared || hasPooler(connected);
       const search = { configured: this.#configuredSchema, target: this.#target, isProxied };
       this.#schema ??= await findSchema(client, search, this.#log);
-      const settings = this.#settings(this.#schema, facts.version, isProxied);
+      const settings = this.#settings(this.#schema, facts, isProxied);
       const values = [[...settings.keys()], [...settings.values()], isShared];
       if (isShared) client.transactionSettings = values;
       else await client.query(SET_SETTINGS.text, values);
@@ -118,7 +118,7 @@ export class PgSessions {
   }
 
   /** In order of precedence, the last one winning. The URL's settings reach a server by themselves, but not a pooled one. */
-  #settings(schema: string, version: number, isProxied: boolean): Map<string, string> {
+  #settings(schema: string, { version, mayUseLz4 }: ServerFacts, isProxied: boolean): Map<string, string> {
     const { statementMs, idleInTransactionMs } = this.#timeouts;
     const defaults = new Map(
       Object.entries({
@@ -127,6 +127,8 @@ export class PgSessions {
         lock_timeout: '0',
         ...(version >= 140_000 ? { idle_session_timeout: '0' } : {}),
         ...(version >= 170_000 ? { transaction_timeout: '0' } : {}),
+        // With the default method, compressing large bodies is over half of the server's work.
+        ...(mayUseLz4 ? { default_toast_compression: 'lz4' } : {}),
         ...plannerSettings,
       }),
     );

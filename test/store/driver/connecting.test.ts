@@ -73,6 +73,25 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
     const isEncrypted = async (url: string) => (await connect(url))?.ssl;
     const root = () => `sslrootcert=${server.file('localhost.crt')}`;
 
+    it('compresses with LZ4 where the server has it, unless an operator has chosen a method', async () => {
+      const methodOn = async (url: string) => {
+        const database = await openPgDatabase({ url, poolMax: 1, log: collectingLog() });
+        const text = `SELECT setting, enumvals FROM pg_settings WHERE name = 'default_toast_compression'`;
+        const [row] = await database
+          .run({ name: 'test_compression', text }, [])
+          .finally(() => database.close());
+        return row;
+      };
+      const { setting, enumvals } = await methodOn(server.url());
+      assert.equal(setting, enumvals.includes('lz4') ? 'lz4' : 'pglz');
+      await sql(
+        server.url(),
+        'CREATE DATABASE chosen',
+        'ALTER DATABASE chosen SET default_toast_compression = pglz',
+      );
+      assert.equal((await methodOn(server.url('chosen'))).setting, 'pglz');
+    });
+
     it('is reached with or without TLS as sslmode says, although its certificate is self-signed', async () => {
       for (const [mode, expected] of Object.entries({
         disable: false,
