@@ -144,6 +144,10 @@ export class Meter {
     throw new FeelEvaluationError('uuid() and random number() can only be used inside of an instance');
   }
 
+  get unitsLeft(): number {
+    return this.#unitsLeft;
+  }
+
   /** What the evaluation has cost so far. */
   get spentUnits(): number {
     return this.#grantedUnits - this.#unitsLeft;

@@ -3,8 +3,9 @@
  *
  * R1 Nothing is copied: what of it is a variable's stays that variable's.
  * R2 A range and a function are no values. What is in a result is looked at once for each time that it is there, and
- *    paid for.
+ *    paid for. A large value that was checked before is not looked at again, but costs and fails exactly as if it were.
  */
+import { LargeValueMemo } from '../values/large-value-memo.ts';
 import { isFeelNumber } from '../values/number.ts';
 import { Temporal, type Value } from '../values/value.ts';
 import { characterUnits, type Meter } from './budget.ts';
@@ -18,6 +19,9 @@ import { isList } from './value-kind.ts';
  */
 const NODE_UNITS = 8;
 
+/** What the inside of a value cost, and the levels of lists and contexts that the value has. */
+const largeResults = new LargeValueMemo<{ readonly units: number; readonly levels: number }>();
+
 /** @throws FeelEvaluationError for a function or a range, and for what is nested too deep; TurnBudgetError */
 export function toVariableValue(value: FeelValue, meter: Meter): Value {
   check(value, meter, 0);
@@ -25,18 +29,25 @@ export function toVariableValue(value: FeelValue, meter: Meter): Value {
   return value as Value;
 }
 
-function check(value: FeelValue, meter: Meter, depth: number): void {
+/** @returns the value's levels of lists and contexts */
+function check(value: FeelValue, meter: Meter, depth: number): number {
   meter.spend(typeof value === 'string' ? NODE_UNITS + characterUnits(value.length) : NODE_UNITS);
-  if (value === null || typeof value !== 'object' || value instanceof Temporal || isFeelNumber(value)) return;
+  if (value === null || typeof value !== 'object' || value instanceof Temporal || isFeelNumber(value))
+    return 0;
   if (value instanceof FeelFunction) throw new FeelEvaluationError('the result is a function, not a value');
   if (value instanceof FeelRange) throw new FeelEvaluationError('the result is a range, not a value');
   if (depth >= meter.limits.depth) {
     throw new FeelEvaluationError(`the result is nested deeper than ${meter.limits.depth} levels`);
   }
-  if (isList(value)) {
-    for (const item of value) check(item, meter, depth + 1);
-    return;
+  const known = largeResults.get(value);
+  if (known !== undefined && known.units <= meter.unitsLeft && depth + known.levels <= meter.limits.depth) {
+    meter.spend(known.units);
+    return known.levels;
   }
-  const context: FeelContext = value;
-  for (const key of Object.keys(context)) check(context[key] ?? null, meter, depth + 1);
+  const before = meter.unitsLeft;
+  let levels = 1;
+  for (const item of isList(value) ? value : Object.values(value satisfies FeelContext))
+    levels = Math.max(levels, 1 + check(item ?? null, meter, depth + 1));
+  largeResults.offer(value, { units: before - meter.unitsLeft, levels });
+  return levels;
 }

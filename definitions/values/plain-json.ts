@@ -7,10 +7,11 @@
  */
 import { Decimal } from 'decimal.js';
 import { changedEntries, changedList } from './changed-copy.ts';
-import { memorySize } from './memory-size.ts';
+import { LargeValueMemo } from './large-value-memo.ts';
+import { knownMemorySize, memorySize } from './memory-size.ts';
 import { numberLiteral } from './number-literal.ts';
 import { tooDeep } from './value-codec.ts';
-import { MAX_VALUE_DEPTH, Temporal, type Value } from './value.ts';
+import { isContext, MAX_VALUE_DEPTH, Temporal, type Value } from './value.ts';
 
 /** Also of what is around a value in an answer. */
 const MAX_DEPTH = 2 * MAX_VALUE_DEPTH;
@@ -23,6 +24,31 @@ type Entries = Readonly<Record<string, unknown>>;
  */
 export function toPlainJson(data: unknown): string {
   return holdsDecimal(data, 0) ? written(data) : JSON.stringify(data);
+}
+
+const largeJson = new LargeValueMemo<Buffer>();
+
+/** As `toPlainJson`, in UTF-8. A large entry of a context is encoded only once, however many messages carry it. */
+export function toPlainJsonBytes(value: Value): Buffer {
+  if (!isContext(value) || !Object.values(value).some((entry) => knownMemorySize(entry) > 0))
+    return Buffer.from(toPlainJson(value));
+  const parts: Buffer[] = [];
+  let pending = '{';
+  let separator = '';
+  for (const [key, entry] of Object.entries(value)) {
+    pending += `${separator}${JSON.stringify(key)}:`;
+    separator = ',';
+    if (typeof entry !== 'object' || entry === null || knownMemorySize(entry) === 0) {
+      pending += toPlainJson(entry);
+      continue;
+    }
+    const bytes = largeJson.get(entry) ?? Buffer.from(toPlainJson(entry));
+    largeJson.offer(entry, bytes);
+    parts.push(Buffer.from(pending), bytes);
+    pending = '';
+  }
+  parts.push(Buffer.from(`${pending}}`));
+  return Buffer.concat(parts);
 }
 
 /** The `memorySize` above which data is written in pieces. */

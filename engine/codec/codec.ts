@@ -8,7 +8,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { encodeText, toUtf8 } from '../../base/http/charset.ts';
 import { schemaFileOf, type ChannelDefinition, type Codec } from '../../definitions/model/package-model.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import { toPlainJson, toPlainJsonBytes } from '../../definitions/values/plain-json.ts';
 import { isContext, type Context, type Value } from '../../definitions/values/value.ts';
 import { decodeTextFormat } from './text-formats.ts';
 import { yamlToJson } from './yaml-body.ts';
@@ -123,10 +123,11 @@ export function encodeBody(
   contentType: string | null,
   value: Value,
 ): { contentType: string; body: Uint8Array } {
+  if (contentType === null || contentType === 'application/json')
+    return { contentType: 'application/json', body: toPlainJsonBytes(value) };
   const type = mediaType(contentType);
-  if (contentType === null || type === null || isJsonType(type) || typeof value !== 'string') {
-    return encodeText(toPlainJson(value), contentType ?? 'application/json');
-  }
+  if (type === null || isJsonType(type) || typeof value !== 'string')
+    return encodeText(toPlainJson(value), contentType);
   if (type === 'application/octet-stream') return { contentType, body: Buffer.from(value, 'base64') };
   return encodeText(value, contentType);
 }

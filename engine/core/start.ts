@@ -6,6 +6,7 @@ import type {
   ProcessDefinition,
   StartEvent,
 } from '../../definitions/model/model.ts';
+import { memorySize } from '../../definitions/values/memory-size.ts';
 import { isContext, mergeContext, setProperty, type Context } from '../../definitions/values/value.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
 import { evaluateAliases, registerAliases } from './data/aliases.ts';
@@ -65,6 +66,8 @@ function begin(
   const token = beginAt(step, process, node);
   const { message } = stimulus;
   if (message !== null) {
+    // Measured first, a large payload is walked once by the steps of this turn, too (large-value-memo.ts).
+    memorySize(message.payload);
     const { messageType } = message;
     const channel = sourceOf(node, trigger)?.channel ?? null;
     const detail = { channel, messageType, ...messageFacts(step.root, node, message, trigger) };

@@ -100,6 +100,26 @@ for (const target of testDatabases()) {
       await finish();
     });
 
+    it('reach every task whole, also after another instance with the same value has ended', async () => {
+      const [first, second] = [await begin(), await begin()];
+      const text = 'ü"'.repeat(2_000);
+      const tasks = new Map();
+      for (let count = 0; count < 2; count += 1) {
+        const task = await engine.fetchTask('work');
+        tasks.set(task.instanceId, task);
+      }
+      for (const id of [first, second]) {
+        await engine.complete(tasks.get(id), text);
+        for (const kept of [LIST, 'small']) {
+          const task = await engine.fetchTask('work');
+          assert.deepEqual(task.body, { payload: { list: LIST }, kept, answer: text });
+          await engine.complete(task, 'small');
+        }
+        assert.deepEqual(await variables(id), { payload: { list: LIST }, kept: 'small', answer: text });
+        assert.equal((await storedOf(engine, id)).values.length, 2);
+      }
+    });
+
     it('come and go with the variables that hold them, and stay with an ended instance', async () => {
       const id = await begin();
       const [first] = await storedOf(engine, id).then(({ values }) => [values]);

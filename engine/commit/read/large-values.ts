@@ -4,7 +4,8 @@
  *
  * V1 An id is the hash of the value's text, so a cached value is never stale. Other replicas, rollbacks and repairs need
  *    not invalidate the cache.
- * V2 Memory is bounded: the least recently used values are evicted first.
+ * V2 Memory is bounded: the least recently used values are evicted first. A value also goes when its only instance
+ *    has ended or dropped it.
  * V3 An instance has exactly the rows that its snapshot refers to.
  */
 import { heapLimits } from '../../../base/heap-limits.ts';
@@ -34,13 +35,18 @@ import {
 } from '../../store/instances/values.ts';
 import type { BatchSize } from '../batch-size.ts';
 
-/** Characters of all texts together. A guess: the largest known instances of some tens of processes. */
-const MAX_REMEMBERED = 16 * 1024 * 1024;
+/** Characters of all texts together. A guess: what a replica at full load works on in some seconds. */
+const MAX_REMEMBERED = 32 * 1024 * 1024;
+
+/** With more large values in one instance, to compare each string with each would cost more than to hash it. A guess. */
+const MAX_COMPARED = 32;
 
 interface Remembered {
   readonly value: Value;
   readonly length: number;
   readonly bytes: number;
+  /** Null: several instances have used it. */
+  instanceId: string | null;
 }
 
 export interface StoredText {
@@ -105,12 +111,12 @@ export class LargeValues {
     if (stored.length === 0) return read;
     const values = new Map<string, Value>();
     const missing = stored.flatMap(({ instanceId, ids }) =>
-      [...ids].filter((id) => !this.#find(id, values)).map((id) => ({ instanceId, id })),
+      [...ids].filter((id) => !this.#find({ instanceId, id }, values)).map((id) => ({ instanceId, id })),
     );
     await forEachValue(runner, missing, ({ instanceId, id, data }) => {
-      const value = decodeLargeValue(data, id);
+      const value = values.get(id) ?? decodeLargeValue(data, id);
       values.set(id, value);
-      this.#remember(id, value, data.length);
+      this.#remember({ instanceId, id }, value, data.length);
       size.add(memorySize(value), instanceId);
     });
     const find = (id: string): Value => values.get(id) ?? decodeLargeValue(undefined, id);
@@ -125,7 +131,7 @@ export class LargeValues {
     const named: { readonly id: string; readonly value: Value; readonly text: string | null }[] = [];
     const text = encodeSnapshot(snapshot, {
       idOf: (value) => {
-        const id = typeof value === 'object' && value !== null ? this.#ids.get(value) : undefined;
+        const id = this.#idOf(value, known);
         if (id === undefined) return null;
         named.push({ id, value, text: null });
         return id;
@@ -133,7 +139,7 @@ export class LargeValues {
       keep: (value, valueText) => {
         const id = valueIdOf(valueText);
         named.push({ id, value, text: known.has(id) ? null : valueText });
-        this.#remember(id, value, valueText.length);
+        this.#remember({ instanceId, id }, value, valueText.length);
         return id;
       },
     });
@@ -143,31 +149,50 @@ export class LargeValues {
       .filter(({ id }) => !known.has(id))
       .map(({ id, value, text: data }) => ({ instanceId, id, data: data ?? encodeValue(value) }));
     const deletes = [...known].filter((id) => !kept.has(id)).map((id) => ({ instanceId, id }));
+    const hasEnded = snapshot.status === 'completed' || snapshot.status === 'terminated';
+    for (const { id } of hasEnded ? [...deletes, ...named] : deletes)
+      if (this.#remembered.get(id)?.instanceId === instanceId) this.#forget(id);
     return { text, inserts, deletes };
   }
 
+  /** A string cannot be the key of a weak map, so it is looked for among the instance's own values. */
+  #idOf(value: Value, known: ReadonlySet<string>): string | undefined {
+    if (typeof value === 'object' && value !== null) return this.#ids.get(value);
+    if (known.size > MAX_COMPARED) return undefined;
+    return [...known].find((id) => this.#remembered.get(id)?.value === value);
+  }
+
   /** Puts a remembered value among `values`; false when there is none. */
-  #find(id: string, values: Map<string, Value>): boolean {
+  #find({ instanceId, id }: ValueKey, values: Map<string, Value>): boolean {
     const known = this.#remembered.get(id);
     if (known === undefined) return values.has(id);
+    if (known.instanceId !== instanceId) known.instanceId = null;
     this.#remembered.delete(id);
     this.#remembered.set(id, known);
     values.set(id, known.value);
     return true;
   }
 
-  #remember(id: string, value: Value, length: number): void {
+  #remember({ instanceId, id }: ValueKey, value: Value, length: number): void {
     if (typeof value === 'object' && value !== null) this.#ids.set(value, id);
     const bytes = memorySize(value);
-    if (length > MAX_REMEMBERED || bytes > heapLimits.batchBytes || this.#remembered.has(id)) return;
-    this.#remembered.set(id, { value, length, bytes });
+    const known = this.#remembered.get(id);
+    if (known !== undefined && known.instanceId !== instanceId) known.instanceId = null;
+    if (length > MAX_REMEMBERED || bytes > heapLimits.batchBytes || known !== undefined) return;
+    this.#remembered.set(id, { value, length, bytes, instanceId });
     this.#length += length;
     this.#bytes += bytes;
-    for (const [oldest, freed] of this.#remembered) {
+    for (const oldest of this.#remembered.keys()) {
       if (this.#length <= MAX_REMEMBERED && this.#bytes <= heapLimits.batchBytes) return;
-      this.#remembered.delete(oldest);
-      this.#length -= freed.length;
-      this.#bytes -= freed.bytes;
+      this.#forget(oldest);
     }
+  }
+
+  #forget(id: string): void {
+    const freed = this.#remembered.get(id);
+    if (freed === undefined) return;
+    this.#remembered.delete(id);
+    this.#length -= freed.length;
+    this.#bytes -= freed.bytes;
   }
 }

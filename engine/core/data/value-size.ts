@@ -1,4 +1,5 @@
 /** How large a value is, so that a model that lets one grow without end fails instead of filling the memory. */
+import { LargeValueMemo } from '../../../definitions/values/large-value-memo.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';
 import { Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
 
@@ -13,6 +14,8 @@ export const MAX_VALUE_SIZE = 10 * 1024 * 1024;
  */
 const NODE_SIZE = 3;
 
+const largeSizes = new LargeValueMemo<number>();
+
 /** Stops looking as soon as the value is too large. What is in it twice counts twice, as it does when stored. */
 export function isTooLarge(value: Value): boolean {
   return sizeLeft(value, MAX_VALUE_SIZE) < 0;
@@ -25,21 +28,17 @@ export function sizeOf(value: Value): number {
 
 /** What is left of `size` after the value; below zero: it is larger. Values nest a few hundred deep at most. */
 function sizeLeft(value: Value, size: number): number {
-  let left = size - NODE_SIZE;
+  const left = size - NODE_SIZE;
   if (typeof value === 'string') return left - value.length;
   if (typeof value !== 'object' || value === null || value instanceof Temporal) return left;
   if (isFeelNumber(value)) return left - value.precision();
-  if (Array.isArray(value)) {
-    for (const item of value as readonly Value[]) {
-      left = sizeLeft(item, left);
-      if (left < 0) return left;
-    }
-    return left;
+  const known = largeSizes.get(value);
+  if (known !== undefined) return size - known;
+  let rest = left;
+  for (const item of Array.isArray(value) ? (value as readonly Value[]) : Object.values(value as Context)) {
+    rest = sizeLeft(item, rest);
+    if (rest < 0) return rest;
   }
-  const context = value as Context;
-  for (const key of Object.keys(context)) {
-    left = sizeLeft(context[key] ?? null, left);
-    if (left < 0) return left;
-  }
-  return left;
+  largeSizes.offer(value, size - rest);
+  return rest;
 }

@@ -9,16 +9,16 @@
  *    `restoreValues` puts them back.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { knownMemorySize, memorySize } from '../../../definitions/values/memory-size.ts';
+import { memorySize } from '../../../definitions/values/memory-size.ts';
 import { parseWithValues, stringifyWithValues } from '../../../definitions/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { Part, Scope, Snapshot } from './snapshot.ts';
 
-/** Characters of its text from which a variable is large. A guess: some times what naming it costs. */
-export const LARGE_VALUE_LENGTH = 8_192;
-
-/** The `memorySize` from which variables are not written out together just to learn that they are large. */
-const SURELY_LARGE_BYTES = 64 * LARGE_VALUE_LENGTH;
+/**
+ * A variable is large from this many characters of text, and bytes in memory. From this size on, PostgreSQL would compress
+ * the snapshot again for each turn.
+ */
+export const LARGE_VALUE_LENGTH = 2_048;
 
 export const NO_VALUE_IDS: ReadonlySet<string> = new Set();
 
@@ -44,15 +44,6 @@ interface StoredScope extends Scope {
 export function encodeSnapshot(snapshot: Snapshot, keeper: ValueKeeper | null = null): string {
   const { scopes } = snapshot;
   if (keeper === null) return textOf(snapshot, scopes.map(inOrder));
-  const isLarge = (value: Value): boolean =>
-    typeof value === 'string'
-      ? value.length >= LARGE_VALUE_LENGTH
-      : keeper.idOf(value) !== null || knownMemorySize(value) >= SURELY_LARGE_BYTES;
-  if (!scopes.some(({ variables }) => Object.values(variables).some(isLarge))) {
-    // Nearly all are smaller as a whole than one large value.
-    const whole = textOf(snapshot, scopes.map(inOrder));
-    if (whole.length < LARGE_VALUE_LENGTH) return whole;
-  }
   return textOf(
     snapshot,
     scopes.map((scope) => withoutLarge(scope, keeper)),
@@ -86,40 +77,25 @@ function inOrder(scope: Scope): Scope {
   return ordered satisfies Record<keyof Scope, unknown> as Scope;
 }
 
-/** Looks for large values that are not known only where the text of all others is large. */
+/** Null stands in the place of each large variable, which keeps the order of the variables. */
 function withoutLarge(scope: Scope, keeper: ValueKeeper): StoredScope {
-  const known = idsOf(scope.variables, (value) => keeper.idOf(value));
-  const others = blank(scope.variables, known);
-  const isSmall =
-    memorySize(others) < SURELY_LARGE_BYTES && stringifyWithValues(others).length < LARGE_VALUE_LENGTH;
-  const found = isSmall ? [] : idsOf(others, (value) => keptIfLarge(value, keeper));
-  if (known.length + found.length === 0) return inOrder(scope);
-  const ids = new Map([...known, ...found]);
-  const named = idsOf(scope.variables, (_, name) => ids.get(name) ?? null);
-  return {
-    ...inOrder({ ...scope, variables: blank(others, found) }),
-    largeValues: Object.fromEntries(named),
-  };
-}
-
-function keptIfLarge(value: Value, keeper: ValueKeeper): string | null {
-  const text = stringifyWithValues(value);
-  return text.length < LARGE_VALUE_LENGTH ? null : keeper.keep(value, text);
-}
-
-type NamedId = readonly [name: string, id: string];
-
-function idsOf(variables: Context, idOf: (value: Value, name: string) => string | null): readonly NamedId[] {
-  return Object.entries(variables).flatMap(([name, value]): NamedId[] => {
-    const id = idOf(value, name);
+  if (memorySize(scope.variables) < LARGE_VALUE_LENGTH) return inOrder(scope);
+  const named = Object.entries(scope.variables).flatMap(([name, value]): [string, string][] => {
+    const id = idIfLarge(value, keeper);
     return id === null ? [] : [[name, id]];
   });
+  if (named.length === 0) return inOrder(scope);
+  const variables = { ...scope.variables, ...Object.fromEntries(named.map(([name]) => [name, null])) };
+  return { ...inOrder({ ...scope, variables }), largeValues: Object.fromEntries(named) };
 }
 
-/** Null in the place of the named ones: where each stands among the others is kept. */
-function blank(variables: Context, named: readonly NamedId[]): Context {
-  if (named.length === 0) return variables;
-  return { ...variables, ...Object.fromEntries(named.map(([name]) => [name, null])) };
+/** The size in memory is known or cheap, so most variables are not written out just to learn that they are small. */
+function idIfLarge(value: Value, keeper: ValueKeeper): string | null {
+  if (memorySize(value) < LARGE_VALUE_LENGTH) return null;
+  const id = keeper.idOf(value);
+  if (id !== null) return id;
+  const text = stringifyWithValues(value);
+  return text.length < LARGE_VALUE_LENGTH ? null : keeper.keep(value, text);
 }
 
 /** @throws InvariantError when the text is not a snapshot that this version reads */

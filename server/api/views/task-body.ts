@@ -2,21 +2,21 @@
 import { isUtf8 } from 'node:buffer';
 import { bodyFormOf } from '../http/media-type.ts';
 
-/** A JSON value or a string, as JSON text. Null: the body is of another type, or does not match its type. */
+/** A JSON value or a string, as JSON in UTF-8. Null: the body is of another type, or does not match its type. */
 export function bodyJson({
   contentType,
   body,
 }: {
   readonly contentType: string;
   readonly body: Uint8Array;
-}): string | null {
+}): Buffer | null {
   const form = bodyFormOf(contentType);
   if ((form !== 'json' && form !== 'text') || !isUtf8(body)) return null;
-  const text = (Buffer.isBuffer(body) ? body : Buffer.from(body)).toString();
-  if (form === 'text') return JSON.stringify(text);
+  const bytes = Buffer.isBuffer(body) ? body : Buffer.from(body);
+  if (form === 'text') return Buffer.from(JSON.stringify(bytes.toString()));
   try {
-    JSON.parse(text);
-    return text;
+    JSON.parse(bytes.toString());
+    return bytes;
   } catch {
     return null;
   }

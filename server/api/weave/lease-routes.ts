@@ -93,7 +93,7 @@ function leaseJson(held: Proof, task: LeasedTask, deadlineMs: number, { releaseI
     capability: task.channel,
     worker_release_id: releaseId,
   });
-  const input = bodyJson(task) ?? JSON.stringify(Buffer.from(task.body).toString('base64'));
+  const input = bodyJson(task)?.toString() ?? JSON.stringify(Buffer.from(task.body).toString('base64'));
   return `${fields.slice(0, -1)},"input":${input}}`;
 }
 

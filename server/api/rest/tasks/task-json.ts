@@ -8,16 +8,27 @@ import { attemptDeadlineOf, type LockedTask } from '../../../../channels/pull/di
 import { bodyJson } from '../../views/task-body.ts';
 
 const HEAD = Buffer.from('{"tasks":[');
+const COMMA = Buffer.from(',');
+const TASK_END = Buffer.from('}');
 const TAIL = Buffer.from(']}');
 
 /** `{"tasks":[…]}` in UTF-8. */
 export function encodeFetchAnswer(tasks: readonly LockedTask[]): Buffer {
-  // Task by task: together they may be longer than a string can be.
-  const parts = tasks.map((task, index) => Buffer.from(`${index === 0 ? '' : ','}${encodeTask(task)}`));
-  return Buffer.concat([HEAD, ...parts, TAIL]);
+  const parts: Buffer[] = [HEAD];
+  for (const task of tasks) {
+    if (parts.length > 1) parts.push(COMMA);
+    parts.push(...partsOf(task));
+  }
+  parts.push(TAIL);
+  return Buffer.concat(parts);
 }
 
 export function encodeTask(task: LockedTask): string {
+  return Buffer.concat(partsOf(task)).toString();
+}
+
+/** The body stays bytes: to make a string of a large one, and bytes again, takes longer than all the rest. */
+function partsOf(task: LockedTask): readonly Buffer[] {
   const before = JSON.stringify({
     id: task.id,
     channel: task.channel,
@@ -42,10 +53,7 @@ export function encodeTask(task: LockedTask): string {
     effect: task.terms === null ? undefined : (task.terms.effect ?? 'unknown'),
     attemptDeadline: task.terms === null ? undefined : attemptDeadlineOf(task)?.toISOString(),
   });
-  return `${before.slice(0, -1)},${bodyField(task)}}`;
-}
-
-function bodyField(task: LockedTask): string {
   const json = bodyJson(task);
-  return json === null ? `"bodyBase64":"${Buffer.from(task.body).toString('base64')}"` : `"body":${json}`;
+  const head = Buffer.from(`${before.slice(0, -1)},"${json === null ? 'bodyBase64' : 'body'}":`);
+  return [head, json ?? Buffer.from(`"${Buffer.from(task.body).toString('base64')}"`), TASK_END];
 }
