@@ -35,6 +35,7 @@ In the place of a build may stand a peer: ${QUEUES.join(', ')}.
 
   --workers N   1 sends one order at a time (64)
   --batch       one completing call for all that a fetch brought
+  --bytes       also the bytes that are stored, and written to the WAL, for an order
   --slices N    of each build (40)
   --slice-ms N  measured length of each (500)
   --warm-up N   seconds of each build before them (15)
@@ -59,6 +60,7 @@ const COUNTERS = {
 class Side {
   readonly name: string;
   readonly slices: Spent[] = [];
+  readonly #database: PeerDatabase;
   readonly #driver = new DriverProcess('sutra');
   /** Arguments of Node. */
   readonly #command: readonly string[];
@@ -73,12 +75,21 @@ class Side {
   readonly #queue: string | null;
   #engine: MeasuredEngine | null = null;
   #orderCount = 0;
+  #loggedBytes = 0;
+  #emptyBytes = 0;
 
-  constructor(name: string, peer: string, workers: number, postmaster: number | null) {
+  constructor(
+    name: string,
+    peer: string,
+    workers: number,
+    database: PeerDatabase,
+    postmaster: number | null,
+  ) {
     const [checkout = '', ...words] = name.split(' ');
     const numbers = words.filter((word) => !word.startsWith('-')).map((word) => word.split('='));
     const overrides = numbers.map(([key = '', text = '']) => [key, wholeNumber(key, text)] as const);
     this.name = name;
+    this.#database = database;
     this.#queue = QUEUES.includes(checkout) ? checkout : null;
     this.#command = [...words.filter((word) => word.startsWith('-')), resolve(checkout, 'dist/bin/sutra.js')];
     this.#workers = workers;
@@ -94,10 +105,12 @@ class Side {
     this.#keysEnv = encrypted === 1 ? { SUTRA_ENCRYPTION_KEYS: 'env:KEYS', KEYS: keys } : {};
   }
 
-  async start(database: PeerDatabase, cleanup: Cleanup): Promise<void> {
+  async start(cleanup: Cleanup): Promise<void> {
+    const database = this.#database;
     cleanup.add(() => database.drop());
     await database.create();
     const url = this.#queue === null ? await this.#startEngine(database, cleanup) : database.url;
+    if (values.bytes) this.#emptyBytes = await database.storedBytes();
     cleanup.add(() => this.#driver.end());
     const [workers, settings] = [this.#workers, this.#settings];
     const senders = numberOf(settings, 'senders');
@@ -111,7 +124,9 @@ class Side {
   /** Its workers stand still afterwards: their idle fetches would cost the next side, and those of many channels the most. */
   async load(ms: number): Promise<Spent> {
     process.kill(this.#driver.pid, 'SIGCONT');
+    const loggedBefore = await this.#database.loggedBytes();
     const spent = await this.#load(ms);
+    this.#loggedBytes += (await this.#database.loggedBytes()) - loggedBefore;
     this.#orderCount = (await this.#driver.ask({ kind: 'count' })).recorded;
     process.kill(this.#driver.pid, 'SIGSTOP');
     return spent;
@@ -140,6 +155,12 @@ class Side {
       const total = samples.reduce((sum, [name, count]) => sum + (name.startsWith(metric) ? count : 0), 0);
       return `${(total / this.#orderCount).toFixed(3)} ${what}`;
     });
+  }
+
+  /** Warm-up included. */
+  async bytesOfAnOrder(): Promise<Record<'stored' | 'logged', number>> {
+    const stored = (await this.#database.storedBytes()) - this.#emptyBytes;
+    return { stored: stored / this.#orderCount, logged: this.#loggedBytes / this.#orderCount };
   }
 
   async #startEngine(database: PeerDatabase, cleanup: Cleanup): Promise<string> {
@@ -205,6 +226,10 @@ async function tell(report: Report, side: Side, first: Side): Promise<void> {
     note: `an order: ${[...cpu, ...(await side.countsOfAnOrder())].join(', ')}`,
     raw: slices,
   });
+  if (values.bytes) {
+    for (const [what, bytes] of Object.entries(await side.bytesOfAnOrder()))
+      report.figure(`  ${what} for an order`, bytes, { unit: 'bytes', digits: 0 });
+  }
   if (slices === first.slices) return;
   const ratios = slices.map((spent, index) => rate(spent) / rate(first.slices[index]));
   const quartiles = [0.25, 0.75].map((share) => quantile(ratios, share).toFixed(2)).join('..');
@@ -217,6 +242,7 @@ const { values, positionals: builds } = parseArgs({
   allowPositionals: true,
   options: {
     workers: { type: 'string', default: '64' },
+    bytes: { type: 'boolean', default: false },
     batch: { type: 'boolean', default: false },
     slices: { type: 'string', default: '40' },
     'slice-ms': { type: 'string', default: '500' },
@@ -234,9 +260,10 @@ async function compare(cleanup: Cleanup): Promise<void> {
   const { postmaster } = await readServer(server);
   const sides: Side[] = [];
   for (const [index, build] of builds.entries()) {
-    const side = new Side(build, values.batch ? 'sutra-batch' : 'sutra', workers, postmaster);
+    const database = new PeerDatabase(server, `build_${index}`);
+    const side = new Side(build, values.batch ? 'sutra-batch' : 'sutra', workers, database, postmaster);
     sides.push(side);
-    await side.start(new PeerDatabase(server, `build_${index}`), cleanup);
+    await side.start(cleanup);
   }
   // In turn too: the runtime of an engine that idles for long gives back memory and compiled code.
   for (let share = 0; share < WARM_UP_SHARES; share += 1) {

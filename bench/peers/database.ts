@@ -87,6 +87,17 @@ export class PeerDatabase {
     return this.count('SELECT xact_commit AS count FROM pg_stat_database WHERE datname = current_database()');
   }
 
+  /** The WAL that the whole server has ever written. */
+  loggedBytes(): Promise<number> {
+    return this.count("SELECT pg_current_wal_insert_lsn() - '0/0' AS count");
+  }
+
+  /** Tables and indexes, without the room of deleted rows. It rewrites them, so nothing may be running. */
+  async storedBytes(): Promise<number> {
+    await withClient(this.url, (client) => client.query('VACUUM FULL'));
+    return this.count('SELECT pg_database_size(current_database()) AS count');
+  }
+
   async count(sql: string): Promise<number> {
     return withClient(this.url, async (client) => {
       const { rows } = await client.query<{ count: string }>(sql);
