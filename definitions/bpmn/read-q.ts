@@ -107,7 +107,7 @@ export function readReply(context: ReadContext, element: XmlElement): ReplyDefin
         contentType: attributeOf(reply, 'contentType'),
         body: context.expressions.attribute(reply, 'body'),
         headers: readHeaders(context, nestedHeaders(reply)),
-        isContinued: attributeOf(reply, 'continue') === 'true',
+        ...(findAttribute(reply, 'continue') !== null && { hasContinue: true as const }),
         place: placeOf(context, reply),
       };
 }

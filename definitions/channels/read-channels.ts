@@ -297,19 +297,28 @@ class ChannelReader {
     return ofCodec ?? own ?? null;
   }
 
-  /** These were always accepted there, so they cannot be errors. */
+  /** Release 0.1.0 accepted such keys, so they are no errors. */
   #warnOfIdleKeys(
-    { name, isRemote, hasWorkers }: TransportKind,
-    { direction, ackMode }: Pick<ChannelDefinition, 'direction' | 'ackMode'>,
+    { name, canReply, hasWorkers, broker }: TransportKind,
+    { direction, ackMode, codec }: Omit<ChannelDefinition, 'name' | 'transport'>,
   ): void {
     const entry = this.#entry;
+    // An outbound HTTP channel reads responses.
+    const unread =
+      broker !== undefined && direction === 'outbound' && 'it applies only to messages that arrive';
+    const isUnbound =
+      direction === 'inbound' && entry.has('queue') && entry.node('create')?.toJSON() === false;
     const idle = {
       'ack-mode':
-        (!isRemote || direction === 'outbound') &&
+        (!canReply || direction === 'outbound') &&
         ackMode === 'on-complete' &&
         'no sender waits for an answer here',
       'dedup-key': (hasWorkers || direction === 'outbound') && "an answer has its request's key",
-      'payload-cap-bytes': hasWorkers && 'only sutra.codec.max-payload-bytes bounds a result',
+      'payload-cap-bytes': (hasWorkers && 'only sutra.codec.max-payload-bytes bounds a result') || unread,
+      schema: unread,
+      codec: codec !== 'csv' && codec !== 'xml' && codec !== 'json' && unread,
+      create: broker?.place === 'topic' && 'a topic needs no creating',
+      exchange: isUnbound && 'with create: false the queue is not bound to it',
     };
     for (const [key, reason] of Object.entries(idle)) {
       if (reason === false || !entry.has(key)) continue;

@@ -29,6 +29,8 @@ export interface TransportKind {
   readonly name: string;
   /** Other systems send messages to its channels, and the engine sends to theirs. */
   readonly isRemote: boolean;
+  /** A sender can wait for the reply of the instance that its message starts. */
+  readonly canReply: boolean;
   /** A send parks as a task that workers fetch. */
   readonly hasWorkers: boolean;
   readonly defaultAck: 'on-persist' | 'on-complete';
@@ -57,12 +59,13 @@ export interface BrokerKind {
 export const http: TransportKind = {
   name: 'http',
   isRemote: true,
+  canReply: true,
   hasWorkers: false,
   defaultAck: 'on-complete',
   keys: ['auth', 'buffer', 'dead-letters', 'request', 'response', 'cloudevents', 'max-concurrent-instances'],
   bindForm: 'address',
 };
-const internal = { isRemote: false, defaultAck: 'on-persist', bindForm: 'derived' } as const;
+const internal = { isRemote: false, canReply: false, defaultAck: 'on-persist', bindForm: 'derived' } as const;
 export const pull: TransportKind = { name: 'pull', hasWorkers: true, keys: ['task'], ...internal };
 export const local: TransportKind = {
   name: 'local',
@@ -82,7 +85,7 @@ function brokerKind(name: string, keys: TransportKind['keys'], broker: BrokerKin
     'prefetch',
   ] as const;
   const fixed = { isRemote: true, hasWorkers: false, defaultAck: 'on-persist', bindForm: 'broker' } as const;
-  return { name, keys: [...shared, ...keys], broker, ...fixed };
+  return { name, keys: [...shared, ...keys], broker, canReply: broker.place !== 'folder', ...fixed };
 }
 
 export const transportKinds: readonly TransportKind[] = [

@@ -146,7 +146,8 @@ export interface FlowReply {
   readonly contentType: Written | null;
   readonly body: Written | null;
   readonly headers: readonly Pair[];
-  readonly isContinued: boolean;
+  /** Null: not written. It has no effect. */
+  readonly isContinued: boolean | null;
 }
 
 /** BPMN: intermediate throw event without a definition, with `q:reply`. */

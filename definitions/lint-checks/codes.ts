@@ -68,8 +68,8 @@ export const lintCodes = {
     'Put `buffer` on the channel that the instances wait on, or remove it.',
   ),
   'SUTRA.LINT.ATTRIBUTE_WITHOUT_EFFECT': row(
-    'A `q:source` has `dataClass`, or has `dedupKey` or `ack` although it starts no process.',
-    'Remove the attribute. For a wait, write `dedup-key` or `ack-mode` on its channel.',
+    'A setting or a reply is accepted, but has no effect where it stands.',
+    'Remove it, or move it to the place that the finding names.',
   ),
   'SUTRA.LINT.CHANNEL_UNUSED': row(
     'channels.yaml declares a channel that no model uses.',

@@ -14,7 +14,7 @@ import { checkAliases } from './colliding-aliases.ts';
 import { checkConstantTimers } from './constant-timers.ts';
 import { checkDeadEnds } from './dead-ends.ts';
 import { checkDeadJoins } from './dead-joins.ts';
-import { checkIdleAttributes } from './idle-attributes.ts';
+import { checkIdleAttributes, checkIdleKeys } from './idle-attributes.ts';
 import { checkCompensation } from './idle-compensation.ts';
 import type { LintCheck, LintContext, ProcessCheck } from './lint-check.ts';
 import { checkMessageWaits } from './message-waits.ts';
@@ -45,6 +45,7 @@ const packageChecks: readonly LintCheck[] = [
   checkAliases,
   checkUnusedChannels,
   checkUnusedBuffers,
+  checkIdleKeys,
   checkBudgets,
 ];
 

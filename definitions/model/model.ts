@@ -195,8 +195,8 @@ export interface ReplyDefinition {
   readonly contentType: string | null;
   readonly body: CompiledExpression | null;
   readonly headers: readonly HeaderDefinition[];
-  /** More replies may follow: the request is not answered by this one alone. */
-  readonly isContinued: boolean;
+  /** It has the attribute `continue`, which only lint reads. */
+  readonly hasContinue?: true;
   readonly place: Place;
 }
 

@@ -101,7 +101,7 @@ for (const [kind, node] of Object.entries(repliers)) {
       variables: { n: 1 },
     });
     assert.deepEqual(instance.ofKind('reply'), [
-      { kind: 'reply', elementId: 'x', contentType: null, headers: {}, body: { n: 1 }, isContinued: false },
+      { kind: 'reply', elementId: 'x', contentType: null, headers: {}, body: { n: 1 } },
     ]);
   });
 }

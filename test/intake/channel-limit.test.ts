@@ -1,12 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { lintFiles } from '../../definitions/lint/lint.ts';
-import { filesOf } from '../definitions/scenarios/scenario-package.ts';
 import { flowPackage } from '../perimeter/packages.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
-import { flows, packageFiles, start } from '../support/packages.ts';
 
 const WORK = 'name: work, transport: pull';
 const order = 'steps: [{ start: in }, { call: work }]';
@@ -65,18 +62,3 @@ for (const target of testDatabases()) {
     });
   });
 }
-
-it('keys and attributes that have no effect get a warning', () => {
-  const wait =
-    '<receiveTask id="w"><extensionElements><q:source channel="next" dedupKey="payload.id"/><q:alias name="a" expression="payload.id"/></extensionElements></receiveTask>';
-  const channels =
-    '  - { name: in, transport: local, ack-mode: on-complete }\n  - { name: next, transport: local }';
-  const process = `${start('in', '', 'dedupKey="payload.id" dataClass="pii"')}${wait}<endEvent id="e"/>${flows('start -> w', 'w -> e')}`;
-  const idle = lintFiles(filesOf(packageFiles({ channels, processes: { process } }))).filter(({ message }) =>
-    /effect/.test(message),
-  );
-  assert.deepEqual(
-    idle.map(({ severity, message }) => `${severity} ${/(\S+) has/.exec(message)[1]}`).sort(),
-    ['warning ack-mode', 'warning dataClass', 'warning dedupKey'],
-  );
-});

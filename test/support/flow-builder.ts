@@ -219,7 +219,7 @@ export interface ReplyParts {
   readonly isContinued?: boolean;
 }
 
-function replyParts({ body, contentType, headers, isContinued = false }: ReplyParts): FlowReply {
+function replyParts({ body, contentType, headers, isContinued = null }: ReplyParts): FlowReply {
   return { body: maybe(body), contentType: maybe(contentType), headers: pairs(headers), isContinued };
 }
 

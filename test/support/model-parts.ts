@@ -93,7 +93,7 @@ export function send(options: SendOptions): SendDefinition {
 
 export function reply(body: string | undefined): ReplyDefinition | null {
   if (body === undefined) return null;
-  return { contentType: null, body: compileExpression(body), headers: [], isContinued: false, place };
+  return { contentType: null, body: compileExpression(body), headers: [], place };
 }
 
 // --- what events catch -----------------------------------------------------------------------------

@@ -66,7 +66,7 @@ export function sendOf(make: ElementMaker, message: FlowMessage, place: PlaceSou
 
 export function replyOf(make: ElementMaker, reply: FlowReply, place: PlaceSource): XmlElement {
   const { contentType, body, headers, isContinued } = reply;
-  const own = { contentType, body, continue: flag(isContinued, place) };
+  const own = { contentType, body, continue: isContinued === null ? null : made(place, String(isContinued)) };
   return make.q('reply', body ?? made(place), own, headersOf(make, headers));
 }
 

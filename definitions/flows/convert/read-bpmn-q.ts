@@ -64,7 +64,7 @@ export function readFlowReply(source: BpmnSource, reply: XmlElement): FlowReply 
     contentType: attribute(source, reply, 'contentType'),
     body: attribute(source, reply, 'body'),
     headers: headersIn(source, reply.children),
-    isContinued: attributeOf(reply, 'continue') === 'true',
+    isContinued: attributeOf(reply, 'continue') === null ? null : attributeOf(reply, 'continue') === 'true',
   };
 }
 

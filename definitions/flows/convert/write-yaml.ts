@@ -333,7 +333,7 @@ function replyEntries(reply: FlowReply): readonly [Entry, ...Entry[]] {
     ['body', feel(reply.body)],
     ['headers', pairs(reply.headers)],
     ['content-type', text(reply.contentType)],
-    ['continue', reply.isContinued ? true : undefined],
+    ['continue', reply.isContinued ?? undefined],
   ];
 }
 

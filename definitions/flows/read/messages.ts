@@ -149,7 +149,7 @@ export const replyFields = {
   body: optional(expression, 'The payload (null).'),
   headers: optional(headers, 'Headers of the answer.'),
   'content-type': optional(mediaType, 'The media type of the body (application/json).'),
-  continue: optional(flag, 'Kept and without effect.'),
+  continue: optional(flag, 'It has no effect, and gets a warning.'),
 } as const;
 
 export function replyOf(values: FieldValues<typeof replyFields>): FlowReply {
@@ -157,7 +157,7 @@ export function replyOf(values: FieldValues<typeof replyFields>): FlowReply {
     contentType: values['content-type'],
     body: values.body,
     headers: values.headers ?? [],
-    isContinued: values.continue === true,
+    isContinued: values.continue,
   };
 }
 
@@ -165,7 +165,7 @@ export function replyOf(values: FieldValues<typeof replyFields>): FlowReply {
 export const reply: Kind<FlowReply> = named(
   'reply',
   shortOr<FlowReply>(
-    mapped(expression, (body) => ({ contentType: null, body, headers: [], isContinued: false })),
+    mapped(expression, (body) => ({ contentType: null, body, headers: [], isContinued: null })),
     mapped(form(replyFields), replyOf),
   ),
 );

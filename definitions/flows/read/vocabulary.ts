@@ -62,7 +62,7 @@ const variableSettings: Kind<VariableSettings> = shortOr<VariableSettings>(
   mapped(name, (type) => ({ type, isSensitive: false, isTransient: false })),
   mapped(
     form({
-      type: optional(name, 'What it is, for people.'),
+      type: optional(name, 'It has no effect, and gets a warning.'),
       sensitive: optional(flag, 'Whether it is never shown.'),
       transient: optional(flag, 'Whether it is not kept over a wait.'),
     }),

@@ -104,9 +104,9 @@ export function channelsAt({ context }: Step, { deploymentId }: LiveScope): Chan
 /** `q:reply`. Without a body the reply is null: variables are not shown to a caller unasked. */
 export function sendReply(step: Step, token: LiveToken, definition: ReplyDefinition | null): void {
   if (definition === null) return;
-  const { contentType, isContinued } = definition;
+  const { contentType } = definition;
   const headers = evaluateHeaders(step, token, definition.headers);
   const value = definition.body === null ? null : evaluateVariables(step, token, definition.body);
   const body = writtenBody(contentType, value);
-  step.effects.push({ kind: 'reply', elementId: token.elementId, contentType, headers, body, isContinued });
+  step.effects.push({ kind: 'reply', elementId: token.elementId, contentType, headers, body });
 }

@@ -94,7 +94,6 @@ export interface ReplyEffect {
   readonly contentType: string | null;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Value;
-  readonly isContinued: boolean;
 }
 
 /** One line of the instance's journal. */

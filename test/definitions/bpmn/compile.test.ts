@@ -135,7 +135,7 @@ describe('activities', () => {
     );
     assert.equal(task.outputVariable, 'result');
     assert.equal(task.headers[0]?.name, 'X-Kind');
-    assert.equal(task.reply?.isContinued, true);
+    assert.equal(task.reply?.hasContinue, true);
     assert.deepEqual(mappingsOf(task).outputs, ['answer.total -> order.total']);
     assert.deepEqual([task.contentType, task.timeoutMs, task.retry], [null, null, null]);
   });

@@ -178,11 +178,8 @@ test('a reply answers who has started the flow, and more can follow', () => {
     ]),
   );
   const instance = new Instance(process).start();
-  const replies = instance.ofKind('reply').map(({ body, isContinued }) => [body, isContinued]);
-  assert.deepEqual(replies, [
-    [{ ok: true }, true],
-    [1, false],
-  ]);
+  const replies = instance.ofKind('reply').map(({ body }) => body);
+  assert.deepEqual(replies, [{ ok: true }, 1]);
   assert.equal(instance.status, 'completed');
 });
 
