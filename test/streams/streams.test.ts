@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { WebSocket } from 'ws';
 import { BpmnError, RetryableError, WithdrawnError, Worker } from '../../worker/index.ts';
 import { Stage } from '../contracts/stage.ts';
+import { certificate } from '../support/certificates.ts';
 import { anyDatabase, postgresqlOnly, testDatabases } from '../support/database.ts';
 import { eventually } from '../support/eventually.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
@@ -38,6 +42,29 @@ for (const target of testDatabases()) {
       const [good, bad] = [await stage.start(), await stage.start({ isBad: true })];
       assert.deepEqual((await scene.a.ended(good)).variables.a, { done: true });
       assert.equal((await scene.a.ended(bad)).status, 'failed');
+    });
+
+    it("gets no more tasks than a service's gates allow", async () => {
+      const stage = await Stage.deploy(scene.a, { a: { service: 'gated' } });
+      const files = stage.files({ a: { service: 'gated' } }, [{ call: '$a' }], {}, '2');
+      const services = { gated: { 'max-concurrent': 1 } };
+      await scene.a.deploy({
+        ...files,
+        'channels.yaml': JSON.stringify({ services, ...JSON.parse(files['channels.yaml']) }),
+      });
+      const { handler, run, runs } = gate();
+      await Promise.all([stage.start(), stage.start()]);
+      await scene.worker(scene.a, { channels: { [stage.channel('a')]: handler }, concurrency: 4 });
+      const first = await run();
+      const { status, body } = await scene.a.post(`/admin/services/gated/pause`, {});
+      assert.equal(status, 200, JSON.stringify(body));
+      first.open({});
+      await scene.a.ended(first.task.instanceId);
+      assert.equal(runs.length, 1);
+      await scene.b.post(`/admin/services/gated/resume`, {});
+      const second = await run(1);
+      second.open({});
+      assert.equal((await scene.a.ended(second.task.instanceId)).status, 'completed');
     });
 
     it('sends a result that is too large for a frame over HTTP', async () => {
@@ -306,10 +333,33 @@ for (const target of anyDatabase()) {
 }
 
 for (const target of postgresqlOnly()) {
-  describe(`a stream whose replica stops, on ${target.name}`, () => {
+  describe(`a stream to one more replica, on ${target.name}`, () => {
     const scene = replicas(target, env);
 
-    it('moves to another one with its running task, and stays ready', async () => {
+    it('runs over TLS, and does not open to a server that it cannot verify', async (test) => {
+      const authority = certificate('authority');
+      const { cert, key } = certificate('localhost', authority);
+      const folder = mkdtempSync(join(tmpdir(), 'sutra-stream-'));
+      test.after(() => rmSync(folder, { recursive: true }));
+      for (const [name, pem] of Object.entries({ cert, key })) writeFileSync(join(folder, name), pem);
+      const stage = await Stage.deploy(scene.a, { a: null });
+      const secure = await scene.replica({
+        SUTRA_HTTP_TLS_CERT_FILE: join(folder, 'cert'),
+        SUTRA_HTTP_TLS_KEY_FILE: join(folder, 'key'),
+      });
+      const channels = { [stage.channel('a')]: () => 'private' };
+      const lines = [];
+      await scene.newWorker(secure, { channels, log: (...line) => lines.push(JSON.stringify(line)) }).start();
+      await eventually(
+        () => /certificate|UNABLE_TO_VERIFY/.test(lines.join()),
+        () => lines.join(),
+      );
+      const webSocket = (url, headers) => new WebSocket(url, { headers, ca: authority.cert });
+      await scene.worker(secure, { channels, webSocket });
+      assert.equal((await scene.a.ended(await stage.start())).variables.a, 'private');
+    });
+
+    it('moves on with its running task when that replica stops, and stays ready', async () => {
       const stage = await Stage.deploy(scene.a, { a: ONCE });
       const leaving = await scene.replica();
       let engine = leaving;
