@@ -98,7 +98,7 @@ export function assemble(deps: EngineDeps): Components {
   const pull = createPullTransport({ ...intakeParts, ...pullParts });
   const access = packageAccess(settings, deps.secrets);
   const http = httpTransport(deps, access, meter);
-  const brokers = brokerTransports(settings, { inbound: intake, access, meter, log });
+  const brokers = brokerTransports(settings, { inbound: intake, access, database, meter, log });
   const builtIn = [http.transport, pull.transport, createLocalTransport()];
   const transports: readonly Transport[] = [...builtIn, ...brokers];
   const sinks = directSinks(transports);

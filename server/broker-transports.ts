@@ -13,7 +13,7 @@ import type { GaugeValue } from '../engine/telemetry/observe.ts';
 
 export function brokerTransports(
   settings: Settings,
-  parts: Pick<ConsumerOptions, 'inbound' | 'access' | 'meter' | 'log'>,
+  parts: Pick<ConsumerOptions, 'inbound' | 'access' | 'database' | 'meter' | 'log'>,
 ): readonly Transport[] {
   const { maxPayloadBytes } = settings.codec;
   const memory = new MemoryGate(heapLimits.requestBytes);
@@ -25,7 +25,7 @@ export function brokerTransports(
       .flatMap((each) => each.connections())
       .map(({ transport, tenant, module, channel, direction, state }): GaugeValue => ({
         labels: { transport, tenant, module, channel, direction },
-        value: state === 'up' || state === 'paused' ? 1 : 0,
+        value: state === 'down' || state === 'connecting' ? 0 : 1,
       }))
       // Two versions may give one series. The later value counts, and that must be the one that is down.
       .sort((one, other) => other.value - one.value),

@@ -64,6 +64,8 @@ export interface BrokerAdapter {
   readonly name: string;
   /** The optional packages that it imports. */
   readonly client: { readonly install: string; load(): Promise<unknown> } | null;
+  /** The id of the session in which it consumes, if the broker allows one client for each session. */
+  sessionOf?(address: BrokerAddress): string;
   /** Resolves when messages flow. At most `address.prefetch` of them are unsettled at a time. */
   consume(connection: Connection, source: string, receive: Receive): Promise<void>;
   produce(connection: Connection, target: string): Promise<Publish>;

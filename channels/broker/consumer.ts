@@ -13,6 +13,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import type { MemoryGate } from '../../base/memory-gate.ts';
 import { newId } from '../../base/new-id.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
+import type { StatementRunner } from '../../engine/ports/statement-runner.ts';
 import type {
   ConnectionStatus,
   InboundDelivery,
@@ -23,6 +24,7 @@ import { backoffDelayMs } from '../../engine/scheduler/backoff.ts';
 import { errorLabel, refusalKind } from '../../engine/scheduler/refusal.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { BrokerAdapter, IncomingMessage, Settlement } from './adapter.ts';
+import { ExclusiveSession } from './exclusive-session.ts';
 import { Link, pause, reasonOf, unlessAborted, type BrokerEndpoint } from './link.ts';
 import { contentOf, outgoing } from './messages.ts';
 
@@ -38,6 +40,7 @@ export interface ConsumerOptions {
     keepRefused(delivery: InboundDelivery, refusal: EngineError): Promise<boolean>;
   };
   readonly access: PackageAccess;
+  readonly database: StatementRunner;
   /** Bounds the bodies that are decoded at once, over all channels. */
   readonly memory: MemoryGate;
   /** How long a message waits for its instance to reply. */
@@ -52,6 +55,7 @@ export class Consumer {
   readonly #endpoint: BrokerEndpoint;
   readonly #options: ConsumerOptions;
   readonly #link: Link<void>;
+  readonly #session: ExclusiveSession | null;
   readonly #draining = new AbortController();
   readonly #underWay = new Set<Promise<void>>();
   /** Why each waiting message waits. */
@@ -62,6 +66,11 @@ export class Consumer {
     this.#adapter = adapter;
     this.#endpoint = endpoint;
     this.#options = options;
+    const sessionId = adapter.sessionOf?.(endpoint.broker);
+    this.#session =
+      sessionId === undefined
+        ? null
+        : new ExclusiveSession(options.database, `${endpoint.bind} ${sessionId}`);
     this.#link = new Link({
       ...options,
       adapter,
@@ -70,7 +79,9 @@ export class Consumer {
       open: async (connection) => {
         const halt = AbortSignal.any([connection.ended, this.#draining.signal]);
         setMaxListeners(0, halt);
-        await adapter.consume(connection, source, (message) => this.#receive(message, halt));
+        const subscribe = (): Promise<void> =>
+          adapter.consume(connection, source, (message) => this.#receive(message, halt));
+        await (this.#session?.open(connection, subscribe) ?? subscribe());
         this.#hasSubscribed = true;
       },
     });
@@ -85,7 +96,7 @@ export class Consumer {
   /** Whether the broker keeps messages for this channel. It waits for the first attempt to connect. */
   async hasSubscribed(): Promise<boolean> {
     await this.#link.attempted();
-    return this.#hasSubscribed;
+    return this.#hasSubscribed || this.#session?.hasSubscribed === true;
   }
 
   start(): void {

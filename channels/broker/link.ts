@@ -1,7 +1,7 @@
 /**
  * Keeps one connection of one channel open, and knows its state.
  *
- *   connecting --> up <--> down        (any) --stop--> closed
+ *   connecting --> up <--> down or standby        (any) --stop--> closed
  *
  * L1 No failure of a broker leaves this file as an exception. It becomes the state `down`, and another attempt follows.
  * L2 The destination and the secrets are checked for each attempt, so a rotated secret needs no restart.
@@ -23,6 +23,11 @@ const CLOSE_TIMEOUT_MS = 3_000;
 const MAX_REASON_LENGTH = 300;
 
 export type BrokerEndpoint = ChannelEndpoint & { readonly broker: BrokerAddress };
+
+/** Another replica has the connection. This one keeps trying, in order to take over. */
+export class StandbyError extends Error {
+  override readonly name = 'StandbyError';
+}
 
 export interface LinkOptions<Session> {
   readonly adapter: BrokerAdapter;
@@ -111,7 +116,8 @@ export class Link<Session> {
     this.#stopped.signal.removeEventListener('abort', stop);
     const cause: unknown = ended.signal.reason;
     this.#current = cause instanceof UnsendableError ? cause : new Error(reasonOf(cause));
-    if (!this.#stopped.signal.aborted) this.#enter('down', reasonOf(cause));
+    if (!this.#stopped.signal.aborted)
+      this.#enter(cause instanceof StandbyError ? 'standby' : 'down', reasonOf(cause));
     await Promise.race([runSteps(steps), pause(CLOSE_TIMEOUT_MS, closed.signal)]);
     closed.abort();
     void runSteps(steps);
@@ -136,15 +142,15 @@ export class Link<Session> {
     return open({ url, address, login, tls, ...life });
   }
 
-  #enter(state: 'up' | 'down', detail: string | null): void {
+  #enter(state: 'up' | 'down' | 'standby', detail: string | null): void {
     const before = this.#state;
     this.#state = { state, detail, since: before.state === state ? before.since : new Date() };
     this.#attempted.abort();
     if (before.state === state && before.detail === detail) return;
     const { transport, tenant, module, channel, direction } = this.status();
     const fields = { transport, tenant, module, channel, direction };
-    if (state === 'up') this.#options.log.info('broker.up', fields);
-    else this.#options.log.error('broker.down', { ...fields, reason: detail });
+    if (state === 'down') this.#options.log.error('broker.down', { ...fields, reason: detail });
+    else this.#options.log.info(state === 'up' ? 'broker.up' : 'broker.standby', fields);
   }
 }
 

@@ -22,18 +22,24 @@ const PACKET_TOO_LARGE = 0x95;
 const PLAIN_TOPIC = /^(?!\$)[^+#\p{Cc}\p{Noncharacter_Code_Point}]{1,1024}$/u;
 
 /**
+ * A shared subscription is not the default, because it can lose messages. Mosquitto 2.0 gives them to a member that is
+ * offline, drops them when that session ends, and forgets the subscription when it restarts.
+ *
  * @param replicaName gives this replica a session of its own in a shared subscription. Null: the channel has one session,
- *   which any replica resumes. A name is never made up, because messages would stay in its session after a restart.
+ *   which one replica at a time resumes.
  */
 export function mqtt(replicaName: string | null): BrokerAdapter {
+  const sessionOf = ({ consumer }: Connection['address']): string =>
+    replicaName === null ? consumer : `${consumer}-${replicaName}`;
   return {
     name: 'mqtt',
     client: { install: 'mqtt@5', load: () => import('mqtt') },
+    sessionOf,
 
     async consume(connection, topic, receive) {
       const { consumer, prefetch } = connection.address;
       const session = {
-        clientId: replicaName === null ? consumer : `${consumer}-${replicaName}`,
+        clientId: sessionOf(connection.address),
         clean: false,
         properties: { sessionExpiryInterval: NEVER_EXPIRES, receiveMaximum: prefetch },
       };
@@ -83,9 +89,7 @@ async function connect(
   });
   // The messages of a resumed session arrive at once, before any subscription.
   if (receive !== null) acknowledgeLater(client, address.prefetch, receive);
-  const hint =
-    receive === null ? '' : '; if several replicas run, each needs its own sutra.mqtt.replica-name';
-  client.on('error', lost).on('close', () => lost(new Error(`the broker closed the connection${hint}`)));
+  client.on('error', lost).on('close', () => lost(new Error('the broker closed the connection')));
   closed.addEventListener('abort', () => client.stream.destroy());
   onClose(() => client.endAsync(!client.connected || receive === null));
   await new Promise((resolve) => client.once('connect', resolve));

@@ -42,14 +42,20 @@ export const rabbitmq: BrokerAdapter = {
     const returned = new Set<unknown>();
     channel.on('return', ({ properties }) => returned.add(properties.messageId));
     // The broker names its limit only when it closes the channel over a message that exceeds it.
-    channel.prependListener('error', ({ message }: Error) => {
-      const limit = /larger than (?:configured )?max size (\d+)/.exec(message)?.[1];
-      if (limit !== undefined) sizeLimits.set(connection.address, Number(limit));
+    let limit = Infinity;
+    channel.on('error', ({ message }: Error) => {
+      limit = Number(/larger than (?:configured )?max size (\d+)/.exec(message)?.[1] ?? Infinity);
     });
+    // A broker that is short of memory or disk stops reading, and every retry would pile up in the socket's buffer.
+    let alarm: string | null = null;
+    model.on('blocked', (reason) => (alarm = reason)).on('unblocked', () => (alarm = null));
     return async (message) => {
-      const limit = sizeLimits.get(connection.address) ?? Infinity;
-      if (message.body.length > limit) throw new UnsendableError(`the broker takes at most ${limit} bytes`);
-      await publish(channel, exchange ?? '', target, message, true);
+      if (alarm !== null) throw new Error(`the broker blocks publishers: ${alarm}`);
+      await publish(channel, exchange ?? '', target, message, true).catch((error: unknown) => {
+        throw message.body.length > limit
+          ? new UnsendableError(`the broker takes at most ${limit} bytes`)
+          : error;
+      });
       if (!returned.delete(message.id)) return;
       if (exchange !== null) throw new Error(`exchange ${exchange} routes the key ${target} to no queue`);
       const error = new Error(`there is no queue ${target}`);
@@ -58,9 +64,6 @@ export const rabbitmq: BrokerAdapter = {
     };
   },
 };
-
-/** By channel, because the limit must outlive the connection on which it was learnt. */
-const sizeLimits = new WeakMap<Connection['address'], number>();
 
 async function connect(connection: Connection): Promise<{ model: ChannelModel; channel: ConfirmChannel }> {
   const amqp = await import('amqplib');
@@ -76,7 +79,8 @@ async function connect(connection: Connection): Promise<{ model: ChannelModel; c
   model.on('error', lost).on('close', lost);
   onClose(() => model.close());
   const channel = await model.createConfirmChannel();
-  channel.on('error', lost);
+  // A moment later, so that the messages under way fail with their own reasons first.
+  channel.on('error', (error) => setImmediate(lost, error));
   // Closing the connection alone would drop acknowledgements that are not written yet.
   onClose(() => channel.close());
   return { model, channel };

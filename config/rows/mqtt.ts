@@ -9,6 +9,6 @@ export const mqttRows = {
     check: (text) => (/^[\w.-]{1,64}$/.test(text) ? null : 'must be 1 to 64 letters, digits, dots, _ or -'),
     meaning:
       'Gives this replica its own MQTT sessions in shared subscriptions. It must differ between replicas and stay the same ' +
-      'across restarts. Unset: each channel has one session, which serves one replica.',
+      'across restarts. Unset: each channel has one session, which one replica at a time uses.',
   },
 } as const satisfies SettingRows;

@@ -22,7 +22,7 @@ export interface ConnectionList {
     channel: string;
     direction: string;
     bind: string;
-    state: 'connecting' | 'up' | 'paused' | 'down';
+    state: 'connecting' | 'up' | 'paused' | 'standby' | 'down';
     detail: string | null;
     since: string;
   })[];

@@ -6,7 +6,7 @@ import { Table } from '../components/table.tsx';
 import { Status, Time, TwoLines } from '../components/values.tsx';
 
 /** The worst comes first. */
-const TONES = { down: 'bad', paused: 'warn', connecting: 'neutral', up: 'good' } as const;
+const TONES = { down: 'bad', paused: 'warn', connecting: 'neutral', standby: 'neutral', up: 'good' } as const;
 
 export function Connections() {
   const connections = useApi<ConnectionList>('/sutra/connections').data?.connections ?? [];

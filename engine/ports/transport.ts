@@ -267,9 +267,9 @@ export interface ConnectionStatus {
   readonly channel: string;
   readonly direction: 'inbound' | 'outbound';
   readonly bind: string;
-  /** `paused`: connected, and holding messages that the engine cannot take now. */
-  readonly state: 'connecting' | 'up' | 'paused' | 'down';
-  /** Why it is down or paused, without secrets. */
+  /** `paused`: connected, and holding messages that the engine cannot take now. `standby`: another replica is connected. */
+  readonly state: 'connecting' | 'up' | 'paused' | 'standby' | 'down';
+  /** Why it is not up, without secrets. */
   readonly detail: string | null;
   /** When it last connected or lost its connection. */
   readonly since: Date;

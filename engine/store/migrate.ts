@@ -43,6 +43,7 @@ import * as userTasks from './migrations/0018-user-tasks.ts';
 import * as pollers from './migrations/0019-pollers.ts';
 import * as runs from './migrations/0020-runs.ts';
 import * as streams from './migrations/0021-streams.ts';
+import * as brokerSessionsAndSignalTraces from './migrations/0022-broker-sessions-and-signal-traces.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -74,6 +75,7 @@ export const migrations: readonly Migration[] = [
   pollers,
   runs,
   streams,
+  brokerSessionsAndSignalTraces,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

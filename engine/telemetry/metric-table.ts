@@ -46,7 +46,7 @@ export const metricTable = {
   },
   sutra_broker_up: {
     kind: 'gauge',
-    help: "1 while a channel's connection to its broker or folder is open, otherwise 0.",
+    help: "1 while a channel's connection to its broker or folder is open or on standby, otherwise 0.",
     labels: ['transport', ...QUEUE, 'direction'],
   },
   sutra_broker_messages_total: {

@@ -31,6 +31,7 @@ const READABLE = {
   run_channel: 'files',
   run_step: 'after_status terms',
   service: 'policy pause_reason starts',
+  signal_delivery: 'trace',
   schema_migration: 'checksum',
   worker: 'principal_id channels',
   worker_stream: 'channels queries access',
