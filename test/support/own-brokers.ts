@@ -2,11 +2,12 @@
  * Brokers of a test's own, on free loopback ports, so that the test may restart them. Each needs the user `sutra`, and
  * also takes TLS with a client certificate.
  */
-import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir, userInfo } from 'node:os';
 import { delimiter, join } from 'node:path';
+import { promisify } from 'node:util';
 import { certificate } from './certificates.ts';
 import { freePort } from './engine-process.ts';
 import { recordEvidence } from './evidence.ts';
@@ -16,10 +17,11 @@ const authority = certificate('brokers');
 const own = certificate('localhost', authority);
 export const TLS = { ca: authority.cert, cert: own.cert, key: own.key };
 
-const PROGRAMS = { nats: 'nats-server', mqtt: 'mosquitto' };
+const PROGRAMS = { rabbitmq: 'rabbitmq-server', nats: 'nats-server', mqtt: 'mosquitto' };
 export type BrokerName = keyof typeof PROGRAMS;
 
-const folders = [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin'];
+// Debian's `rabbitmq-server` on the path is for the machine's service. RabbitMQ's own script is in the first folder.
+const folders = ['/usr/lib/rabbitmq/bin', ...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin'];
 const pathOf = (program: string) => folders.map((folder) => join(folder, program)).find(existsSync);
 
 export const hasBroker = (name: BrokerName) => pathOf(PROGRAMS[name]) !== undefined;
@@ -32,6 +34,8 @@ export class OwnBroker {
   readonly #directory = mkdtempSync(join(tmpdir(), 'sutra-broker-'));
   #launch: () => Promise<ChildProcess>;
   #server: ChildProcess | undefined;
+  #portMapper: ChildProcess | undefined;
+  #erlang = {};
   port = 0;
   tlsPort = 0;
 
@@ -47,20 +51,63 @@ export class OwnBroker {
         Object.entries(TLS).map(([name, pem]) => [name, this.#write(name, pem)]),
       );
       if (this.#name === 'nats') this.#prepareNats(tls);
-      else this.#prepareMosquitto(tls);
+      else if (this.#name === 'mqtt') this.#prepareMosquitto(tls);
+      else await this.#prepareRabbitMq(tls);
     }
     this.#server = await this.#launch();
     recordEvidence(this.#name);
   }
 
-  /** Mosquitto saves its messages only when it is asked to stop. */
+  /** Kills it. Only Mosquitto is asked to stop, because it saves its messages only then. */
   halt(): Promise<void> {
-    return end(this.#server, 'SIGINT');
+    return end(this.#server, this.#name === 'mqtt' ? 'SIGINT' : 'SIGKILL');
   }
 
   async remove(): Promise<void> {
     await end(this.#server, 'SIGKILL');
+    await end(this.#portMapper, 'SIGKILL');
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 3 });
+  }
+
+  /** Calls a function in the running RabbitMQ, as `rabbitmqctl eval` does with far more work. */
+  async callErlang(application: string): Promise<void> {
+    const args = ['-sname', this.#erlang.RABBITMQ_NODENAME, '-a', application];
+    await promisify(execFile)('erl_call', args, { env: { PATH: process.env['PATH'], ...this.#erlang } });
+  }
+
+  /** It shares no file, port or name with a RabbitMQ that the machine may run. */
+  async #prepareRabbitMq({ ca, cert, key }): Promise<void> {
+    const config = this.#write(
+      'rabbitmq.config',
+      `[{rabbit, [
+        {tcp_listeners, [{"127.0.0.1", ${this.port}}]}, {ssl_listeners, [{"127.0.0.1", ${this.tlsPort}}]},
+        {ssl_options, [{cacertfile, "${ca}"}, {certfile, "${cert}"}, {keyfile, "${key}"},
+          {verify, verify_peer}, {fail_if_no_peer_cert, true}]},
+        {default_user, <<"${LOGIN.user}">>}, {default_pass, <<${Buffer.from(LOGIN.password).join()}>>},
+        {handshake_timeout, 60000}, {ssl_handshake_timeout, 60000}, {max_message_size, 1048576}]}].`,
+    );
+    const env = (this.#erlang = {
+      HOME: this.#directory,
+      LANG: 'C.UTF-8',
+      ERL_EPMD_ADDRESS: '127.0.0.1',
+      ERL_EPMD_PORT: String(await freePort()),
+      ERL_FLAGS: '+S 1:1 +SDcpu 1:1 +sbwt none +sbwtdcpu none +sbwtdio none',
+      RABBITMQ_NODENAME: `sutra-test-${this.port}@localhost`,
+      RABBITMQ_DIST_PORT: String(await freePort()),
+      RABBITMQ_SERVER_ERL_ARGS: '-noinput -kernel inet_dist_use_interface {127,0,0,1}',
+      RABBITMQ_CONFIG_FILE: config,
+      RABBITMQ_ADVANCED_CONFIG_FILE: join(this.#directory, 'none.config'),
+      RABBITMQ_CONF_ENV_FILE: join(this.#directory, 'none.conf'),
+      RABBITMQ_ENABLED_PLUGINS_FILE: this.#write('plugins', '[].'),
+      RABBITMQ_MNESIA_BASE: this.#directory,
+      RABBITMQ_LOG_BASE: this.#directory,
+      RABBITMQ_LOGS: '-',
+      // With this the script becomes the server, instead of starting it as a child.
+      RABBITMQ_ALLOW_INPUT: 'true',
+    });
+    // Otherwise Erlang starts one that outlives the test.
+    this.#portMapper = await this.#run('epmd', ['-d'], /epmd running/, env);
+    this.#launch = () => this.#run(PROGRAMS.rabbitmq, [], /started TLS \(SSL\) listener/, env);
   }
 
   #prepareNats({ ca, cert, key }): void {
@@ -103,10 +150,10 @@ export class OwnBroker {
     return join(this.#directory, name);
   }
 
-  #run(program: string, args: string[], ready: RegExp): Promise<ChildProcess> {
+  #run(program: string, args: string[], ready: RegExp, env = {}): Promise<ChildProcess> {
     const child = spawn(pathOf(program) ?? program, args, {
       cwd: this.#directory,
-      env: { PATH: process.env['PATH'] },
+      env: { PATH: process.env['PATH'], ...env },
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     running.add(child);

@@ -79,8 +79,7 @@ function messages(stage: Stage): void {
     const out = await stage.relay('poison', end.name === 'http' ? {} : { prefetch: 1 });
     await stage.peer.publish('poison-in', { id: 'P-1', body: '{"n":' });
     await stage.send('poison', { n: 1 }, 'P-2');
-    const letters = async () =>
-      (await stage.engine.get('/admin/dead-letters?module=poison')).body.deadLetters;
+    const letters = () => stage.deadLetters('poison');
     await eventually(async () => out.length === 1 && (await letters()).length === 1);
     const [{ id, code }] = await letters();
     assert.equal(code, 'SUTRA.CODEC.JSON_INVALID');
@@ -147,7 +146,7 @@ function messages(stage: Stage): void {
     }
     assert.deepEqual(done.sort(), numbers(8));
     assert.doesNotMatch(stage.engine.log.lines.join('\n'), /broker\.down.*"full"/);
-    assert.deepEqual((await stage.engine.get('/admin/dead-letters?module=full')).body.deadLetters, []);
+    assert.deepEqual(await stage.deadLetters('full'), []);
   });
 
   it('refuses a destination that the operator has not allowed', async () => {
@@ -195,8 +194,19 @@ function underLoad(stage: Stage, target): void {
     await stage.startEngine();
     // Deliveries that the dead engine had claimed would be hidden for most of a minute.
     await stage.rows('UPDATE outbox SET visible_at = now()');
-    const known = await stage.instanceCount('restart');
-    await eventually(async () => (await stage.instanceCount('restart')) > Math.min(known, 2 * COUNT - 1));
+    await stage.rows('UPDATE broker_session SET expires_at = now()');
+    await stage.until('restart', 'up');
+    // The sender does not let up, so messages are on their way in both directions when the far end goes.
+    const unconfirmed = new Set<number>();
+    let total = 2 * COUNT;
+    const send = (n) => stage.send('restart', { n }, `R-${n}`).then(() => unconfirmed.delete(n));
+    await eventually(() => {
+      for (; unconfirmed.size < 8 && total < out.length + 2 * COUNT; total += 1) {
+        unconfirmed.add(total);
+        send(total).catch(() => {});
+      }
+      return out.length > COUNT;
+    });
     await end.halt();
     if (hasQueue) {
       const [{ detail }] = await stage.until('restart', 'down', 'inbound');
@@ -210,29 +220,38 @@ function underLoad(stage: Stage, target): void {
     await end.start();
     await stage.connect();
     await stage.until('restart', 'up');
-    await stage.send('restart', { n: 2 * COUNT }, 'the last');
+    await Promise.all([...unconfirmed, total].map(send));
     await eventually(
-      () => numbersIn(out).length > 2 * COUNT,
+      () => numbersIn(out).length > total,
       () => `${numbersIn(out).length} arrived`,
       120_000,
     );
-    assert.equal(await stage.instanceCount('restart'), 2 * COUNT + 1);
-    assert.equal(new Set(out.map(({ id }) => id)).size, 2 * COUNT + 1);
+    assert.equal(await stage.instanceCount('restart'), total + 1);
+    assert.equal(new Set(out.map(({ id }) => id)).size, total + 1);
     await eventually(async () => (await stage.engine.get('/sutra/health/ready')).body.degraded === undefined);
   });
 
   if (!hasQueue || target.name !== 'postgresql') return;
+  it('holds messages while the database is down, and applies each when it is back', async (test) => {
+    const { replicas, url } = await stage.replicas(test, {});
+    const channels = { in: end.channel('outage-in', 'inbound') };
+    await replicas[0].deploy(filesOf('outage', channels, [{ start: 'in' }, { set: { seen: '=true' } }]));
+    await stage.until('outage', 'up', 'inbound', replicas[0]);
+    const name = new URL(url).pathname.slice(1);
+    await stage.rows(`ALTER DATABASE "${name}" ALLOW_CONNECTIONS false`);
+    await stage.rows('SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE datname = ?', name);
+    for (const n of numbers(5)) await stage.send('outage', { n });
+    const [{ detail }] = await stage.until('outage', 'paused', 'inbound', replicas[0]);
+    await stage.rows(`ALTER DATABASE "${name}" ALLOW_CONNECTIONS true`);
+    assert.equal(detail, 'SUTRA.PERSISTENCE_UNAVAILABLE');
+    const series = `sutra_broker_messages_total{transport="${end.name}",result="accepted"}`;
+    await eventually(async () => (await stage.metric(series, replicas[0])) === 5);
+    assert.equal((await sql(url, 'SELECT id FROM instance')).length, 5);
+  });
+
   it('shares the messages of one queue between replicas', async (test) => {
-    const database = await target.create();
-    const replicas = [];
-    test.after(async () => {
-      await Promise.all(replicas.map((replica) => replica.stop()));
-      await database.drop();
-    });
-    for (const name of ['a', 'b']) {
-      const env = { ...stage.env, SUTRA_HTTP_PORT: '0', SUTRA_MQTT_REPLICA_NAME: name };
-      replicas.push(await TestEngine.start({ database: await database.open(), env }));
-    }
+    const names = ['a', 'b'].map((name) => ({ SUTRA_MQTT_REPLICA_NAME: name }));
+    const { replicas, url } = await stage.replicas(test, ...names);
     const channels = { in: { ...end.channel('shared-in', 'inbound'), prefetch: 1 } };
     await replicas[0].deploy(filesOf('shared', channels, [{ start: 'in' }, { set: { seen: '=true' } }]));
     for (const replica of replicas) await stage.until('shared', 'up', 'inbound', replica);
@@ -244,7 +263,7 @@ function underLoad(stage: Stage, target): void {
       return (await counts()).every((count) => count > 0);
     });
     await eventually(async () => (await counts()).reduce((one, other) => one + other) >= sent);
-    assert.equal((await sql(database.url, 'SELECT id FROM instance')).length, sent);
+    assert.equal((await sql(url, 'SELECT id FROM instance')).length, sent);
   });
 }
 
@@ -264,12 +283,8 @@ function brokerRules(stage: Stage): void {
   it("keeps a message over the channel's size limit, and gives up a delivery over the broker's", async () => {
     await stage.relay('cap', { 'payload-cap-bytes': 10 });
     await stage.send('cap', { text: 'more than ten bytes' });
-    const letter = await eventually(
-      async () => (await stage.engine.get('/admin/dead-letters?module=cap')).body.deadLetters[0],
-    );
+    const letter = await eventually(async () => (await stage.deadLetters('cap'))[0]);
     assert.equal(letter.code, 'SUTRA.CODEC.PAYLOAD_TOO_LARGE');
-    // The limit of the machine's RabbitMQ is not ours to lower.
-    if (end.name === 'rabbitmq') return;
     const channels = { in: end.channel('huge-in', 'inbound'), out: end.channel('huge-out', 'outbound') };
     await stage.engine.deploy(
       filesOf('huge', channels, [{ start: 'in' }, { send: 'out', body: '=[payload, payload]' }]),
@@ -279,6 +294,7 @@ function brokerRules(stage: Stage): void {
     await eventually(
       async () => (await stage.engine.get('/sutra/incidents?module=huge')).body.incidents.length === 1,
     );
+    await stage.deliveryError('huge', /at most 1048576 bytes|max_payload is 1048576|no message so large/);
   });
 
   it('sends and receives CloudEvents', async () => {

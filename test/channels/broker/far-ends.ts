@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { mqttPeer, natsPeer, type Peer } from '../../support/broker-peers.ts';
+import { mqttPeer, natsPeer, rabbitMqPeer, type Peer } from '../../support/broker-peers.ts';
 import { freePort } from '../../support/engine-process.ts';
 import { hasBroker, LOGIN, OwnBroker, type BrokerName } from '../../support/own-brokers.ts';
 
@@ -19,6 +19,7 @@ export interface FarEnd {
   /** For `sutra.outbound.allow`. */
   allowed(): string;
   secureBind?(): string;
+  readonly server?: OwnBroker;
   connect(engineUrl: string): Promise<Peer>;
   start(): Promise<void>;
   halt(): Promise<void>;
@@ -32,6 +33,7 @@ function broker(name: BrokerName, [plain, secure], placeKeys, connect): FarEnd[]
   const auth = { kind: 'basic', name: LOGIN.user, reference: 'env:BROKER_PASSWORD' };
   const end: FarEnd = {
     name,
+    server,
     channel: (place, direction) => ({ transport: name, direction, bind: bind(), auth, ...placeKeys(place) }),
     allowed: () => '127.0.0.1',
     secureBind: () => `${secure}://127.0.0.1:${server.tlsPort}`,
@@ -164,6 +166,7 @@ function webServers(): FarEnd {
 export const farEnds = {
   http: () => [webServers()],
   file: () => [folders()],
+  rabbitmq: () => broker('rabbitmq', ['amqp', 'amqps'], (queue) => ({ queue }), rabbitMqPeer),
   nats: () => broker('nats', ['nats', 'tls'], (subject) => ({ subject, stream: 'TEST' }), natsPeer),
   mqtt: () => broker('mqtt', ['mqtt', 'mqtts'], (topic) => ({ topic }), mqttPeer),
 };

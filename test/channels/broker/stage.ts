@@ -29,6 +29,7 @@ export function filesOf(module: string, channels: object, steps?: object[]) {
 
 export class Stage {
   readonly end: FarEnd;
+  target;
   database;
   engine: TestEngine;
   peer;
@@ -41,10 +42,10 @@ export class Stage {
 
   async open(target): Promise<void> {
     await this.end.start();
+    this.target = target;
     this.database = await target.create();
     this.env = {
       SUTRA_HTTP_PORT: String(await freePort()),
-      GUEST: 'guest',
       SUTRA_OUTBOUND_ALLOW: this.end.allowed(),
       SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT0.2S',
       SUTRA_OUTBOX_RETRY_MAX_DELAY: 'PT1S',
@@ -72,6 +73,21 @@ export class Stage {
 
   async startEngine(): Promise<void> {
     this.engine = await TestEngine.start({ database: await this.database.open(), env: this.env });
+  }
+
+  /** Engines on a database of their own, for one test. Each gets one of `envs`. */
+  async replicas(test, ...envs: object[]) {
+    const database = await this.target.create();
+    const replicas: TestEngine[] = [];
+    test.after(async () => {
+      await Promise.all(replicas.map((replica) => replica.stop()));
+      await database.drop();
+    });
+    for (const more of envs) {
+      const env = { ...this.env, SUTRA_HTTP_PORT: '0', ...more };
+      replicas.push(await TestEngine.start({ database: await database.open(), env }));
+    }
+    return { replicas, url: database.url };
   }
 
   /** Also after the far end has come back. */
@@ -130,6 +146,10 @@ export class Stage {
 
   async rows(sql: string, ...values: string[]) {
     return (await this.engine.engine.database.knex.raw(sql, values)).rows;
+  }
+
+  async deadLetters(module: string) {
+    return (await this.engine.get(`/admin/dead-letters?module=${module}`)).body.deadLetters;
   }
 
   async instanceCount(module: string): Promise<number> {
