@@ -30,19 +30,25 @@ export function startCommands({
   return {
     startProcess: async (request, variables, idempotencyKey, scope, requester) =>
       starts.startProcess(processToStart(live(scope), request), variables, idempotencyKey, requester),
-    startByConditions: async (tenant, variables, idempotencyKey, scope) => {
+    startByConditions: async (tenant, variables, idempotencyKey, scope, { trace }) => {
       const deployments = live(scope);
       const whose = tenantOf(deployments, tenant);
       if (whose === null) return { started: [], failed: [], isDuplicate: false };
       requireTenant(scope, whose);
       const conditional = conditionalStartsOf(deployments, whose);
-      return starts.startByConditions(whose, conditional, variables, idempotencyKey);
+      return starts.startByConditions(whose, conditional, variables, idempotencyKey, trace);
     },
-    throwSignal: async (tenant, name, payload, idempotencyKey, scope) => {
+    throwSignal: async (tenant, name, payload, idempotencyKey, scope, { trace }) => {
       const whose = tenantOf(live(scope), tenant);
       if (whose === null) return { instances: 0, starts: 0, isDuplicate: false };
       requireWholeTenant(scope, whose);
-      const thrown = await throwSignal(database, { tenant: whose, name, payload, idempotencyKey });
+      const thrown = await throwSignal(database, {
+        tenant: whose,
+        name,
+        payload,
+        idempotencyKey,
+        ...(trace && { trace }),
+      });
       if (!thrown.isDuplicate && thrown.instances + thrown.starts > 0) wakeSignals();
       return thrown;
     },

@@ -89,6 +89,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     starts: readonly ConditionalStart[],
     variables: Context,
     idempotencyKey: string | null,
+    trace: TraceContext | null = null,
   ): Promise<StartedByConditions> {
     const failed: FailedCondition[] = [];
     // Only a condition that calls now() reads this; the turn itself has the database's time.
@@ -102,7 +103,10 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     });
     if (holding.length === 0) return { started: [], failed, isDuplicate: false };
     const targets = holding.map((start) =>
-      startTarget(start, startOf(start.startEventId, { trigger: start.trigger, variables })),
+      startTarget(
+        start,
+        startOf(start.startEventId, { trigger: start.trigger, variables, ...(trace && { trace }) }),
+      ),
     );
     const dedup =
       idempotencyKey === null
@@ -130,8 +134,8 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     return settledTurn(answer);
   }
 
-  async deliverSignal({ id, name, payload, tenant, target }: DueSignal): Promise<SettledSignal> {
-    const value = parseWithValues(payload) as Value;
+  async deliverSignal(signal: DueSignal): Promise<SettledSignal> {
+    const { id, name, payload, tenant, target } = signal;
     const answer = await this.#submit({
       // Those of one instance meet in one shard, in the order of their throws.
       shardKey: target.kind === 'instance' ? target.instanceId : String(id),
@@ -141,7 +145,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
         id,
         start: target.kind === 'start' ? { ...target, tenant, name, payload } : null,
       },
-      targets: [signalTarget(target, tenant, name, value)],
+      targets: [signalTarget(signal)],
       isBroadcast: false,
     });
     if (answer.kind === 'refused' && target.kind === 'instance') {
@@ -206,10 +210,12 @@ export function startTarget(
   return { kind: 'start', instanceId: newId(), tenant, module, deploymentId, processId, stimulus };
 }
 
-function signalTarget(target: DueSignal['target'], tenant: string, name: string, value: Value): Target {
+function signalTarget({ target, tenant, name, payload, trace }: DueSignal): Target {
+  const value = parseWithValues(payload) as Value;
+  const traced = trace && { trace };
   if (target.kind === 'instance') {
-    return instanceTarget(target.instanceId, { kind: 'signal', name, payload: value });
+    return instanceTarget(target.instanceId, { kind: 'signal', name, payload: value, ...traced });
   }
   const { startEventId, trigger } = target;
-  return startTarget({ tenant, ...target }, startOf(startEventId, { trigger, signal: value }));
+  return startTarget({ tenant, ...target }, startOf(startEventId, { trigger, signal: value, ...traced }));
 }

@@ -6,6 +6,7 @@
  *    throws nothing.
  */
 import { randomUUID } from 'node:crypto';
+import type { TraceContext } from '../../base/trace-context.ts';
 import { encodeValue } from '../../definitions/values/value-codec.ts';
 import type { Value } from '../../definitions/values/value.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -19,6 +20,7 @@ export interface SignalFromOutside {
   readonly payload: Value;
   /** Null: the same request again throws again. */
   readonly idempotencyKey: string | null;
+  readonly trace?: TraceContext | undefined;
 }
 
 export interface ThrownFromOutside extends SignalReach {
@@ -28,8 +30,8 @@ export interface ThrownFromOutside extends SignalReach {
 
 /** Resolves when it is on its way for certain; the signal loop must be woken then. */
 export function throwSignal(database: Database, signal: SignalFromOutside): Promise<ThrownFromOutside> {
-  const { tenant, name, payload, idempotencyKey } = signal;
-  const thrown = [{ tenant, name, payload: encodeValue(payload), throwerId: null }];
+  const { tenant, name, payload, idempotencyKey, trace } = signal;
+  const thrown = [{ tenant, name, payload: encodeValue(payload), throwerId: null, trace }];
   return database.transaction(async (runner) => {
     if (idempotencyKey === null) return { ...(await throwSignals(runner, thrown)), isDuplicate: false };
     // No module and no channel has such a name: the key is of this door alone.

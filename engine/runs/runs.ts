@@ -29,7 +29,7 @@ export interface NewRun extends Pick<RunHead, 'tenant' | 'module' | 'name'> {
   readonly idempotencyKey: string | null;
 }
 
-export interface StepRequest extends Pick<TaskWishes, 'input' | 'maxAttempts' | 'timeoutMs'> {
+export interface StepRequest extends Pick<TaskWishes, 'input' | 'maxAttempts' | 'timeoutMs' | 'trace'> {
   readonly channel: string;
   /** Null: the channel's. */
   readonly priority: number | null;

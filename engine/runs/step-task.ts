@@ -4,6 +4,7 @@
  * T1 Attempts come from the step, else the channel, else its service, else the preset `standard`. The timeout likewise.
  * T2 A step's task always follows the rules of contracts, so every attempt is recorded and ends in a turn.
  */
+import type { TraceContext } from '../../base/trace-context.ts';
 import { BACKOFF_PRESETS } from '../../definitions/model/backoff.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
 import type { Value } from '../../definitions/values/value.ts';
@@ -20,6 +21,8 @@ export interface TaskWishes extends StepOrder {
   readonly idempotencyKey: string;
   readonly maxAttempts: number | null;
   readonly timeoutMs: number | null;
+  /** Of the request that adds the step. */
+  readonly trace?: TraceContext | null;
 }
 
 export interface TaskMaking {
@@ -37,7 +40,7 @@ export function taskOn(
   { outboxRowOf }: TaskMaking,
   { model, channel }: ServedChannel,
   { id, name: processId }: Pick<RunHead, 'id' | 'name'>,
-  { input, idempotencyKey, priority, fairnessKey }: TaskWishes,
+  { input, idempotencyKey, priority, fairnessKey, trace }: TaskWishes,
 ): OutgoingRow {
   const { deploymentId, identity } = model;
   const send = {
@@ -47,7 +50,7 @@ export function taskOn(
     elementId: STEP_ELEMENT,
     channel: channel.name,
     idempotencyKey,
-    headers: {},
+    headers: trace ?? {},
     contentType: 'application/json',
     body: input,
     expectsAnswer: false,

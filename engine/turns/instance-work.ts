@@ -59,7 +59,7 @@ export class InstanceWork {
   /** What it has thrown, for everyone else. */
   readonly signals: Extract<Effect, { readonly kind: 'signalThrown' }>[] = [];
   readonly journal: { turn: number; entries: JournalEntry[] }[] = [];
-  /** By turn: the trace of the sender whose message or request caused it. */
+  /** By turn: the trace of the sender whose message, signal or request caused it. */
   inboundTraces: Map<number, TraceContext> | null = null;
   /** By a person: nothing that it has not got rid of leaves any more, not even what it only sent. */
   isCancelled = false;
@@ -129,9 +129,10 @@ export class InstanceWork {
 
   /** To be called after `apply`. The answer to a call is part of the instance's own trace, and brings none. */
   noteTrace(stimulus: Stimulus): void {
-    if (stimulus.kind !== 'start' && (stimulus.kind !== 'message' || stimulus.key !== null)) return;
-    const { message } = stimulus;
-    const given = stimulus.kind === 'start' ? stimulus.trace : undefined;
+    const { kind } = stimulus;
+    if (kind !== 'start' && kind !== 'signal' && (kind !== 'message' || stimulus.key !== null)) return;
+    const message = kind === 'signal' ? null : stimulus.message;
+    const given = kind === 'message' ? undefined : stimulus.trace;
     // A CloudEvent may have it as an attribute.
     const trace = given ?? (message && (traceOf(message.headers) ?? traceOf(message.event)));
     if (trace !== null) (this.inboundTraces ??= new Map()).set(this.turn, trace);

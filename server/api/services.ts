@@ -107,6 +107,7 @@ export interface StartCommands {
     variables: Context,
     idempotencyKey: string | null,
     scope: Scope,
+    requester: Requester,
   ): Promise<StartedByConditions>;
   throwSignal(
     tenant: string | null,
@@ -114,6 +115,7 @@ export interface StartCommands {
     payload: Value,
     idempotencyKey: string | null,
     scope: Scope,
+    requester: Requester,
   ): Promise<ThrownFromOutside>;
 }
 

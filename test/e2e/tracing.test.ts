@@ -5,6 +5,7 @@ import { createServer } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { openTracer } from '../../engine/telemetry/open-tracer.ts';
+import { Worker } from '../../worker/index.ts';
 import { anyDatabase } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
@@ -115,6 +116,75 @@ for (const target of anyDatabase()) {
       assert.deepEqual(Object.values(await headersAfter('/sutra/processes/own/start', {}, context)), [
         'mine',
       ]);
+    });
+
+    it('the context passes signals, conditions, the buffer, called processes and steps, to every kind of worker', async (t) => {
+      const engine = await startEngine(t);
+      const work = { call: 'work' };
+      const order = { order: '=payload.id' };
+      const all = {
+        thrower: [{ signal: 'rated' }],
+        hearer: [{ start: [{ signal: 'rated' }] }, work],
+        waiter: [{ wait: { signal: 'filled' } }, work],
+        watcher: [{ start: [{ condition: '=stock < 10' }] }, work],
+        late: [{ wait: 'early', alias: order }, work],
+        caller: [{ flow: 'called' }],
+        called: [work],
+      };
+      await engine.deploy(
+        packageFiles({
+          channels: `  - { name: early, transport: http, bind: POST /early, ack-mode: on-persist, buffer: PT1M }
+  - { name: work, transport: pull }`,
+          processes: {},
+          files: Object.fromEntries(
+            Object.entries(all).map(([id, steps]) => [`flows/${id}.yaml`, JSON.stringify({ steps })]),
+          ),
+        }),
+      );
+      const post = async (path, body, headers = context) => {
+        const answer = await engine.post(path, body, headers);
+        assert.ok(answer.status < 300, JSON.stringify(answer.body));
+        return answer.body;
+      };
+      const expectTraced = async (processId, channel = 'work') => {
+        const task = await engine.fetchTask(channel);
+        assert.deepEqual([task.processId, task.headers], [processId, context]);
+      };
+      await post('/sutra/processes/thrower/start', {});
+      await expectTraced('hearer');
+      await post('/sutra/processes/waiter/start', {}, {});
+      await post('/sutra/signals/filled', {});
+      await expectTraced('waiter');
+      await post('/sutra/conditions', { variables: { stock: 1 } });
+      await expectTraced('watcher');
+      await post('/early', { id: 'A' }, { 'idempotency-key': 'e', ...context });
+      await post('/sutra/processes/late/start', { variables: { payload: { id: 'A' } } }, {});
+      await expectTraced('late');
+      const run = await post('/sutra/runs', { name: 'mailing' }, {});
+      await post(`/sutra/runs/${run.id}/steps`, { channel: 'mail', input: 1 });
+      await expectTraced('mailing', 'mail');
+
+      const startCaller = () => post('/sutra/processes/caller/start', {});
+      await startCaller();
+      const topics = [{ topicName: 'work', lockDuration: 60_000 }];
+      const [task] = await post(
+        '/engine-rest/external-task/fetchAndLock',
+        { workerId: 'w', maxTasks: 1, topics },
+        {},
+      );
+      assert.deepEqual(task.extensionProperties, context);
+      await startCaller();
+      const activation = { type: 'work', timeout: 60_000, maxJobsToActivate: 1, tenantIds: ['test'] };
+      assert.deepEqual((await post('/v2/jobs/activation', activation, {})).jobs[0].customHeaders, context);
+      for (const transport of ['poll', 'stream']) {
+        const seen = [];
+        const channels = { work: ({ headers }) => void seen.push(headers) };
+        const worker = new Worker({ baseUrl: engine.url, transport, channels, log: () => {} });
+        await worker.start();
+        await startCaller();
+        await eventually(() => seen.length > 0).finally(() => worker.stop());
+        assert.deepEqual(seen, [context], transport);
+      }
     });
 
     it('with an exporter, the spans form one tree below the sender, and hold no payload', async (t) => {

@@ -42,6 +42,13 @@ class SdkTest(unittest.TestCase):
         self.assertEqual((again.id, again.duplicate), (job.id, True))
         self.assertEqual(self.client.get_run(job.run_id)["status"], "SUCCEEDED")
 
+    def test_hands_the_trace_of_a_request_to_the_handler(self):
+        trace = {"traceparent": "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"}
+        client = sutra.Client(URL, auth=KEY, headers=lambda: trace)
+        self.addCleanup(client.close)
+        self.work("traced", lambda task, _: dict(task.headers))
+        self.assertEqual(client.wait_for_result(client.enqueue("traced", None)), trace)
+
     def test_sends_messages_and_starts_processes(self):
         first = self.client.send("/quotes", {"count": 2}, idempotency_key="Q-1")
         self.assertEqual((first.reply, first.duplicate), ({"price": 6}, False))

@@ -101,12 +101,13 @@ function signalNames(snapshot: Snapshot | null): ReadonlySet<string> {
   return new Set(waits.flatMap((wait) => (wait.kind === 'signal' ? [wait.name] : [])));
 }
 
-function thrownBy({ origin, signals }: InstanceWork): ThrownSignal[] {
+function thrownBy({ origin, signals, snapshot }: InstanceWork): ThrownSignal[] {
   return signals.map(({ name, payload }) => ({
     tenant: origin.tenant,
     name,
     payload: encodeValue(payload),
     throwerId: origin.id,
+    trace: snapshot?.trace,
   }));
 }
 

@@ -30,7 +30,7 @@ export type Stimulus =
       readonly replyTo: ReplyAddress | null;
       /** A unique alias to register. While the instance runs, it keeps a second one with this key from starting. */
       readonly startKey?: AliasValue;
-      /** Of the request that starts it without a message. Only the commit reads it. */
+      /** Of the request or signal that starts it without a message. Only the commit reads it. */
       readonly trace?: TraceContext;
       /** An alias to register, by which the live instances of a channel are counted. */
       readonly countedAs?: AliasValue;
@@ -52,8 +52,8 @@ export type Stimulus =
       readonly message: InboundMessage;
     }
   | { readonly kind: 'timer'; readonly waitId: number }
-  /** A signal that somebody else threw. All waits for it are satisfied. */
-  | { readonly kind: 'signal'; readonly name: string; readonly payload: Value }
+  /** A signal that somebody else threw. All waits for it are satisfied. Only the commit reads `trace`. */
+  | { readonly kind: 'signal'; readonly name: string; readonly payload: Value; readonly trace?: TraceContext }
   /** Whoever works on the call that waits under `key` reports a BPMN error. */
   | (CallError & { readonly kind: 'callError'; readonly key: string; readonly isKept?: true })
   /** The task of the call under `key` is terminal, and its channel has `on-terminal: suspend`. */

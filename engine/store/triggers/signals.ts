@@ -7,6 +7,7 @@
  * D3 A `held` delivery (its instance has failed) is not due until the repair's commit releases it, and goes with the
  *    commit that ends the instance. All of it happens under the instance's row lock, so no release is missed.
  */
+import type { TraceContext } from '../../../base/trace-context.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 
 /** An instance waits for the signal `name` of its tenant, at however many of its waits. */
@@ -73,6 +74,7 @@ export interface ThrownSignal {
   readonly payload: string;
   /** It has had the signal already; null: thrown from outside. */
   readonly throwerId: string | null;
+  readonly trace?: TraceContext | undefined;
 }
 
 /** To how many instances and to how many start events a throw went. */
@@ -86,10 +88,10 @@ export const THROW_SIGNALS = {
   name: 'throw_signals',
   text: `
 WITH inserted AS (
-  INSERT INTO signal_delivery (tenant, name, payload, instance_id, deployment_id, process_id, start_event_id, trigger)
-  SELECT t.tenant, t.name, t.payload, r.instance_id, r.deployment_id, r.process_id, r.start_event_id, r.trigger
-  FROM unnest($1::text[], $2::text[], $3::text[], $4::uuid[]) WITH ORDINALITY
-    AS t (tenant, name, payload, thrower_id, number)
+  INSERT INTO signal_delivery (tenant, name, payload, trace, instance_id, deployment_id, process_id, start_event_id, trigger)
+  SELECT t.tenant, t.name, t.payload, t.trace::jsonb, r.instance_id, r.deployment_id, r.process_id, r.start_event_id, r.trigger
+  FROM unnest($1::text[], $2::text[], $3::text[], $4::uuid[], $5::text[]) WITH ORDINALITY
+    AS t (tenant, name, payload, thrower_id, trace, number)
   CROSS JOIN LATERAL (
     SELECT w.instance_id, NULL::text AS deployment_id, NULL::text AS process_id, NULL::text AS start_event_id,
       NULL::integer AS trigger
@@ -117,6 +119,7 @@ export async function throwSignals(
     signals.map((signal) => signal.name),
     signals.map((signal) => runner.cipher.seal(signal.payload, signal.tenant)),
     signals.map((signal) => signal.throwerId),
+    signals.map(({ trace }) => (trace === undefined ? null : JSON.stringify(trace))),
   ]);
   return reach ?? { instances: 0, starts: 0 };
 }
@@ -232,6 +235,7 @@ export interface DueSignal {
   readonly name: string;
   readonly payload: string;
   readonly target: SignalTarget;
+  readonly trace?: TraceContext;
   /** How long ago it was thrown. */
   readonly lagMs: number;
 }
@@ -256,13 +260,13 @@ export const DUE_SIGNAL_DELIVERIES = {
   name: 'due_signal_deliveries',
   text: `
 SELECT s.id, s.tenant, s.name, s.payload, s.instance_id AS "instanceId", s.deployment_id AS "deploymentId",
-  d.module, s.process_id AS "processId", s.start_event_id AS "startEventId", s.trigger,
+  d.module, s.process_id AS "processId", s.start_event_id AS "startEventId", s.trigger, s.trace,
   (extract(epoch FROM now() - s.created_at) * 1000)::double precision AS "lagMs"
 FROM (
   SELECT f.id, f.tenant, f.name, f.payload, f.instance_id, f.deployment_id, f.process_id, f.start_event_id,
-    f.trigger, f.created_at, sum(octet_length(f.payload)) OVER (ORDER BY f.id) - octet_length(f.payload) AS bytes_before
+    f.trigger, f.trace, f.created_at, sum(octet_length(f.payload)) OVER (ORDER BY f.id) - octet_length(f.payload) AS bytes_before
   FROM (
-    SELECT id, tenant, name, payload, instance_id, deployment_id, process_id, start_event_id, trigger, created_at
+    SELECT id, tenant, name, payload, instance_id, deployment_id, process_id, start_event_id, trigger, trace, created_at
     FROM signal_delivery
     WHERE NOT held AND id > 0 AND id <> ALL($1::bigint[])
     ORDER BY id
@@ -286,6 +290,7 @@ interface DueSignalRow {
   readonly processId: string | null;
   readonly startEventId: string | null;
   readonly trigger: number | null;
+  readonly trace: TraceContext | null;
   readonly lagMs: number;
 }
 
@@ -304,6 +309,7 @@ export async function dueSignalDeliveries(
     payload: runner.cipher.open(row.payload, row.tenant),
     target: targetOf(row),
     lagMs: row.lagMs,
+    ...(row.trace && { trace: row.trace }),
   }));
 }
 

@@ -48,7 +48,7 @@ const KEYS = `'{dep-1,dep-2}', '{p1,p2}', '{start,start}', '{0,0}'`;
 const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [
     THROW_SIGNALS,
-    `('{acme,acme}', '{s1,s2}', '{null,null}', ${UUIDS})`,
+    `('{acme,acme}', '{s1,s2}', '{null,null}', ${UUIDS}, '{null,null}')`,
     ['signal_wait_pkey', 'signal_start_pkey'],
   ],
   [DELETE_SIGNAL_WAITS, `('{acme,acme}', '{s1,s2}', ${UUIDS})`, ['signal_wait_pkey']],

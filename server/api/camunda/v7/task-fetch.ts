@@ -4,6 +4,7 @@
  * F1 A poll without `asyncResponseTimeout` is answered at once. Any other ends by that timeout.
  * F2 A task that does not reach the client is unlocked.
  */
+import { traceOf } from '../../../../base/trace-context.ts';
 import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
@@ -140,7 +141,8 @@ async function lockedViews(
       ...taskView({ ...task, ...locked, businessKey: keys.get(task.instanceId) ?? null }, model),
       errorDetails: lastErrorDetails,
       variables: writeVariables(variables, topic?.variables, topic?.wantsDeserialised),
-      extensionProperties: properties?.get(task.elementId) ?? {},
+      // The only strings besides the variables that Camunda's clients hand to a handler.
+      extensionProperties: { ...traceOf(task.headers), ...properties?.get(task.elementId) },
     };
   });
 }

@@ -104,13 +104,14 @@ function throwSignalRoute({ starts }: StartDeps): RestRoute {
       'SUTRA.OPERATE.ID_INVALID',
       'SUTRA.INBOUND.DEDUP_KEY_INVALID',
     ],
-    handle: async ({ params, query, body, headers, scope }) => {
+    handle: async ({ params, query, body, caller, headers, scope }) => {
       const { isDuplicate, ...reach } = await starts.throwSignal(
         query.tenant,
         params.name,
         body,
         keyOf(headers),
         scope,
+        requesterOf({ caller, headers }),
       );
       return jsonAnswer(202, { ...reach, duplicate: isDuplicate });
     },
@@ -129,12 +130,13 @@ function conditionsRoute({ starts }: StartDeps): RestRoute {
     body: jsonBody('ConditionsRequest', object({ variables })),
     answers: { 200: jsonDoc('What was started; all in one commit.', 'ConditionsAnswer') },
     codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.NOT_FOUND', ...TURN_CODES],
-    handle: async ({ query, body, headers, scope }) => {
+    handle: async ({ query, body, caller, headers, scope }) => {
       const { isDuplicate, ...found } = await starts.startByConditions(
         query.tenant,
         body.variables,
         keyOf(headers),
         scope,
+        requesterOf({ caller, headers }),
       );
       return jsonAnswer(200, { ...found, duplicate: isDuplicate });
     },

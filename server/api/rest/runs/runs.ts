@@ -2,6 +2,7 @@
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
+import { traceOf } from '../../../../base/trace-context.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { runNotFound, stepNotFound } from '../../../../engine/runs/refusals.ts';
@@ -121,10 +122,14 @@ function enqueueRoute(deps: Deps): RestRoute {
       'SUTRA.RUN.TOO_MANY_CHANNELS',
       'SUTRA.INTAKE.CAPACITY',
     ],
-    handle: async ({ params: { id }, body: { timeout: timeoutMs, ...step }, scope }) => {
+    handle: async ({ params: { id }, body: { timeout: timeoutMs, ...step }, headers, scope }) => {
       const run = await runIn(deps, scope, id);
       requirePlace(scope, { tenant: run.tenant, module: run.module, channel: step.channel });
-      const { isDuplicate, ...added } = await deps.runs.enqueue(run, { timeoutMs, ...step });
+      const { isDuplicate, ...added } = await deps.runs.enqueue(run, {
+        timeoutMs,
+        trace: traceOf(headers),
+        ...step,
+      });
       return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...added });
     },
   });
