@@ -44,7 +44,7 @@ const TOO_MANY_VALUES: ExactJsonResult = {
 
 const TOO_MANY_KEYS: ExactJsonResult = {
   ...TOO_MANY_VALUES,
-  message: `it has more than ${heapLimits.jsonKeyCount} different keys, the limit for this heap; send a list of objects instead`,
+  message: `it has more than ${heapLimits.jsonKeyCount} different keys, the limit for this heap; send the keys as values, as in [{"key": "a", "value": 1}]`,
 };
 
 /** Reads one JSON value (RFC 8259) from UTF-8 bytes. The message never shows the payload. */
