@@ -48,7 +48,7 @@ function readTime(
     context.report.at('SUTRA.BPMN.TIMER_INVALID', place, `${element.localName} of ${label(event)} is empty`);
     return null;
   }
-  if (!isWrittenTime(kind, text)) {
+  if (!isWrittenTime(kind, text, dialect)) {
     const expression = context.expressions.formal(element);
     return expression === null ? null : { ...UNKNOWN_TIMES[kind], expression, place };
   }

@@ -15,7 +15,13 @@ import {
 type Difference = readonly [at: Written | null, message: string];
 type Check = (context: DialectContext, element: XmlElement) => readonly Difference[];
 
-const CAMUNDA7: readonly Check[] = [formValues, repeatedCondition, dottedParameters, returnedBusinessKey];
+const CAMUNDA7: readonly Check[] = [
+  formValues,
+  repeatedCondition,
+  dottedParameters,
+  returnedBusinessKey,
+  cycleEnd,
+];
 const CAMUNDA8: readonly Check[] = [
   earlyOutputCollection,
   adHocVariables,
@@ -58,6 +64,15 @@ function repeatedCondition(context: DialectContext, element: XmlElement): readon
     made(context, definition, ''),
     `${labelOf(element)} fires only when its condition turns from false to true; Camunda 7 fires it at every change of a variable while the condition holds`,
   ]);
+}
+
+function cycleEnd(context: DialectContext, element: XmlElement): readonly Difference[] {
+  return bpmnChildren(element, 'timeCycle')
+    .filter(({ text }) => /^\s*R\d*\/P[^/]*\/./.test(text))
+    .map((cycle) => [
+      made(context, cycle, ''),
+      'the times of this cycle are counted back from its end, as in Camunda 7; Activiti and Flowable count them from when the timer begins',
+    ]);
 }
 
 function dottedParameters(context: DialectContext, element: XmlElement): readonly Difference[] {

@@ -38,6 +38,8 @@ export type CalendarCycle =
       readonly period: Period;
       /** The first time. Null: one period after the timer begins. */
       readonly start: ZonedTime | null;
+      /** `start` is the last time, and the others are counted back from it. */
+      readonly isCountedBack?: true;
     };
 
 export interface CronCycle {

@@ -1,6 +1,6 @@
 /** What the text of a timer, or the value of its expression, says. Every notation and every kind of timer event reads times here. */
 import { quoteText } from '../../base/quote-text.ts';
-import type { Period, TimerDialect, TimerKind, TimerTime } from '../model/timer-definition.ts';
+import type { Period, TimerDialect, TimerKind, TimerTime, ZonedTime } from '../model/timer-definition.ts';
 import { Temporal, type Value } from '../values/value.ts';
 import { parseComputedPeriod, parsePeriod, parseZonedTime } from './calendar-text.ts';
 import { nextCronTime } from './cron-times.ts';
@@ -26,8 +26,8 @@ const WRITTEN = {
 
 const CRON = /^(?:@[A-Za-z]|(?:CRON_)?TZ=|[\d*/][\d*/,-]*\s+[\d*/?])/;
 
-export function isWrittenTime(kind: TimerKind, text: string): boolean {
-  return WRITTEN[kind].test(text);
+export function isWrittenTime(kind: TimerKind, text: string, dialect: TimerDialect | null = null): boolean {
+  return WRITTEN[kind].test(text) || (kind === 'date' && dialect === 'camunda7' && /^PT?\d/.test(text));
 }
 
 /** The kind of timer that a text is by its form. */
@@ -80,7 +80,8 @@ function parse(
   periodOf: PeriodParser,
 ): TimerTime | string {
   if (kind === 'cycle') return CRON.test(text) ? cronOf(text, dialect) : repeatingOf(text, dialect, periodOf);
-  if (kind === 'date') {
+  // Camunda 7 also takes a duration for a date (DueDateBusinessCalendar).
+  if (kind === 'date' && !(dialect === 'camunda7' && text.startsWith('P'))) {
     const time = parseZonedTime(text, dialect === 'camunda7');
     return typeof time === 'string' ? time : { kind, dueAtMs: time.atMs };
   }
@@ -106,25 +107,43 @@ function cronOf(text: string, dialect: TimerDialect | null): TimerTime | string 
 }
 
 function repeatingOf(text: string, dialect: TimerDialect | null, periodOf: PeriodParser): TimerTime | string {
-  // A zone name has slashes too, so the period is what follows the last one.
-  const match: readonly (string | undefined)[] | null = /^(R\d*)\/(?:(.{1,120})\/)?([^/]*)$/.exec(text);
-  const [, count, startText, periodText = ''] = match ?? [];
-  if (count === undefined || startText?.startsWith('P') === true || /^\d{4}-/.test(periodText)) {
+  // A zone name has slashes too, but a time begins with a digit, and a period is what follows the last slash.
+  const match: readonly (string | undefined)[] | null =
+    /^(R\d*)\/(.{1,120})\/(\d{4}-.{1,120})$/.exec(text) ?? /^(R\d*)\/(?:(.{1,120})\/)?([^/]*)$/.exec(text);
+  const [, count, first, last = ''] = match ?? [];
+  const isCamunda7 = dialect === 'camunda7';
+  const hasEnd = /^\d{4}-/.test(last);
+  if (
+    count === undefined ||
+    (hasEnd ? !isCamunda7 || first === undefined : first?.startsWith('P') === true)
+  ) {
     return `${quoteText(text)} is not a cycle: write a repeating interval as R3/PT10S or R/2026-05-01T09:30:00Z/P1D, or a cron expression`;
   }
-  const period = periodOf(periodText);
+  const isCountedBack = first?.startsWith('P') === true;
+  const start = first === undefined ? null : parseZonedTime(isCountedBack ? last : first, isCamunda7);
+  if (typeof start === 'string') return start;
+  const period = hasEnd && !isCountedBack ? periodUntil(start, last) : periodOf(isCountedBack ? first : last);
   if (typeof period === 'string') return period;
-  if (period.months + period.days + period.ms === 0) {
+  if (period.months + period.days + period.ms <= 0) {
     return `${quoteText(text)} repeats without any time between: the interval must be longer than PT0S`;
   }
-  const repetitions = count === 'R' ? null : Number(count.slice(1));
-  if (repetitions === 0) return `${quoteText(text)} never happens: the count must be at least 1`;
-  if (repetitions !== null && !Number.isSafeInteger(repetitions)) {
+  const written = count === 'R' ? null : Number(count.slice(1));
+  if (written === 0) return `${quoteText(text)} never happens: the count must be at least 1`;
+  if (written !== null && !Number.isSafeInteger(written)) {
     return `${quoteText(text)} has a count that is too large: leave it out to repeat without end`;
   }
-  const start = startText === undefined ? null : parseZonedTime(startText, dialect === 'camunda7');
-  if (typeof start === 'string') return start;
+  // Camunda 7 counts the periods, and also fires at the time that the text names (DurationHelper).
+  const repetitions = written !== null && isCamunda7 && start !== null ? written + 1 : written;
   return start === null && period.months === 0
     ? { kind: 'cycle', cycle: { repetitions, intervalMs: period.days * DAY_MS + period.ms } }
-    : { kind: 'cycle', cycle: { kind: 'period', repetitions, period, start } };
+    : {
+        kind: 'cycle',
+        cycle: { kind: 'period', repetitions, period, start, ...(isCountedBack && { isCountedBack }) },
+      };
+}
+
+/** In `R/<start>/<end>` the end is that of the first period. */
+function periodUntil(start: ZonedTime | null, endText: string): Period | string {
+  const end = parseZonedTime(endText, true);
+  return typeof end === 'string' ? end : { months: 0, days: 0, ms: end.atMs - (start?.atMs ?? end.atMs) };
 }

@@ -29,6 +29,8 @@ export type Schedule =
       readonly start: ZonedTime;
       /** The start is time 0. Null: without end. */
       readonly lastIndex: number | null;
+      /** Of a cycle that is counted back from time 0. Null: without beginning. Default: 0. */
+      readonly firstIndex?: number | null;
     };
 
 export interface TimerTimes {
@@ -94,6 +96,10 @@ export function nextTimesOf({ dueAtMs, cycle, schedule }: TimerTimes, nowMs: num
 export function scheduleOf(cycle: CalendarCycle, begunAtMs: number): Schedule {
   if (cycle.kind === 'cron') return cycle;
   const { repetitions, period, start } = cycle;
+  if (cycle.isCountedBack === true && start !== null) {
+    const firstIndex = repetitions === null ? null : 1 - repetitions;
+    return { kind: 'period', period, start, lastIndex: 0, firstIndex };
+  }
   const atMs = Math.floor(begunAtMs);
   const lastIndex = repetitions === null || start === null ? repetitions : repetitions - 1;
   return { kind: 'period', period, start: start ?? { atMs, localMs: atMs, zone: 0 }, lastIndex };
@@ -119,10 +125,10 @@ function timeAfter(schedule: Schedule, afterMs: number): { atMs: number; count: 
     const atMs = nextCronTime(cronOf(schedule), afterMs);
     return atMs === null ? null : { atMs, count: null };
   }
-  const { period, start, lastIndex } = schedule;
+  const { period, start, lastIndex, firstIndex = 0 } = schedule;
   const meanMs = period.months * MONTH_MS + period.days * DAY_MS + period.ms;
   // The estimate is off by less than one period, so this starts at or before the answer.
-  let index = Math.max(0, Math.floor((afterMs - start.atMs) / meanMs) - 1);
+  let index = Math.max(firstIndex ?? -Infinity, Math.floor((afterMs - start.atMs) / meanMs) - 1);
   while (periodTime(schedule, index) <= afterMs) index += 1;
   const atMs = periodTime(schedule, index);
   if ((lastIndex !== null && index > lastIndex) || atMs > LAST_DUE_AT_MS) return null;

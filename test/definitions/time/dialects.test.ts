@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compileBpmn } from '../../../definitions/compile-bpmn.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
+import { parseTimerText } from '../../../definitions/time/timer-text.ts';
+import { firstTimesOf, nextTimesOf } from '../../../definitions/time/timer-times.ts';
 import { firstTimes } from '../../../engine/deployments/start-timer-times.ts';
 
 const CAMUNDA7 = 'xmlns:camunda="http://camunda.org/schema/1.0/bpmn"';
@@ -41,6 +43,16 @@ for (const [dialect, namespaces, element, text, expected] of [
   ['Camunda 8', CAMUNDA8, 'timeCycle', 'R/2020-01-01T09:00:00Z/P1D', '2030-01-08T12:00'],
   ['Camunda 8', CAMUNDA8, 'timeCycle', '=cycle(3, duration("PT1H"))', '2030-01-08T13:00'],
   ['Camunda 8', CAMUNDA8, 'timeCycle', '=cycle(duration("P1M"))', '2030-02-08T12:00'],
+  ['Camunda 7', CAMUNDA7, 'timeDate', 'PT2H', '2030-01-08T14:00'],
+  [
+    'Camunda 7',
+    CAMUNDA7,
+    'timeCycle',
+    'R/PT5H/2030-02-01T00:00:00Z',
+    '2030-01-08T16:00 SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
+  ],
+  ['Camunda 8', CAMUNDA8, 'timeCycle', 'R/PT5H/2030-02-01T00:00:00Z', 'INVALID'],
+  ['Camunda 7', CAMUNDA7, 'timeCycle', 'R/2030-02-01T00:00:00Z/2030-01-01T00:00:00Z', 'INVALID'],
   ['plain BPMN', '', 'timeCycle', 'R3/2020-01-01T09:00:00Z/P1D', ''],
 ] as const) {
   test(`${text} in ${dialect} gives ${expected || 'no time'}`, () => {
@@ -61,5 +73,22 @@ for (const [text, expected] of [
       expression.evaluate(() => text, new TurnBudget(nowMs)),
       expected,
     );
+  });
+}
+
+for (const [text, expected] of [
+  ['R2/P1D/2030-03-10T00:00:00Z', '03-08 03-09 03-10'],
+  ['R/P1M/2030-03-31T00:00:00Z', '01-31 02-28 03-31'],
+  ['R/P1D/2020-01-01T00:00:00Z', ''],
+  ['R2/2030-03-01T00:00:00Z/2030-03-03T00:00:00Z', '03-01 03-03 03-05'],
+  ['R2/2030-03-01T00:00:00Z/P1D', '03-01 03-02 03-03'],
+  ['R2/P1D', '01-09 01-10'],
+] as const) {
+  test(`Camunda 7 fires ${text} on ${expected || 'no day'}`, () => {
+    const days = [];
+    let times = firstTimesOf(parseTimerText('cycle', text, 'camunda7'), nowMs, 'from-now');
+    for (; times !== null; times = nextTimesOf(times, times.dueAtMs))
+      days.push(new Date(times.dueAtMs).toISOString().slice(5, 10));
+    assert.equal(days.join(' '), expected);
   });
 }
