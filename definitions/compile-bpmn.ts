@@ -139,7 +139,7 @@ function* compileRoot(file: Omit<ReadContext, 'structure' | 'roots'>): Steps<rea
     report.error('SUTRA.BPMN.ROOT_INVALID', root, message);
     return [];
   }
-  const structure = new StructureCheck(document, report);
+  const structure = new StructureCheck(document, report, file.expressions.hasCamundaNames);
   structure.check(isDocumentation);
   const timerDialect = timerDialectOf(document);
   const context: ReadContext = { structure, timerDialect, roots: rootsById(root), ...file };

@@ -9,12 +9,14 @@ import { findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { Q_NAMESPACE, resemblesQ } from './namespaces.ts';
 import { type QAttributeRow, type QElementRow, qElementRow, qElements } from './q-elements.ts';
-import { valueFault } from './q-values.ts';
+import { isCamundaName, valueFault } from './q-values.ts';
 import type { Report } from './report.ts';
 
 export interface QContext {
   readonly document: XmlDocument;
   readonly report: Report;
+  /** The file is in Camunda's FEEL. */
+  readonly hasCamundaNames: boolean;
 }
 
 /** Checks all that stands in the `extensionElements` of the BPMN element `owner`. */
@@ -174,6 +176,7 @@ function checkValue(
     context.report.attributeError('SUTRA.Q.ATTRIBUTE_UNKNOWN', element, attribute, message);
     return;
   }
+  if (row?.kind === 'variable' && context.hasCamundaNames && isCamundaName(attribute.value)) return;
   const fault = row === undefined ? null : valueFault(row.kind, attribute.value);
   if (fault !== null) {
     context.report.attributeError('SUTRA.Q.VALUE_INVALID', element, attribute, `${name}: ${fault}`);

@@ -21,7 +21,10 @@ export class StructureCheck {
   readonly report: Report;
   readonly #checkedRoots = new Set<XmlElement>();
 
-  constructor(document: XmlDocument, report: Report) {
+  readonly hasCamundaNames: boolean;
+
+  constructor(document: XmlDocument, report: Report, hasCamundaNames = false) {
+    this.hasCamundaNames = hasCamundaNames;
     this.document = document;
     this.report = report;
   }

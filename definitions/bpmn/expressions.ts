@@ -47,6 +47,11 @@ export class Expressions {
     this.#otherLanguage = language === null || isFeelLanguage(language) ? null : language;
   }
 
+  /** Whether a variable may have a name that needs backticks. */
+  get hasCamundaNames(): boolean {
+    return this.#dialect === 'camunda';
+  }
+
   /** Those that were compiled, in the order in which they were read. Names that stand for data are none of them. */
   get placed(): readonly ModelExpression[] {
     return this.#placed;
@@ -92,15 +97,14 @@ export class Expressions {
    */
   variable(name: string, element: XmlElement): CompiledExpression | null {
     const known = this.#compiled.get(name);
-    if (known !== undefined) {
-      return isVariable(known, name) ? known : null;
-    }
+    if (known !== undefined && isVariable(known, name)) return known;
     if (this.#isOverLimit(name, () => this.#report.placeOf(element))) {
       return REPORTED;
     }
-    const compiled = compiledName(name);
+    const compiled = compiledName(name, 'standard');
     if (compiled === null || !isVariable(compiled, name)) {
-      return null;
+      const quoted = this.hasCamundaNames ? compiledName(`\`${name}\``, 'camunda') : null;
+      return quoted !== null && isVariable(quoted, name) ? quoted : null;
     }
     this.#compiled.set(name, compiled);
     return compiled;
@@ -179,9 +183,9 @@ function isVariable({ names }: CompiledExpression, name: string): boolean {
   return names.length === 1 && names[0] === name;
 }
 
-function compiledName(name: string): CompiledExpression | null {
+function compiledName(name: string, dialect: FeelDialect): CompiledExpression | null {
   try {
-    return sharedExpression(name);
+    return sharedExpression(name, dialect);
   } catch (error) {
     if (error instanceof FeelSyntaxError) {
       return null;

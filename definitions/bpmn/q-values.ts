@@ -16,6 +16,11 @@ export function isVariableName(name: string): boolean {
   return name.length <= MAX_NAME_LENGTH && VARIABLE_NAME.test(name);
 }
 
+/** Camunda takes nearly any name, and its FEEL reads it between backticks. A dot would begin a path. */
+export function isCamundaName(name: string): boolean {
+  return name.length <= MAX_NAME_LENGTH && name.trim() === name && /^[^`.@\p{C}]+$/u.test(name);
+}
+
 /** What is wrong with a channel's name, or null. */
 export function channelNameFault(name: string): string | null {
   if (name.length > MAX_NAME_LENGTH) {

@@ -8,6 +8,7 @@ import type {
   ServiceTask,
   UserTask,
 } from '../model/model.ts';
+import { TASK_LISTENER_EVENTS } from '../model/user-task.ts';
 import type { XmlAttribute, XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
@@ -33,7 +34,7 @@ import {
 } from './read-q.ts';
 import { readRetry } from './read-retry.ts';
 import { readUserTaskDetails } from './read-user-task.ts';
-import { readJob, semanticsOf } from './vendor-semantics.ts';
+import { allSemanticsOf, readJob, semanticsOf } from './vendor-semantics.ts';
 
 /** Service tasks and business rule tasks: whatever works on them is reached in the same ways, but for decisions. */
 export function readServiceTask(
@@ -176,10 +177,25 @@ export function readUserTask(context: ReadContext, draft: NodeDraft, base: Activ
     ...base,
     kind: 'userTask',
     ...readUserTaskDetails(context, element),
+    ...readTaskListeners(context, draft, base),
     source,
     aliases: source === null ? [] : readAliases(context, element),
     reply: readReply(context, element),
   };
+}
+
+function readTaskListeners(
+  context: ReadContext,
+  draft: NodeDraft,
+  base: ActivityBase,
+): Pick<UserTask, 'listeners'> {
+  const listeners = allSemanticsOf(draft.element, 'taskListener').flatMap((listener) => {
+    const event = TASK_LISTENER_EVENTS.find((each) => each === attributeOf(listener, 'event'));
+    const [element] = listener.children;
+    const job = element === undefined ? null : readServiceTask(context, { ...draft, element }, base);
+    return event === undefined || job === null ? [] : [{ event, job }];
+  });
+  return listeners.length === 0 ? {} : { listeners };
 }
 
 export function readScriptTask(

@@ -12,7 +12,7 @@ import type { DataMapping, StoreReference } from '../model/model.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { type DataIndex, dataIndexOf, type DataItem } from './data-index.ts';
-import { isVariableName, MAX_NAME_LENGTH } from './q-values.ts';
+import { isCamundaName, isVariableName, MAX_NAME_LENGTH } from './q-values.ts';
 import { bpmnChildren, label, placeOf, qChild, type ReadContext } from './read-context.ts';
 import { readStore } from './read-store.ts';
 
@@ -249,7 +249,10 @@ function readTo(of: AssociationContext, to: XmlElement, target: End | null): Dat
     context.report.error('SUTRA.BPMN.ASSIGNMENT_INVALID', to, message);
     return null;
   }
-  if (text.length > MAX_NAME_LENGTH || !path.every(isVariableName)) {
+  if (
+    text.length > MAX_NAME_LENGTH ||
+    !path.every(context.expressions.hasCamundaNames ? isCamundaName : isVariableName)
+  ) {
     const message = `to is ${shown(text)}; write a variable name or a dotted path, as order.total`;
     context.report.error('SUTRA.BPMN.ASSIGNMENT_INVALID', to, message);
     return null;
@@ -284,7 +287,9 @@ export function requireVariable(
     context.report.error('SUTRA.BPMN.REFERENCE_DANGLING', at, message);
     return null;
   }
-  const name = variableNameOf(index, item);
+  const isFree =
+    context.expressions.hasCamundaNames && item.kind === 'dataInput' && isCamundaName(index.nameOf(item));
+  const name = isFree ? index.nameOf(item) : variableNameOf(index, item);
   const expression = name === null ? null : context.expressions.variable(name, at);
   if (name === null || expression === null) {
     const message = `${label(item.element)} is used as a variable, but ${shown(index.nameOf(item))} is no name of one; rename it, with letters, digits and _`;

@@ -16,6 +16,7 @@ import { shown } from '../xml/shown.ts';
 import { REPORTED } from './expressions.ts';
 import { Q_NAMESPACE } from './namespaces.ts';
 import { label, placeOf, qChild, qChildren, type ReadContext } from './read-context.ts';
+import { semanticExpression } from './vendor-semantics.ts';
 
 /** `q:source`, or null when there is none. */
 export function readSource(context: ReadContext, element: XmlElement): SourceDefinition | null {
@@ -26,7 +27,9 @@ export function readSource(context: ReadContext, element: XmlElement): SourceDef
   const value = attributeOf(source, 'messageTypeValue');
   const pattern = attributeOf(source, 'messageTypePattern');
   const ack = attributeOf(source, 'ack');
+  const computedName = semanticExpression(context, element, 'computedName');
   return {
+    ...(computedName === null ? {} : { computedName }),
     channel: attributeOf(source, 'channel') ?? '',
     variable: attributeOf(source, 'name') ?? 'payload',
     mergesPayload: attributeOf(source, 'merge') === 'true',

@@ -23,7 +23,7 @@ export interface VendorSemantics {
   readonly jobHeader: 'name' | 'value';
   /** On a multi-instance loop. `collection` and `local` are names of variables. */
   readonly loopOutput: 'expression' | 'collection' | 'local';
-  /** On an event definition: the signal's name, or the code that is thrown. */
+  /** On an event definition or a receive task: the name of the signal or message, or the code that is thrown. */
   readonly computedName: 'expression';
   readonly errorMessage: 'expression';
   /** On a signal definition that throws. */
@@ -35,18 +35,20 @@ export interface VendorSemantics {
   readonly throwOutputs: never;
   /** On a user task: a form-js schema, as JSON. */
   readonly inlineForm: 'schema';
+  /** On a user task, any number. Holds a service task. `event` is plain text. */
+  readonly taskListener: 'event';
   /** On an ad hoc sub-process. */
   readonly activeElements: 'expression';
 }
 
-function allOf(element: XmlElement, name: keyof VendorSemantics): readonly XmlElement[] {
+export function allSemanticsOf(element: XmlElement, name: keyof VendorSemantics): readonly XmlElement[] {
   return bpmnChildren(element, 'extensionElements').flatMap(({ children }) =>
     children.filter((child) => child.namespace === SEMANTICS_NAMESPACE && child.localName === name),
   );
 }
 
 export function semanticsOf(element: XmlElement, name: keyof VendorSemantics): XmlElement | null {
-  return allOf(element, name)[0] ?? null;
+  return allSemanticsOf(element, name)[0] ?? null;
 }
 
 /** The compiled `expression` attribute. Null: there is none, or it has an error, which was reported. */
@@ -63,7 +65,7 @@ export function semanticExpression(
 export function readJob(context: ReadContext, element: XmlElement): { readonly job?: JobDefinition } {
   const type = semanticExpression(context, element, 'jobType');
   const retries = semanticExpression(context, element, 'jobRetries');
-  const headers = allOf(element, 'jobHeader').map(
+  const headers = allSemanticsOf(element, 'jobHeader').map(
     (header) => [attributeOf(header, 'name') ?? '', attributeOf(header, 'value') ?? ''] as const,
   );
   if (type === null && retries === null && headers.length === 0) return {};

@@ -7,6 +7,7 @@
  * | messages that come in        | `http`, at `POST /channels/<tenant>/<module>/<name>`, `on-persist` |
  * | messages that go out         | `pull`: a worker takes them to whom they are for                 |
  * | messages that do both        | `local`: from process to process of the module                   |
+ * | messages with computed names | `local`: only the Camunda APIs can say a message's name          |
  */
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -14,7 +15,7 @@ import type { ChannelRequest } from '../dialects/dialect-context.ts';
 import { compileExpression } from '../feel.ts';
 import type { ChannelDefinition, PackageIdentity, PackageModel, TaskPolicy } from '../model/package-model.ts';
 import { PRIORITY_OF_HEADER } from '../model/task-priority.ts';
-import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
+import { ANY_JOB_TYPE, ANY_MESSAGE } from '../model/vendor-model.ts';
 import { resolveBind } from './bind.ts';
 import { http, local, pull, transportKindOf, type TransportKind } from './transports.ts';
 
@@ -25,6 +26,17 @@ const priorityOfHeader: TaskPolicy = {
   retryTimeoutMs: null,
   priority: compileExpression(PRIORITY_OF_HEADER),
 };
+
+const COMPUTED: ReadonlyMap<string, string> = new Map([
+  [
+    ANY_JOB_TYPE,
+    `A job type is computed, so workers can fetch tasks of this package under any name; the channel "${ANY_JOB_TYPE}" is added for them.`,
+  ],
+  [
+    ANY_MESSAGE,
+    `A message name is computed, so this package takes messages of any name from the Camunda APIs; the channel "${ANY_MESSAGE}" is added for them.`,
+  ],
+]);
 
 type Channels = PackageModel['channels'];
 
@@ -49,9 +61,8 @@ export function addImplicitChannels(
       code: 'SUTRA.PACKAGE.CHANNEL_ADDED',
       severity: 'warning',
       message:
-        name === ANY_JOB_TYPE
-          ? `A job type is computed, so workers can fetch tasks of this package under any name; the channel "${name}" is added for them.`
-          : `The channel ${quoteText(name)} is not in channels.yaml and is added as ${what}.`,
+        COMPUTED.get(name) ??
+        `The channel ${quoteText(name)} is not in channels.yaml and is added as ${what}.`,
       place: first.place,
     });
   }
@@ -109,7 +120,7 @@ function implicitChannel(
   { place }: ChannelRequest,
   identity: PackageIdentity,
 ): ChannelDefinition {
-  const transport = transportOf(uses);
+  const transport = name === ANY_MESSAGE ? local : transportOf(uses);
   const bound = resolveBind({ transport, name, bind: undefined, direction: undefined }, identity);
   return {
     name,

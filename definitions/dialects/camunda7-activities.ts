@@ -1,6 +1,6 @@
 /** Camunda 7: data, calls and loops of activities. */
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
-import { isVariableName } from '../bpmn/q-values.ts';
+import { isCamundaName, isVariableName } from '../bpmn/q-values.ts';
 import { bpmnChildren } from '../bpmn/read-context.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
@@ -17,6 +17,7 @@ import { camunda7Binding } from './called-versions.ts';
 import { feelOfHolder } from './camunda7-values.ts';
 import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
+import { isFeelName } from './juel-feel-text.ts';
 import { feelOfJuel, feelOfValue, isJuel, tryJuel } from './juel-written.ts';
 import {
   addInputs,
@@ -224,7 +225,8 @@ export function callMapping(context: DialectContext, element: XmlElement): Varia
 
 function variableOf(context: DialectContext, name: Written): Written | null {
   if (name.text === 'loopCounter') return feelOfJuel(context, { ...name, text: '${loopCounter}' });
-  if (isVariableName(name.text)) return name;
+  if (isFeelName(name.text) || (!context.isExactJuel && isVariableName(name.text))) return name;
+  if (context.isExactJuel && isCamundaName(name.text)) return joined(name, ['`', name, '`']);
   const message = `${shown(name.text)} is no name of a variable: letters, digits and _`;
   return refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', name, message);
 }

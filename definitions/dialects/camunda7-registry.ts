@@ -287,7 +287,7 @@ export const camunda7: DialectRegistry = {
       'listener',
       NODES + ' process sequenceFlow',
       'executionListener',
-      'one with a class, a bean or an expression runs as a task, by the rules for tasks; other listeners must be rewritten as tasks',
+      'it runs as a task before or after its element, by the rules for tasks',
     ),
     ...rows('element', 'listener', 'userTask', 'taskListener', LISTENER),
     ...rows('element', 'listener', 'process', 'eventListener', LISTENER),

@@ -15,7 +15,7 @@ import {
 } from '../xml/source-text.ts';
 import { camunda7Binding } from './called-versions.ts';
 import { callMapping } from './camunda7-activities.ts';
-import { bindAssignment } from './camunda7-assignment.ts';
+import { bindAssignment, bindLiteralScript } from './camunda7-assignment.ts';
 import { feelOfHolder } from './camunda7-values.ts';
 import {
   type DialectContext,
@@ -258,6 +258,9 @@ export function bindCode(
   return true;
 }
 
+const BEAN_CALL = /^\s*[$#]\{\s*(?!execution\b)\w+\.\w+\(/;
+const GETTER_CALL = /^\s*[$#]\{\s*(?!execution\b)\w+\.(?:get[A-Z]|is(?!Empty|Blank)[A-Z])\w*\(/;
+
 /** An expression that FEEL can say is evaluated; one that calls a bean is code. */
 function bindExpression(
   context: DialectContext,
@@ -266,7 +269,12 @@ function bindExpression(
   expression: Written,
 ): boolean {
   if (resultVariable(context, holder) === null && bindAssignment(context, draft, expression)) return true;
-  const feel = isJuel(expression.text) ? tryJuel(context, expression) : stringLiteral(expression);
+  // As the whole work of a task, a method is that of a bean, even if a string or a getter has its name.
+  const callsBean =
+    context.edition > 1 &&
+    (resultVariable(context, holder) === null ? BEAN_CALL : GETTER_CALL).test(expression.text);
+  const juel = callsBean ? 'there are no beans here' : null;
+  const feel = isJuel(expression.text) ? (juel ?? tryJuel(context, expression)) : stringLiteral(expression);
   if (typeof feel !== 'string') {
     makeScript(context, draft, feel, resultVariable(context, holder));
     return true;
@@ -295,16 +303,34 @@ export function bindScript(context: DialectContext, draft: ElementDraft): void {
   if (!context.isCamunda7 && context.unboundTasks === 'refuse') return;
   const [script] = draft.bpmn('script');
   const written = writtenAttribute(context.document, draft.base, format);
-  if (JUEL_SCRIPT.test(format.value.trim()) && script !== undefined) {
-    const feel = feelOfValue(context, trimmed(writtenText(context.document, script)));
-    if (feel !== null) {
-      becomeTask(draft, 'scriptTask');
-      draft.addChildren(context.make.bpmnText('script', feel));
-    }
+  const text = script === undefined ? null : trimmed(writtenText(context.document, script));
+  if (
+    text !== null &&
+    resultVariable(context, draft.base) === null &&
+    bindSettingScript(context, draft, format.value, text)
+  )
+    return;
+  if (JUEL_SCRIPT.test(format.value.trim()) && text !== null) {
+    becomeTask(draft, 'scriptTask');
+    draft.addChildren(
+      context.make.bpmnText('script', feelOfValue(context, text) ?? { ...text, text: 'null' }),
+    );
     return;
   }
   const what = `the script in ${shown(format.value)}`;
   bindUnbound(context, draft, { what, at: written, channel: null });
+}
+
+/** A script that only sets variables. False: it is another, and the draft is unchanged. */
+export function bindSettingScript(
+  context: DialectContext,
+  draft: ElementDraft,
+  format: string,
+  script: Written,
+): boolean {
+  return JUEL_SCRIPT.test(format.trim())
+    ? bindAssignment(context, draft, script)
+    : bindLiteralScript(context, draft, format, script);
 }
 
 /** Whether a task of BPMN says itself what it does. */

@@ -93,7 +93,7 @@ function checkElement(context: DialectContext, element: XmlElement, owner: strin
     return false;
   }
   if (becomesTask(context, element)) return false;
-  const isIgnored = element.localName === 'executionListeners' && context.listeners === 'ignore';
+  const isIgnored = /^(?:execution|task)Listeners$/.test(element.localName) && context.listeners === 'ignore';
   if (row.status === 'refused' || row.status === 'listener' || isIgnored) {
     reportRefused(context, element, row);
     return false;

@@ -128,7 +128,7 @@ function engineCall({ base, method, args, offset, replacements }: JuelCall, obje
 }
 
 /** `getTotal` and `isPaid` read the properties `total` and `paid`. */
-function getterName(method: string): string | null {
+export function getterName(method: string): string | null {
   const name = /^(?:get|is)(\p{Lu}[\p{L}\p{N}_]*)$/u.exec(method)?.[1];
   return name === undefined ? null : name.slice(0, 1).toLowerCase() + name.slice(1);
 }

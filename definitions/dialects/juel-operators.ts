@@ -204,7 +204,7 @@ function mayBeNumber({ kind, literal }: FeelText): boolean {
   return kind !== 'boolean' && (literal === null || juelNumber(literal) !== undefined);
 }
 
-function asNumber(operand: FeelText): FeelText {
+export function asNumber(operand: FeelText): FeelText {
   const { kind, offset } = operand;
   if (kind === 'number') return operand;
   if (!mayBeNumber(operand)) {

@@ -3,13 +3,14 @@
  *
  * J1 What is translated compiles, and nothing is thrown for a text, whatever it is.
  * J2 Where FEEL would silently give another result for values of the types that the text shows, it is written so that it
- *    gives the same, or the text is refused. What else differs is listed in juel-differences.ts.
+ *    gives the same, or the text is refused. Camunda 7 files also get juel-exact.ts.
  * J3 Each place in the FEEL text is that of something in the JUEL text.
  *
  * Source: JSR 245, Expression Language 2.2, and JUEL 2.2 where that says nothing: methods, escapes, null properties.
  */
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
-import { compileExpression, FeelSyntaxError } from '../feel.ts';
+import { compileExpression, FeelSyntaxError, type FeelDialect } from '../feel.ts';
+import { exactly, exactText } from './juel-exact.ts';
 import { JuelFault, type JuelRefusalReason } from './juel-fault.ts';
 import { asValue, called, type FeelPiece, type FeelText, quoted, written } from './juel-feel-text.ts';
 import { functionCall } from './juel-functions.ts';
@@ -43,6 +44,8 @@ export interface JuelOptions {
   readonly replacements?: Replacements;
   /** Default: the current one. */
   readonly edition?: Edition;
+  /** The text is of a Camunda 7 file, and is evaluated as Camunda's FEEL. Default: false. */
+  readonly isExact?: boolean;
 }
 
 /** A longer text is refused. */
@@ -55,11 +58,11 @@ const MAX_LENGTH = 10_000;
  */
 export function translateJuel(
   text: string,
-  { replacements = new Map(), edition = CURRENT_EDITION }: JuelOptions = {},
+  { replacements = new Map(), edition = CURRENT_EDITION, isExact = false }: JuelOptions = {},
 ): JuelTranslation {
   try {
-    const { pieces } = translation(text, replacements);
-    return edition === 1 ? compiledAsStored(pieces) : compiled(pieces);
+    const { pieces } = translation(text, replacements, isExact);
+    return edition === 1 ? compiledAsStored(pieces) : compiled(pieces, isExact ? 'camunda' : 'standard');
   } catch (error) {
     if (!(error instanceof JuelFault)) throw error;
     const { reason, message, offset } = error;
@@ -67,18 +70,19 @@ export function translateJuel(
   }
 }
 
-function translation(text: string, replacements: Replacements): FeelText {
+function translation(text: string, replacements: Replacements, isExact: boolean): FeelText {
   if (text.length > MAX_LENGTH) {
     throw new JuelFault('size', `the text is longer than ${MAX_LENGTH} characters; shorten it`, 0);
   }
   const end = text.trimEnd().length;
   const start = Math.min(end, text.length - text.trimStart().length);
   const parts = parseJuel(text, start, end);
-  const translate = (node: JuelNode): FeelText => translated(node, replacements);
+  const translate = (node: JuelNode): FeelText =>
+    (isExact ? exactly(node, translate, replacements) : null) ?? translated(node, translate, replacements);
   const [first, second] = parts;
   return first?.kind === 'expression' && second === undefined
     ? translate(first.node)
-    : joined(parts, start, translate);
+    : joined(parts, start, (node) => textOf(node, translate(node), isExact));
 }
 
 /**
@@ -103,12 +107,12 @@ function compiledAsStored(pieces: readonly FeelPiece[]): JuelTranslation {
 }
 
 /** @throws JuelFault when it does not compile: it is too long then, or too deep. */
-function compiled(pieces: readonly FeelPiece[]): JuelTranslation {
+function compiled(pieces: readonly FeelPiece[], dialect: FeelDialect = 'standard'): JuelTranslation {
   const text = pieces.map((piece) => piece.text).join('');
   const offsets = pieces.flatMap(({ text: { length }, offset }) => new Array<number>(length).fill(offset));
   offsets.push(offsets.at(-1) ?? 0);
   try {
-    compileExpression(text);
+    compileExpression(text, dialect);
   } catch (error) {
     if (!(error instanceof FeelSyntaxError)) throw error;
     // It has one line.
@@ -126,8 +130,7 @@ function joined(
 ): FeelText {
   const texts: FeelText[] = [];
   for (const part of parts) {
-    const next =
-      part.kind === 'text' ? stringLiteral(part.text, part.offset) : textOf(part.node, translate(part.node));
+    const next = part.kind === 'text' ? stringLiteral(part.text, part.offset) : translate(part.node);
     const last = texts.at(-1);
     if (last === undefined || last.literal === null || next.literal === null) texts.push(next);
     else texts[texts.length - 1] = stringLiteral(last.literal + next.literal, last.offset);
@@ -140,13 +143,13 @@ function joined(
 }
 
 /** A literal, where the text is the same at all times. */
-function textOf(node: JuelNode, value: FeelText): FeelText {
+function textOf(node: JuelNode, value: FeelText, isExact: boolean): FeelText {
   const { offset } = node;
   if (value.kind === 'string') return value;
   if (node.kind === 'null') return stringLiteral('', offset);
   if (node.kind === 'boolean') return stringLiteral(String(node.value), offset);
   if (node.kind === 'number' && /^(?:0|[1-9]\d*)$/.test(node.text)) return stringLiteral(node.text, offset);
-  return called(offset, 'string', [asValue(value)]);
+  return isExact ? exactText(node, value) : called(offset, 'string', [asValue(value)]);
 }
 
 function stringLiteral(text: string, offset: number): FeelText {
@@ -160,8 +163,7 @@ function stringLiteral(text: string, offset: number): FeelText {
   return written(offset, [quoted(text)], { kind: 'string', literal: text, isPlain: true });
 }
 
-function translated(node: JuelNode, replacements: Replacements): FeelText {
-  const of = (inner: JuelNode): FeelText => translated(inner, replacements);
+function translated(node: JuelNode, of: (inner: JuelNode) => FeelText, replacements: Replacements): FeelText {
   const { offset } = node;
   switch (node.kind) {
     case 'string':

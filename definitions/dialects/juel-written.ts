@@ -3,7 +3,7 @@ import type { WhenMissing } from '../bpmn/required-variables.ts';
 import { shown } from '../xml/shown.ts';
 import { rewritten, stringLiteral, type Written } from '../xml/source-text.ts';
 import type { DialectContext } from './dialect-context.ts';
-import { translateJuel } from './juel-translate.ts';
+import { type JuelOptions, translateJuel } from './juel-translate.ts';
 import { noteVariables } from './juel-variables.ts';
 
 const JUEL = /[$#]\{/;
@@ -22,6 +22,10 @@ const REPLACEMENTS: ReadonlyMap<string, string> = new Map([
   ['execution.businessKey', 'businessKey'],
 ]);
 
+function optionsOf({ edition, isExactJuel }: DialectContext): JuelOptions {
+  return { replacements: REPLACEMENTS, edition, isExact: isExactJuel };
+}
+
 /** `${…}` as FEEL; null when it has no translation, which was reported. */
 export function feelOfJuel(
   context: DialectContext,
@@ -30,7 +34,7 @@ export function feelOfJuel(
 ): Written | null {
   const translation = tryJuel(context, juel, whenMissing);
   if (typeof translation !== 'string') return translation;
-  const refused = translateJuel(juel.text, { replacements: REPLACEMENTS, edition: context.edition });
+  const refused = translateJuel(juel.text, optionsOf(context));
   const offset = refused.kind === 'refused' ? refused.offset : 0;
   const message = `${shown(juel.text.trim())} is not translated into FEEL: ${translation}`;
   context.report.at('SUTRA.DIALECT.EXPRESSION_REFUSED', juel.inside(offset), message);
@@ -43,7 +47,7 @@ export function tryJuel(
   juel: Written,
   whenMissing: WhenMissing = 'fails',
 ): Written | string {
-  const translation = translateJuel(juel.text, { replacements: REPLACEMENTS, edition: context.edition });
+  const translation = translateJuel(juel.text, optionsOf(context));
   if (translation.kind === 'refused') return translation.message;
   noteVariables(context, juel, whenMissing);
   return rewritten(juel, translation.text, translation.offsets);

@@ -9,10 +9,12 @@ import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { bpmnChildren } from '../bpmn/read-context.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
+import { trimmed, writtenText } from '../xml/source-text.ts';
 import { camunda7 } from './camunda7-registry.ts';
-import { bindCode } from './camunda7-tasks.ts';
+import { bindCode, bindSettingScript } from './camunda7-tasks.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
+import { bindUnbound } from './unbound-work.ts';
 import { camundaElements, ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
 import { bindJob } from './zeebe-jobs.ts';
 import { enclose, needsOwnScope, scopeObstacleOf } from './zeebe-listener-scope.ts';
@@ -26,8 +28,21 @@ export function becomesTask(context: DialectContext, listener: XmlElement): bool
     isRead &&
     listener.localName === 'executionListener' &&
     isOfCamunda7(listener) &&
-    ['class', 'delegateExpression', 'expression'].some((name) => attributeOf(listener, name) !== null)
+    (['class', 'delegateExpression', 'expression'].some((name) => attributeOf(listener, name) !== null) ||
+      ownChildren(listener, 'script').length > 0)
   );
+}
+
+/** A script that only sets variables is evaluated, and any other is code. */
+function bindListenerScript(context: DialectContext, task: ElementDraft, script: XmlElement): void {
+  const format = attributeOf(script, 'scriptFormat') ?? '';
+  const text = trimmed(writtenText(context.document, script));
+  if (bindSettingScript(context, task, format, text)) return;
+  bindUnbound(context, task, {
+    what: `the script in ${shown(format)}`,
+    at: made(context, script, ''),
+    channel: null,
+  });
 }
 
 function isOfCamunda7({ namespace }: XmlElement): boolean {
@@ -62,11 +77,14 @@ function addTasksOf(
   for (const listener of listenersOf(context, node)) {
     const eventType = eventTypeOf(context, listener);
     const side =
-      isOfCamunda7(listener) && node.localName === 'startEvent' ? 'after' : sideOf(node, eventType);
-    const isInner = eventType !== 'beforeAll' && needsOwnScope(node);
+      isOfCamunda7(listener) && /^(?:start|boundary)Event$/.test(node.localName)
+        ? 'after'
+        : sideOf(node, eventType);
+    const isApart = isApartFromMappings(node, listener);
+    const isInner = eventType !== 'beforeAll' && needsOwnScope(node) && !isApart;
     // The sub-process must stand where a task before the element could.
     const obstacle =
-      mappingObstacleOf(node, listener, eventType) ??
+      (isApart ? null : mappingObstacleOf(node, listener, eventType)) ??
       (isInner
         ? (obstacleOf(scope, node, eventType, 'before') ?? scopeObstacleOf(scope, node))
         : obstacleOf(scope, node, eventType, side));
@@ -127,6 +145,21 @@ function mappingObstacleOf(node: XmlElement, listener: XmlElement, eventType: st
   return isOfCamunda7(listener) && (hasOutputs || needsOwnScope(node))
     ? 'the element has mappings or a loop'
     : null;
+}
+
+/** A listener that only sets variables may run outside of the mappings if neither names a variable that the other sets. */
+function isApartFromMappings(node: XmlElement, listener: XmlElement): boolean {
+  const code = attributeOf(listener, 'expression') ?? listener.children[0]?.text ?? '';
+  const set = [...code.matchAll(/\bexecution\.setVariable\(\s*['"](\w+)['"]/g)].map(([, name = '']) => name);
+  const isLoop = bpmnChildren(node, 'multiInstanceLoopCharacteristics').length > 0;
+  const parameters = camundaElements(node, 'inputOutput').flatMap(({ children }) => children);
+  if (!isOfCamunda7(listener) || set.length === 0 || isLoop || parameters.length === 0) return false;
+  const textOf = ({ text, children }: XmlElement): string => `${text} ${children.map(textOf).join(' ')}`;
+  const names = (text: string, name: string): boolean => text.split(/[^\p{L}\p{N}_]+/u).includes(name);
+  return parameters.every((parameter) => {
+    const [target = ''] = /[\p{L}\p{N}_]+/u.exec(attributeOf(parameter, 'name') ?? '') ?? [];
+    return !names(code, target) && !set.some((name) => names(textOf(parameter), name));
+  });
 }
 
 /** No flow leaves an end event. */
@@ -226,7 +259,9 @@ function taskOf(
   const at = made(context, listener, id);
   const task = new ElementDraft(context.make.bpmn('serviceTask', at, { id: at }), []);
   if (isOfCamunda7(listener)) {
-    bindCode(context, task, listener, ownAttribute);
+    const [script] = ownChildren(listener, 'script');
+    if (!bindCode(context, task, listener, ownAttribute) && script !== undefined)
+      bindListenerScript(context, task, script);
     // It was refused, as code.
     if (task.localName === 'serviceTask' && context.unboundTasks === 'refuse')
       return task.build(context.make, at);

@@ -4,42 +4,61 @@
  * A caught message finds its instance by the key that Zeebe's subscription says, else by the variable `businessKey`.
  * The message brings the key in a header, or else in its payload; the rest of its payload becomes variables.
  */
-import { attributeOf, type XmlElement } from '../xml/document.ts';
+import { ANY_MESSAGE, channelOfMessage } from '../model/vendor-model.ts';
+import { attributeOf, findAttribute, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { type Written, writtenAttribute } from '../xml/source-text.ts';
 import { type DialectContext, isCorrected, made, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
-import { isJuel } from './juel-written.ts';
+import { feelOfJuel, isJuel } from './juel-written.ts';
 import { ownAttribute, zeebeElement } from './vendor-settings.ts';
 import { constantText, feelOfZeebe, isZeebeExpression } from './zeebe-expressions.ts';
 
 /** The variable that holds the business key, and the alias by which an instance is found. */
 const BUSINESS_KEY = 'businessKey';
 
-/** Requests the channel of a message: its name, with `-` for spaces; without a name its id. */
-function channelOf(context: DialectContext, message: XmlElement, use: 'catch' | 'throw'): Written | null {
-  const attribute = message.attributes.find(
-    ({ namespace, localName, value }) => namespace === '' && localName === 'name' && value.trim() !== '',
-  );
+/** The name of a message; without one its id. */
+function nameOf(context: DialectContext, message: XmlElement): Written | null {
+  const attribute = findAttribute(message, 'name');
+  if (attribute !== null && attribute.value.trim() !== '')
+    return writtenAttribute(context.document, message, attribute);
   const id = attributeOf(message, 'id');
-  if (attribute === undefined)
-    return id === null ? null : requestChannel(context, made(context, message, id), use);
-  const written = writtenAttribute(context.document, message, attribute);
-  const name = constantName(context, written).trim();
-  const text = name.replace(/\s+/g, '-');
-  return requestChannel(context, { ...written, text }, use, text === name ? undefined : name);
+  return id === null ? null : made(context, message, id);
 }
 
-/** Channels exist from the deployment on, so a name that depends on variables is refused. */
-function constantName(context: DialectContext, name: Written): string {
+/** Null: the name depends on variables. */
+function constantName(context: DialectContext, name: Written): string | null {
   const isExpression = isZeebeExpression(name) || isJuel(name.text);
   if (!isExpression || !isCorrected(context, name, 'this expression is taken for the name itself'))
-    return name.text;
-  const constant = isZeebeExpression(name) ? constantText(name) : null;
-  if (constant !== null) return constant.text;
-  const message = `the message name ${shown(name.text)} is an expression, which is not evaluated; use a fixed name, and tell instances apart by the correlation key`;
-  refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', name, message);
-  return name.text;
+    return name.text.trim();
+  return isZeebeExpression(name) ? (constantText(name)?.text.trim() ?? null) : null;
+}
+
+/** Requests the channel of a message. @param waiter may compute the name; null: the name must be fixed */
+function channelOf(
+  context: DialectContext,
+  message: XmlElement,
+  use: 'catch' | 'throw',
+  waiter: ElementDraft | null,
+): Written | null {
+  const written = nameOf(context, message);
+  if (written === null) return null;
+  const name = constantName(context, written);
+  if (name !== null) {
+    const text = channelOfMessage(name);
+    return requestChannel(context, { ...written, text }, use, text === name ? undefined : name);
+  }
+  if (waiter === null) {
+    const why =
+      use === 'catch' ? 'a process starts on a fixed name only' : 'only a fixed name can be sent here';
+    const text = `the message name ${shown(written.text)} depends on variables, and ${why}`;
+    refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', written, text);
+  } else {
+    const expression = isZeebeExpression(written) ? feelOfZeebe(written) : feelOfJuel(context, written);
+    if (expression !== null)
+      waiter.addExtension(context.make.semantics('computedName', written, { expression }));
+  }
+  return requestChannel(context, { ...written, text: ANY_MESSAGE }, use);
 }
 
 /** The message that a `messageRef` names. */
@@ -56,7 +75,7 @@ export function waitOnChannel(
   message: XmlElement,
   isStart: boolean,
 ): void {
-  const channel = channelOf(context, message, 'catch');
+  const channel = channelOf(context, message, 'catch', isStart ? null : draft);
   if (channel === null) return;
   const { make } = context;
   const at = made(context, draft.base, '');
@@ -108,7 +127,7 @@ function brought(header: string, variable: string): string {
 
 /** Lets the holder (a definition or a send task) send its message on the channel of its name. */
 export function sendOnChannel(context: DialectContext, draft: ElementDraft, message: XmlElement): void {
-  const channel = channelOf(context, message, 'throw');
+  const channel = channelOf(context, message, 'throw', null);
   if (channel === null) return;
   draft.addExtension(context.make.q('send', made(context, draft.base, ''), { channel }));
 }

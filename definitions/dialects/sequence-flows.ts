@@ -57,6 +57,21 @@ function flowAsRead(
     context.report.warning(code, flow, `${labelOf(flow)} ${why}, so its condition is ignored`);
     return { ...flow, children: flow.children.filter((child) => child !== condition) };
   }
+  if (
+    context.isCamunda7 &&
+    context.edition > 1 &&
+    condition.text.trim() === '' &&
+    condition.attributes.every(({ localName }) => localName === 'type')
+  ) {
+    const at = made(context, condition, 'null');
+    warnOfDifference(
+      context,
+      at,
+      `the condition of ${labelOf(flow)} is empty; an instance that reaches it fails, as in Camunda 7`,
+    );
+    const failing = context.make.bpmnText('conditionExpression', at);
+    return { ...flow, children: flow.children.map((child) => (child === condition ? failing : child)) };
+  }
   if (context.isCamunda8 && !source.localName.endsWith('Gateway')) {
     const message = `the condition of ${labelOf(flow)} is evaluated here; Camunda 8 evaluates conditions only after exclusive and inclusive gateways`;
     warnOfDifference(context, made(context, condition, ''), message);

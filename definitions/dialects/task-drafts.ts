@@ -1,7 +1,7 @@
 /** What a translator makes of a task: a call, a script, data of its own. */
 import { isEventDefinition } from '../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
-import { isVariableName } from '../bpmn/q-values.ts';
+import { isCamundaName, isVariableName } from '../bpmn/q-values.ts';
 import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
@@ -90,7 +90,9 @@ export function addInputs(
     const name = rootOf(context, mapping);
     if (name === null) continue;
     const at = made(context, mapping.element, '');
-    const id = ids.get(name) ?? made(context, mapping.element, `${idPrefix(draft)}-in-${name}`);
+    const id =
+      ids.get(name) ??
+      made(context, mapping.element, `${idPrefix(draft)}-in-${isVariableName(name) ? name : ids.size}`);
     if (!ids.has(name)) {
       ids.set(name, id);
       data.push(make.bpmn('dataInput', at, { id, name: made(context, mapping.element, name) }));
@@ -113,7 +115,12 @@ export function passInputs({ make }: DialectContext, draft: ElementDraft, target
   const roots = new Map(targets.map((target) => [target.text.trim().split('.')[0] ?? '', target]));
   for (const [text, target] of roots) {
     const name = { ...target, text };
-    draft.addExtension(make.q('param', name, { name, expression: name }));
+    draft.addExtension(
+      make.q('param', name, {
+        name,
+        expression: isVariableName(text) ? name : joined(name, ['`', name, '`']),
+      }),
+    );
   }
 }
 
@@ -165,7 +172,7 @@ function addSpecification(
 function rootOf(context: DialectContext, { target, element }: VariableMapping): string | null {
   const path = target.text.trim().split('.');
   const [root = ''] = path;
-  if (path.every(isVariableName)) return root;
+  if (path.every(context.isCamunda7 && context.isExactJuel ? isCamundaName : isVariableName)) return root;
   const message = `${labelOf(element)} sets ${shown(target.text)}, which is no variable; write a name with letters, digits and _, or a dotted path`;
   return refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', target, message);
 }

@@ -30,6 +30,7 @@ import { mapUserTask } from './user-tasks.ts';
 import { camundaAttribute, zeebeElement } from './vendor-settings.ts';
 import { addFirstEditionOutput, mapAdHoc, mapIo, mapZeebeLoop, useCamunda8Variables } from './zeebe-data.ts';
 import { bindZeebeWork, mapZeebeCall, mapZeebeScript } from './zeebe-nodes.ts';
+import { mapTaskListeners } from './zeebe-task-listeners.ts';
 
 /** `around`: the elements around it, from the outermost. */
 type Translator = (context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]) => void;
@@ -53,7 +54,10 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   scriptTask: (context, draft) => {
     if (!bindZeebeWork(context, draft) && !mapZeebeScript(context, draft)) bindScript(context, draft);
   },
-  userTask: mapUserTask,
+  userTask: (context, draft, around) => {
+    mapUserTask(context, draft);
+    mapTaskListeners(context, draft, around);
+  },
   receiveTask: receive,
   startEvent: beginWithKey,
   callActivity: (context, draft) => {

@@ -8,6 +8,7 @@ import type { Finding } from '../../base/engine-error.ts';
 import { isDocumentation } from '../bpmn/check-structure.ts';
 import { ElementMaker } from '../bpmn/element-maker.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
+import { bpmnChildren } from '../bpmn/read-context.ts';
 import { Report } from '../bpmn/report.ts';
 import { RequiredVariables } from '../bpmn/required-variables.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
@@ -24,6 +25,7 @@ import {
   type UnboundTasks,
 } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
+import { feelDialectOf } from './feel-dialect.ts';
 import { isMadeForCamunda7, isMadeForCamunda8, isMadeForJbpm } from './made-for.ts';
 import { withFlowRules } from './sequence-flows.ts';
 import { translateExpression } from './translate-expression.ts';
@@ -65,6 +67,7 @@ export function translateDialects(
     channelRequests: [],
     required: new RequiredVariables(),
     isCamunda7: isMadeForCamunda7(base.root, edition),
+    isExactJuel: edition > 1 && feelDialectOf(base.root) === 'camunda',
     isCamunda8: isMadeForCamunda8(base.root),
     isJbpm: isMadeForJbpm(base.root),
     process: null,
@@ -79,8 +82,9 @@ export function translateDialects(
       required: context.required,
     };
   }
-  checkNames(context, base.root, isDocumentation);
-  const root = translateRoot(context, base.root);
+  const marked = withPoolsMarked(context, base.root);
+  checkNames(context, marked, isDocumentation);
+  const root = translateRoot(context, marked);
   const document = root === base.root ? base : new TranslatedDocument(base, root, origins);
   return {
     document,
@@ -88,6 +92,34 @@ export function translateDialects(
     channelRequests: context.channelRequests,
     isCamunda7: context.isCamunda7,
     required: context.required,
+  };
+}
+
+/** Camunda deploys only processes that say `isExecutable="true"`, and its modeler draws other pools without the attribute. */
+function withPoolsMarked(context: DialectContext, root: XmlElement): XmlElement {
+  const processes = bpmnChildren(root, 'process');
+  const participants = bpmnChildren(root, 'collaboration').flatMap((each) =>
+    bpmnChildren(each, 'participant'),
+  );
+  const pools = new Set(participants.map((participant) => attributeOf(participant, 'processRef')));
+  const unmarked = processes.filter(
+    (process) => attributeOf(process, 'isExecutable') === null && pools.has(attributeOf(process, 'id')),
+  );
+  const isCamunda = context.edition > 1 && (context.isCamunda7 || context.isCamunda8);
+  // Activiti and Flowable execute them.
+  const isFork = [...root.prefixes.values()].some((namespace) => /activiti|flowable/.test(namespace));
+  if (!isCamunda || isFork || unmarked.length === 0) return root;
+  if (!processes.some((process) => attributeOf(process, 'isExecutable') === 'true')) return root;
+  const mark = (process: XmlElement): XmlElement => ({
+    ...process,
+    attributes: [
+      ...process.attributes,
+      context.make.attribute('isExecutable', made(context, process, 'false')),
+    ],
+  });
+  return {
+    ...root,
+    children: root.children.map((child) => (unmarked.includes(child) ? mark(child) : child)),
   };
 }
 

@@ -153,11 +153,13 @@ export const zeebe: DialectRegistry = {
     ),
     ...rows(
       'element',
-      'listener',
-      '*',
+      'mapped',
+      'userTask',
       'taskListeners',
-      'user tasks have no listeners here: make it a service task',
+      'see [task listeners](camunda8.md#task-listeners)',
     ),
+    ...rows('element', 'mapped', 'taskListeners', 'taskListener', 'a job'),
+    ...rows('attribute', 'mapped', 'taskListener', 'eventType type retries', 'when it runs; its job'),
     ...rows(
       'element',
       'refused',

@@ -4,6 +4,7 @@ import { addedFunctions } from './camunda/added-functions.ts';
 import { changedFunctions } from './camunda/changed-functions.ts';
 import { withExactLists } from './camunda/exact-lists.ts';
 import { lenientConversions, strictConversions } from './camunda/juel-conversions.ts';
+import { juelMembers } from './camunda/juel-members.ts';
 import { randomFunctions } from './camunda/random-functions.ts';
 import type { FeelFunction } from './runtime.ts';
 
@@ -15,5 +16,6 @@ export const builtinsOf: Readonly<Record<FeelDialect, ReadonlyMap<string, FeelFu
     ...[...builtins, ...changedFunctions, ...addedFunctions].map(withExactLists),
     ...randomFunctions,
     ...strictConversions,
+    ...juelMembers,
   ]),
 };

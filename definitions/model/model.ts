@@ -14,7 +14,7 @@ import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
 import type { LoopDefinition } from './loop-definition.ts';
 import type { TimerDefinition } from './timer-definition.ts';
-import type { UserTaskDetails } from './user-task.ts';
+import type { TaskListenerEvent, UserTaskDetails } from './user-task.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
 
 export interface ProcessDefinition {
@@ -143,6 +143,8 @@ export interface StoreReference {
 /** `q:source`: messages on `channel` arrive here. */
 export interface SourceDefinition {
   readonly channel: string;
+  /** Gives the name of the message when the wait begins; `channel` is then `ANY_MESSAGE`. */
+  readonly computedName?: CompiledExpression;
   /** The variable that receives the message's payload. Default `payload`. */
   readonly variable: string;
   /** A payload that is a context becomes variables, property by property, instead. */
@@ -370,6 +372,8 @@ export interface UserTask extends ActivityBase {
   readonly kind: 'userTask';
   /** Absent: the model says nothing but the task's name. */
   readonly details?: UserTaskDetails;
+  /** Camunda 8's task listeners, in the order of the file. Each job is a call that has the id of the user task. */
+  readonly listeners?: readonly { readonly event: TaskListenerEvent; readonly job: ServiceTask }[];
   /** Null: no message completes it. */
   readonly source: SourceDefinition | null;
   readonly aliases: readonly AliasDefinition[];

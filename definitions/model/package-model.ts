@@ -12,7 +12,7 @@ import type { ProcessDefinition } from './model.ts';
 import type { ServicePolicy } from './service-policy.ts';
 import type { TaskContract } from './task-contract.ts';
 import type { Forms } from './user-task.ts';
-import { ANY_JOB_TYPE } from './vendor-model.ts';
+import { ANY_JOB_TYPE, ANY_MESSAGE } from './vendor-model.ts';
 
 export type { PackageFile } from '../package-file.ts';
 
@@ -118,6 +118,11 @@ export interface PackageModel {
 /** The channel whose settings apply to the tasks of that name, which may be a computed job type. */
 export function channelOfTask(model: PackageModel | undefined, name: string): ChannelDefinition | undefined {
   return model?.channels.get(name) ?? model?.channels.get(ANY_JOB_TYPE);
+}
+
+/** The channels on which the package may wait for messages of that name, which may be a computed one. */
+export function channelsOfMessage(model: PackageModel | null, name: string): readonly ChannelDefinition[] {
+  return [name, ANY_MESSAGE].flatMap((each) => model?.channels.get(each) ?? []);
 }
 
 export function hasContracts({ channels, services = [] }: PackageModel): boolean {

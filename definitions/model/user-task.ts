@@ -36,6 +36,24 @@ export interface UserTaskDetails {
   readonly isLenient: boolean;
 }
 
+export const TASK_LISTENER_EVENTS = ['creating', 'assigning', 'updating', 'completing', 'canceling'] as const;
+export type TaskListenerEvent = (typeof TASK_LISTENER_EVENTS)[number];
+
+/** What a listener may correct, by Camunda's name for it. */
+export const CORRECTED_SETTINGS = {
+  assignee: 'assignee',
+  candidateUsers: 'candidateUsers',
+  candidateGroups: 'candidateGroups',
+  dueDate: 'due',
+  followUpDate: 'followUp',
+  priority: 'priority',
+} as const satisfies Record<string, UserTaskSetting>;
+
+/** The prefix of the headers that tell a listener of its task. */
+export const LISTENER_HEADER = 'io.camunda.zeebe:';
+/** The key in a listener's result under which `denied` and `corrections` stand. */
+export const LISTENER_RESULT = '@result';
+
 export interface Form {
   readonly id: string;
   /** Null: it is written in a model. */

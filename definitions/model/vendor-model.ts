@@ -7,6 +7,17 @@ import type { CompiledExpression } from '../feel.ts';
  */
 export const ANY_JOB_TYPE = '*';
 
+/**
+ * The channel of waits whose message name is computed. A module that has it takes messages of any name from the Camunda
+ * APIs, and each wait is on the channel of the name that it has computed.
+ */
+export const ANY_MESSAGE = '*message';
+
+/** The channel of a message is its name, with `-` for spaces. */
+export function channelOfMessage(name: string): string {
+  return name.trim().replace(/\s+/g, '-');
+}
+
 /** What a task says about the job that it creates. */
 export interface JobDefinition {
   /** Gives the channel when the task begins. Null: the channel is that of the implementation. */

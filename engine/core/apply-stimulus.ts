@@ -17,6 +17,7 @@ import { failTerminalCall, startAttempt, timeOutCall } from './semantics/call.ts
 import { removeTokensOf } from './semantics/interrupt.ts';
 import { messageOccurs, timerOccurs } from './semantics/occurrences.ts';
 import { receiveSignal } from './semantics/signals.ts';
+import { takeListenerResult } from './semantics/task-changes.ts';
 import { endScope } from './semantics/token-flow.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -118,7 +119,19 @@ function takeMessage(
   const detail = { channel, messageType, key, ...messageFacts(scope, node, message, wait.trigger) };
   const payload = auditMessage(step, scope, node, message, wait.trigger);
   step.history('messageReceived', wait.elementId, detail, payload);
-  messageOccurs(step, wait, message, key);
+  if (wait.kind !== 'call' || node.kind !== 'userTask') {
+    messageOccurs(step, wait, message, key);
+    return;
+  }
+  const token = tokenOf(step, wait);
+  step.satisfyWait(wait);
+  attempt(step, token, () => takeListenerResult(step, token, message.payload));
+}
+
+export function tokenOf(step: Step, wait: Wait): LiveToken {
+  const holder = step.holderOf(wait);
+  if ('tokens' in holder) throw new InvariantError(`the wait ${wait.id} has no token`);
+  return holder;
 }
 
 function scopeOfWait(step: Step, wait: Wait): LiveScope {
@@ -146,7 +159,7 @@ export function fireTimer(step: Step, { waitId }: StimulusOf<'timer'>): AdvanceR
 function endTerminalCall(step: Step, wait: Wait): AdvanceResult {
   const { before } = step;
   if (before.status === 'failed') return failedRefusal(before);
-  const { token } = callerOf(step, wait);
+  const token = tokenOf(step, wait);
   attempt(step, token, () => {
     failTerminalCall(step, token);
   });
@@ -169,11 +182,9 @@ function callerOf(
   step: Step,
   wait: Wait,
 ): { readonly token: LiveToken; readonly node: Parameters<typeof timeOutCall>[2] } {
-  const token = step.holderOf(wait);
-  if (!('tokens' in token)) {
-    const node = token.scope.graph.node(wait.elementId);
-    if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask') return { token, node };
-  }
+  const token = tokenOf(step, wait);
+  const node = token.scope.graph.node(wait.elementId);
+  if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask') return { token, node };
   throw new InvariantError(`the wait ${wait.id} belongs to no call`);
 }
 
@@ -190,7 +201,8 @@ export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>):
 }
 
 function takeCallError(step: Step, wait: Wait, { code, message, variables }: CallError): void {
-  const { token, node } = callerOf(step, wait);
+  const token = tokenOf(step, wait);
+  const node = token.scope.graph.node(wait.elementId);
   // Judged by the variables as they were, too: the worker may quote what it was given and overwrites now.
   const isShown = message === null || auditText(step, token.scope, message, null) !== null;
   step.satisfyWait(wait);
@@ -215,8 +227,10 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
   if (wait === undefined) {
     return refusal('SUTRA.CORE.WAIT_GONE', `no call of instance ${before.instanceId} waits under that key`);
   }
-  const { token, node } = callerOf(step, wait);
-  if (node.retry === null) return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
+  const token = tokenOf(step, wait);
+  const node = token.scope.graph.node(wait.elementId);
+  if (!('retry' in node) || node.retry === null)
+    return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
   if (before.status === 'failed') return failedRefusal(before);
   attempt(step, token, () => {
     failAttempt(step, token, node, { code, message, uncaughtAs: 'SUTRA.CALL.FAILED', isSettled: true });

@@ -1,25 +1,28 @@
 /** What people do to user tasks. The instance's row lock orders the commands, so of two claims one wins. */
-import { failedRefusal, historyOfVariables, refusal, run, waitAt } from './apply-stimulus.ts';
-import { assignAll } from './data/scope-variables.ts';
+import { failedRefusal, historyOfVariables, refusal, run, tokenOf, waitAt } from './apply-stimulus.ts';
 import { withUserTaskFacts } from './data/user-task-facts.ts';
-import { personDecides } from './semantics/occurrences.ts';
+import { attempt } from './execute.ts';
+import { changeTask } from './semantics/task-changes.ts';
+import { listenersAt, type TaskWait } from './semantics/task-listener-jobs.ts';
 import type { AdvanceResult } from './state/effect.ts';
-import type { Wait } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { Stimulus, UserTaskCommand } from './state/stimulus.ts';
 
 type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { readonly kind: Kind }>;
-type TaskWait = Extract<Wait, { readonly kind: 'user-task' }>;
 
 export function completeUserTask(step: Step, command: StimulusOf<'completeUserTask'>): AdvanceResult {
   const wait = openTask(step, command);
   if (wait.kind !== 'user-task') return wait;
   if (step.before.status === 'failed') return failedRefusal(step.before);
   const { user, variables } = command;
-  if (user !== undefined) step.history('userTaskCompleted', wait.elementId, { user });
-  const token = personDecides(step, wait);
+  const token = tokenOf(step, wait);
+  const change = { event: 'completing', index: 0, task: wait.task ?? {}, variables } as const;
+  if (user !== undefined && listenersAt(token, 'completing').length === 0)
+    step.history('userTaskCompleted', wait.elementId, { user });
   historyOfVariables(step, token.scope, token.scope.graph.node(wait.elementId), variables);
-  assignAll(token.scope, variables);
+  attempt(step, token, () => {
+    changeTask(step, token, wait, user === undefined ? change : { user, ...change });
+  });
   return run(step);
 }
 
@@ -29,8 +32,13 @@ export function assignUserTask(step: Step, command: StimulusOf<'assignUserTask'>
   if (wait.kind !== 'user-task') return wait;
   const { assignee, user = null } = command;
   const { assignee: _, ...others } = wait.task ?? {};
-  step.replaceWait({ ...wait, task: assignee === null ? others : { assignee, ...others } });
-  step.history('userTaskAssigned', wait.elementId, { assignee, user });
+  const token = tokenOf(step, wait);
+  if (step.before.status === 'failed' && listenersAt(token, 'assigning').length > 0)
+    return failedRefusal(step.before);
+  const task = assignee === null ? others : { assignee, ...others };
+  attempt(step, token, () => {
+    changeTask(step, token, wait, { event: 'assigning', index: 0, task, user });
+  });
   return step.finish();
 }
 
@@ -57,6 +65,11 @@ function openTask(
     const text = `no user task of instance ${step.before.instanceId} is open at token ${tokenId}`;
     return refusal('SUTRA.CORE.WAIT_GONE', text);
   }
+  if (wait.change !== undefined)
+    return refusal(
+      'SUTRA.USER_TASK.LISTENER_RUNNING',
+      `the task waits for a listener of the event ${wait.change.event}`,
+    );
   const assignee = (wait.task === undefined ? listedAssignee : wait.task.assignee) ?? null;
   if (assignee === null || unlessOtherThan === undefined || assignee === unlessOtherThan) return wait;
   return refusal('SUTRA.USER_TASK.ALREADY_ASSIGNED', `the task is assigned to ${JSON.stringify(assignee)}`);

@@ -2,6 +2,7 @@
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { startPointsOf } from '../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
+import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import type { LiveDeployment } from './routing.ts';
 
 export interface BufferingChannel {
@@ -31,6 +32,17 @@ export function bufferingOf(deployments: readonly LiveDeployment[]): Buffering {
   for (const deployment of deployments) addDeployment(tenants, deployment);
   known.set(deployments, tenants);
   return tenants;
+}
+
+/** Of the channel of that name, and of the modules that compute the names of their messages. */
+export function bufferingChannel(
+  tenant: TenantBuffering | undefined,
+  name: string,
+): BufferingChannel | undefined {
+  const named = tenant?.channels.get(name);
+  const computed = tenant?.channels.get(ANY_MESSAGE);
+  if (named === undefined || computed === undefined) return named ?? computed;
+  return { buffered: named.buffered, published: new Set([...named.published, ...computed.published]) };
 }
 
 function canBuffer(channel: ChannelDefinition | undefined): boolean {

@@ -20,7 +20,13 @@ import type { Database } from '../store/driver/database.ts';
 import { listServedDeployments, readRunChannelFiles } from '../store/runs/channels.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { BoundVersions } from './bound-versions.ts';
-import { buildRoutingTable, type ChannelRoute, type LiveDeployment, type RoutingTable } from './routing.ts';
+import {
+  buildRoutingTable,
+  routeOf,
+  type ChannelRoute,
+  type LiveDeployment,
+  type RoutingTable,
+} from './routing.ts';
 import { ServiceCatalog } from './service-catalog.ts';
 import { editionOf } from './stored-edition.ts';
 
@@ -95,7 +101,7 @@ export class DeploymentRegistry implements Service {
   }
 
   route(tenant: string, module: string, channel: string): ChannelRoute | undefined {
-    return this.#table.get(tenant)?.get(module)?.get(channel);
+    return routeOf(this.#table, tenant, module, channel);
   }
 
   loadedModel(deploymentId: string): PackageModel | undefined {

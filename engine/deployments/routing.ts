@@ -14,6 +14,7 @@ import {
   type SourceDefinition,
 } from '../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
+import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import { takesMessageType } from '../core/data/correlation.ts';
 
 export interface LiveDeployment {
@@ -101,6 +102,7 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
   const table = new Map<string, Map<string, Map<string, ChannelRoute>>>();
   for (const draft of drafts.values()) {
     const { tenant, module } = draft.deployment.model.identity;
+    addComputedWaits(draft, drafts.get(routeKey(tenant, module, ANY_MESSAGE)));
     const modules = getOrAdd(table, tenant, () => new Map());
     getOrAdd(modules, module, () => new Map()).set(draft.channel.name, {
       tenant,
@@ -115,6 +117,26 @@ export function buildRoutingTable(deployments: readonly LiveDeployment[]): Routi
     });
   }
   return table;
+}
+
+/** A computed name may be that of a channel which the module has. */
+function addComputedWaits(draft: RouteDraft, computed: RouteDraft | undefined): void {
+  if (computed === undefined) return;
+  draft.hasWaits = true;
+  for (const [key, alias] of computed.aliases) draft.aliases.set(key, alias);
+}
+
+/** The route of a channel, or of a name that only a computed one can be. */
+export function routeOf(
+  table: RoutingTable,
+  tenant: string,
+  module: string,
+  name: string,
+): ChannelRoute | undefined {
+  const routes = table.get(tenant)?.get(module);
+  const route = routes?.get(name);
+  const computed = route === undefined ? routes?.get(ANY_MESSAGE) : undefined;
+  return computed === undefined ? route : { ...computed, channel: { ...computed.channel, name } };
 }
 
 function addProcess(

@@ -3,7 +3,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { dedupKeyOf, idempotencyKeyOf, withKey } from '../codec/dedup.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
-import { bufferingOf } from '../deployments/buffering.ts';
+import { bufferingChannel, bufferingOf } from '../deployments/buffering.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
 import type { InboundDelivery, PublishedDelivery } from '../ports/transport.ts';
@@ -42,7 +42,8 @@ export function publicationRequest(
   const targets: Target[] = [];
   const inboxKeys: InboxKey[] = [];
   let isUnchecked = false;
-  for (const module of bufferingOf(deployments.live()).get(tenant)?.channels.get(channel)?.published ?? []) {
+  for (const module of bufferingChannel(bufferingOf(deployments.live()).get(tenant), channel)?.published ??
+    []) {
     const route = deployments.route(tenant, module, channel);
     if (route === undefined) continue;
     if (route.channel.auth !== null && headers[CHECKED_HEADER]?.split(',').includes(module) === false) {

@@ -138,10 +138,11 @@ export class InstanceWork {
     if (trace !== null) (this.inboundTraces ??= new Map()).set(this.turn, trace);
   }
 
-  /** To be called after `apply`: nothing is sent after a cancellation. */
+  /** To be called after `apply`: nothing is sent after a cancellation but the jobs of `canceling` task listeners. */
   cancel(): void {
     this.isCancelled = true;
-    this.sends.length = 0;
+    const spared = this.sends.filter((send) => send.idempotencyKey.includes('canceling-'));
+    this.sends.splice(0, Infinity, ...spared);
   }
 
   #take(effect: Effect, entries: JournalEntry[]): void {

@@ -82,7 +82,7 @@ task can stand for it ([camunda8.md](camunda8.md#differences-in-models) lists th
 
 An execution listener of Camunda 7 runs as a task in the same way, or as \`<flow>.take.1\` on a flow. The rules for tasks apply:
 \`\${execution.setVariable('name', value)}\` is evaluated, and a class or bean needs \`unbound-tasks: external-task\`. It is
-refused on an activity with mappings or a loop. Task listeners and script listeners are refused.
+refused on an activity with a loop, or with mappings unless it only sets variables that they do not use. Task listeners are refused.
 
 ## Messages
 

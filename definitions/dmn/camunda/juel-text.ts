@@ -23,7 +23,7 @@ export function feelOfJuel(juel: SourceText, isInputEntry: boolean, report: Repo
   if (!warned.has(report)) {
     warned.add(report);
     const message =
-      'in the JUEL of this file a variable that does not exist is null; Camunda 7 fails the decision';
+      'in the JUEL of this file a variable that does not exist is null, and arithmetic is decimal; Camunda 7 fails the decision, and calculates in binary';
     report.warningAt('SUTRA.DIALECT.BEHAVIOUR_DIFFERS', placeAt(0), message);
   }
   const [before, after] = isInputEntry ? [AS_CONDITION, ')'] : ['', ''];
@@ -49,9 +49,9 @@ function translate({ text, placeAt }: SourceText): {
   readonly translation: ReturnType<typeof translateJuel>;
   readonly placeAt: SourceText['placeAt'];
 } {
-  if (/^\s*[$#]\{/.test(text)) return { translation: translateJuel(text), placeAt };
+  if (/^\s*[$#]\{/.test(text)) return { translation: translateJuel(text, { isExact: true }), placeAt };
   return {
-    translation: translateJuel(`\${${text}}`),
+    translation: translateJuel(`\${${text}}`, { isExact: true }),
     placeAt: (offset) => placeAt(Math.min(Math.max(offset - 2, 0), text.length)),
   };
 }

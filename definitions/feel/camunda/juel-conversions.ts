@@ -103,7 +103,7 @@ function elementOf(base: FeelValue, key: FeelValue, isStrict: boolean): FeelValu
 }
 
 /** Names the kind only, because values may be secret. */
-function kindOf(value: FeelValue): string {
+export function kindOf(value: FeelValue): string {
   if (isFeelNumber(value)) return 'a number';
   if (typeof value !== 'object') return `a ${typeof value}`;
   if (value instanceof Temporal) return `a ${value.kind}`;
@@ -111,10 +111,17 @@ function kindOf(value: FeelValue): string {
 }
 
 /** To FEEL, a variable such as `count` that is not set is the built-in function of that name. */
-const data: Kind<FeelValue> = {
+export const data: Kind<FeelValue> = {
   ...any,
   read: (given) => (given instanceof FeelFunction ? null : any.read(given)),
 };
+
+/** JUEL converts a string to the type of the number beside it, and `2.5` is no `Long`. */
+function isFractionBesideWhole(text: FeelValue, number: FeelValue): boolean {
+  return (
+    typeof text === 'string' && /[.eE]/.test(text) && isFeelNumber(number) && !toText(number).includes('.')
+  );
+}
 
 function conversions(isStrict: boolean): readonly Builtin[] {
   const failed = (lenient: FeelValue, operands: readonly FeelValue[], what: string): FeelValue => {
@@ -137,7 +144,9 @@ function conversions(isStrict: boolean): readonly Builtin[] {
       ['operator', text],
       other,
       (left, sign, right, run) =>
-        compared(left, sign, right, run) ??
+        (isStrict && (isFractionBesideWhole(left, right) || isFractionBesideWhole(right, left))
+          ? undefined
+          : compared(left, sign, right, run)) ??
         failed(false, [left, right], 'compare %: they have no common type'),
     ),
     binary('juelElement', value, other, (base, key) => {

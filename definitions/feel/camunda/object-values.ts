@@ -1,5 +1,5 @@
 /** How expressions read values of Camunda 7's type `Object` (values/camunda-object.ts). */
-import { contentOf, isCamundaObject, type CamundaObject } from '../../values/camunda-object.ts';
+import { classOf, contentOf, isCamundaObject, type CamundaObject } from '../../values/camunda-object.ts';
 import type { Value } from '../../values/value.ts';
 import type { Meter } from '../budget.ts';
 import { FeelEvaluationError } from '../errors.ts';
@@ -9,6 +9,9 @@ export function deserialised<Given>(value: Given, meter: Meter): Given | Value {
   return isCamundaObject(value) ? contentInTurn(value, meter) : value;
 }
 
+/** The Java classes of lists and maps that were read from an `Object`. Empty: it is a part of one, of an unknown class. */
+export const javaClasses = new WeakMap<object, string>();
+
 /** A turn parses an object once, however many runs of a loop read it. A character costs about one unit. */
 function contentInTurn(object: CamundaObject, meter: Meter): Value {
   const known = meter.objectContents.get(object);
@@ -17,6 +20,7 @@ function contentInTurn(object: CamundaObject, meter: Meter): Value {
   meter.spend(typeof value === 'string' ? value.length : 0);
   const content = contentOf(object);
   const result = content === undefined ? object : content;
+  if (typeof content === 'object' && content !== null) javaClasses.set(content, classOf(object));
   meter.objectContents.set(object, result);
   return result;
 }

@@ -45,6 +45,11 @@ function builtinOf(callee: Expression, scope: Scope): FeelFunction | undefined {
 /** Nearly all built-in functions are called with one or two arguments as they are. */
 function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Code {
   const { callee } = node;
+  const [asked] = argumentValues(node.arguments);
+  if (callee.kind === 'name' && callee.name === 'juelHasVariable' && asked?.kind === 'name') {
+    const read = readerOf(scope.find(asked.name));
+    return (frame) => read(frame) !== undefined;
+  }
   const isBorrower = callee.kind === 'name' && borrowers.has(callee.name);
   const values = argumentValues(node.arguments).map((value) =>
     isBorrower && value.kind === 'name' ? compileBorrowed(value, scope) : scope.compile(value),

@@ -6,7 +6,7 @@
  * buffered message may start the next one.
  */
 import type { Wait } from '../../core/state/snapshot.ts';
-import type { Buffering, TenantBuffering } from '../../deployments/buffering.ts';
+import { bufferingChannel, type Buffering, type TenantBuffering } from '../../deployments/buffering.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { insertBufferChecks } from '../../store/buffer/checks.ts';
 import {
@@ -52,7 +52,7 @@ function addStartKeys(checks: Set<string>, work: InstanceWork, { starts }: Tenan
   }
 }
 
-function addWaitKeys(checks: Set<string>, work: InstanceWork, { channels }: TenantBuffering): void {
+function addWaitKeys(checks: Set<string>, work: InstanceWork, buffering: TenantBuffering): void {
   const { origin, readSnapshot: before } = work;
   const after = work.snapshotWith('all');
   if (after === null || after.status === 'failed') return;
@@ -60,7 +60,7 @@ function addWaitKeys(checks: Set<string>, work: InstanceWork, { channels }: Tena
   const firstNewId = isCarriedOn ? before.nextSequence : 0;
   const add = (wait: Wait): void => {
     if (wait.id < firstNewId || (wait.kind !== 'message' && wait.kind !== 'call')) return;
-    const modules = channels.get(wait.channel);
+    const modules = bufferingChannel(buffering, wait.channel);
     if (modules === undefined) return;
     const { buffered, published } = modules;
     // A called process may belong to any module.

@@ -93,7 +93,7 @@ function rowOf(
   const { deploymentId, processId } = calledAround(snapshot, part, tokenId) ?? snapshot;
   const facts = wait.task ?? {};
   return {
-    id: newId(),
+    id: wait.taskId ?? newId(),
     instanceId: snapshot.instanceId,
     tokenId,
     partId: part?.id ?? null,

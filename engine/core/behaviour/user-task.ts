@@ -2,6 +2,7 @@ import type { UserTask } from '../../../definitions/model/model.ts';
 import { userTaskFacts } from '../data/user-task-facts.ts';
 import { waitForMessage, waitForPerson } from '../semantics/event-waits.ts';
 import { sendReply } from '../semantics/send.ts';
+import { createWithListeners } from '../semantics/task-changes.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /** Done when a person completes it, or when a message of its `q:source` comes. BPMN 2.0.2 §13.3.3. */
@@ -9,6 +10,7 @@ export const userTask: Behaviour<UserTask> = {
   enter(step, token, node) {
     waitForPerson(step, token, 'user-task', userTaskFacts(step, token, node));
     if (node.source !== null) waitForMessage(step, token, node.id, node.source, node.aliases);
+    if (node.listeners !== undefined) createWithListeners(step, token);
     return 'waits';
   },
 

@@ -3,7 +3,7 @@
  * functions give the result its Java class back.
  */
 import type { CompiledExpression } from '../../../definitions/feel.ts';
-import type { Expression } from '../../../definitions/feel/ast.ts';
+import { argumentValues, type Expression } from '../../../definitions/feel/ast.ts';
 import {
   asObject,
   elementClassOf,
@@ -69,9 +69,9 @@ interface Source {
 function sourceOf(site: Site, tree: Expression): Source | null {
   const steps: (string | null)[] = [];
   let root = tree;
-  while (root.kind === 'path' || root.kind === 'filter') {
-    steps.push(root.kind === 'path' ? root.property.name : null);
-    root = root.source;
+  for (let part = partOf(root); part !== null; part = partOf(root)) {
+    steps.push(part.name);
+    root = part.source;
   }
   if (root.kind !== 'name') return null;
   let value = resolve(site, root.name);
@@ -81,4 +81,15 @@ function sourceOf(site: Site, tree: Expression): Source | null {
     value = ownProperty(value, property);
   }
   return { object: value, name: root.name, isWhole: steps.length === 0 };
+}
+
+/** What the expression picks a part of, and the name of that part if it is a property. */
+function partOf(node: Expression): { readonly source: Expression; readonly name: string | null } | null {
+  if (node.kind === 'path') return { source: node.source, name: node.property.name };
+  if (node.kind === 'filter') return { source: node.source, name: null };
+  if (node.kind !== 'invocation' || node.callee.kind !== 'name') return null;
+  const [source, key] = /^juel(?:Property|Element)$/.test(node.callee.name)
+    ? argumentValues(node.arguments)
+    : [];
+  return source === undefined ? null : { source, name: key?.kind === 'string' ? key.value : null };
 }

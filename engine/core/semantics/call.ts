@@ -41,9 +41,15 @@ export function callTarget(node: ServiceTask): CallTarget | null {
   return { channel: `registered:${implementation.name}`, registeredName: implementation.name };
 }
 
-/** Sends the first request and lets the token wait for the answer. */
-export function startCall(step: Step, token: LiveToken, node: ServiceTask, target: CallTarget): void {
-  sendRequest(step, token, node, target, null);
+/** Sends the first request and lets the token wait for the answer. @param more variables for the worker alone */
+export function startCall(
+  step: Step,
+  token: LiveToken,
+  node: ServiceTask,
+  target: CallTarget,
+  more?: Context,
+): void {
+  sendRequest(step, token, node, target, null, more);
 }
 
 /** The next attempt of a call, at the time that `call-attempts.ts` has set for it. */
@@ -61,8 +67,9 @@ function sendRequest(
   node: ServiceTask,
   target: CallTarget,
   next: CallAttempt | null,
+  more?: Context,
 ): void {
-  const request = requestOf(step, token, node, target);
+  const request = requestOf(step, token, node, target, more);
   const { channel, headers, contentType, body, priority, retries, fairnessKey } = request;
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);
@@ -119,12 +126,19 @@ interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'contentType'
 }
 
 /** @throws ElementFailure */
-function requestOf(step: Step, token: LiveToken, node: ServiceTask, target: CallTarget): Request {
+function requestOf(
+  step: Step,
+  token: LiveToken,
+  node: ServiceTask,
+  target: CallTarget,
+  more?: Context,
+): Request {
   const { job } = node;
   const channels = channelsAt(step, token.scope);
   const evaluated = evaluateHeaders(step, token, node.headers);
   const headers = job === undefined ? evaluated : { ...evaluated, ...job.headers };
-  const body = requestBody(step, token, node);
+  const body =
+    more === undefined ? requestBody(step, token, node) : { ...requestBody(step, token, node), ...more };
   // A computed type has the priority of the channel that stands for all of them.
   const priority = taskPriority(step, token, channels, { channel: target.channel, body, headers });
   const channel = job?.type ? jobType(step, token, channels, job.type) : target.channel;

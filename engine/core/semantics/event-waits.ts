@@ -9,6 +9,7 @@ import type {
   StartEvent,
 } from '../../../definitions/model/model.ts';
 import type { UserTaskFacts } from '../../../definitions/model/user-task.ts';
+import { channelOfMessage } from '../../../definitions/model/vendor-model.ts';
 import type { TimerTimes } from '../../../definitions/time/timer-times.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
 import { hasCamunda8Variables } from '../data/camunda8-mappings.ts';
@@ -45,14 +46,19 @@ export function waitForMessage(
   step: Step,
   holder: LiveToken | LiveScope,
   elementId: string,
-  { channel }: SourceDefinition,
+  { channel: written, computedName }: SourceDefinition,
   definitions: readonly AliasDefinition[],
   trigger = 0,
 ): void {
   const scope = 'tokens' in holder ? holder : holder.scope;
   // The alias that stands for a Zeebe subscription has the name of its channel.
-  const isKeyRequired = hasCamunda8Variables(scope) && definitions.some(({ name }) => name === channel);
-  const aliases = evaluateAliases(step, siteAt(holder, elementId), definitions, isKeyRequired);
+  const isKeyRequired = hasCamunda8Variables(scope) && definitions.some(({ name }) => name === written);
+  const site = siteAt(holder, elementId);
+  const channel =
+    computedName === undefined
+      ? written
+      : channelOfMessage(evaluateName(step, site, computedName, 'message name'));
+  const aliases = evaluateAliases(step, site, definitions, isKeyRequired);
   registerAliases(step, scope, elementId, definitions, aliases);
   step.addWait(holder, { kind: 'message', ...newWait(step, holder, elementId, trigger), channel, aliases });
 }

@@ -5,6 +5,7 @@ import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import { collectsOutput } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { keepUnfinished } from './nested-compensation.ts';
+import { sendCancelingJobs } from './task-listener-jobs.ts';
 
 /**
  * Lets a boundary event that has been triggered continue. An interrupting one ends the activity and takes
@@ -49,6 +50,7 @@ export function triggerEventSubProcess(
 export function interruptActivity(step: Step, token: LiveToken): void {
   step.history('interrupted', token.elementId);
   keepUnfinished(step, token);
+  sendCancelingJobs(step, token);
   removeInside(step, token);
   step.withdrawWaits(token);
 }
@@ -71,6 +73,7 @@ export function removeInside(step: Step, token: LiveToken): void {
 export function removeTokensOf(step: Step, scope: LiveScope): void {
   for (const token of scope.tokens) {
     if (!isRun(token)) step.history('interrupted', token.elementId);
+    sendCancelingJobs(step, token);
     removeInside(step, token);
     step.removeToken(token);
   }

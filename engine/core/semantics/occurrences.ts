@@ -84,15 +84,6 @@ export function conditionOccurs(step: Step, wait: WaitOf<'condition'>): void {
   occur(step, wait, holder, nodeOf(holder, wait));
 }
 
-/** A person has done what the token waited for. */
-export function personDecides(step: Step, wait: WaitOf<'user-task'>): LiveToken {
-  const holder = step.holderOf(wait);
-  if ('tokens' in holder) throw new InvariantError(`the user task ${wait.elementId} has no token`);
-  step.satisfyWait(wait);
-  step.complete(holder);
-  return holder;
-}
-
 /**
  * One trigger of a node has occurred. With a parallel multiple event that waits for others too, nothing
  * happens yet; otherwise the node continues.

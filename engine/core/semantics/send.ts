@@ -27,11 +27,15 @@ const SIZE_PER_UNIT = 4;
  * The idempotency key of the next send or call: the instance's id, the part that it is made in, if any, and a
  * number that the instance never uses again: `<id>:[<part>.][call-]<n>`. The inbound path reads the instance
  * and the part from it. A call's key tells itself apart, so that a late answer to a dead attempt satisfies
- * nothing else that waits on the channel.
+ * nothing else that waits on the channel. So does that of a `canceling` listener's job, which a cancellation spares.
  */
-export function newIdempotencyKey(step: Step, { partId }: LiveScope, kind: 'send' | 'call'): string {
+export function newIdempotencyKey(
+  step: Step,
+  { partId }: LiveScope,
+  kind: 'send' | 'call' | 'canceling',
+): string {
   const part = partId === null ? '' : `${partId}.`;
-  return `${step.context.instanceId}:${part}${kind === 'call' ? 'call-' : ''}${step.allocate()}`;
+  return `${step.context.instanceId}:${part}${kind === 'send' ? '' : `${kind}-`}${step.allocate()}`;
 }
 
 /** @param audited what the history shows of the body; undefined: nothing */

@@ -34,6 +34,12 @@ export const coreCodes = {
     meaning: 'The user task is assigned to somebody else.',
     remedy: 'Nothing was changed. The assignee can unclaim the task, and an operator can assign it.',
   },
+  'SUTRA.USER_TASK.LISTENER_RUNNING': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The user task waits for the job of one of its listeners.',
+    remedy: 'Nothing was changed. Repeat the request when a worker has completed that job.',
+  },
   'SUTRA.USER_TASK.SETTING_INVALID': {
     httpStatus: 422,
     retry: 'after-change',

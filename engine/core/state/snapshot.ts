@@ -13,7 +13,7 @@
  * Optional properties are absent, not null, when they say nothing: most snapshots have none of them.
  */
 import type { TraceContext } from '../../../base/trace-context.ts';
-import type { UserTaskFacts } from '../../../definitions/model/user-task.ts';
+import type { TaskListenerEvent, UserTaskFacts } from '../../../definitions/model/user-task.ts';
 import type { Schedule } from '../../../definitions/time/timer-times.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { InboundMessage } from './inbound-message.ts';
@@ -210,12 +210,32 @@ export type Wait =
       readonly kept?: KeptOutcome;
     })
   /** `task` is absent if release 0.1.0 created the wait. Its settings are then in the table `user_task` only. */
-  | (WaitBase & { readonly kind: 'user-task'; readonly task?: UserTaskFacts })
+  | (WaitBase & {
+      readonly kind: 'user-task';
+      readonly task?: UserTaskFacts;
+      /** Of a task with listeners, whose jobs name it. */
+      readonly taskId?: string;
+      readonly change?: TaskChange;
+    })
   | (WaitBase & { readonly kind: 'signal'; readonly name: string })
   /** Fires when its condition becomes true. `wasTrue`: it already was when it was last looked at. */
   | (WaitBase & { readonly kind: 'condition'; readonly wasTrue: boolean })
   /** An ad hoc sub-process that waits for someone to launch an activity or to complete it. */
   | (WaitBase & { readonly kind: 'ad-hoc' });
+
+/** A change of a user task that waits for its listeners. The token's call is the job of the one at `index`. */
+export interface TaskChange {
+  readonly event: TaskListenerEvent;
+  /** Among the listeners of that event. */
+  readonly index: number;
+  /** The task as it will be, with the corrections so far. */
+  readonly task: UserTaskFacts;
+  readonly user?: string | null;
+  /** Of a completion. */
+  readonly variables?: Context;
+  /** Of a creation: the assignee in the model, who gets the task afterwards. */
+  readonly assignee?: string;
+}
 
 /** A worker's result or BPMN error that arrived while the instance was failed. `sequence` orders the arrivals. */
 export type KeptOutcome = { readonly sequence: number } & (

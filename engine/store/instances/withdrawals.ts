@@ -66,11 +66,14 @@ WITH gone (instance_id, idempotency_key, is_timeout) AS (
   )}`,
 };
 
-/** Indexes: outbox_instance, external_task_instance. */
+/** Indexes: outbox_instance, external_task_instance. The jobs of `canceling` task listeners stay. */
 export const WITHDRAW_INSTANCES: Statement = {
   name: 'withdraw_instances',
   text: `
-WITH${withdraw('WHERE o.instance_id = ANY ($1::uuid[])', 'WHERE t.instance_id = ANY ($1::uuid[])')}`,
+WITH${withdraw(
+    `WHERE o.instance_id = ANY ($1::uuid[]) AND o.idempotency_key NOT LIKE '%canceling-%'`,
+    `WHERE t.instance_id = ANY ($1::uuid[]) AND t.idempotency_key NOT LIKE '%canceling-%'`,
+  )}`,
 };
 
 /** A statement of its own: the one that finds the rows is older than what the commit that it waited for has raised. */

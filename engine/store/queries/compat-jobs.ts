@@ -10,6 +10,14 @@ export interface TaskHolder {
   readonly principalId: string | null;
   /** Its budget is spent. */
   readonly isTerminal: boolean;
+  /** Null: the task has gone. */
+  readonly element: TaskElement | null;
+}
+
+interface TaskElement {
+  readonly deploymentId: string;
+  readonly processId: string;
+  readonly elementId: string;
 }
 
 /** Uses the primary key. An expired lock is nobody's. */
@@ -18,16 +26,18 @@ export const READ_TASK_HOLDER: Statement = {
   text: `
 SELECT
   CASE WHEN visible_at > now() THEN lock_owner END AS "lockOwner",
-  state = 'failed' AS "isTerminal"
+  state = 'failed' AS "isTerminal",
+  deployment_id AS "deploymentId", process_id AS "processId", element_id AS "elementId"
 FROM external_task
 WHERE id = $1::uuid`,
 };
 
 /** True only for the moment of the read: what acts on it must check again under its own lock. */
 export async function readTaskHolder(database: Database, taskId: string): Promise<TaskHolder> {
-  const [task] = await database.run<{ lockOwner: string | null; isTerminal: boolean }>(READ_TASK_HOLDER, [
-    taskId,
-  ]);
+  const [task] = await database.run<TaskElement & { lockOwner: string | null; isTerminal: boolean }>(
+    READ_TASK_HOLDER,
+    [taskId],
+  );
   const held =
     task ?? (await findReceipts(database, [taskId])).find(({ outcome }) => outcome === 'completed');
   const owner = held?.lockOwner ?? null;
@@ -35,6 +45,7 @@ export async function readTaskHolder(database: Database, taskId: string): Promis
     workerId: owner === null ? null : workerIdOf(owner),
     principalId: owner === null ? null : principalIdOf(owner),
     isTerminal: task?.isTerminal ?? false,
+    element: task ?? null,
   };
 }
 

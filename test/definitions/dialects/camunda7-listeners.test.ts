@@ -38,9 +38,25 @@ describe('an execution listener of Camunda 7', () => {
     assert.equal(instance.answer('n.after.1').status, 'completed');
   });
 
-  test('is refused where no task can stand for it', () => {
+  test('runs beside mappings that have none of its variables, and on a boundary event', () => {
     const input =
       '<camunda:inputOutput><camunda:inputParameter name="a">1</camunda:inputParameter></camunda:inputOutput>';
+    const boundary = element(
+      'boundaryEvent',
+      'b',
+      'attachedToRef="n"',
+      noting('end'),
+      '<bpmn:errorEventDefinition/>',
+    );
+    const task = node('serviceTask', 'camunda:type="external" camunda:topic="t"', input + noting('start'));
+    const instance = instanceOf(vendorFile(task + boundary)).start();
+    assert.deepEqual(instance.sends[0].body, { seen: 1, a: '1' });
+    assert.deepEqual(instance.fail('n', 'any').variables, { seen: 12 });
+  });
+
+  test('is refused where no task can stand for it', () => {
+    const input =
+      '<camunda:inputOutput><camunda:inputParameter name="a">${seen}</camunda:inputParameter></camunda:inputOutput>';
     assertRefused(
       vendorFile(node('task', '', input + noting('start'))),
       '<camunda:executionListener',

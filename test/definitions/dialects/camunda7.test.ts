@@ -157,7 +157,7 @@ describe('data of Camunda 7', () => {
     );
     assert.deepEqual(mappingsOf(task), {
       locals: ['a', 'b', 'c', 'd', 'e'],
-      inputs: ['"text" -> a', 'x.y -> b', '["1", z] -> c', '{"k": "v"} -> d', 'null -> e'],
+      inputs: ['"text" -> a', 'juelProperty(x, "y") -> b', '["1", z] -> c', '{"k": "v"} -> d', 'null -> e'],
       outputs: [],
     });
   });
@@ -237,7 +237,11 @@ describe('a loop of Camunda 7', () => {
     `<bpmn:multiInstanceLoopCharacteristics ${attributes}>${inside}</bpmn:multiInstanceLoopCharacteristics>`;
   const rows: readonly (readonly [attributes: string, inside: string, collection: string])[] = [
     ['camunda:collection="items" camunda:elementVariable="item"', '', 'items'],
-    ['flowable:collection="${order.items}" flowable:elementVariable="item"', '', 'order.items'],
+    [
+      'flowable:collection="${order.items}" flowable:elementVariable="item"',
+      '',
+      'juelProperty(order, "items")',
+    ],
     ['camunda:elementVariable="item"', '<bpmn:loopDataInputRef>items</bpmn:loopDataInputRef>', 'items'],
     [
       'camunda:collection="items"',

@@ -42,7 +42,7 @@ describe('JUEL gives the result that Camunda 7 gives', () => {
     '${text > 100 && 100 < text && text == n && text >= 250.0 && text != 25}': true,
     "${n > '99'}": true,
     '${text > nine}': false,
-    "${'007' == 7 && '+1.e2' == 100 && ' .5 ' == 0.5}": true,
+    "${'007' == 7 && '+1.e-1' == 0.1 && ' .5 ' == 0.5}": true,
     '${blank == 0 && blank < 1 && blank == false}': true,
     '${yes == true && word == false && yes != no}': true,
     "${no == 'no'}": true,

@@ -236,10 +236,12 @@ describe('a name that is an expression', () => {
     );
   });
 
-  test('of a message is refused, unless it is a constant', () => {
+  test('of a message may be a constant, and must be one to start a process', () => {
     const waiting = (name: string): string =>
       vendorFile(node('receiveTask', 'messageRef="m"'), `<bpmn:message id="m" name="${name}"/>`);
     assert.equal(compileVendor(waiting('=&quot;paid&quot;')).channelRequests[0]?.name, 'paid');
-    for (const name of ['=kind', 'paid-${kind}']) assertRefused(waiting(name), 'name=', /expression/);
+    const start = '<bpmn:startEvent id="s"><bpmn:messageEventDefinition messageRef="m"/></bpmn:startEvent>';
+    for (const name of ['=kind', 'paid-${kind}'])
+      assertRefused(waiting(name).replace('<bpmn:startEvent id="s"/>', start), 'name=', /fixed name/);
   });
 });

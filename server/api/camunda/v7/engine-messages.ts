@@ -12,6 +12,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { traceOf } from '../../../../base/trace-context.ts';
+import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
 import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
@@ -105,7 +106,7 @@ function readCorrelation(
     throw fields.refuse('withoutTenantId', 'cannot be given together with tenantId');
   return {
     messageName,
-    channel: messageName.trim().replace(/\s+/g, '-'),
+    channel: channelOfMessage(messageName),
     businessKey: businessKeyOf(fields),
     processInstanceId: fields.text('processInstanceId')?.toLowerCase() ?? null,
     tenant: isWithoutTenant ? NO_TENANT : tenantId,

@@ -1,7 +1,7 @@
 /** Finds the possible receivers of a message: the waits of live instances, and message start events. */
 import type { TraceContext } from '../../../../base/trace-context.ts';
 import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/model.ts';
-import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { channelsOfMessage, type PackageModel } from '../../../../definitions/model/package-model.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
@@ -57,7 +57,7 @@ export async function modelsOf(
     if (tenant !== null && row.tenant !== tenant) continue;
     if (!isInScope(scope, { tenant: row.tenant, module: row.module, channel })) continue;
     const model = await services.deployments.model(row.id);
-    if (model?.channels.has(channel) === true) models.push({ row, model });
+    if (model !== null && channelsOfMessage(model, channel).length > 0) models.push({ row, model });
   }
   return models;
 }
@@ -80,7 +80,9 @@ function waitsOn({ model }: LiveModel, channel: string): boolean {
     [...process.nodes.values()].some(
       (node) =>
         !(node.kind === 'startEvent' && node.parentId === process.id) &&
-        messageTriggersOf(node).some(({ source }) => source.channel === channel),
+        messageTriggersOf(node).some(
+          ({ source }) => source.channel === channel || source.computedName !== undefined,
+        ),
     ),
   );
 }

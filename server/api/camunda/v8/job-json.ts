@@ -11,6 +11,7 @@ import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import type { Definition } from './definitions.ts';
 import { keyOf } from './keys.ts';
+import { listenerFields } from './listener-jobs.ts';
 
 export interface JobWording {
   readonly definition: Definition;
@@ -45,6 +46,7 @@ export function jobJson(task: LockedTask, wording: JobWording): string {
     kind: 'BPMN_ELEMENT',
     listenerEventType: 'UNSPECIFIED',
     tags: [],
+    ...listenerFields(task.headers),
     ...(withLease ? { leaseToken: task.lockToken } : {}),
   });
   return `${before.slice(0, -1)},"variables":${variablesJson(task, wording)}}`;

@@ -14,6 +14,8 @@ import { newId } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { traceOf } from '../../../../base/trace-context.ts';
 import { channelNameFault } from '../../../../definitions/bpmn/q-values.ts';
+import { channelsOfMessage } from '../../../../definitions/model/package-model.ts';
+import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';
 import { LABEL } from '../../../../definitions/package/identity.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
@@ -104,8 +106,7 @@ function messageOf({ body, headers }: CamundaCall<RequestBody>, messageId: strin
   const name = body.text('name');
   return {
     name,
-    // As the dialect names a message's channel.
-    channel: name.trim().replace(/\s+/g, '-'),
+    channel: channelOfMessage(name),
     correlationKey,
     tenant: tenantOfRequest(body.optionalText('tenantId')),
     headers: {
@@ -139,13 +140,16 @@ async function deliver(
     );
   // A message whose name no model uses is kept for one that is deployed later.
   const isUnknown = results.every((result) => typeof result === 'string' && result !== NOT_CORRELATED);
-  const isPossible = LABEL.test(tenant) && channel.isWellFormed() && channelNameFault(channel) === null;
-  if (isCaught || (keepMs > 0 && isUnknown && isPossible)) {
+  if (isCaught || (keepMs > 0 && isUnknown && isPossible(tenant, channel))) {
     results.push(
       await afterCommit(orUnclaimed(services.inbound.publish(delivery, keepMs, modules)), isTaken()),
     );
   }
   return results.filter((result) => typeof result !== 'string');
+}
+
+function isPossible(tenant: string, channel: string): boolean {
+  return LABEL.test(tenant) && channel.isWellFormed() && channelNameFault(channel) === null;
 }
 
 /** The outcome, or the code that says why nobody took the message. */
@@ -168,13 +172,18 @@ async function receiversOf(
   readonly modules: readonly string[];
   readonly others: readonly string[];
 }> {
-  const live = (await listLiveDeployments(services.database)).filter((row) => row.tenant === tenant);
+  const live = (await listLiveDeployments(services.database)).filter(
+    (row) => row.tenant === tenant && isPossible(tenant, channel),
+  );
   await services.deployments.catchUp(live.map(({ id }) => id));
   const modules = new Map<string, boolean>();
   for (const { id, module } of live) {
-    const found = (await services.deployments.model(id))?.channels.get(channel);
-    if (found !== undefined && modules.get(module) !== true)
-      modules.set(module, found.takesPublications === true);
+    const found = channelsOfMessage(await services.deployments.model(id), channel);
+    if (found.length > 0 && modules.get(module) !== true)
+      modules.set(
+        module,
+        found.some(({ takesPublications }) => takesPublications === true),
+      );
   }
   const others = [...modules].flatMap(([module, isCamunda8]) => (isCamunda8 ? [] : [module]));
   return { isCaught: others.length < modules.size, modules: [...modules.keys()], others };

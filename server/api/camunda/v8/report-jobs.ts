@@ -14,7 +14,7 @@ import {
   nameViolation,
 } from '../../../../channels/pull/task-limits.ts';
 import type { LockProof } from '../../../../channels/pull/task-service.ts';
-import { readTaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
+import { readTaskHolder, type TaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
 import { taskRefusal } from '../../../../engine/store/tasks/verdict.ts';
 import { isRegistrationId } from '../../../../engine/store/workers/registration-id.ts';
 import { authorizeRepair, callerOf, requireTask, tasksFor } from '../../caller-tasks.ts';
@@ -25,6 +25,7 @@ import type { Services } from '../../services.ts';
 import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
 import { NAMELESS_WORKER } from './activate-jobs.ts';
 import { idOf } from './keys.ts';
+import { completionPayload } from './listener-jobs.ts';
 import { route } from './protocol.ts';
 import { invalidRequest, optionalBody, requiredBody, type RequestBody } from './request-body.ts';
 
@@ -67,17 +68,13 @@ export function reportJobsRoutes(services: Services): readonly Route[] {
 
 const completeJob: Report = async (services, call) => {
   const { params, body } = call;
-  if (body.has('result')) {
-    throw body.refusal(
-      'result',
-      'is of user task listeners and ad-hoc sub-processes, which are no jobs here',
-    );
-  }
-  const lock = await lockOf(services, taskIdOf(params), body);
+  const taskId = taskIdOf(params);
+  const holder = await readTaskHolder(services.database, taskId);
+  const lock = proofOf(holder, taskId, body);
   // Always a result: without one the request's own variables would be written back over newer ones.
   return tasksFor(services, call).complete({
     completionId: COMPLETION_ID,
-    result: jsonResult(body.variables()),
+    result: jsonResult(await completionPayload(services, holder, body)),
     ...lock,
   });
 };
@@ -148,9 +145,12 @@ const updateJob: Report = async (services, call) => {
 
 /** In whose name the report is made (P1). */
 async function lockOf({ database }: Services, taskId: string, body: RequestBody): Promise<LockProof> {
+  return proofOf(await readTaskHolder(database, taskId), taskId, body);
+}
+
+function proofOf({ workerId }: TaskHolder, taskId: string, body: RequestBody): LockProof {
   const lockToken = body.optionalText('leaseToken');
   if (lockToken !== null) checkField('leaseToken', nameViolation(lockToken));
-  const { workerId } = await readTaskHolder(database, taskId);
   return { taskId, workerId: workerId ?? NAMELESS_WORKER, lockToken, isTokenless: true };
 }
 

@@ -12,7 +12,12 @@ import { COMMAND_CODES, commandAnswer } from './instances.ts';
 
 const tag = 'user tasks';
 const params = { id: uuidOf("a user task's id") };
-const codes = ['SUTRA.USER_TASK.NOT_FOUND', 'SUTRA.USER_TASK.ALREADY_ASSIGNED', ...COMMAND_CODES];
+const codes = [
+  'SUTRA.USER_TASK.NOT_FOUND',
+  'SUTRA.USER_TASK.ALREADY_ASSIGNED',
+  'SUTRA.USER_TASK.LISTENER_RUNNING',
+  ...COMMAND_CODES,
+];
 const change = { method: 'POST', grant: 'user-tasks:work', checksScope: true, tag, params, codes } as const;
 const changed = { 200: jsonDoc('The task as it is now.', 'UserTask') };
 

@@ -1,0 +1,155 @@
+/**
+ * Properties, methods and text as Java has them, for the JUEL of Camunda 7 files (dialects/juel-exact.ts).
+ * Where Java throws, or where only Java could know the result, the element fails.
+ */
+import { isCamundaObject } from '../../values/camunda-object.ts';
+import { parseExactJsonText } from '../../values/exact-json.ts';
+import { isFeelNumber } from '../../values/number.ts';
+import { toPlainJson } from '../../values/plain-json.ts';
+import { Temporal } from '../../values/value.ts';
+import { binary, ternary, unary, type Builtin } from '../builtins/define.ts';
+import { list, text, type Parameter } from '../builtins/parameter.ts';
+import { equalValues } from '../equality.ts';
+import { FeelEvaluationError } from '../errors.ts';
+import { toText } from '../number-text.ts';
+import type { FeelContext, FeelValue, Run } from '../runtime.ts';
+import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
+import { data, juelNumber, kindOf } from './juel-conversions.ts';
+import { deserialised, javaClasses, unreadableObject } from './object-values.ts';
+
+/** Units for an item of a list or map that is written as text. */
+const ITEM_UNITS = 5;
+/** A class that is not of `java.util`, and no array. Its properties are fixed. */
+const BEAN = /^(?!java\.|\[)./;
+
+function fail(message: string): never {
+  throw new FeelEvaluationError(message);
+}
+
+/** @param isJson the base is a Spin node, which has no missing properties */
+function property(base: FeelValue, name: string, isJson: boolean, run: Run): FeelValue {
+  if (base === null) return null;
+  if (isCamundaObject(base)) throw unreadableObject();
+  if (!isFeelContext(base)) return fail(`JUEL cannot read the property ${name} of ${kindOf(base)}`);
+  const className = javaClasses.get(base);
+  const value = propertyOf(base, name);
+  if (value === undefined) {
+    const isBean = BEAN.test(className ?? '');
+    return isJson || isBean
+      ? fail(`the ${isBean ? 'Java object' : 'JSON value'} has no property ${name}`)
+      : null;
+  }
+  if (className !== undefined && typeof value === 'object' && value !== null) javaClasses.set(value, '');
+  return deserialised(value, run.meter);
+}
+
+/** As `toString`. A list or context that is no Java object is a Spin node, whose text is JSON. */
+function textOf(value: FeelValue, run: Run): string {
+  if (typeof value !== 'object' || value === null || isFeelNumber(value) || value instanceof Temporal)
+    return javaText(value, '', run);
+  if (isCamundaObject(value)) throw unreadableObject();
+  const className = javaClasses.get(value);
+  const written = className === undefined ? toPlainJson(value) : javaText(value, className, run);
+  run.meter.spendCharacters(written.length);
+  return written;
+}
+
+function javaText(value: FeelValue, className: string, run: Run): string {
+  run.meter.spend(ITEM_UNITS);
+  if (isFeelNumber(value)) return toText(value);
+  if (value instanceof Temporal) return value.text;
+  if (typeof value !== 'object' || value === null) return String(value);
+  // What is inside a collection without a type of its own is read into collections too.
+  const inner = /^java\.util\.\w+(?:<(?:java\.\w+\.\w+[, ]*)+>)?$/.test(className) ? className : '';
+  if (isList(value) && !className.startsWith('['))
+    return `[${value.map((item) => javaText(item, inner, run)).join(', ')}]`;
+  if (!isFeelContext(value) || !className.startsWith('java.util.'))
+    return fail('only Java can write this object as text; write its properties');
+  const entries = Object.entries(value).map(([key, item]) => `${key}=${javaText(item, inner, run)}`);
+  return `{${entries.join(', ')}}`;
+}
+
+/** Undefined: Java throws. Arguments are converted as JUEL does it. */
+type TextMethod = (
+  base: string,
+  args: readonly FeelValue[],
+  text: (index: number) => string,
+) => FeelValue | undefined;
+
+const textMethods: Readonly<Record<string, TextMethod | undefined>> = {
+  length: (base) => base.length,
+  trim: trimmed,
+  isBlank: (base) => base.trim() === '',
+  concat: (base, _, textAt) => base + textAt(0),
+  indexOf: (base, _, textAt) => base.indexOf(textAt(0)),
+  substring: (base, args) => {
+    const [from, to = base.length] = args.map((arg) => juelNumber(arg) ?? null);
+    if (typeof from !== 'number' || typeof to !== 'number' || from < 0 || from > to || to > base.length)
+      return undefined;
+    const part = base.slice(from, to);
+    return part.isWellFormed() ? part : undefined;
+  },
+};
+
+/** Java trims control characters and the space, and no other white space. */
+function trimmed(base: string): string {
+  let [start, end] = [0, base.length];
+  while (start < end && base.charCodeAt(start) <= 0x20) start += 1;
+  while (start < end && base.charCodeAt(end - 1) <= 0x20) end -= 1;
+  return base.slice(start, end);
+}
+
+/** A method of null gives null, as in JUEL. */
+function method(base: FeelValue, name: string, args: readonly FeelValue[], run: Run): FeelValue {
+  if (base === null) return null;
+  if (isCamundaObject(base)) throw unreadableObject();
+  const [first = null] = args;
+  if (name === 'toString') return textOf(base, run);
+  if (name === 'equals') return equalValues(base, first, run) === true;
+  if (name === 'hasProp') return isFeelContext(base) && propertyOf(base, textOf(first, run)) !== undefined;
+  // The form in which a Camunda `Date` is stored.
+  if (name === 'toDate' && base instanceof Temporal && base.text.endsWith('Z'))
+    return new Date(base.text).toISOString().replace('Z', '-00:00');
+  const ofText = typeof base === 'string' && Object.hasOwn(textMethods, name) ? textMethods[name] : undefined;
+  if (typeof base !== 'string' || ofText === undefined) return fail(`${kindOf(base)} has no method ${name}`);
+  const textAt = (index: number): string => {
+    const arg = args[index] ?? '';
+    const written = textOf(arg, run);
+    run.meter.spendCharacters(written.length);
+    return written;
+  };
+  run.meter.spendCharacters(base.length);
+  const result = ofText(base, args, textAt);
+  return result === undefined ? fail(`the arguments of ${name} do not fit the string`) : result;
+}
+
+function json(value: FeelValue, run: Run): FeelValue {
+  if (typeof value !== 'string') return value;
+  run.meter.spend(value.length);
+  const parsed = parseExactJsonText(value);
+  // The reader gives nothing but values.
+  return parsed.ok ? (parsed.value as FeelContext) : fail('the string is not JSON');
+}
+
+const value: Parameter<FeelValue> = ['value', data];
+const name: Parameter<string> = ['name', text];
+
+export const juelMembers: readonly Builtin[] = [
+  binary('juelProperty', value, name, (base, key, run) => property(base, key, false, run)),
+  binary('juelProp', value, name, (base, key, run) => property(base, key, true, run)),
+  ternary('juelMethod', value, name, ['arguments', list], method),
+  unary('juelJson', value, json),
+  // `type` is the variable that records a client's type, as `Double 5`.
+  binary('juelText', value, ['type', data], (given, type, run) => {
+    const written = given === null ? '' : textOf(given, run);
+    return isFeelNumber(given) && type === `Double ${written}` && !written.includes('.')
+      ? `${written}.0`
+      : written;
+  }),
+  unary('juelDivisor', value, (given) =>
+    given === 0 ? fail('JUEL divides by zero here, which gives no number') : given,
+  ),
+  unary('juelDouble', value, (given) => (typeof given === 'string' ? (juelNumber(given) ?? given) : given)),
+  // A call with a name is compiled as the question whether that variable exists (compile/invocation.ts).
+  unary('juelHasVariable', value, () => true),
+];

@@ -1,0 +1,107 @@
+/**
+ * The creation, assignment and completion of a user task, each after the listeners that Camunda 8 models have for it.
+ *
+ * L1 The listeners of an event run one after the other, each as a call of the task's token. The task takes no command meanwhile.
+ * L2 Corrections count once the last listener is done. A listener that denies the change leaves the task as it was.
+ * L3 The assignee in the model gets the task after its creation, which is an assignment like any other.
+ */
+import {
+  CORRECTED_SETTINGS,
+  LISTENER_RESULT,
+  USER_TASK_SETTINGS,
+  type UserTaskFacts,
+} from '../../../definitions/model/user-task.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
+import { assignAll } from '../data/scope-variables.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import type { TaskChange } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
+import { callTarget, startCall } from './call.ts';
+import { listenerHeaders, listenersAt, taskIdAt, type TaskWait } from './task-listener-jobs.ts';
+
+/** Runs the listeners of a task that has just got its wait. @throws ElementFailure */
+export function createWithListeners(step: Step, token: LiveToken): void {
+  const wait = token.waits.find(({ kind }) => kind === 'user-task');
+  if (wait?.kind !== 'user-task') return;
+  const { assignee, ...task } = wait.task ?? {};
+  const change = { event: 'creating', index: 0, task, ...(assignee !== undefined && { assignee }) } as const;
+  changeTask(step, token, { ...wait, task, taskId: taskIdAt(step, token) }, change);
+}
+
+/** Starts the job of the listener at the change's index, or makes the change if there is none. @throws ElementFailure */
+export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change: TaskChange): void {
+  const listener = listenersAt(token, change.event)[change.index];
+  const target = listener === undefined ? null : callTarget(listener);
+  if (listener === undefined || target === null) {
+    makeChange(step, token, { ...settled(wait), task: change.task }, change);
+    return;
+  }
+  step.replaceWait({ ...wait, change });
+  const headers = { ...listener.job?.headers, ...listenerHeaders(wait, change) };
+  const job = { type: null, retries: null, ...listener.job, headers };
+  startCall(step, token, { ...listener, job }, target, change.variables);
+}
+
+function makeChange(step: Step, token: LiveToken, wait: TaskWait, change: TaskChange): void {
+  const { event, task, user, assignee, variables = {} } = change;
+  step.replaceWait(wait);
+  if (event === 'assigning') {
+    step.history('userTaskAssigned', wait.elementId, { assignee: task.assignee ?? null, user: user ?? null });
+  } else if (event === 'completing') {
+    // Without listeners the command has written this entry, before that of its variables.
+    if (user !== undefined && change.index > 0) step.history('userTaskCompleted', wait.elementId, { user });
+    step.satisfyWait(wait);
+    step.complete(token);
+    assignAll(token.scope, variables);
+  } else if (assignee !== undefined) {
+    changeTask(step, token, wait, { event: 'assigning', index: 0, task: { ...task, assignee } });
+  }
+}
+
+/** The job of a listener is done, and its call no longer waits. @throws ElementFailure */
+export function takeListenerResult(step: Step, token: LiveToken, payload: Value): void {
+  const wait = token.waits.find(({ kind }) => kind === 'user-task');
+  if (wait?.kind !== 'user-task' || wait.change === undefined) return;
+  const { change } = wait;
+  const result = contextAt(payload, LISTENER_RESULT);
+  if (result['denied'] !== true) {
+    const task = corrected(change.task, contextAt(result, 'corrections'));
+    changeTask(step, token, wait, { ...change, index: change.index + 1, task });
+  } else if (change.event === 'creating') {
+    throw new ElementFailure(
+      'SUTRA.USER_TASK.SETTING_INVALID',
+      `a listener cannot deny the creation of ${wait.elementId}`,
+    );
+  } else {
+    step.replaceWait(settled(wait));
+  }
+}
+
+/** Null keeps a setting, and an empty string clears it. @throws ElementFailure */
+export function corrected(task: UserTaskFacts, corrections: Context): UserTaskFacts {
+  const facts = new Map<string, unknown>(Object.entries(task));
+  for (const [name, setting] of Object.entries(CORRECTED_SETTINGS)) {
+    const value = ownProperty(corrections, name) ?? null;
+    if (value === '') facts.delete(setting);
+    if (value === null || value === '') continue;
+    const { read, wanted } = USER_TASK_SETTINGS[setting];
+    // Without a time, a duration is no date.
+    const fact = read(value, () => NaN);
+    if (fact === undefined) {
+      const kind = name.endsWith('Date') ? 'a date and time' : wanted;
+      throw new ElementFailure('SUTRA.USER_TASK.SETTING_INVALID', `the corrected ${name} must be ${kind}`);
+    }
+    facts.set(setting, fact);
+  }
+  return Object.fromEntries(facts);
+}
+
+function settled({ change: _, ...wait }: TaskWait): TaskWait {
+  return wait;
+}
+
+function contextAt(value: Value, key: string): Context {
+  const inner = isContext(value) ? ownProperty(value, key) : null;
+  return isContext(inner) ? inner : {};
+}

@@ -1,0 +1,92 @@
+/** What the job of a task listener is told, and the jobs of `canceling` listeners, for which nothing waits. */
+import type { ServiceTask } from '../../../definitions/model/model.ts';
+import {
+  CORRECTED_SETTINGS,
+  DEFAULT_PRIORITY,
+  LISTENER_HEADER,
+  type TaskListenerEvent,
+} from '../../../definitions/model/user-task.ts';
+import { evaluateHeaders } from '../data/evaluate.ts';
+import { visibleContext } from '../data/scope-variables.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import type { TaskChange, Wait } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
+import { emitSend, newIdempotencyKey } from './send.ts';
+
+export type TaskWait = Extract<Wait, { readonly kind: 'user-task' }>;
+
+export function listenersAt(
+  { scope, elementId }: LiveToken,
+  event: TaskListenerEvent,
+): readonly ServiceTask[] {
+  const node = scope.graph.node(elementId);
+  const all = node.kind === 'userTask' ? (node.listeners ?? []) : [];
+  return all.filter((listener) => listener.event === event).map(({ job }) => job);
+}
+
+/** A version 7 UUID, as other tasks have, from what the core knows: the time, the instance's id and the token. */
+export function taskIdAt({ context }: Step, token: LiveToken): string {
+  const time = Math.floor(context.nowMs).toString(16).padStart(12, '0');
+  const { instanceId } = context;
+  const tail = ((Number.parseInt(instanceId.slice(28), 16) ^ token.id) >>> 0).toString(16).padStart(8, '0');
+  return `${time.slice(0, 8)}-${time.slice(8)}${instanceId.slice(13, 28)}${tail}`;
+}
+
+/** Source: Camunda 8 manual, "User task listeners". Lists are JSON, and what the task lacks is left out. */
+export function listenerHeaders(
+  wait: TaskWait,
+  { event, task }: Pick<TaskChange, 'event' | 'task'>,
+): Record<string, string> {
+  const time = (atMs?: number): string | undefined =>
+    atMs === undefined ? atMs : new Date(atMs).toISOString();
+  const changed = Object.entries(CORRECTED_SETTINGS).filter(
+    ([, setting]) => JSON.stringify(task[setting]) !== JSON.stringify(wait.task?.[setting]),
+  );
+  const assigns = task.assignee === undefined ? 'unassign' : 'assign';
+  const values = {
+    listenerEventType: event,
+    userTaskId: wait.taskId,
+    action: event === 'assigning' ? assigns : event === 'completing' ? 'complete' : undefined,
+    assignee: task.assignee,
+    candidateUsers: JSON.stringify(task.candidateUsers ?? []),
+    candidateGroups: JSON.stringify(task.candidateGroups ?? []),
+    changedAttributes: JSON.stringify(changed.map(([name]) => name)),
+    dueDate: time(task.due),
+    followUpDate: time(task.followUp),
+    priority: String(task.priority ?? DEFAULT_PRIORITY),
+  };
+  return Object.fromEntries(
+    Object.entries(values).flatMap(([name, value]) =>
+      value === undefined ? [] : [[LISTENER_HEADER + name, value]],
+    ),
+  );
+}
+
+/** Called before a token's waits are withdrawn. The job's type and headers are constants, so this cannot fail. */
+export function sendCancelingJobs(step: Step, token: LiveToken): void {
+  const wait = token.waits.find(({ kind }) => kind === 'user-task');
+  if (wait?.kind !== 'user-task' || wait.taskId === undefined) return;
+  const { scope, elementId } = token;
+  const told = listenerHeaders(wait, { event: 'canceling', task: wait.task ?? {} });
+  for (const { implementation, headers, job } of listenersAt(token, 'canceling')) {
+    if (implementation.kind !== 'channel') continue;
+    const own = headers.filter(({ name }) => name !== 'priority');
+    const effect = {
+      kind: 'send',
+      deploymentId: scope.deploymentId,
+      processId: scope.graph.process.id,
+      elementId,
+      channel: implementation.channel,
+      idempotencyKey: newIdempotencyKey(step, scope, 'canceling'),
+      headers: { ...evaluateHeaders(step, token, own), ...job?.headers, ...told },
+      contentType: 'application/json',
+      body: visibleContext(scope),
+      expectsAnswer: false,
+      priority: 0,
+      registeredName: null,
+      deadlineMs: null,
+      terminalWait: null,
+    } as const;
+    emitSend(step, effect, undefined);
+  }
+}

@@ -1,0 +1,75 @@
+/** The jobs of task listeners: what an activation says of the user task, and the `result` of a completion. */
+import { isUuid } from '../../../../base/new-id.ts';
+import {
+  CORRECTED_SETTINGS,
+  LISTENER_HEADER,
+  LISTENER_RESULT,
+} from '../../../../definitions/model/user-task.ts';
+import { parseExactJsonText } from '../../../../definitions/values/exact-json.ts';
+import type { Context } from '../../../../definitions/values/value.ts';
+import { corrected } from '../../../../engine/core/semantics/task-changes.ts';
+import { ElementFailure } from '../../../../engine/core/state/element-failure.ts';
+import type { TaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
+import type { Services } from '../../services.ts';
+import { keyOf } from './keys.ts';
+import type { RequestBody } from './request-body.ts';
+
+const EVENT_HEADER = `${LISTENER_HEADER}listenerEventType`;
+const ID_HEADER = `${LISTENER_HEADER}userTaskId`;
+
+/** The fields in which the job of a listener differs from others. Null: it is another. */
+export function listenerFields(headers: Readonly<Record<string, string>>): object | null {
+  if (!isUuid(headers[ID_HEADER] ?? '')) return null;
+  const { [EVENT_HEADER]: event = '', [ID_HEADER]: id = '', ...others } = headers;
+  const text = (name: string): string | null => headers[LISTENER_HEADER + name] ?? null;
+  const parsed = (name: string): unknown => {
+    const json = parseExactJsonText(text(name) ?? '');
+    return json.ok ? json.value : null;
+  };
+  const userTaskKey = keyOf(id);
+  return {
+    kind: 'TASK_LISTENER',
+    listenerEventType: event.toUpperCase(),
+    customHeaders: { ...others, [`${LISTENER_HEADER}userTaskKey`]: userTaskKey },
+    userTask: {
+      userTaskKey,
+      action: text('action') ?? '',
+      ...Object.fromEntries(['assignee', 'dueDate', 'followUpDate'].map((name) => [name, text(name)])),
+      ...Object.fromEntries(
+        ['candidateUsers', 'candidateGroups', 'changedAttributes', 'priority'].map((name) => [
+          name,
+          parsed(name),
+        ]),
+      ),
+    },
+  };
+}
+
+/** The variables of a completion, or its `result` as the engine takes it from a listener. */
+export async function completionPayload(
+  { deployments }: Services,
+  { element }: TaskHolder,
+  body: RequestBody,
+): Promise<Context> {
+  const process =
+    element && (await deployments.model(element.deploymentId))?.processes.get(element.processId);
+  const kind = element && process?.nodes.get(element.elementId)?.kind;
+  if (kind !== 'userTask' && !body.has('result')) return body.variables();
+  if (kind !== 'userTask' && typeof kind === 'string')
+    throw body.refusal('result', 'is for the job of a task listener');
+  body.refuseUnlessEmpty('variables', 'cannot be set by a task listener');
+  if (!body.has('result')) return {};
+  const result = body.object('result', ['type', 'denied', 'deniedReason', 'corrections']);
+  if (result.has('corrections')) result.object('corrections', Object.keys(CORRECTED_SETTINGS));
+  const [denied, corrections] = [result.optionalBoolean('denied') ?? false, result.variables('corrections')];
+  try {
+    corrected({}, corrections);
+  } catch (error) {
+    throw error instanceof ElementFailure
+      ? result.refusal('corrections', `are wrong: ${error.message}`)
+      : error;
+  }
+  if (denied && Object.values(corrections).some((value) => value !== null))
+    throw result.refusal('corrections', 'cannot be given together with denied');
+  return { [LISTENER_RESULT]: { denied, corrections } };
+}
