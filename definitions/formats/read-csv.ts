@@ -7,6 +7,7 @@
 import { quoteText } from '../../base/quote-text.ts';
 import { setProperty, type Context, type Value } from '../values/value.ts';
 import { csvRows, type CsvRow } from './csv-rows.ts';
+import { Totals } from './csv-totals.ts';
 import { FormatError } from './format-error.ts';
 import type { Shape } from './shape.ts';
 import { typedValue, type DecimalSign } from './typed-text.ts';
@@ -34,7 +35,6 @@ export const defaultCsvOptions: CsvOptions = {
 /** Rows that are looked at for the delimiter and the header. A guess. */
 const SAMPLE_ROWS = 50;
 const SAMPLE_CHARACTERS = 262_144;
-const TOTAL = /^(?:(?:grand |sub)?totals?|sum|summe|gesamt):?$/i;
 const NUMERIC = /^[-+]?\d[\d.,]*$/;
 
 /** @param row the shape of a row @throws FormatError */
@@ -57,6 +57,7 @@ export function readCsv(given: string, options: CsvOptions, row: Shape): readonl
   const decimal = options.decimal ?? (delimiter === ',' ? 'usually-point' : 'unknown');
   const columns = names.map((name) => ({ name, shape: row.property(name) }));
   const records: Context[] = [];
+  const totals = new Totals(records, names.length);
   let last: CsvRow | null = null;
   for (const found of csvRows(text, delimiter, firstLine)) {
     if (found.filledCount === 0 || found.line <= (header?.line ?? 0)) continue;
@@ -65,21 +66,11 @@ export function readCsv(given: string, options: CsvOptions, row: Shape): readonl
       names.length > 1 && header?.cells.every((cell, index) => cell === found.cells[index]) === true;
     if (isHeader) continue;
     records.push(recordOf(found, columns, decimal, row.names.length > 0));
+    totals.refuseLabelled(found);
     last = found;
   }
-  if (last !== null && isTotal(last, records, names.length))
-    throw new FormatError(`line ${last.line} is a row of totals, which would be taken for data; remove it`);
+  if (last !== null) totals.refuseLast(last);
   return records;
-}
-
-/** The label alone is not enough, for Total is also a company's name. */
-function isTotal({ cells, filledCount }: CsvRow, records: readonly Context[], width: number): boolean {
-  if (records.length < 2 || !TOTAL.test(cells.find((cell) => cell !== '') ?? '')) return false;
-  const isSum = ([name, value]: [string, Value]): boolean => {
-    const all = records.reduce((sum, record) => sum + Number(record[name] ?? 0), 0);
-    return Number(value) !== 0 && Math.abs(all - 2 * Number(value)) < 0.005;
-  };
-  return filledCount < width || Object.entries(records.at(-1) ?? {}).some(isSum);
 }
 
 /** The first rows that are not empty. A fault ends the sample; the real scan reports it. */

@@ -4,8 +4,8 @@ import type { Value } from '../values/value.ts';
 import { FormatError } from './format-error.ts';
 import type { Shape } from './shape.ts';
 
-/** The decimal sign. `usually-point`: a point, unless a comma cannot be anything else. `unknown`: either. */
-export type DecimalSign = '.' | ',' | 'usually-point' | 'unknown';
+/** The decimal sign. `usually-point`: a point, unless a comma cannot be anything else. `unknown`: either. `xml`: a point, and no comma at all. */
+export type DecimalSign = '.' | ',' | 'usually-point' | 'unknown' | 'xml';
 
 const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
   ...['true', 'yes', '1'].map((text) => [text, true] as const),
@@ -28,7 +28,7 @@ export function typedValue(text: string, shape: Shape, decimal: DecimalSign, pla
     (shape.is('boolean') ? BOOLEANS.get(trimmed.toLowerCase()) : null);
   if (value !== null && value !== undefined) return value;
   const wanted = shape.is('number')
-    ? 'a plain number of at most 34 digits, without a unit or currency'
+    ? `a plain number of at most 34 digits, without a ${decimal === 'xml' ? 'comma, ' : ''}unit or currency`
     : 'true or false';
   throw new FormatError(`${place()} must be ${wanted}`);
 }
@@ -36,6 +36,7 @@ export function typedValue(text: string, shape: Shape, decimal: DecimalSign, pla
 function numberOf(text: string, decimal: DecimalSign, place: () => string): Value {
   if (text.length > MAX_NUMBER_LENGTH) return null;
   const plain = text.replace('\u2212', '-').replaceAll(/[\u00a0\u202f\u2009]/g, ' ');
+  if (decimal === 'xml') return plain.includes(',') ? null : spelled(plain, '.');
   if (decimal === '.' || decimal === ',') return spelled(plain, decimal);
   if (!plain.includes(',') && (decimal === 'usually-point' || !plain.includes('.')))
     return spelled(plain, '.');

@@ -62,7 +62,9 @@ function valueOf(
   depth: number,
 ): Value {
   const typed = (found: string, own: Shape, name = ''): Value =>
-    found.trim() === '' && own.is('null') ? null : typedValue(found, own, '.', () => quoteText(path + name));
+    found.trim() === '' && own.is('null')
+      ? null
+      : typedValue(found, own, 'xml', () => quoteText(path + name));
   const isNil = attributes.some(
     (each) =>
       each.namespace === SCHEMA_INSTANCE && each.localName === 'nil' && /^(?:true|1)$/.test(each.value),

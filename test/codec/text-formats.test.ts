@@ -77,6 +77,7 @@ describe('CSV', () => {
     assert.deepEqual(read(plain, 'note\na; b\nc'), [{ note: 'a; b' }, { note: 'c' }]);
     assert.deepEqual(read(plain, 'a,b\n'), []);
     assert.equal(read(typed, 'name,amount\nShell,1\nTotal,2').length, 2);
+    assert.equal(read(typed, 'name,amount\nShell,1\nTotal SE,1\nTotal,\n,7').length, 4);
     assert.equal(toPlainJson(read(plain, '__proto__\nx')), '[{"__proto__":"x"}]');
   });
 
@@ -91,6 +92,9 @@ describe('CSV', () => {
     [plain, '"a,b\n1,2', /opens in line 1/],
     [typed, 'name,sum\na,1', /has no column "amount"/],
     [typed, 'name,amount\na,1\nb,2.5\nTotal,3.5', /line 4 is a row of totals/],
+    [typed, 'name,amount\na,1\nb,2\nSubtotal,3\nc,4', /line 4 is a row of totals/],
+    [typed, 'name,amount\na,1\nb,2\nTotal May,3\nPrinted on Monday,', /line 4 is a row of totals/],
+    [typed, 'name,amount\na,1\nb,2\n,3', /line 4 is a row of totals/],
     [plain, 'a,b,c\nx,y,1\nSum,,9', /line 3 is a row of totals/],
     [plain, 'a,a\n1,2', /repeats an earlier name/],
     [plain, 'a,b\n"1,2\n3,4', /opens in line 2 is never closed/],
@@ -148,10 +152,11 @@ describe('XML', () => {
     assert.deepEqual(read(typed, '<order id="7"><item> 1.5 </item><paid/></order>'), {
       order: { '@id': 7, item: [1.5], paid: null },
     });
-    assert.throws(
-      () => read(typed, '<order><item>x</item></order>'),
-      /"\/order\/item" must be a plain number/,
-    );
+    for (const text of ['x', '1,500'])
+      assert.throws(
+        () => read(typed, `<order><item>${text}</item></order>`),
+        /"\/order\/item" must be a plain number/,
+      );
   });
 
   it('reads the charset of the content type, else of the declaration', () => {
