@@ -7,9 +7,10 @@
  * S2 A claim that stays for a while is taken over, as its replica may have died. If it lives, the dedup key protects.
  * S3 Only regular files are read, never a link.
  */
+import { isUtf8 } from 'node:buffer';
 import { constants, type Stats } from 'node:fs';
 import { lstat, mkdir, open, readdir, rename, rm, rmdir, writeFile } from 'node:fs/promises';
-import { extname, join } from 'node:path';
+import { extname, join, sep } from 'node:path';
 import { decodeFileText } from '../../base/file-text.ts';
 import { newId } from '../../base/new-id.ts';
 import { sha256 } from '../../base/sha256.ts';
@@ -73,23 +74,27 @@ export class Spool {
       this.#seen.set(look, since);
       return performance.now() - since;
     };
-    const entries = await readdir(this.#folder, { withFileTypes: true });
+    const entries = await readdir(this.#folder, { withFileTypes: true, encoding: 'buffer' });
     for (const id of (await readdir(taken).catch(ifGone)) ?? []) {
       const claim = join(taken, id);
       if (id.startsWith('.') || this.#held.has(claim) || ageOf(claim) < TAKE_OVER_MS) continue;
       if (await this.#hasRoom()) this.#hold(claim);
     }
-    const names = entries
-      .filter((entry) => entry.isFile() && !IGNORED.test(entry.name))
-      .map(({ name }) => name);
+    // A client on Windows may upload a name that is not UTF-8. Only its bytes find the file.
+    const files = entries
+      .filter((entry) => entry.isFile())
+      .map(({ name: bytes }) => ({ bytes, name: bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1') }))
+      .filter(({ name }) => !IGNORED.test(name))
+      .sort((one, other) => (one.name < other.name ? -1 : 1));
     let hasTaken = false;
-    for (const name of names.sort().slice(0, MAX_WATCHED)) {
+    for (const { name, bytes } of files.slice(0, MAX_WATCHED)) {
       // The file is looked at after the wait for room, in which it may have grown.
       if (!(await this.#hasRoom()) || ended.aborted) break;
-      const stats = await lstat(join(this.#folder, name)).catch(ifGone);
+      const path = Buffer.concat([Buffer.from(this.#folder + sep), bytes]);
+      const stats = await lstat(path).catch(ifGone);
       if (stats === undefined || ageOf(lookOf(name, stats)) < address.settleMs) continue;
       const claim = join(taken, newId());
-      this.#hold(claim, this.#claim(claim, name));
+      this.#hold(claim, this.#claim(path, claim, name));
       hasTaken = true;
     }
     return hasTaken;
@@ -101,10 +106,10 @@ export class Spool {
     return !this.#connection.ended.aborted;
   }
 
-  async #claim(claim: string, name: string): Promise<void> {
+  async #claim(path: Buffer, claim: string, name: string): Promise<void> {
     await mkdir(claim, { recursive: true });
     try {
-      await rename(join(this.#folder, name), join(claim, name));
+      await rename(path, join(claim, name));
     } catch (error) {
       await rmdir(claim);
       throw error;

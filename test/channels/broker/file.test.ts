@@ -51,6 +51,16 @@ for (const end of farEnds.file())
       assert.equal(await stage.instanceCount('again'), 2);
     });
 
+    if (process.platform === 'linux')
+      it('takes a file whose name is not UTF-8', async () => {
+        const out = await stage.relay('latin');
+        const at = pathIn('latin-in');
+        fs.writeFileSync(at('.new'), '{}');
+        fs.renameSync(at('.new'), Buffer.concat([Buffer.from(at()), Buffer.from('/Müller.json', 'latin1')]));
+        assert.equal((await eventually(() => out[0])).body.got['file-name'], 'Müller.json');
+        await appears(at('done', 'Müller.json'));
+      });
+
     it('moves what it cannot take to failed, beside the reason', async () => {
       await stage.relay('bad');
       const at = pathIn('bad-in');
