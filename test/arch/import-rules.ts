@@ -111,7 +111,13 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'channels/http': { ours: transport, packages: ['node:'] },
   // Messages have the same headers and CloudEvents as over HTTP.
   'channels/broker': {
-    ours: [...transport, 'channels/http', 'engine/scheduler/backoff.ts', 'engine/scheduler/refusal.ts'],
+    ours: [
+      ...transport,
+      'channels/http',
+      'engine/scheduler/backoff.ts',
+      'engine/scheduler/refusal.ts',
+      'engine/store/broker-sessions.ts',
+    ],
     packages: ['amqplib', '@nats-io/transport-node', '@nats-io/jetstream', 'mqtt', 'node:'],
   },
   'channels/local': { ours: transport, packages: ['node:'] },
