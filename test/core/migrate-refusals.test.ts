@@ -334,15 +334,6 @@ test('M2: a token that failed as it came to a join comes there again over its fl
 
 // --- what goes with an activity ------------------------------------------------------------------------
 
-test('M2: instances that are stored one by one must not be reached into by signals', () => {
-  const wide = (event: NodeSpec): ProcessDefinition =>
-    one(looped(subProcess('t', [...inside, event]), each('x in [1, 2]')), [], ['in -> u -> ev']);
-  const instance = between(wide(catchEvent('ev', timerMs(1))), wide(catchEvent('ev', signal('go')))).start();
-  assert.deepEqual(textsAgainst(instance), [
-    't has its instances stored one by one, and in the new model signals, conditions, compensation or calls reach into those of t',
-  ]);
-});
-
 test('M3: two events that become one cannot both be kept', () => {
   const guarded = (...events: readonly NodeSpec[]): ProcessDefinition => one(userTask('t'), events);
   const instance = between(

@@ -25,7 +25,7 @@ import {
   userTask,
   withData,
 } from '../support/model-builder.ts';
-import { conditional, each, error, standardLoop, timerMs } from '../support/model-parts.ts';
+import { conditional, each, error, signal, standardLoop, timerMs } from '../support/model-parts.ts';
 import { processModel, type NodeSpec } from '../support/process-model.ts';
 import { DEPLOYMENT_ID, directory, INSTANCE_ID, START_MS, type Instance } from './instance.ts';
 import { checkInvariants } from './invariants.ts';
@@ -428,6 +428,34 @@ describe('what is inside an instance goes along', () => {
     instance.answer('d', 20).answer('d', 30);
     assert.deepEqual(instance.variables, { xs: [10, 20, 30] });
     assert.deepEqual(instance.active, ['next']);
+  });
+
+  it('instances that are stored one by one, also if a signal reaches into them in the new model', () => {
+    const options = { output: 'x -> xs' };
+    const asking = [start('in'), call('c', 'jobs', { output: 'x' })];
+    const hearing = [...asking, boundary('stop', 'c', signal('stop'))];
+    const wide = (nodes: readonly NodeSpec[]): ProcessDefinition =>
+      processModel(
+        'p',
+        [start('s'), looped(subProcess('sub', nodes), each('x in [1, 2, 3]', options)), next],
+        ['s -> sub -> next', 'in -> c'],
+      );
+    const calling = line(
+      looped(callActivity('sub', 'child', { results: { x: 'x' } }), each('x in [1, 2, 3]', options)),
+      next,
+    );
+    const child = (nodes: readonly NodeSpec[]): ProcessDefinition[] => [
+      processModel('child', nodes, ['in -> c']),
+    ];
+    for (const instance of [
+      between(wide(asking), wide(hearing)),
+      between(calling, calling, { old: child(asking), next: child(hearing) }),
+    ]) {
+      assert.equal(instance.start().answer('c', 10).snapshot.parts?.length, 3);
+      assert.equal(migrated(instance).snapshot.parts, undefined);
+      instance.answer('c', 20).signal('stop');
+      assert.deepEqual([instance.active, instance.variables], [['next'], { xs: [10, 20, 3] }]);
+    }
   });
 
   it('an ad hoc sub-process, whose new activities can be launched', () => {

@@ -21,7 +21,7 @@ import {
   terminate,
   userTask,
 } from '../support/model-builder.ts';
-import { each, error, message, timerMs, type MultiOptions } from '../support/model-parts.ts';
+import { each, error, message, signal, timerMs, type MultiOptions } from '../support/model-parts.ts';
 import { processModel, type NodeSpec } from '../support/process-model.ts';
 import { Instance } from './instance.ts';
 import { answered, begin, delivered, done, fired, scenario } from './scenario.ts';
@@ -456,6 +456,59 @@ const square = processModel(
   [start('cs'), userTask('ask'), data('calc', ['y = n * n + extra']), end('ce')],
   ['cs -> ask -> calc -> ce'],
 );
+
+const callingEach = forEach(callActivity('c', 'child', { params: { n: 'item' }, results: { x: 'n' } }), {
+  output: 'x -> results',
+});
+const childOf = (...nodes: readonly NodeSpec[]): ReturnType<typeof processModel> =>
+  processModel('child', [start('cs'), ...nodes], [['cs', ...nodes.map(({ node }) => node.id)].join(' -> ')]);
+const hearing = processModel('hearing', [start('hs'), catchEvent('hear', signal('go'))], ['hs -> hear']);
+
+for (const [name, child, partCount] of [
+  ['a task', childOf(userTask('t')), 3],
+  ['a later call that fits', childOf(userTask('t'), callActivity('d', 'square')), 3],
+  ['a later call of itself', childOf(userTask('t'), callActivity('d', 'child')), 3],
+  ['a signal', childOf(userTask('t'), catchEvent('hear', signal('go'))), 0],
+  ['a message', childOf(userTask('t'), catchEvent('hear', message('in'))), 0],
+  ['a later call that waits for a signal', childOf(userTask('t'), callActivity('d', 'hearing')), 0],
+  [
+    'a later call of the latest version',
+    childOf(userTask('t'), callActivity('d', 'square', { binding: 'latest' })),
+    0,
+  ],
+] as const) {
+  test(`S6: three calls of a process with ${name} make ${partCount} parts`, () => {
+    const instance = new Instance(callingEach, { callable: [child, square, hearing] });
+    instance.start({ variables: { items } });
+    assert.deepEqual(instance.active, ['t', 't', 't']);
+    assert.equal(instance.snapshot.parts?.length ?? 0, partCount);
+  });
+}
+
+test('S6: a large value that every called process begins with is not copied into parts', () => {
+  const instance = new Instance(forEach(callActivity('c', 'child')), { callable: [childOf(userTask('t'))] });
+  instance.start({ variables: { items, document: 'x'.repeat(70_000) } });
+  assert.equal(instance.snapshot.parts, undefined);
+  assert.deepEqual(instance.complete('t').complete('t').complete('t').active, ['next']);
+});
+
+test('S6: parts are merged when a retried call does not fit, and keep their outputs and their calls', () => {
+  const calling = forEach(callActivity('c', '=item', { params: { n: 'loopCounter' }, results: { x: 'n' } }), {
+    output: 'x -> results',
+  });
+  const callable = [childOf(call('ask', 'jobs')), processModel('empty', [start('es')], [])];
+  const failed = new Instance(calling, { callable }).start({
+    variables: { items: ['empty', 'child', 'hearing'] },
+  });
+  assert.deepEqual(
+    [failed.failureCode, failed.snapshot.parts?.length],
+    ['SUTRA.CORE.CALLED_PROCESS_UNKNOWN', 3],
+  );
+  const instance = Instance.at(calling, failed.snapshot, { callable: [...callable, hearing] }).retry();
+  assert.equal(instance.snapshot.parts, undefined);
+  instance.signal('go').answer('ask');
+  assert.deepEqual([instance.active, instance.variables['results']], [['next'], [1, 2, 3]]);
+});
 
 for (const isSequential of [false, true]) {
   scenario(

@@ -21,7 +21,17 @@ const done = `<scriptTask id="done"><extensionElements><q:output variable="outco
 const answered = (id: string): string =>
   `<endEvent id="${id}"><extensionElements><q:reply body="results"/></extensionElements></endEvent>`;
 
-const httpChannels = ['fan', 'timed', 'met', 'asked', 'some', 'faulty', 'tickets', 'answers'] as const;
+const httpChannels = [
+  'fan',
+  'timed',
+  'met',
+  'asked',
+  'some',
+  'faulty',
+  'calling',
+  'tickets',
+  'answers',
+] as const;
 
 const files = packageFiles({
   channels: [
@@ -55,6 +65,11 @@ const files = packageFiles({
       `<startEvent id="in"/><receiveTask id="wait"><extensionElements><q:source channel="tickets" name="ticket"/><q:alias name="ticket" expression="if ticket = null then item else ticket.id"/></extensionElements></receiveTask>
        ${done}<endEvent id="out"/>${flows('in -> wait', 'wait -> done', 'done -> out')}`,
     )}${answered('end')}${flows('start -> each', 'each -> end')}`,
+    calling: `${start('calling')}<callActivity id="each" calledElement="child"><extensionElements>
+      <q:param name="item" expression="item"/><q:output variable="outcome" expression="got"/></extensionElements>${each()}</callActivity>
+      ${answered('end')}${flows('start -> each', 'each -> end')}`,
+    child: `<startEvent id="in"/>${call('ask', 'work', '<q:param name="item" expression="item"/><q:output variable="got"/>')}
+      <userTask id="check"/><endEvent id="out"/>${flows('in -> ask', 'ask -> check', 'check -> out')}`,
     faulty: `${start('faulty')}${forEach(
       'each',
       `<startEvent id="in"/>${call('ask', 'work', '<q:param name="item" expression="item"/><q:output variable="got"/>')}
@@ -117,6 +132,19 @@ for (const target of testDatabases()) {
     const itemOf = (task: TaskAnswer): number => task.body['item'] as number;
     const shown = async (instanceId: string): Promise<Shown> =>
       (await engine.instance(instanceId)) as unknown as Shown;
+
+    it('hold called processes, whose tasks and user tasks name the called process', async () => {
+      const id = await startOn('calling', 3);
+      assert.equal((await partRows(id)).length, 3);
+      for (const task of await fetch(3)) await engine.complete(task, itemOf(task) * 10);
+      const { userTasks } = (await engine.get(`/sutra/user-tasks?instanceId=${id}`)).body;
+      assert.deepEqual(
+        userTasks.map(({ processId }) => processId),
+        ['child', 'child', 'child'],
+      );
+      for (const task of userTasks) await engine.post(`/sutra/user-tasks/${task.id}/complete`, {});
+      assert.deepEqual((await engine.ended(id)).variables['results'], [10, 20, 30]);
+    });
 
     it('collect what 300 workers answer in any order, each completion touching its own part alone', async () => {
       const id = await startOn('fan', 300);

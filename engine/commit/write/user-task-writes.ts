@@ -115,18 +115,22 @@ function rowOf(
 
 /** Snapshots are immutable, and one with many called processes gets many rows. */
 const indexes = new WeakMap<
-  Snapshot,
+  Snapshot | Part,
   { readonly scopes: ReadonlyMap<number, Scope>; readonly scopeIds: ReadonlyMap<number, number> }
 >();
 
 /** The called process in which the token is. Undefined: it is in the instance's own. */
 function calledAround(snapshot: Snapshot, part: Part | null, tokenId: number): Scope['called'] {
-  const index = getOrAdd(indexes, snapshot, () => ({
-    scopes: new Map(snapshot.scopes.map((scope) => [scope.id, scope])),
-    scopeIds: new Map(snapshot.tokens.map(({ id, scopeId }) => [id, scopeId])),
+  if (part === null) return calledWithin(snapshot, tokenId);
+  return calledWithin(part, tokenId) ?? calledWithin(snapshot, part.ownerTokenId);
+}
+
+function calledWithin(contents: Snapshot | Part, tokenId: number): Scope['called'] {
+  const index = getOrAdd(indexes, contents, () => ({
+    scopes: new Map(contents.scopes.map((scope) => [scope.id, scope])),
+    scopeIds: new Map(contents.tokens.map(({ id, scopeId }) => [id, scopeId])),
   }));
-  // A part calls no process, so it is in the process of the token that owns it.
-  let scope = index.scopes.get(index.scopeIds.get(part?.ownerTokenId ?? tokenId) ?? 0);
+  let scope = index.scopes.get(index.scopeIds.get(tokenId) ?? 0);
   while (scope?.called === undefined && typeof scope?.parentId === 'number')
     scope = index.scopes.get(scope.parentId);
   return scope?.called;

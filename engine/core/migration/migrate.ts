@@ -16,6 +16,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
 import { terminalWaitOf } from '../semantics/call.ts';
 import { waitForTrigger } from '../semantics/event-waits.ts';
+import { mergeUnfitParts } from '../semantics/parts.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
@@ -59,6 +60,7 @@ export function migrate(
   if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);
   const snapshot = migratedSnapshot(step, pairs, deploymentId, events);
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);
+  mergeUnfitParts(next);
   tell(step, next, pairs);
   rearm(next, events, reasons);
   return reasons.isEmpty() ? goOn(step, next) : refused(step, deploymentId, reasons);

@@ -19,14 +19,9 @@ export function checkTokens(step: Step, pairs: ProcessPairs, reasons: MigrationR
 }
 
 function checkToken(pair: ProcessPair, token: LiveToken, reasons: MigrationReasons): void {
-  const { id, elementId, loop } = token;
+  const { id, elementId } = token;
   const target = checkNode(pair, elementId, id, beginsAnew(token) ? [] : workTraits, reasons);
-  if (target === null) return;
-  checkArrival(pair, token, target, reasons);
-  if (loop?.isParted === true && !pair.to.facts(target.id).isParted) {
-    const message = `${elementId} has its instances stored one by one, and in the new model signals, conditions, compensation or calls reach into those of ${target.id}`;
-    reasons.add(elementId, id, message);
-  }
+  if (target !== null) checkArrival(pair, token, target, reasons);
 }
 
 function beginsAnew({ state, phase }: LiveToken): boolean {

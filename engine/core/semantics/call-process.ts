@@ -14,6 +14,7 @@ import { graphOf } from '../state/graph.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { armNewScope } from './event-waits.ts';
+import { mergeUnfitCall } from './parts.ts';
 
 /** Calls inside calls. A guess, far above a sensible model: what comes near it calls itself. */
 export const MAX_CALL_DEPTH = 50;
@@ -40,6 +41,7 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
       called: { deploymentId, graph },
     },
   );
+  mergeUnfitCall(step, scope);
   if (deploymentId !== step.context.deploymentId) {
     step.effects.push({ kind: 'deploymentCalled', deploymentId });
   }

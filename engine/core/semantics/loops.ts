@@ -23,6 +23,7 @@ import type { Step } from '../state/step.ts';
 import { keepRun, keepRuns } from './compensation-records.ts';
 import { removeInside } from './interrupt.ts';
 import { keepUnfinished } from './nested-compensation.ts';
+import { fitsInParts } from './parts.ts';
 
 /** Runs of one activity. A guess: ten times the widest that is measured; above it a turn would take many seconds. */
 export const MAX_RUNS = 100_000;
@@ -79,7 +80,7 @@ function beginMultiInstance(
     return 'done';
   }
   if (!loop.isSequential) step.beginInstances(total);
-  const isParted = token.scope.graph.facts(node.id).isParted && token.scope.partId === null;
+  const isParted = fitsInParts(step, token);
   token.loop = newLoop(total, isParted, loop.outputCollection !== null && !isParted);
   if (loop.isSequential) {
     token.loop.items = items;

@@ -5,8 +5,10 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
 import {
   isActivity,
+  messageTriggersOf,
   type Activity,
   type BoundaryEvent,
+  type CallActivity,
   type CatchDefinition,
   type FlowNode,
   type ProcessDefinition,
@@ -23,8 +25,11 @@ export interface NodeFacts {
   readonly boundaries: readonly BoundaryEvent[];
   /** The activity that undoes this one, by its compensation boundary event; null: none. */
   readonly compensationHandlerId: string | null;
-  /** A parallel multi-instance activity whose frames can be stored as parts (S6). */
-  readonly isParted: boolean;
+  /**
+   * Of a parallel multi-instance activity whose frames can be stored as parts (S6): the call activities inside it, on which
+   * that also depends (`parts.ts`). Null for any other node.
+   */
+  readonly callsInParts: readonly CallActivity[] | null;
 }
 
 /** An event sub-process and what triggers it. */
@@ -53,6 +58,8 @@ export class Graph {
   readonly transientVariables: readonly string[];
   /** Whether a throw event has `q:compensate`: see `nested-compensation.ts`. */
   readonly hasNestedCompensation: boolean;
+  /** As that of `NodeFacts`, for the process when it is called in a part. */
+  readonly callsInParts: readonly CallActivity[] | null;
   readonly #facts: ReadonlyMap<string, NodeFacts>;
   readonly #scopes: ReadonlyMap<string, ScopeFacts>;
   /** For each join: node id to the incoming flows of the join that a token there can still reach. */
@@ -65,6 +72,11 @@ export class Graph {
     const nodes = [...process.nodes.values()];
     this.#facts = new Map(nodes.map((node) => [node.id, factsOf(process, node)]));
     this.hasNestedCompensation = nodes.some((node) => nestedThrowsOf(node).length > 0);
+    // A call begins at the none start event, so the triggers of the others do not matter.
+    const running = nodes.filter(({ kind, parentId }) => kind !== 'startEvent' || parentId !== process.id);
+    const fitsInPart =
+      !this.hasNestedCompensation && !running.some((node) => isReachedInto(node) || waitsForMessage(node));
+    this.callsInParts = fitsInPart ? orNone(nodes.filter(isCall)) : null;
     this.root = scopeFactsOf(process, process);
     this.#scopes = new Map(
       nodes.flatMap((node) => (node.kind === 'subProcess' ? [[node.id, scopeFactsOf(process, node)]] : [])),
@@ -140,7 +152,7 @@ function factsOf(process: ProcessDefinition, node: FlowNode): NodeFacts {
     outgoing: orNone(node.outgoing.map((id) => flowOf(process, id))),
     boundaries: orNone(boundaries),
     compensationHandlerId: handlerIdOf(boundaries),
-    isParted: isActivity(node) && handlerIdOf(boundaries) === null && isPartable(process, node),
+    callsInParts: isActivity(node) && handlerIdOf(boundaries) === null ? callsInParts(process, node) : null,
   };
 }
 
@@ -152,29 +164,44 @@ function handlerIdOf(boundaries: readonly BoundaryEvent[]): string | null {
 }
 
 /**
- * Whether nothing that can happen elsewhere reaches into the activity's instances: no signal and no
- * condition waits there, nothing there can be compensated later or compensates outside, and no process is called.
+ * Frames can be parts if nothing that happens elsewhere reaches into them: no signal and no condition waits there, and
+ * nothing there can be compensated later or compensates outside.
  */
-function isPartable(process: ProcessDefinition, node: Activity): boolean {
+function callsInParts(process: ProcessDefinition, node: Activity): readonly CallActivity[] | null {
   const { loop } = node;
-  return loop?.kind === 'multiInstance' && !loop.isSequential && isSelfContained(process, node);
+  if (loop?.kind !== 'multiInstance' || loop.isSequential) return null;
+  const inside = nodesInside(process, node);
+  if (inside.some((child) => isReachedInto(child) || compensatesOutside(process, child))) return null;
+  const calls = inside.filter(isCall);
+  return calls.length > 0 && inside.some(waitsForMessage) ? null : orNone(calls);
 }
 
-function isSelfContained(process: ProcessDefinition, node: FlowNode): boolean {
-  if (node.kind === 'callActivity') return false;
-  if (node.kind !== 'subProcess') return true;
-  return node.children.every((id) => {
+function nodesInside(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+  if (node.kind !== 'subProcess') return NONE;
+  return node.children.flatMap((id) => {
     const child = process.nodes.get(id);
-    return (
-      child !== undefined &&
-      !('triggers' in child && child.triggers.some(reachesInside)) &&
-      nestedThrowsOf(child).every(
-        ({ activityId, nested }) =>
-          activityId === null && nested?.insideIds.every((each) => node.children.includes(each)),
-      ) &&
-      isSelfContained(process, child)
-    );
+    return child === undefined ? [] : [child, ...nodesInside(process, child)];
   });
+}
+
+function compensatesOutside(process: ProcessDefinition, node: FlowNode): boolean {
+  const isBeside = (id: string): boolean => process.nodes.get(id)?.parentId === node.parentId;
+  return !nestedThrowsOf(node).every(
+    ({ activityId, nested }) => activityId === null && nested?.insideIds.every(isBeside),
+  );
+}
+
+function isCall(node: FlowNode): node is CallActivity {
+  return node.kind === 'callActivity';
+}
+
+function isReachedInto(node: FlowNode): boolean {
+  return 'triggers' in node && node.triggers.some(reachesInside);
+}
+
+/** Parts would gain nothing, because a message reads them all. And the Camunda 7 API searches only the first hundred. */
+function waitsForMessage(node: FlowNode): boolean {
+  return messageTriggersOf(node).length > 0;
 }
 
 function nestedThrowsOf(node: FlowNode): readonly CompensationThrow[] {

@@ -26,7 +26,7 @@ export interface LiveScope {
   readonly graph: Graph;
   readonly deploymentId: string;
   /** The part that stores it, or null. */
-  readonly partId: number | null;
+  partId: number | null;
   /** The token that waits for it to end; null for the root. */
   owner: LiveToken | null;
   variables: Context;

@@ -1,0 +1,72 @@
+/**
+ * Decides whether the frames of a parallel multi-instance activity are stored as parts (S6), or in the snapshot.
+ *
+ * The activity's own model does not always say: a called process is found only when it starts, and a migration changes
+ * the model. Frames that turn out not to fit are merged into the snapshot. Their keys, timers and user tasks still name
+ * the part. That is harmless, because every turn has the snapshot.
+ */
+import type { CallActivity } from '../../../definitions/model/model.ts';
+import { memorySize } from '../../../definitions/values/memory-size.ts';
+import { graphOf } from '../state/graph.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { collectsOutput } from '../state/loop-facts.ts';
+import type { Step } from '../state/step.ts';
+
+/**
+ * The `memorySize` of the variables that a called process may begin with in a part. Each part holds a copy, whereas the
+ * snapshot stores a large value once. A guess: such a copy costs a turn about a millisecond.
+ */
+const MAX_GIVEN_BYTES = 65_536;
+
+/** Whether the frames of the activity at the token can be parts. */
+export function fitsInParts(step: Step, { scope, elementId }: LiveToken): boolean {
+  return (
+    scope.partId === null && callsFit(step, scope.deploymentId, scope.graph.facts(elementId).callsInParts)
+  );
+}
+
+/** To be called for the scope of a called process, before anything waits in it. @throws NeedsParts */
+export function mergeUnfitCall(step: Step, { partId, deploymentId, graph, variables }: LiveScope): void {
+  const part = partId === null ? undefined : step.parts.get(partId);
+  if (part === undefined) return;
+  if (!callsFit(step, deploymentId, graph.callsInParts) || memorySize(variables) > MAX_GIVEN_BYTES)
+    mergeParts(step, part.owner);
+}
+
+/** To be called after a migration, before the events of the new model are armed. */
+export function mergeUnfitParts(step: Step): void {
+  for (const token of step.tokens.values())
+    if (token.loop?.isParted === true && !fitsInParts(step, token)) mergeParts(step, token);
+  for (const scope of step.scopes.values()) if (scope.kind === 'called') mergeUnfitCall(step, scope);
+}
+
+/**
+ * A call that starts in a later turn must be known now: it names a process of its own deployment, which fits too. That turn
+ * may run on a replica of release 0.1.0, which merges nothing.
+ */
+function callsFit(step: Step, deploymentId: string, calls: readonly CallActivity[] | null): boolean {
+  if (calls === null) return false;
+  const reached = new Set(calls);
+  for (const { called, binding } of reached) {
+    if (called.kind !== 'process' || binding !== 'caller') return false;
+    const process = step.context.calls?.get(deploymentId, called.processId) ?? null;
+    const further = process === null ? null : graphOf(process).callsInParts;
+    if (further === null) return false;
+    for (const call of further) reached.add(call);
+  }
+  return true;
+}
+
+function mergeParts(step: Step, owner: LiveToken): void {
+  if (owner.loop === null) return;
+  const collects = collectsOutput(owner);
+  const parts = step.partsOf(owner, collects);
+  const outputs = parts.flatMap(({ index, output }) =>
+    output === undefined ? [] : [[index, output] as const],
+  );
+  owner.loop = { ...owner.loop, isParted: false, outputs: collects ? new Map(outputs) : null };
+  const ids = new Set(parts.map(({ id }) => id));
+  for (const id of ids) step.parts.delete(id);
+  for (const scope of step.scopes.values())
+    if (scope.partId !== null && ids.has(scope.partId)) scope.partId = null;
+}
