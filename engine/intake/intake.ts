@@ -304,20 +304,25 @@ export class Intake
   }
 
   completeTask(completion: TaskCompletion): Promise<TaskCompleted> {
-    return this.#complete(completion, completion.taskId);
+    return this.#complete(completion, this.#shardOf(completion.taskId));
   }
 
   /** Through one shard: they share commits, and never contend for an instance that several of them reach. */
   completeTasks(
     completions: readonly TaskCompletion[],
   ): Promise<readonly PromiseSettledResult<TaskCompleted>[]> {
-    const shardKey = completions[0]?.taskId ?? '';
+    const shardKey = this.#shardOf(completions[0]?.taskId ?? '');
     return Promise.allSettled(completions.map((completion) => this.#complete(completion, shardKey)));
   }
 
   raiseBpmnError({ code, message, variables, ...lock }: TaskBpmnError): Promise<TaskCompleted> {
     const bpmnError = { code, message, variables };
-    return this.#settle({ kind: 'task', ...lock, result: null, bpmnError }, lock.taskId);
+    return this.#settle({ kind: 'task', ...lock, result: null, bpmnError }, this.#shardOf(lock.taskId));
+  }
+
+  /** The task's instance, if it is known. In two batches, tasks of one instance would keep finding it locked. */
+  #shardOf(taskId: string): string {
+    return this.#remembered.instanceOf(taskId) ?? taskId;
   }
 
   #complete(completion: TaskCompletion, shardKey: string): Promise<TaskCompleted> {

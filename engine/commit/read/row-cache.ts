@@ -89,6 +89,11 @@ export class RowCache {
     }
   }
 
+  /** Undefined: the task is not cached. */
+  instanceOf(taskId: string): string | undefined {
+    return this.#tasks.get(taskId)?.instanceId;
+  }
+
   /** One for each settlement of the batch; null: it must read. */
   take({ settlements, instanceIds }: Known): readonly KnownCall[] | null {
     const nowMs = this.#nowMs();
