@@ -14,7 +14,7 @@ import { isDocumentation, StructureCheck } from './bpmn/check-structure.ts';
 import { Expressions } from './bpmn/expressions.ts';
 import { buildGraph, type GraphDraft } from './bpmn/graph.ts';
 import { BPMN_NAMESPACE } from './bpmn/namespaces.ts';
-import { readBpmnXml } from './bpmn/read-bpmn-xml.ts';
+import { bpmnXmlSteps } from './bpmn/read-bpmn-xml.ts';
 import { bpmnChildren, booleanOf, label, nameOf, placeOf, type ReadContext } from './bpmn/read-context.ts';
 import { readScopeVariables } from './bpmn/read-data.ts';
 import { readNode } from './bpmn/read-nodes.ts';
@@ -66,7 +66,7 @@ export function* bpmnSteps(
   file: PackageFile,
   { decisions = DecisionDirectory.empty, maxExpressionLength = Infinity, ...allowed }: BpmnOptions,
 ): Steps<BpmnResult> {
-  const xml = readBpmnXml(file);
+  const xml = yield* bpmnXmlSteps(file);
   if (xml.document === null) {
     return { processes: [], findings: xml.findings, expressions: [], channelRequests: [] };
   }
@@ -189,7 +189,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
       nodes.set(node.id, deepFreeze(withSharedParts(node)));
     }
   }
-  checkGraph(context, process, graph, nodes);
+  yield* checkGraph(context, process, graph, nodes);
   const variables = readScopeVariables(context, process);
   const versionTag = versionTagOf(process);
   return Object.freeze({

@@ -5,6 +5,7 @@
  * check-events.ts.
  * Source: BPMN 2.0.2 §10.2 (activities), §10.5 (events), §10.6 (gateways), §13 (execution).
  */
+import type { Steps } from '../../base/steps.ts';
 import type { FlowNode } from '../model/model.ts';
 import { findAttribute, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
@@ -20,16 +21,17 @@ const BRANCHING = new Set(['exclusiveGateway', 'inclusiveGateway', 'complexGatew
 /** After these BPMN evaluates no condition; after every other flow node it does. BPMN 2.0.2 §8.4.13, §13.3.1. */
 const UNCONDITIONAL = new Set(['parallelGateway', 'eventBasedGateway']);
 
-export function checkGraph(
+export function* checkGraph(
   context: ReadContext,
   process: XmlElement,
   graph: GraphDraft,
   models: ReadonlyMap<string, FlowNode>,
-): void {
+): Steps<void> {
   const check: CheckContext = { context, graph, models };
   checkProcessStart(check, process);
   checkLinks(check);
   for (const draft of graph.nodes.values()) {
+    yield;
     checkEventNode(check, draft);
     checkOutgoing(check, draft);
     checkInstantiating(check, draft);
@@ -45,6 +47,7 @@ export function checkGraph(
     duplicateCatches(check, draft.boundaryEventIds, `boundary event of ${label(draft.element)}`);
   }
   warnUnreachable(check);
+  yield;
 }
 
 /** Conditions and the default, of the node's outgoing flows. */

@@ -5,6 +5,7 @@
  * X2 Prefixes carry no meaning: every name is a namespace and a local name.
  */
 import type { Finding } from '../../base/engine-error.ts';
+import { runAtOnce, type Steps } from '../../base/steps.ts';
 import type { PackageFile } from '../package-file.ts';
 import { xmlBounds } from './bounds.ts';
 import { decodeXmlBytes, type XmlFault } from './decode-bytes.ts';
@@ -24,6 +25,10 @@ export type XmlResult =
  * namespace of an element and one of its attributes. Default: every value is as it was written.
  */
 export function readXml(file: PackageFile, isCollapsed: IsCollapsed = () => false): XmlResult {
+  return runAtOnce(xmlSteps(file, isCollapsed));
+}
+
+export function* xmlSteps(file: PackageFile, isCollapsed: IsCollapsed): Steps<XmlResult> {
   const { path, content } = file;
   if (content.byteLength > xmlBounds.maxBytes) {
     const message = `the file has ${content.byteLength} bytes, the limit is ${xmlBounds.maxBytes}`;
@@ -35,7 +40,7 @@ export function readXml(file: PackageFile, isCollapsed: IsCollapsed = () => fals
   }
   const lines = new LineIndex(decoded.text);
   const tree = new TreeBuilder(isCollapsed);
-  const faults = checkWellFormed(decoded.text, path, lines, tree);
+  const faults = yield* checkWellFormed(decoded.text, path, lines, tree);
   if (faults.length > 0 || tree.root === null) {
     return refuse(faults);
   }

@@ -8,6 +8,7 @@
  */
 import type * as Saxes from 'saxes';
 import { commonJs } from '../../base/load-package.ts';
+import type { Steps } from '../../base/steps.ts';
 import { xmlBounds } from './bounds.ts';
 import type { XmlCode } from './codes.ts';
 import type { XmlFault } from './decode-bytes.ts';
@@ -19,16 +20,19 @@ const { SaxesParser } = commonJs('saxes') as typeof Saxes;
 
 const RESERVED_NAMES = new Set(['__proto__', 'constructor', 'prototype']);
 
+/** Characters between two pauses: some tens of milliseconds of work. */
+const STEP_LENGTH = 65_536;
+
 /** Ends the scan from inside a handler. */
 class ScanStopped extends Error {}
 
 /** Returns the errors of the text, and gives its elements to `tree`. The tree is whole only if there is no error. */
-export function checkWellFormed(
+export function* checkWellFormed(
   text: string,
   file: string,
   lines: LineIndex,
   tree: TreeBuilder,
-): readonly XmlFault[] {
+): Steps<readonly XmlFault[]> {
   if (text.trim() === '') {
     const message = 'the file is empty; export the model again';
     return [{ code: 'SUTRA.XML.EMPTY', message, place: { file, line: 1, column: 1 } }];
@@ -38,7 +42,7 @@ export function checkWellFormed(
     const message = 'a document type declaration is not read; remove the <!DOCTYPE …>';
     return [{ code: 'SUTRA.XML.DOCTYPE_FORBIDDEN', message, place: { file, ...lines.placeAt(doctypeAt) } }];
   }
-  return new Scan(text, file, lines, tree).run();
+  return yield* new Scan(text, file, lines, tree).run();
 }
 
 /** The offset of a document type declaration in the prolog, the only place where XML allows one. */
@@ -86,7 +90,7 @@ class Scan {
     this.#lines = lines;
   }
 
-  run(): readonly XmlFault[] {
+  *run(): Steps<readonly XmlFault[]> {
     const parser = this.#parser;
     parser.on('error', (error) => this.#onError(error));
     parser.on('xmldecl', ({ version }) => {
@@ -118,7 +122,11 @@ class Scan {
     parser.on('text', (text) => this.#tree.text(text));
     parser.on('cdata', (text) => this.#tree.text(text));
     try {
-      parser.write(this.#text).close();
+      for (let at = 0; at < this.#text.length; at += STEP_LENGTH) {
+        parser.write(this.#text.slice(at, at + STEP_LENGTH));
+        yield;
+      }
+      parser.close();
     } catch (error) {
       if (!(error instanceof ScanStopped)) {
         throw error;

@@ -8,7 +8,7 @@ import {
   type XmlDocument,
   type XmlElement,
 } from '../../../definitions/xml/document.ts';
-import { readXml } from '../../../definitions/xml/read-xml.ts';
+import { readXml, xmlSteps } from '../../../definitions/xml/read-xml.ts';
 import { readBoolean } from '../../../definitions/xml/schema-values.ts';
 
 const utf8 = (text: string): Uint8Array => new TextEncoder().encode(text);
@@ -466,4 +466,23 @@ describe('a value that a schema collapses', () => {
       assert.equal(readBoolean(text), value);
     });
   }
+});
+
+test('a long file is read with pauses, wherever in an element they fall', () => {
+  // 23 characters, a prime, so the pauses fall on each of them in turn.
+  const piece = '<b k="\u{1F600}">\n&amp;x</b>'.padEnd(23);
+  const text = `<a>${piece.repeat(70_000)}</a>`;
+  const steps = xmlSteps({ path: 'a.xml', content: utf8(text) }, () => false);
+  let pauseCount = 0;
+  let step = steps.next();
+  for (; step.done !== true; step = steps.next()) pauseCount += 1;
+  assert.ok(pauseCount >= 23);
+  const { children } = step.value.document.root;
+  assert.deepEqual([piece.length, children.length], [23, 70_000]);
+  const isWhole = (child: XmlElement, index: number): boolean =>
+    child.text === '\n&x' && attributeOf(child, 'k') === '\u{1F600}' && child.offset === 3 + 23 * index;
+  assert.equal(
+    children.findIndex((child, index) => !isWhole(child, index)),
+    -1,
+  );
 });
