@@ -1,11 +1,12 @@
 /** Millions of orders through the same tables: whether they slow down what comes later. */
 import { withClient, type OwnDatabase } from '../engine-process.ts';
-import { claimsText, measureClaims, type Claims } from './claims.ts';
+import { measureClaims, type Claims } from './claims.ts';
 import { ratio, say, spread } from './figures.ts';
 import { runLoop, type LoopInterval } from './load-process.ts';
 import type { GrowthOptions } from './options.ts';
 import { MEASURED, rowsPackage } from './packages.ts';
 import { checkAllEnded, deploy, holdDatabase, settle, withEngine } from './resources.ts';
+import { age } from './seed.ts';
 
 /** Compared at each end: six intervals, three minutes by default. Fewer in a run that is short. */
 const COMPARED = 6;
@@ -26,7 +27,11 @@ export async function measureChurn(server: string, options: GrowthOptions): Prom
   const claims: Claims[] = [];
   const intervals = await withEngine(database, options.engineEnv, async (engine) => {
     await deploy(engine, [await rowsPackage()]);
-    claims.push(await measureClaims(database, engine, options, MEASURED.pull));
+    const claim = async (when: string): Promise<void> => {
+      claims.push(sayClaims(when, await measureClaims(database, engine, options, MEASURED.pull)));
+    };
+    await claim('begin');
+    if (options.agedOrders > 0) await age(database, options.agedOrders);
     await settle(database);
     const measured = await runLoop(
       engine.url,
@@ -47,7 +52,9 @@ export async function measureChurn(server: string, options: GrowthOptions): Prom
       },
     );
     // At once, behind all that is deleted and not yet vacuumed.
-    claims.push(await measureClaims(database, engine, options, MEASURED.pull));
+    await claim('end');
+    await settle(database);
+    await claim('settled');
     return measured;
   });
   await checkAllEnded(database);
@@ -62,9 +69,18 @@ export async function measureChurn(server: string, options: GrowthOptions): Prom
   say('churn', `orders        ${String(intervals.at(-1)?.completedCount ?? 0)}`);
   say('churn', `orders/s      first ${spread(first, 0)}   last ${spread(last, 0)}`);
   say('churn', `orders/s      last / first ${throughputRatio.toFixed(2)}   target >= 0.85`);
-  const [begin, end] = [claims.slice(0, 1), claims.slice(1)];
-  say('churn', `claim         begin ${claimsText(begin)}   end ${claimsText(end)}`);
+  const [begin = NaN, end = NaN, settled = NaN] = claims.map(({ p99 }) => p99);
+  say('churn', `claim p99     end / begin ${(end / begin).toFixed(2)}   target <= 2`);
+  say('churn', `claim p99     after a vacuum and a checkpoint / begin ${(settled / begin).toFixed(2)}`);
   return { throughputRatio, claims, intervals, tables };
+}
+
+function sayClaims(when: string, claims: Claims): Claims {
+  const { fetchCount, p50, p99, max, waits } = claims;
+  const times = `p50 ${p50.toFixed(1)}, p99 ${p99.toFixed(1)}, max ${max.toFixed(1)} ms`;
+  say('churn', `claim ${when.padEnd(7)}`, `${String(fetchCount)} fetches`, times);
+  say('churn', `claim ${when.padEnd(7)}`, `the slowest 1 % met: ${waits}`);
+  return claims;
 }
 
 function sayInterval({ completedCount, perSecond, engineCpuMsPerOrder }: LoopInterval): void {

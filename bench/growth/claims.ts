@@ -1,7 +1,8 @@
 /** How long a fetch takes that finds work: 16 workers, 5 tasks a fetch. */
 import { withClient, type MeasuredEngine, type OwnDatabase } from '../engine-process.ts';
+import { waitsText, withWaitSamples } from './claim-waits.ts';
 import { median, percentile, spread } from './figures.ts';
-import { runClaims } from './load-process.ts';
+import { runClaims, type ClaimResult } from './load-process.ts';
 import type { GrowthOptions } from './options.ts';
 import { MEASURED } from './packages.ts';
 
@@ -9,6 +10,10 @@ import { MEASURED } from './packages.ts';
 export interface Claims {
   readonly p50: number;
   readonly p99: number;
+  readonly max: number;
+  readonly fetchCount: number;
+  /** What the slowest hundredth of the fetches waited for. */
+  readonly waits: string;
 }
 
 /** Parked before a measurement where there is no backlog. */
@@ -21,19 +26,22 @@ export async function measureClaims(
   { claimBlocks, claimFetches }: GrowthOptions,
   channel: string,
 ): Promise<Claims> {
-  const latencies: number[] = [];
-  for (let block = 0; block < claimBlocks; block += 1) {
-    const { latenciesMs, taskIds } = await runClaims(engine.url, {
-      channel,
-      workers: 16,
-      maxTasks: 5,
-      fetches: claimFetches,
-      park: channel === MEASURED.pull ? { path: MEASURED.path, orders: PARKED_ORDERS } : null,
-    });
-    latencies.push(...latenciesMs);
-    await unlock(database, taskIds);
-  }
-  return { p50: percentile(latencies, 0.5), p99: percentile(latencies, 0.99) };
+  const load = { channel, workers: 16, maxTasks: 5, fetches: claimFetches };
+  const [blocks, samples] = await withWaitSamples(database, async () => {
+    const park = { path: MEASURED.path, orders: PARKED_ORDERS };
+    if (channel === MEASURED.pull) return runClaims(engine.url, { ...load, blocks: claimBlocks, park });
+    const results: ClaimResult[] = [];
+    while (results.length < claimBlocks) {
+      results.push(...(await runClaims(engine.url, { ...load, blocks: 1, park: null })));
+      await unlock(database, results.at(-1)?.taskIds ?? []);
+    }
+    return results;
+  });
+  const intervals = blocks.flatMap((block) => block.intervals);
+  const latencies = intervals.map(([fromMs, toMs]) => toMs - fromMs);
+  const [p50, p99, max] = [percentile(latencies, 0.5), percentile(latencies, 0.99), percentile(latencies, 1)];
+  const slowest = intervals.filter(([fromMs, toMs]) => toMs - fromMs >= p99);
+  return { p50, p99, max, fetchCount: latencies.length, waits: waitsText(samples, slowest) };
 }
 
 /** As RELEASE_LOCKS does it. */

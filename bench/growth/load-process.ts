@@ -36,13 +36,16 @@ export interface ClaimOptions {
   readonly channel: string;
   readonly workers: number;
   readonly maxTasks: number;
+  /** In each block. */
   readonly fetches: number;
+  readonly blocks: number;
   /** Orders that are sent before, and completed afterwards. Null: the tasks are there, and stay locked. */
   readonly park: { readonly path: string; readonly orders: number } | null;
 }
 
 export interface ClaimResult {
-  readonly latenciesMs: readonly number[];
+  /** Of each fetch, as `Date.now` counts. */
+  readonly intervals: readonly (readonly [fromMs: number, toMs: number])[];
   /** Those that are left locked. */
   readonly taskIds: readonly string[];
 }
@@ -60,9 +63,9 @@ export async function runThroughput(url: string, options: object): Promise<Throu
   return answer as Throughput;
 }
 
-export async function runClaims(url: string, options: ClaimOptions): Promise<ClaimResult> {
-  const [answer] = await runLoad('growth/load.ts', url, 'claims', options);
-  return answer as ClaimResult;
+/** One result for each block. */
+export async function runClaims(url: string, options: ClaimOptions): Promise<readonly ClaimResult[]> {
+  return (await runLoad('growth/load.ts', url, 'claims', options)) as readonly ClaimResult[];
 }
 
 /** The intervals. @param onEvent hears of each event as it comes */

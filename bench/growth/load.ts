@@ -106,11 +106,16 @@ class Loop {
   }
 }
 
-async function claims(options: ClaimOptions): Promise<ClaimResult> {
-  const { channel, workers, maxTasks, fetches, park } = options;
-  const client = new HttpClient(baseUrl, workers);
+async function claims(options: ClaimOptions): Promise<void> {
+  const client = new HttpClient(baseUrl, options.workers);
   // Connections are made before anything is measured.
-  await Promise.all(Array.from({ length: workers }, () => client.get('/sutra/health/ready')));
+  await Promise.all(Array.from({ length: options.workers }, () => client.get('/sutra/health/ready')));
+  for (let block = 0; block < options.blocks; block += 1) print(await claimBlock(client, options));
+  client.close();
+}
+
+async function claimBlock(client: HttpClient, options: ClaimOptions): Promise<ClaimResult> {
+  const { channel, workers, maxTasks, fetches, park } = options;
   if (park !== null) {
     let parked = 0;
     const sender = async (): Promise<void> => {
@@ -121,9 +126,9 @@ async function claims(options: ClaimOptions): Promise<ClaimResult> {
       }
     };
     await Promise.all(Array.from({ length: workers }, sender));
-    await sleep(500);
+    await sleep(100);
   }
-  const latenciesMs: number[] = [];
+  const intervals: [number, number][] = [];
   const taken: [workerId: string, task: Task][] = [];
   let begun = 0;
   const worker = async (index: number): Promise<void> => {
@@ -133,15 +138,14 @@ async function claims(options: ClaimOptions): Promise<ClaimResult> {
       begun += 1;
       const startedAt = performance.now();
       const tasks = await fetchTasks(client, body);
-      latenciesMs.push(performance.now() - startedAt);
+      intervals.push([performance.timeOrigin + startedAt, performance.timeOrigin + performance.now()]);
       if (tasks.length < maxTasks) throw new Error(`a claim got ${String(tasks.length)} tasks of a backlog`);
       for (const task of tasks) taken.push([workerId, task]);
     }
   };
   await Promise.all(Array.from({ length: workers }, (_, index) => worker(index)));
   if (park !== null) await completeAll(client, channel, taken, park.orders);
-  client.close();
-  return { latenciesMs, taskIds: park === null ? taken.map(([, { id }]) => id) : [] };
+  return { intervals, taskIds: park === null ? taken.map(([, { id }]) => id) : [] };
 }
 
 /** What was taken, and what is still parked of `count`. */
@@ -177,5 +181,5 @@ function print(line: LoopEvent | ClaimResult): void {
 }
 
 if (mode === 'loop') await new Loop(JSON.parse(optionsText) as LoopOptions).run();
-else if (mode === 'claims') print(await claims(JSON.parse(optionsText) as ClaimOptions));
+else if (mode === 'claims') await claims(JSON.parse(optionsText) as ClaimOptions);
 else throw new Error(`no mode ${mode}`);

@@ -1,7 +1,7 @@
 /** What the command line of `npm run bench:growth` says. */
 import { parseArgs } from 'node:util';
 
-export const growthParts = ['rows', 'channels', 'churn'] as const;
+export const growthParts = ['rows', 'channels', 'calls', 'model', 'churn'] as const;
 export type GrowthPart = (typeof growthParts)[number];
 
 export interface GrowthOptions {
@@ -21,7 +21,10 @@ export interface GrowthOptions {
   readonly channels: number;
   readonly packages: number;
   readonly senders: number;
+  readonly modelTasks: number;
   readonly units: number;
+  /** Of `churn`: ended orders that are copied in by SQL before the load. */
+  readonly agedOrders: number;
   readonly withoutAutovacuum: boolean;
   /** Beside the database, for every engine. */
   readonly engineEnv: Readonly<Record<string, string>>;
@@ -30,7 +33,7 @@ export interface GrowthOptions {
 export const usage = `npm run bench:growth -- [options]
 
   --parts a,b          of ${growthParts.join(', ')} (all)
-  --rounds N           rounds of rows and channels, each of both sides in turn (3)
+  --rounds N           rounds of rows, channels and calls, each of both sides in turn (3)
   --seconds N          measured in each round (10)
   --warm-up N          seconds before each measurement (12)
   --tasks N            rows: parked tasks of the large database (1000000)
@@ -41,7 +44,9 @@ export const usage = `npm run bench:growth -- [options]
   --channels N         channels: pull channels, each with a process (1000)
   --packages N         channels: packages that they are deployed in (10)
   --senders N          channels: sends under way at once; bench:peers has 64, which keep the workers busy (32)
+  --model-tasks N      model: its tasks (80000)
   --units N            churn: orders (2000000)
+  --aged N             churn: ended orders that SQL adds before those; much quicker than running them (none)
   --report N           churn: seconds between two lines (30)
   --without-autovacuum churn: also on a server that has it switched off
   --engine JSON        more environment of the engines ({})
@@ -67,7 +72,9 @@ export function readOptions(args: readonly string[]): GrowthOptions | 'help' {
       channels: text('1000'),
       packages: text('10'),
       senders: text('32'),
+      'model-tasks': text('80000'),
       units: text('2000000'),
+      aged: { type: 'string' },
       report: text('30'),
       engine: text('{}'),
     },
@@ -86,7 +93,9 @@ export function readOptions(args: readonly string[]): GrowthOptions | 'help' {
     channels: numberOf('channels', values.channels),
     packages: numberOf('packages', values.packages),
     senders: numberOf('senders', values.senders),
+    modelTasks: numberOf('model-tasks', values['model-tasks']),
     units: numberOf('units', values.units),
+    agedOrders: values.aged === undefined ? 0 : numberOf('aged', values.aged),
     reportSeconds: numberOf('report', values.report),
     withoutAutovacuum: values['without-autovacuum'],
     engineEnv: JSON.parse(values.engine) as Record<string, string>,

@@ -34,9 +34,6 @@ export async function rowsPackage(): Promise<Files> {
     ).join('\n');
   const backlog = ({ pull }: OrderChannels): string =>
     `steps:\n  - start: ${pull}-in\n    variable: order\n  - parallel:\n${branches(pull)}\n`;
-  const inbound = (name: string, path: string): string =>
-    `  - { name: ${name}, transport: http, bind: 'POST ${path}', ack-mode: on-persist }\n`;
-  const pulled = (name: string): string => `  - { name: ${name}, transport: pull }\n`;
   return {
     'package.yaml': "labels: { tenant: bench, module: growth, version: '1.0.0' }\n",
     'channels.yaml': [
@@ -93,6 +90,73 @@ export async function channelPackages(count: number, packageCount: number): Prom
     files['channels.yaml'] = channels;
     return files;
   });
+}
+
+/** Where instances begin that call a process for each item: one with a task, or one that ends at once. */
+export const CALLS = {
+  paths: { task: '/channels/growth-calls-task', empty: '/channels/growth-calls-empty' },
+  pull: 'growth-calls',
+};
+
+export function callsPackage(): Files {
+  const caller = (name: string): string =>
+    processText(`bench-order-${name}`, name, [
+      `<callActivity id="each" calledElement="child-${name}">
+        <extensionElements><q:param name="item" expression="item"/><q:output variable="score" expression="item.count"/></extensionElements>
+        <multiInstanceLoopCharacteristics><extensionElements>
+          <q:loop collection="order.items" item="item" output="scores" outputItem="score"/>
+        </extensionElements></multiInstanceLoopCharacteristics>
+      </callActivity>`,
+    ]);
+  const task = `<serviceTask id="ask" implementation="channel:${CALLS.pull}">
+    <extensionElements><q:param name="item" expression="item"/><q:output variable="score"/></extensionElements>
+  </serviceTask>`;
+  return {
+    'package.yaml': "labels: { tenant: bench, module: calls, version: '1.0.0' }\n",
+    'channels.yaml': `channels:\n${inbound('task', CALLS.paths.task)}${inbound('empty', CALLS.paths.empty)}${pulled(CALLS.pull)}`,
+    'bpmn/task.bpmn': caller('task'),
+    'bpmn/empty.bpmn': caller('empty'),
+    'bpmn/child-task.bpmn': processText('child-task', null, [task]),
+    'bpmn/child-empty.bpmn': processText('child-empty', null, []),
+  };
+}
+
+export const LARGE_PATH = '/channels/growth-large';
+
+/** One process: a user task, at which its instances stop, and then `taskCount` plain tasks in a row. */
+export function largePackage(taskCount: number): Files {
+  const tasks = Array.from({ length: taskCount }, (_, index) => `<task id="t${String(index)}"/>`);
+  return {
+    'package.yaml': "labels: { tenant: bench, module: large, version: '1.0.0' }\n",
+    'channels.yaml': `channels:\n${inbound('large', LARGE_PATH)}`,
+    'bpmn/large.bpmn': processText('large', 'large', ['<userTask id="wait"/>', ...tasks]),
+  };
+}
+
+/** A process whose activities follow one another. @param channel that starts it; null: it is called */
+function processText(id: string, channel: string | null, activities: readonly string[]): string {
+  const trigger =
+    channel === null
+      ? ''
+      : `<extensionElements><q:source channel="${channel}" name="order"/></extensionElements><messageEventDefinition/>`;
+  const nodes = [`<startEvent id="start">${trigger}</startEvent>`, ...activities, '<endEvent id="end"/>'];
+  const ids = nodes.map((node) => /id="([^"]+)"/.exec(node)?.[1] ?? '');
+  const flows = ids
+    .slice(1)
+    .map(
+      (to, index) =>
+        `<sequenceFlow id="f${String(index)}" sourceRef="${ids[index] ?? ''}" targetRef="${to}"/>`,
+    );
+  return `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" id="definitions" targetNamespace="urn:bench">
+<process id="${id}" isExecutable="true">\n${[...nodes, ...flows].join('\n')}\n</process></definitions>\n`;
+}
+
+function inbound(name: string, path: string): string {
+  return `  - { name: ${name}, transport: http, bind: 'POST ${path}', ack-mode: on-persist }\n`;
+}
+
+function pulled(name: string): string {
+  return `  - { name: ${name}, transport: pull }\n`;
 }
 
 /** Writes a package to a folder of its own, and removes it behind `use`. */

@@ -1,14 +1,16 @@
 /**
- * `npm run bench:growth`: whether it stays as fast with many rows, with many channels, and after many orders, on the
- * PostgreSQL of SUTRA_TEST_DATABASE_URL. Prints lines and writes bench/results/growth-<time>.json. See bench/README.md.
+ * `npm run bench:growth`: whether it stays as fast with many rows, with many channels, with wide and large models, and after
+ * many orders, on the PostgreSQL of SUTRA_TEST_DATABASE_URL. Prints lines and writes bench/results/growth-<time>.json. See bench/README.md.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { root } from '../engine-process.ts';
 import { readServer } from '../peers/database.ts';
+import { measureCalls } from './calls.ts';
 import { measureChannels } from './channels.ts';
 import { measureChurn } from './churn.ts';
+import { measureModel } from './model.ts';
 import { readOptions, usage, type GrowthOptions, type GrowthPart } from './options.ts';
 import { releaseAll } from './resources.ts';
 import { measureRows } from './rows.ts';
@@ -18,6 +20,8 @@ type Measure = (server: string, options: GrowthOptions) => Promise<unknown>;
 const measures: Readonly<Record<GrowthPart, Measure>> = {
   rows: measureRows,
   channels: measureChannels,
+  calls: measureCalls,
+  model: measureModel,
   churn: measureChurn,
 };
 

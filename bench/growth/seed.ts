@@ -103,6 +103,38 @@ export async function seed(
   });
 }
 
+/** What an ended order leaves behind. */
+const ENDED: typeof COPIED = [
+  {
+    table: 'instance',
+    owner: 'id',
+    changes: { id: 'seed.id', created_at: 'seed.at', updated_at: 'seed.at', ended_at: 'seed.at' },
+  },
+  { table: 'history', owner: 'instance_id', changes: { instance_id: 'seed.id', at: 'seed.at' } },
+  {
+    table: 'inbox',
+    owner: 'instance_id',
+    changes: { instance_id: 'seed.id', dedup_key: "seed.id || ':call-3'", received_at: 'seed.at' },
+  },
+  {
+    table: 'receipt',
+    owner: 'instance_id',
+    changes: { task_id: 'seed.id', instance_id: 'seed.id', created_at: 'seed.at' },
+  },
+];
+
+/** Adds `count` copies of an order that has ended. */
+export function age(database: OwnDatabase, count: number): Promise<void> {
+  return withClient(database.url, async (client) => {
+    await client.query('SET synchronous_commit = off');
+    await client.query(ID_AT);
+    const { rows } = await client.query<{ id: string }>(
+      'SELECT id FROM instance WHERE ended_at IS NOT NULL LIMIT 1',
+    );
+    await multiply(client, rows[0]?.id ?? '', 'ended', count, ENDED);
+  });
+}
+
 /** The ids of one instance of each process. */
 async function sendTemplates({ url }: MeasuredEngine): Promise<[string, string, string]> {
   const client = new HttpClient(url, 1);
@@ -124,7 +156,13 @@ CREATE FUNCTION pg_temp.id_at(at timestamptz, text text) RETURNS uuid LANGUAGE s
     || 'a' || substr(md5(text), 4, 15))::uuid
 $$`;
 
-async function multiply(client: pg.Client, instanceId: string, label: string, count: number): Promise<void> {
+async function multiply(
+  client: pg.Client,
+  instanceId: string,
+  label: string,
+  count: number,
+  tables = COPIED,
+): Promise<void> {
   await client.query(`
     CREATE TEMP TABLE seed AS
     SELECT n, pg_temp.id_at(at, '${label}' || n) AS id, md5('${label}-key' || n)::uuid::text AS key, at
@@ -133,7 +171,7 @@ async function multiply(client: pg.Client, instanceId: string, label: string, co
       SELECT now() - interval '${String(SPAN_DAYS)} days' * (1 - n / ${String(count)}::double precision) AS at
     ) AS spread
     ORDER BY n`);
-  for (const { table, owner, changes } of COPIED) await copy(client, instanceId, table, owner, changes);
+  for (const { table, owner, changes } of tables) await copy(client, instanceId, table, owner, changes);
   await client.query('DROP TABLE seed');
 }
 
