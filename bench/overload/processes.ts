@@ -37,6 +37,10 @@ export class ArrivalProcess {
     });
   }
 
+  get pid(): number {
+    return this.#child.pid ?? 0;
+  }
+
   go(): void {
     this.#child.send('go');
   }
@@ -53,6 +57,10 @@ export class WorkerProcess {
     this.#child.on('message', (message: WorkerMessage) => {
       if (message.kind === 'counts') this.counts = message.counts;
     });
+  }
+
+  get pid(): number {
+    return this.#child.pid ?? 0;
   }
 
   /** Resolves when every worker has finished what it had fetched. */

@@ -18,6 +18,8 @@ export interface OverloadFigures {
   readonly workers: WorkerCounts;
   /** Completions while orders were offered. */
   readonly completedMeanwhile: number;
+  /** Cores that the engine, the senders and the workers used meanwhile. */
+  readonly cores: readonly number[];
   /** Accepted and not completed, when nothing was offered any more. */
   readonly backlog: number;
   /** Until the backlog was gone; null: not in time. */
@@ -66,6 +68,8 @@ function loadLines({ seconds, factor, capacity, counts, ...rest }: OverloadFigur
   const rate = (count: number): string => `${(count / seconds).toFixed(0)}/s`;
   const sent = counts.offered - counts.notSent;
   const reached = sent / seconds / capacity;
+  const completed = rest.completedMeanwhile / seconds / capacity;
+  const [engine = '', senders = '', workers = ''] = rest.cores.map((share) => share.toFixed(2));
   return [
     figure(`capacity           ${capacity.toFixed(0)} orders/s in a closed loop`),
     goal(
@@ -81,10 +85,13 @@ function loadLines({ seconds, factor, capacity, counts, ...rest }: OverloadFigur
       `refused            ${rate(counts.refused)}, ${String(counts.refused)} in all, with 429 and Retry-After`,
     ),
     goal(`other answers      ${String(counts.failed)}${listed(rest.failures)}`, '0', counts.failed === 0),
-    figure(
-      `completed          ${rate(rest.completedMeanwhile)} meanwhile, ${(rest.completedMeanwhile / seconds / capacity).toFixed(2)} of capacity; ` +
+    goal(
+      `completed          ${rate(rest.completedMeanwhile)} meanwhile, ${completed.toFixed(2)} of capacity; ` +
         `tasks left behind ${String(rest.backlog)}`,
+      '>= 0.8',
+      completed >= 0.8,
     ),
+    figure(`cores used         engine ${engine}, senders ${senders}, workers ${workers}`),
     goal(
       `workers' calls     ${String(rest.workers.completionsRefused)} completions and ${String(rest.workers.fetchesRefused)} fetches refused with 429, ` +
         `${String(rest.workers.failed)} other failures${listed(rest.workerFailures)}`,

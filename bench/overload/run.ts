@@ -12,7 +12,7 @@ import { percentiles, worst } from './percentiles.ts';
 import { ArrivalProcess, endProcesses, runLoad, WorkerProcess } from './processes.ts';
 import { linesOf, type OverloadFigures, type Verified } from './report.ts';
 import { makeTarget, runCleanly, type OverloadTarget } from './target.ts';
-import { probeUntilRecovered, residentMb, Watch, type Probes } from './watch.ts';
+import { cpuSeconds, probeUntilRecovered, residentMb, Watch, type Probes } from './watch.ts';
 
 const { values: options } = parseArgs({
   options: {
@@ -89,11 +89,15 @@ async function measure(of: OverloadTarget, engine: MeasuredEngine): Promise<Over
   const pid = engine.process.pid ?? 0;
   const residentBeginMb = await residentMb(pid);
   const watch = new Watch(engine.url, pid);
+  const readCpu = (): Promise<number[]> =>
+    Promise.all([[pid], arrivals.map((one) => one.pid), [working.pid]].map(cpuSeconds));
+  const cpuBefore = await readCpu();
   const before = working.counts.completed;
   for (const one of arrivals) one.go();
   await Promise.all(arrivals.map(({ ended }) => ended));
   const endedAt = performance.now();
   const completedMeanwhile = working.counts.completed - before;
+  const cores = (await readCpu()).map((used, index) => (used - (cpuBefore[index] ?? 0)) / seconds);
   watch.stop();
   const probes = await probeUntilRecovered(engine.url, ROUND_TRIP_BOUND_MS, RECOVERY_PATIENCE_MS);
   const done = await Promise.all(arrivals.map((one) => one.done));
@@ -105,7 +109,7 @@ async function measure(of: OverloadTarget, engine: MeasuredEngine): Promise<Over
   const residentEndMb = await residentMb(pid);
   if (of.databaseUrl === null) await of.stop();
   return {
-    ...{ target: of.name, seconds, factor, capacity, counts, completedMeanwhile, drainedMs },
+    ...{ target: of.name, seconds, factor, capacity, counts, completedMeanwhile, cores, drainedMs },
     acceptedMs: worst(done.map(({ acceptedMs }) => acceptedMs)),
     refusedMs: worst(done.map(({ refusedMs }) => refusedMs)),
     lagMs: worst(done.map(({ lagMs }) => lagMs)),

@@ -15,9 +15,12 @@
  * Q5 `stop` refuses new turns, and resolves when every accepted turn is answered.
  * Q6 A message is refused if it would wait longer than `maxWaitMs`. The estimate uses the age of the oldest message, the
  *    queue's length and its drain rate. Latency thus stays bounded on a slow machine or a stalled database.
+ * Q7 A saturated engine finishes work before it begins more: see `Pacing`. Messages then leave the queue more slowly, so
+ *    Q6 refuses more of them.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Service } from '../ports/service.ts';
+import { Pacing } from './pacing.ts';
 import type { TurnAnswer, TurnRequest } from './turn.ts';
 import { WaitingTurns, type Batch } from './waiting-turns.ts';
 
@@ -67,6 +70,9 @@ const maxRoundMs = 5;
 const besideAfterMs = 5;
 const maxBusyShare = 0.5;
 
+/** A guess: short against the time over which `Pacing` averages. */
+const lookAgainMs = 2;
+
 function eventLoopShare(): () => number {
   let last = performance.eventLoopUtilization();
   return () => {
@@ -82,6 +88,7 @@ export class TurnQueue implements Service {
   readonly #nowMs: () => number;
   readonly #busyShare: () => number;
   readonly #waiting = new WaitingTurns<PendingTurn>();
+  readonly #pacing: Pacing;
   #batchCount = 0;
   #finishedCount = 0;
   /** What was refused since a batch last began or ended: thousands a second for the same reason cost one error. */
@@ -90,6 +97,8 @@ export class TurnQueue implements Service {
   #scheduledAt: number | null = null;
   /** Looks whether a small batch is to begin beside the one under way. */
   #besideTimer: NodeJS.Timeout | null = null;
+  /** Looks again at messages that are held back. */
+  #pacingTimer: NodeJS.Timeout | null = null;
   #inFlight = 0;
   #isStopping = false;
   #idle: (() => void)[] = [];
@@ -98,6 +107,11 @@ export class TurnQueue implements Service {
     this.#options = options;
     this.#nowMs = options.nowMs ?? (() => performance.now());
     this.#busyShare = options.busyShare ?? eventLoopShare();
+    this.#pacing = new Pacing({
+      maxWaitMs: options.maxWaitMs,
+      maxRoom: options.maxBatch,
+      busyShare: options.busyShare ?? eventLoopShare(),
+    });
   }
 
   get inFlight(): number {
@@ -201,6 +215,7 @@ export class TurnQueue implements Service {
   #push(turn: PendingTurn): void {
     const nowMs = this.#nowMs();
     this.#waiting.push(turn, nowMs);
+    if (turn.isContinuing) this.#pacing.continuingArrived();
     if (this.#scheduledAt !== null) return;
     this.#scheduledAt = nowMs;
     // After the current round of I/O events, so that what arrived together commits together.
@@ -216,16 +231,42 @@ export class TurnQueue implements Service {
   }
 
   #begin(): void {
-    const { maxConcurrent, minBeside, maxBatch } = this.#options;
+    const { maxConcurrent, minBeside } = this.#options;
     while (this.#batchCount < maxConcurrent) {
-      if (this.#waiting.count < (this.#batchCount === 0 ? 1 : minBeside)) {
+      const room = this.#room();
+      const heldCount = Math.max(0, this.#waiting.newCount - room);
+      if (heldCount > 0) this.#lookAgain();
+      if (this.#waiting.count - heldCount < (this.#batchCount === 0 ? 1 : minBeside)) {
         this.#considerBeside();
         return;
       }
-      const batch = this.#waiting.take(maxBatch, this.#nowMs());
-      if (batch.turns.length === 0) return;
-      void this.#run(batch);
+      if (!this.#beginBatch(room)) return;
     }
+  }
+
+  /** How many messages the next batch may take. */
+  #room(): number {
+    const nowMs = this.#nowMs();
+    return this.#pacing.room(this.#waiting.newWaitMs(nowMs), nowMs);
+  }
+
+  /** False: no turn could be taken. */
+  #beginBatch(room: number): boolean {
+    const newBefore = this.#waiting.newCount;
+    const batch = this.#waiting.take(this.#options.maxBatch, this.#nowMs(), room);
+    if (batch.turns.length === 0) return false;
+    this.#pacing.messagesTaken(newBefore - this.#waiting.newCount);
+    void this.#run(batch);
+    return true;
+  }
+
+  /** Not unref'd: senders wait for the answers. */
+  #lookAgain(): void {
+    if (this.#pacingTimer !== null) return;
+    this.#pacingTimer = setTimeout(() => {
+      this.#pacingTimer = null;
+      this.#begin();
+    }, lookAgainMs);
   }
 
   /** Begins a small batch beside the one under way, should that one still be under way then and the thread idle. */
@@ -240,8 +281,7 @@ export class TurnQueue implements Service {
         return;
       }
       if (this.#batchCount >= this.#options.maxConcurrent || this.#busyShare() > maxBusyShare) return;
-      const batch = this.#waiting.take(this.#options.maxBatch, this.#nowMs());
-      if (batch.turns.length > 0) void this.#run(batch);
+      this.#beginBatch(this.#room());
     }, besideAfterMs);
     this.#besideTimer.unref();
   }
@@ -251,14 +291,17 @@ export class TurnQueue implements Service {
     const { turns } = batch;
     this.#batchCount += 1;
     this.#refusals.clear();
+    let answers: readonly TurnAnswer[] = [];
     try {
-      const answers = await this.#options.run(turns.map(({ request }) => request));
+      answers = await this.#options.run(turns.map(({ request }) => request));
       turns.forEach((turn, index) => {
         this.#answer(turn, answers[index]);
       });
     } catch (error) {
       for (const turn of turns) turn.fail(error);
     } finally {
+      const nowMs = this.#nowMs();
+      turns.forEach((turn, index) => this.#pacing.left(turn.isContinuing, answers[index], nowMs));
       this.#batchCount -= 1;
       this.#finishedCount += 1;
       this.#refusals.clear();

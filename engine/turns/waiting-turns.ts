@@ -5,7 +5,8 @@
  * turn is a message from outside. Under overload, treating both alike would only pile up unfinished work, because
  * completions would wait behind an unlimited number of messages.
  *
- * W1 A batch takes continuing turns first. A quarter of its places is reserved for waiting new turns, so neither kind starves.
+ * W1 A batch takes continuing turns first. A quarter of its places is reserved for waiting new turns, unless the caller
+ *    allows fewer (`Pacing`).
  * W2 While there are continuing turns, a batch takes at most as many new turns as continuing ones, or `minNew` if that is
  *    more. A large batch of new turns would delay completions and add to the backlog.
  * W3 Turns with the same key are taken in their order of arrival, whatever their kind. A key is in one batch at a time.
@@ -103,6 +104,10 @@ export class WaitingTurns<Turn extends WaitingTurn> {
     return this.#continuing.count + this.#new.count;
   }
 
+  get newCount(): number {
+    return this.#new.count;
+  }
+
   /**
    * How long the oldest new turn has waited for its place; 0: none does. One that waits for its key is not counted: a
    * single busy instance is no overload.
@@ -131,18 +136,15 @@ export class WaitingTurns<Turn extends WaitingTurn> {
     lines.count += 1;
   }
 
-  /** At most `max` turns, fewer where the others' keys are in other batches; their keys until `release`. */
-  take(max: number, nowMs: number): Batch<Turn> {
+  /** At most `max` turns, of which `maxNew` are new. Fewer where the others' keys are in other batches; their keys until `release`. */
+  take(max: number, nowMs: number, maxNew = Infinity): Batch<Turn> {
     const batch: Batch<Turn> = { turns: [], lanes: new Set() };
     const isContinued = this.#continuing.count > 0 || nowMs - this.#continuedAt < continuedMs;
     const newBefore = this.#new.count;
-    this.#pick(this.#continuing, batch, max - Math.min(newBefore, Math.ceil(max / 4)));
+    this.#pick(this.#continuing, batch, max - Math.min(newBefore, maxNew, Math.ceil(max / 4)));
     const continuing = batch.turns.length;
-    this.#pick(
-      this.#new,
-      batch,
-      isContinued ? Math.min(max, continuing + Math.max(minNew, continuing)) : max,
-    );
+    const newRoom = Math.min(maxNew, isContinued ? Math.max(minNew, continuing) : max);
+    this.#pick(this.#new, batch, Math.min(max, continuing + newRoom));
     this.#newRate.left(newBefore - this.#new.count, this.#new.count > 0, nowMs);
     // Places that no new turn could take.
     const before = batch.turns.length;

@@ -57,7 +57,8 @@ class Fixture {
         }),
       refused: (refusal) => this.refusals.push(refusal),
       nowMs: () => this.nowMs,
-      busyShare: () => 1,
+      // Busy, but not saturated.
+      busyShare: () => 0.7,
       ...options,
     });
   }
@@ -305,6 +306,109 @@ describe('a turn that there is no room for', () => {
     assert.equal(isStopped, false);
     running.answer();
     await stopped;
+  });
+});
+
+describe('messages that have queued, beside work that goes on', () => {
+  const instance = { instanceId: 'i', failure: null, reply: null, isNew: false };
+  const ended: TurnAnswer = { ...applied, instances: [{ ...instance, status: 'completed' }] };
+  const many = (count: number, name: string, settles: Settlement | null = null): TurnRequest[] =>
+    Array.from({ length: count }, (_, index) => turn(`${name} ${index}`, settles));
+  const messagesIn = ({ turns }: Running): number => turns.filter(({ settles }) => settles === null).length;
+
+  /** A batch of `count` continuing turns runs, and 100 messages have waited for 200 ms. */
+  async function overloaded(count: number, busyShare: () => number): Promise<[Fixture, Running]> {
+    const fixture = new Fixture({ maxConcurrent: 1, maxInFlight: 1_000, busyShare });
+    fixture.take(...many(count, 'first', timer));
+    const first = await fixture.next();
+    fixture.take(...many(100, 'message'));
+    fixture.nowMs = 200;
+    return [fixture, first];
+  }
+
+  /** Answers everything, so that no timer is left. */
+  async function drain(fixture: Fixture, running: Running): Promise<void> {
+    fixture.nowMs += 10_000;
+    running.answer();
+    while (fixture.queue.inFlight > 0) {
+      fixture.running.shift()?.answer();
+      await round();
+    }
+  }
+
+  for (const [name, answer, busyShare, expected] of [
+    ['one for each instance that has ended', ended, 1, 16],
+    ['one for eight turns that ended nothing', applied, 1, 2],
+    [
+      'none extra for instances that began and ended at once',
+      { ...ended, instances: [{ ...ended.instances[0], isNew: true }] },
+      1,
+      2,
+    ],
+    ['as many as ever while the thread has time left', applied, 0.8, 32],
+  ] as const) {
+    it(`Q7: get places in the next batch: ${name}`, async () => {
+      const [fixture, first] = await overloaded(16, () => busyShare);
+      fixture.take(turn('next', timer));
+      first.answer(first.turns.map(() => answer));
+      const second = await fixture.next();
+      assert.equal(messagesIn(second), expected);
+      await drain(fixture, second);
+    });
+  }
+
+  for (const [name, afterMs, laterShare] of [
+    ['the workers stay away', 30, 1],
+    ['the thread falls idle', 10, 0],
+  ] as const) {
+    it(`Q7: are held back until ${name}, with no other turn to wake the queue`, async () => {
+      let share = 1;
+      const [fixture, first] = await overloaded(1, () => share);
+      first.answer();
+      await round();
+      await round();
+      assert.equal(fixture.running.length, 0);
+      fixture.nowMs += afterMs;
+      share = laterShare;
+      const second = await fixture.next();
+      assert.equal(messagesIn(second), 32);
+      await drain(fixture, second);
+    });
+  }
+
+  for (const [busyShare, expected] of [
+    [0.6, 2],
+    [0.4, 32],
+  ]) {
+    it(`Q7: get ${expected} places while many continuing turns are in flight and the thread is ${busyShare} busy`, async () => {
+      const [fixture, first] = await overloaded(16, () => busyShare);
+      fixture.take(...many(20, 'next', timer));
+      first.answer();
+      const second = await fixture.next();
+      assert.equal(messagesIn(second), expected);
+      await drain(fixture, second);
+    });
+  }
+
+  it('Q7: fill whole batches of a saturated engine while no work goes on', async () => {
+    const fixture = new Fixture({ maxConcurrent: 1, maxInFlight: 1_000, busyShare: () => 1 });
+    fixture.take(...many(600, 'message'));
+    const first = await fixture.next();
+    fixture.nowMs = 200;
+    first.answer();
+    const second = await fixture.next();
+    assert.equal(messagesIn(second), 256);
+    await drain(fixture, second);
+  });
+
+  it('Q7: are not held back after twice the longest wait', async () => {
+    const [fixture, first] = await overloaded(1, () => 1);
+    fixture.take(turn('next', timer));
+    fixture.nowMs = 2_000;
+    first.answer();
+    const second = await fixture.next();
+    assert.equal(messagesIn(second), 32);
+    await drain(fixture, second);
   });
 });
 
