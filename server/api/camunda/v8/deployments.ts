@@ -40,7 +40,9 @@ async function deploy(
     deployed,
     model,
     warnings: notes,
-  } = await deployUpload(services, { files, tenant, deploymentName: null }, scope);
+  } = await deployUpload(services, { files, tenant, deploymentName: null }, scope, (upload) => {
+    requireProcesses(files, upload);
+  });
   const byPath = new Map(files.map(({ fileName }) => [packagePathOf(fileName), fileName]));
   const processes = (await afterCommit(definitions.in(model))).flatMap((definition) => {
     const resourceName = byPath.get(model.processes.get(definition.processDefinitionId)?.place.file ?? '');
@@ -54,6 +56,20 @@ async function deploy(
   const answer = { deploymentKey: deploymentKeyOf(deploymentId), tenantId: tenantIdOf(tenant), deployments };
   const warnings = [...notes, ...differencesOf(deployed)];
   return jsonAnswer(200, warnings.length === 0 ? answer : { ...answer, warnings });
+}
+
+/** As in Camunda 8. The upload would otherwise succeed, and the first start would fail. */
+function requireProcesses(files: readonly UploadedFile[], { processes }: PackageModel): void {
+  const paths = new Set([...processes.values()].map(({ place }) => place.file));
+  for (const { fileName } of files) {
+    const path = packagePathOf(fileName);
+    if (path === null || !path.endsWith('.bpmn') || paths.has(path)) continue;
+    const code: CompatCode = 'SUTRA.COMPAT.UPLOAD_REFUSED';
+    throw new EngineError(
+      code,
+      `The file ${quoteText(fileName)} must contain at least one executable process; set isExecutable="true".`,
+    );
+  }
 }
 
 /** Of the uploaded files. Their keys follow those of the processes. */

@@ -174,6 +174,16 @@ for (const target of testDatabases()) {
       assert.deepEqual([deployed.processes.length, deployed.forms.length], [1, 0]);
     });
 
+    test('a file without an executable process is refused', async () => {
+      const { name, xml } = oneJob('drawn', 'drawn');
+      const drawn = xml.replace('isExecutable="true"', 'isExecutable="false"');
+      const form = new FormData();
+      form.append('resources', new File([drawn], name));
+      const answer = await fetch(`${engine.url}/v2/deployments`, { method: 'POST', body: form });
+      assert.equal(answer.status, 400);
+      assert.match(await answer.text(), /at least one executable process/);
+    });
+
     test('deploying the same again is the same deployment', async () => {
       const first = await deploy(client, order);
       const again = await deploy(client, order);

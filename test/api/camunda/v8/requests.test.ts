@@ -329,7 +329,7 @@ for (const target of testDatabases()) {
           /variables must be a JSON object/,
         ],
         ['POST', `${job}/completion`, '{"vars":{}}', 400, 'INVALID_ARGUMENT', /\[vars\]/],
-        ['POST', `${job}/completion`, '{"result":{"type":"userTask"}}', 400, 'INVALID_ARGUMENT', /^result /],
+        ['POST', `${job}/completion`, '{"result":{"type":"userTask"}}', 404, 'NOT_FOUND', /./],
         ['POST', '/v2/jobs/abc/completion', '{}', 400, 'INVALID_ARGUMENT', /abc/],
         ['POST', `${job}/completion`, '{}', 404, 'NOT_FOUND', /./],
         ['POST', `${job}/failure`, '{"variables":{"a":1}}', 400, 'INVALID_ARGUMENT', /^variables /],
@@ -463,6 +463,15 @@ for (const target of testDatabases()) {
       test('a body that is not JSON', async () => {
         const answer = await send('POST', '/v2/jobs/activation', 'type=t', { 'content-type': 'text/plain' });
         assert.deepEqual([answer.status, answer.contentType], [415, 'application/problem+json']);
+      });
+
+      test('only the job of a task listener takes a result', async () => {
+        await start();
+        const held = await activate();
+        const answer = await post(`/v2/jobs/${held.jobKey}/completion`, '{"result":{"type":"userTask"}}');
+        assert.equal(answer.status, 400);
+        assert.match((JSON.parse(answer.text) as Problem).detail, /^result /);
+        await complete(held);
       });
 
       test('a job that nobody holds takes no report', async () => {
