@@ -28,6 +28,8 @@ export interface Settings {
     readonly poolMax: number;
     /** Absent or null: the URL's `search_path`, else `public`. */
     readonly schema?: string | null;
+    /** Absent: ten seconds. */
+    readonly idleInTransactionMs?: number;
   };
   /** `keys` is the resolved list. Never printed. Absent or null: no encryption. */
   readonly encryption?: { readonly keys: string | null };

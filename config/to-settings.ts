@@ -12,11 +12,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
       outbound: values['sutra.outbound.allow'],
       ownReferences,
     },
-    datasource: {
-      url: values['sutra.datasource.url'],
-      poolMax: values['sutra.datasource.pool-max'],
-      schema: values['sutra.datasource.schema'],
-    },
+    datasource: datasourceSettings(values),
     encryption: { keys: values['sutra.encryption.keys'] },
     dataDir: values['sutra.data-dir'],
     deployments: {
@@ -63,6 +59,15 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
     mqtt: { replicaName: values['sutra.mqtt.replica-name'] },
     console: { isEnabled: values['sutra.console.enabled'] },
   });
+}
+
+function datasourceSettings(values: SettingValues): Settings['datasource'] {
+  return {
+    url: values['sutra.datasource.url'],
+    poolMax: values['sutra.datasource.pool-max'],
+    schema: values['sutra.datasource.schema'],
+    idleInTransactionMs: values['sutra.datasource.idle-in-transaction-timeout'],
+  };
 }
 
 function httpSettings(values: SettingValues): Settings['http'] {

@@ -28,6 +28,7 @@ import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
 import { SignalLoop } from '../engine/scheduler/signal-loop.ts';
+import { createStalledSessionLoop } from '../engine/scheduler/stalled-session-loop.ts';
 import { StartTimerLoop } from '../engine/scheduler/start-timer-loop.ts';
 import { TimerLoop } from '../engine/scheduler/timer-loop.ts';
 import { createVacuumLoop, type VacuumLoop } from '../engine/scheduler/vacuum-loop.ts';
@@ -71,6 +72,7 @@ export interface Components {
   readonly signals: SignalLoop;
   readonly bufferLoop: BufferLoop;
   readonly lostLockLoop: Service;
+  readonly stalledSessionLoop: Service;
   readonly retention: Retention;
   readonly userTaskCatchUp: UserTaskCatchUp;
   /** Null: the pool has one connection, which is not to be held by a vacuum. */
@@ -147,7 +149,7 @@ export function assemble(deps: EngineDeps): Components {
 
 type Loops = Pick<
   Components,
-  'relay' | 'timerLoop' | 'startTimerLoop' | 'signals' | 'bufferLoop' | 'lostLockLoop'
+  'relay' | 'timerLoop' | 'startTimerLoop' | 'signals' | 'bufferLoop' | 'lostLockLoop' | 'stalledSessionLoop'
 >;
 
 /** The loops that turn the rows written by commits into further turns. */
@@ -176,6 +178,7 @@ function createLoops(
     startTimerLoop: new StartTimerLoop({ database, starts: intake.starts, meter, log }),
     signals: new SignalLoop({ database, signals: intake.starts, meter, log }),
     bufferLoop: new BufferLoop({ database, buffer: intake.buffer, isInUse, meter, log }),
+    stalledSessionLoop: createStalledSessionLoop(database, log),
     lostLockLoop: createLostLockLoop({
       settle: (taskId) => tasks.settleLostLock(taskId),
       isInUse: () =>

@@ -45,6 +45,15 @@ export const serverRows = {
     max: 200,
     meaning: 'The most connections that this replica opens to PostgreSQL. The embedded database has one.',
   },
+  'sutra.datasource.idle-in-transaction-timeout': {
+    kind: 'duration',
+    default: 'PT10S',
+    minMs: 1_000,
+    maxMs: 3_600_000,
+    meaning:
+      'How long a frozen or cut-off replica can block the instances that it was working on. After that, its ' +
+      'transactions are rolled back.',
+  },
   'sutra.data-dir': {
     kind: 'path',
     default: '.sutra/data',

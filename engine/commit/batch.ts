@@ -10,13 +10,15 @@
  *    all of them as retryable, for what a lost connection committed is unknown.
  * B5 A batch that remembers its rows has them confirmed instead of read, and goes on without waiting: it is one round trip.
  *    Nothing is written or answered, not even a refusal, unless they hold. Otherwise it runs again, and reads.
+ * B6 A batch that paused for so long that the database rolled it back runs again with a longer limit. If it exceeds that
+ *    too, its turns run one by one, and a turn that exceeds it alone fails.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { CostLimits } from '../../definitions/feel.ts';
 import { bufferingOf } from '../deployments/buffering.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
 import type { Parking } from '../ports/transport.ts';
-import { isRepeatable } from '../store/driver/connection-errors.ts';
+import { hasIdledTooLong, isRepeatable } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
 import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
 import { isWriteConflict } from '../store/instances/writes.ts';
@@ -125,22 +127,26 @@ export async function runBatch(
 ): Promise<readonly TurnAnswer[]> {
   const { database, remembered, meter } = options;
   const known = knownOf(turns);
+  let hasLongPauses = false;
   for (let conflicts = 0; ; conflicts += 1) {
     const startedAt = performance.now();
     const parkings: Parking[] = [];
     const calls = conflicts === 0 ? remembered.take(known) : null;
     try {
-      const { answers, written, instances, spans } = await database.transaction((transaction) => {
-        const attempt = {
-          transaction,
-          turns,
-          known,
-          state: new BatchState(transaction, options, new BatchSize(turns.length)),
-          options,
-          parkings,
-        };
-        return calls === null ? carryRead(attempt) : carryConfirmed(attempt, calls);
-      });
+      const { answers, written, instances, spans } = await database.transaction(
+        (transaction) => {
+          const attempt = {
+            transaction,
+            turns,
+            known,
+            state: new BatchState(transaction, options, new BatchSize(turns.length)),
+            options,
+            parkings,
+          };
+          return calls === null ? carryRead(attempt) : carryConfirmed(attempt, calls);
+        },
+        { hasLongPauses },
+      );
       remembered.committed(
         instances.map(({ instanceId }) => instanceId),
         written.waiting,
@@ -159,7 +165,8 @@ export async function runBatch(
         meter.add('sutra_batches_total', 1, OUTDATED);
       }
       if (isConflict(error) && conflicts < maxConflicts) continue;
-      if (isRepeatable(error) && conflicts < maxConflicts) {
+      if (hasIdledTooLong(error) ? !hasLongPauses : isRepeatable(error) && conflicts < maxConflicts) {
+        hasLongPauses ||= hasIdledTooLong(error);
         options.log.warn('batch-rerun', { turnCount: turns.length, error: errorText(error) });
         continue;
       }
@@ -207,7 +214,9 @@ async function failed(
   turns: readonly TurnRequest[],
   options: BatchOptions,
 ): Promise<readonly TurnAnswer[]> {
-  const isUnreachable = error instanceof EngineError && error.code === 'SUTRA.PERSISTENCE_UNAVAILABLE';
+  const isTooSlow = hasIdledTooLong(error);
+  const isUnreachable =
+    !isTooSlow && error instanceof EngineError && error.code === 'SUTRA.PERSISTENCE_UNAVAILABLE';
   if (!isUnreachable && turns.length > 1) {
     options.log.warn('batch-rerun', { turnCount: turns.length, error: errorText(error) });
     const answers: TurnAnswer[] = [];
@@ -223,7 +232,9 @@ async function failed(
     kind: 'refused',
     error: new EngineError(
       'SUTRA.INTAKE.TURN_FAILED',
-      'The turn failed unexpectedly and changed nothing; the log has the cause.',
+      isTooSlow
+        ? 'The turn took longer than sutra.datasource.idle-in-transaction-timeout allows, and changed nothing.'
+        : 'The turn failed unexpectedly and changed nothing; the log has the cause.',
       { attributes: { retryable: true }, cause: error },
     ),
   }));

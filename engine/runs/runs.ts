@@ -82,8 +82,11 @@ export class Runs {
         } as const;
         return { run: { id: head.id, ...named, ...fresh }, isDuplicate: false };
       }
-      const earlierId = await findRun(database, head, idempotencyKey);
-      const run = earlierId === null ? null : await readRun(database, earlierId);
+      // In a transaction, so that a synchronous standby has the run before it is acknowledged.
+      const run = await database.transaction(async (transaction) => {
+        const earlierId = await findRun(transaction, head, idempotencyKey);
+        return earlierId === null ? null : readRun(transaction, earlierId);
+      });
       if (run !== null) return { run, isDuplicate: true };
     }
   }

@@ -16,7 +16,7 @@ import type { Service } from '../ports/service.ts';
 import { backoffDelayMs } from './backoff.ts';
 
 /** After a failed pass. The cap bounds how late work resumes after an outage; both are guesses. */
-const RECOVERY = { baseDelayMs: 100, maxDelayMs: 5_000, jitter: true } as const;
+const RECOVERY = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as const;
 
 /** A timer may fire a fraction of a millisecond early, and would then find nothing due. */
 const TIMER_SLACK_MS = 2;

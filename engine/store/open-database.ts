@@ -15,6 +15,8 @@ export interface OpenDatabaseOptions {
   readonly poolMax: number;
   /** `sutra.datasource.schema`. */
   readonly schema?: string | null;
+  /** `sutra.datasource.idle-in-transaction-timeout`. */
+  readonly idleInTransactionMs?: number;
   /** `sutra.data-dir`: a directory, or `memory:`. */
   readonly dataDir: string;
   readonly log: Log;
@@ -25,8 +27,8 @@ export interface OpenDatabaseOptions {
  * @throws SUTRA.STORE.URL_INVALID, SUTRA.STORE.DIRECTORY_LOCKED, SUTRA.STORE.DIRECTORY_UNUSABLE
  */
 export function openDatabase(options: OpenDatabaseOptions): Promise<Database> {
-  const { url, poolMax, schema = null, dataDir, log } = options;
-  if (url !== null) return openPgDatabase({ url, poolMax, schema, log });
+  const { url, poolMax, schema = null, idleInTransactionMs, dataDir, log } = options;
+  if (url !== null) return openPgDatabase({ url, poolMax, schema, idleInTransactionMs, log });
   // Not a rule of the configuration: `sutra lint` reads the file without the environment, which usually has the URL.
   if (schema !== null) {
     const code: StoreCode = 'SUTRA.STORE.URL_INVALID';

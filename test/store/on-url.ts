@@ -8,9 +8,9 @@ import { simpleOrder } from '../support/packages.ts';
 
 export const ORDER = { city: 'Łódź', path: 'C:\\x00', amount: 5 };
 
-/** Starts an engine, gives it to `use` with the lines of its log, and stops it. */
+/** Starts an engine, gives it to `use` with the lines of its log, and stops it. Without a URL, its database is the embedded one. */
 export async function withEngine<Result>(
-  url: string,
+  url: string | undefined,
   use: (engine: TestEngine, lines: string[]) => Promise<Result>,
   env: Record<string, string> = {},
 ): Promise<Result> {

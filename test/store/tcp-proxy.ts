@@ -1,4 +1,4 @@
-/** A relay between an engine and its PostgreSQL server that a test can cut, refuse or freeze. */
+/** A relay between an engine and its PostgreSQL server that a test can cut, refuse, freeze or partition. */
 import { once } from 'node:events';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
@@ -6,7 +6,9 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 export class TcpProxy {
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
-  #mode: 'forward' | 'refuse' | 'freeze' = 'forward';
+  #mode: 'forward' | 'refuse' | 'freeze' | 'partition' = 'forward';
+  /** What a partition holds back, in order. */
+  readonly #held: (() => void)[] = [];
   /** Called with what an engine sends, before it is forwarded; false swallows it. */
   intercept: (bytes: Buffer) => boolean = () => true;
 
@@ -42,8 +44,14 @@ export class TcpProxy {
     this.#mode = 'freeze';
   }
 
+  /** Neither side hears of the other, not even of a close, until `restore`. Then all arrives, as TCP would send it again. */
+  partition(): void {
+    this.#mode = 'partition';
+  }
+
   restore(): void {
     this.#mode = 'forward';
+    for (const deliver of this.#held.splice(0)) deliver();
   }
 
   get connectionCount(): number {
@@ -69,12 +77,17 @@ export class TcpProxy {
   #join(from: Socket, to: Socket, pass: (bytes: Buffer) => boolean): void {
     this.#sockets.add(from);
     from.on('data', (bytes) => {
-      if (this.#mode !== 'freeze' && pass(bytes)) to.write(bytes);
+      if (this.#mode !== 'freeze' && pass(bytes)) this.#deliver(() => to.write(bytes));
     });
     from.on('error', () => {});
     from.on('close', () => {
       this.#sockets.delete(from);
-      to.destroy();
+      this.#deliver(() => to.destroy());
     });
+  }
+
+  #deliver(deliver: () => void): void {
+    if (this.#mode === 'partition') this.#held.push(deliver);
+    else deliver();
   }
 }

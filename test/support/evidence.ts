@@ -12,6 +12,7 @@ export const evidenceParts = [
   'python',
   'pgbouncer',
   'initdb',
+  'tmpfs',
   'browser',
   'promtool',
   'nginx',

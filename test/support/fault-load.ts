@@ -40,13 +40,17 @@ export interface Accepted {
 }
 
 export class FaultLoad {
-  readonly #url: string;
+  readonly #urls: readonly string[];
+  readonly #paceMs: number;
+  #requestCount = 0;
   /** By order number: the instance that the engine named. More than one would be a duplicate. */
   readonly instances = new Map<number, Set<string>>();
   /** Completions that were answered ACCEPTED. */
   readonly accepted: Accepted[] = [];
   /** Statuses of answers that were not wanted, counted: 503, 0 for no answer at all. */
   readonly refusals = new Map<number, number>();
+  /** Code and detail of the answers with a status of 500 or more. */
+  readonly problems = new Set<string>();
   missingRetryAfter = 0;
   #nextOrder = 0;
   #isSending = true;
@@ -55,8 +59,13 @@ export class FaultLoad {
   readonly #agent = new Agent({ keepAlive: true });
   readonly #running: Promise<void>[] = [];
 
-  constructor(url: string) {
-    this.#url = url;
+  /**
+   * @param urls several replicas get the requests in turn
+   * @param paceMs a sender's pause after each order
+   */
+  constructor(urls: string | readonly string[], paceMs = 0) {
+    this.#urls = [urls].flat();
+    this.#paceMs = paceMs;
     // Each request under way listens to it.
     setMaxListeners(0, this.#abandoned.signal);
   }
@@ -110,6 +119,7 @@ export class FaultLoad {
         this.instances.set(n, ids);
         break;
       }
+      if (this.#paceMs > 0) await pause(this.#paceMs);
     }
   }
 
@@ -163,9 +173,10 @@ export class FaultLoad {
   ): Promise<{ status: number; body: unknown }> {
     try {
       const response = await this.#send(path, JSON.stringify(body), headers);
-      const answer: unknown = JSON.parse(await text(response));
+      const answer = JSON.parse(await text(response));
       const status = response.statusCode ?? 0;
       if (status < 200 || status > 299) this.#note(status, response);
+      if (status >= 500) this.problems.add(`${answer.code} ${answer.detail}`);
       return { status, body: answer };
     } catch {
       // No answer: the server was killed, or the answer was cut. What it did is unknown; ask again.
@@ -177,7 +188,7 @@ export class FaultLoad {
   /** Not by `fetch`: a refused connection, of which there are thousands, costs it three times as much. */
   #send(path: string, body: string, headers: Readonly<Record<string, string>>): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
-      const sent = request(`${this.#url}${path}`, {
+      const sent = request(`${this.#urls[this.#requestCount++ % this.#urls.length]}${path}`, {
         agent: this.#agent,
         method: 'POST',
         headers: {

@@ -1,7 +1,7 @@
-/** A PostgreSQL server, a PgBouncer and an nginx of a test's own, for what must not be done to the shared server. */
-import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_process';
+/** A PostgreSQL server, a small disk, a PgBouncer and an nginx of a test's own, for what must not be done to the shared server. */
+import { execFile, execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -58,8 +58,10 @@ function launch(program: string, args: string[], cwd: string, ready: RegExp): Pr
   });
 }
 
+const isRunning = (child: ChildProcess) => child.exitCode === null && child.signalCode === null;
+
 async function end(child: ChildProcess, signal: NodeJS.Signals, directory: string): Promise<void> {
-  if (child.exitCode === null && child.kill(signal)) await once(child, 'exit');
+  if (isRunning(child) && child.kill(signal)) await once(child, 'exit');
   rmSync(directory, { recursive: true, force: true });
 }
 
@@ -76,15 +78,63 @@ export async function sql(url: string, ...texts: string[]): Promise<Record<strin
   }
 }
 
+const mayMount = (owner: typeof user) =>
+  spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'tmpfs', tmpdir()], { ...owner }).status === 0;
+export const canMountDisks = (): boolean => mayMount(user) && mayMount(undefined);
+
+/** A tmpfs in a mount namespace of its own, which goes with the process that holds it. */
+export class SmallDisk {
+  readonly path: string;
+  readonly #holder: ChildProcess;
+  readonly #mountPoint = makeDirectory();
+  readonly #owner: typeof user;
+
+  private constructor(owner: typeof user) {
+    const script = 'mount -t tmpfs -o size=128m tmpfs "$0" && echo mounted && exec cat';
+    this.#owner = owner;
+    this.#holder = spawn('unshare', ['-rm', 'sh', '-c', script, this.#mountPoint], { ...owner });
+    this.path = `/proc/${this.#holder.pid}/root${this.#mountPoint}`;
+  }
+
+  static async mount(usedBy: 'server' | 'test'): Promise<SmallDisk> {
+    const disk = new SmallDisk(usedBy === 'server' ? user : undefined);
+    await once(disk.#holder.stdout, 'data');
+    recordEvidence('tmpfs');
+    return disk;
+  }
+
+  /** Moves the folder onto the disk, and leaves a link. */
+  take(folder: string): void {
+    execFileSync('mv', [folder, join(this.path, 'folder')], { ...this.#owner });
+    symlinkSync(join(this.path, 'folder'), folder);
+  }
+
+  fill(): void {
+    spawnSync('sh', ['-c', 'cat /dev/zero >>ballast'], { cwd: this.path, ...this.#owner });
+  }
+
+  free(): void {
+    execFileSync('rm', ['ballast'], { cwd: this.path, ...this.#owner });
+  }
+
+  unmount(): Promise<void> {
+    return end(this.#holder, 'SIGTERM', this.#mountPoint);
+  }
+}
+
 /** It has a self-signed certificate for `localhost`. `postgres` needs no password, `tls_only` needs TLS, and `by_cert` a certificate. */
 export class OwnPostgres {
   readonly directory = makeDirectory();
   port = 0;
   #child: ChildProcess | null = null;
 
-  static async start(): Promise<OwnPostgres> {
+  #args: string[] = [];
+  #frozen: number[] = [];
+
+  static async start(disks: { base?: SmallDisk; pg_wal?: SmallDisk } = {}): Promise<OwnPostgres> {
     const server = new OwnPostgres();
     await server.run('initdb', '-D', 'data', '-U', 'postgres', '-E', 'UTF8', '--locale=C', '--no-sync');
+    for (const [folder, disk] of Object.entries(disks)) disk.take(server.file(`data/${folder}`));
     for (const name of ['localhost', 'by_cert']) {
       const files = ['-keyout', `${name}.key`, '-out', `${name}.crt`, '-subj', `/CN=${name}`];
       await server.run(
@@ -140,8 +190,35 @@ export class OwnPostgres {
     await promisify(execFile)(pathOf(program), args, { cwd: this.directory, ...user });
   }
 
-  async stop(): Promise<void> {
-    if (this.#child !== null) await end(this.#child, 'SIGINT', this.directory);
+  get isRunning(): boolean {
+    return this.#child !== null && isRunning(this.#child);
+  }
+
+  /** Stops all its processes, so that it falls silent and closes no socket. */
+  freeze(): void {
+    const pid = Number(this.#child?.pid);
+    process.kill(pid, 'SIGSTOP');
+    const children = spawnSync('pgrep', ['-P', String(pid)], { encoding: 'utf8' }).stdout.match(/\d+/g) ?? [];
+    this.#frozen = [...children.map(Number), pid];
+    for (const each of this.#frozen) process.kill(each, 'SIGSTOP');
+  }
+
+  /** SIGKILL for all its processes. */
+  async kill(): Promise<void> {
+    this.freeze();
+    for (const pid of this.#frozen.splice(0)) process.kill(pid, 'SIGKILL');
+    await once(this.#child, 'exit');
+  }
+
+  /** After it has ended, on the same port. */
+  async restart(): Promise<void> {
+    this.#child = await launch('postgres', ['-D', 'data', ...this.#args], this.directory, /ready to accept/);
+  }
+
+  /** @param signal SIGQUIT does not wait for a standby */
+  async stop(signal: 'SIGINT' | 'SIGQUIT' = 'SIGINT'): Promise<void> {
+    for (const pid of this.#frozen.splice(0)) process.kill(pid, 'SIGCONT');
+    if (this.#child !== null) await end(this.#child, signal, this.directory);
   }
 
   async #launch(more: Record<string, string>): Promise<void> {
@@ -153,8 +230,8 @@ export class OwnPostgres {
       fsync: 'off',
       ...more,
     };
-    const args = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
-    this.#child = await launch('postgres', ['-D', 'data', ...args], this.directory, /ready to accept/);
+    this.#args = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
+    await this.restart();
   }
 }
 

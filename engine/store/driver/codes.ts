@@ -12,7 +12,8 @@ export const storeCodes = {
   'SUTRA.PERSISTENCE_UNAVAILABLE': {
     httpStatus: 503,
     retry: 'safe',
-    meaning: 'The database could not be reached, or did not answer in time.',
+    meaning:
+      'The database could not be reached, did not answer in time, or takes no writes: it is read-only, its disk is full, or its synchronous standby is missing.',
     remedy:
       'Work resumes by itself when the database answers; at a start, correct what the message names. A call that failed while its commit was under way (attributes.outcome is "unknown") may have taken effect: repeat it under the same idempotency key.',
   },

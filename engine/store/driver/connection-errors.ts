@@ -14,7 +14,7 @@ export type UnavailableOutcome = 'not-done' | 'unknown';
 const unavailable: StoreCode = 'SUTRA.PERSISTENCE_UNAVAILABLE';
 
 /** read_only_sql_transaction: a standby, after a failover. */
-export const READ_ONLY = '25006';
+const READ_ONLY = '25006';
 
 /** invalid_sql_statement_name: a pooler gave the connection another server session. */
 export const STATEMENT_LOST = '26000';
@@ -22,15 +22,39 @@ export const STATEMENT_LOST = '26000';
 /** deadlock_detected: possible against a migration, which locks tables in an order of its own. */
 const DEADLOCK = '40P01';
 
-/** SQLSTATEs after which the session is gone or of no use to us. */
+/** disk_full. */
+export const DISK_FULL = '53100';
+
+/** idle_in_transaction_session_timeout. The server has rolled back, and reads nothing that is sent afterwards. */
+export const IDLE_TOO_LONG = '25P03';
+
+/** The causes that a caller is told by name: SQLSTATEs, and what the driver finds out by itself. */
+const outages = {
+  [DISK_FULL]: 'its disk is full',
+  [IDLE_TOO_LONG]:
+    'this replica paused within a transaction for longer than sutra.datasource.idle-in-transaction-timeout',
+  SERVER_SILENT: 'the server does not answer',
+  SESSION_GONE: 'the server no longer has the session',
+  STANDBY_MISSING: 'its commits wait for a synchronous standby',
+} as const;
+export type OutageCode = keyof typeof outages;
+
+/** An error like the driver's own, for a connection that is given up. */
+export function outageError(code: OutageCode): Error {
+  return Object.assign(new Error(outages[code]), { code });
+}
+
+/** Codes after which the session is gone or of no use to us. */
 const sessionLost = new Set([
+  'SERVER_SILENT',
+  'SESSION_GONE',
+  'STANDBY_MISSING',
   '57P01', // admin_shutdown
   '57P02', // crash_shutdown
   '57P03', // cannot_connect_now
   '57P05', // idle_session_timeout
-  '25P03', // idle_in_transaction_session_timeout
+  IDLE_TOO_LONG,
   '25P04', // transaction_timeout
-  READ_ONLY,
   STATEMENT_LOST,
   '53300', // too_many_connections
   '3D000', // invalid_catalog_name
@@ -38,13 +62,14 @@ const sessionLost = new Set([
   '28P01', // invalid_password
 ]);
 
-/** SQLSTATEs that say the server is too slow or too full; the session itself is sound. */
+/** SQLSTATEs that say the server is too slow, too full or failing; the session itself is sound. */
 const serverStruggles = new Set([
   '57014', // query_canceled: statement_timeout
   '55P03', // lock_not_available: lock_timeout
   '53000', // insufficient_resources
-  '53100', // disk_full
+  DISK_FULL,
   '53200', // out_of_memory
+  '58030', // io_error
 ]);
 
 const systemCodes =
@@ -64,7 +89,8 @@ export function codeOf(error: unknown): string {
 export function isConnectionLost(error: unknown): boolean {
   if (error instanceof EngineError) return error.code === unavailable;
   const code = codeOf(error);
-  if (sessionLost.has(code) || code.startsWith('08') || systemCodes.test(code)) return true;
+  if (sessionLost.has(code) || code.startsWith('08') || systemCodes.test(code) || isReadOnly(error))
+    return true;
   if (error instanceof pg.DatabaseError) return error.severity === 'FATAL' || error.severity === 'PANIC';
   return error instanceof Error && driverTexts.test(error.message);
 }
@@ -74,6 +100,17 @@ export function isStalePlan(error: unknown): boolean {
   return (
     error instanceof pg.DatabaseError && error.code === '0A000' && error.routine === 'RevalidateCachedQuery'
   );
+}
+
+/** A standby refuses writes, and also reads of unlogged tables. */
+export function isReadOnly(error: unknown): boolean {
+  if (codeOf(error) === READ_ONLY) return true;
+  return error instanceof pg.DatabaseError && error.code === '0A000' && error.routine === 'get_relation_info';
+}
+
+/** The transaction was rolled back because this process left it waiting for too long. */
+export function hasIdledTooLong(error: unknown): boolean {
+  return codeOf(causeOf(error)) === IDLE_TOO_LONG;
 }
 
 /** The guard of the payload tables has refused the session's encryption keys. Its message names no more than their ids. */
@@ -98,7 +135,8 @@ export function persistenceUnavailable(
   outcome: UnavailableOutcome = 'not-done',
 ): EngineError {
   const sqlState = codeOf(cause);
-  return new EngineError(unavailable, `the database cannot be used: ${why}`, {
+  const named: Readonly<Record<string, string>> = outages;
+  return new EngineError(unavailable, `the database cannot be used: ${named[sqlState] ?? why}`, {
     attributes: { outcome, ...(sqlState === '' ? {} : { causeCode: sqlState }) },
     cause,
   });
@@ -108,7 +146,8 @@ export function persistenceUnavailable(
 export function asStoreError(error: unknown, outcome: UnavailableOutcome = 'not-done'): unknown {
   if (error instanceof EngineError) return error;
   // The server refused these before it did anything, and it runs no commit after a refusal.
-  if (codeOf(error) === READ_ONLY) return persistenceUnavailable('it is read-only', error);
+  if (isReadOnly(error)) return persistenceUnavailable('it is read-only', error);
+  if (codeOf(error) === IDLE_TOO_LONG) return persistenceUnavailable('it ended the transaction', error);
   if (codeOf(error) === STATEMENT_LOST) return persistenceUnavailable('a pooler changed the session', error);
   if (isKeyRefusal(error)) return persistenceUnavailable(error.message, error);
   if (codeOf(error) === DEADLOCK) return persistenceUnavailable('it ended a deadlock', error);

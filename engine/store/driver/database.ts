@@ -9,6 +9,7 @@
  * D2 A connection that failed is discarded, not reused.
  * D3 When the database cannot be reached, calls reject with `SUTRA.PERSISTENCE_UNAVAILABLE` within a
  *    bounded time; nothing is queued without bound.
+ * D4 With a synchronous standby, `transaction` resolves only when the standby has all that it wrote or read.
  */
 import type { Knex } from 'knex';
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
@@ -36,6 +37,11 @@ export interface Transaction extends StatementRunner {
   commitBehind(): void;
 }
 
+export interface TransactionOptions {
+  /** Its work may keep this process busy for several times `sutra.datasource.idle-in-transaction-timeout`. */
+  readonly hasLongPauses?: boolean;
+}
+
 export interface Database extends StatementRunner {
   readonly kind: 'postgresql' | 'embedded';
   /** How many transactions can be under way at once: the pool's size, or 1 when embedded. */
@@ -44,7 +50,12 @@ export interface Database extends StatementRunner {
   readonly knex: Knex;
   /** Runs one statement on any free connection, outside a transaction. */
   run<Row>(statement: Statement, values: readonly unknown[]): Promise<Row[]>;
-  transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result>;
+  transaction<Result>(
+    work: (transaction: Transaction) => Promise<Result>,
+    options?: TransactionOptions,
+  ): Promise<Result>;
+  /** Rejects as unavailable if a statement has failed for a full disk, and the disk is still full. */
+  checkSpace(): Promise<void>;
   /**
    * For statements and transactions that begin from now on.
    * @param onRefused called when the database refuses a write because of the cipher's keys

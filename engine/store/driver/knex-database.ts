@@ -20,17 +20,19 @@ import {
   asStoreError,
   causeOf,
   codeOf,
+  DISK_FULL,
   isConnectionLost,
   isKeyRefusal,
   isRepeatable,
   persistenceUnavailable,
-  READ_ONLY,
+  isReadOnly,
   STATEMENT_LOST,
 } from './connection-errors.ts';
-import type { Database, Statement, Transaction } from './database.ts';
+import type { Database, Statement, Transaction, TransactionOptions } from './database.ts';
 import { OpenTransaction } from './open-transaction.ts';
 import { Pipeline } from './pipeline.ts';
 import { declareKeys, dispose, type PooledClient } from './pooled-client.ts';
+import { SET_SETTINGS } from './session-settings.ts';
 
 /** PostgreSQL refuses payloads of 8,000 bytes and more. */
 const MAX_NOTIFY_BYTES = 7_900;
@@ -38,8 +40,11 @@ const MAX_NOTIFY_BYTES = 7_900;
 /** Above any sensible number of callers (the intake admits 10,000); a guard against a leak, not a limit. */
 const MAX_WAITING_COUNT = 20_000;
 
-/** Every write fails while the database is read-only; the log says so once in this time. */
-const READ_ONLY_LOG_MS = 60_000;
+/** Every write fails while the database is read-only or its disk is full; the log says so once in this time. */
+const REPEAT_LOG_MS = 60_000;
+
+/** With little `work_mem`, the server writes about a megabyte to a temporary file for it. That needs no privilege. */
+const WRITE_TEMPORARY_FILE: Statement = { name: '', text: 'SELECT count(*) FROM generate_series(1, 100000)' };
 
 export const NOTIFY: Statement = {
   name: 'notify',
@@ -82,7 +87,8 @@ export class KnexDatabase implements Database {
   #waitingCount = 0;
   #isReachable = true;
   #onKeysRefused: (() => void) | undefined;
-  #readOnlyLoggedAt = -Infinity;
+  #isDiskFull = false;
+  readonly #loggedAt = new Map<string, number>();
   #closing: Promise<void> | null = null;
 
   constructor(parts: KnexDatabaseParts) {
@@ -124,11 +130,14 @@ export class KnexDatabase implements Database {
     return this.run(statement, values, cipher, true);
   }
 
-  async transaction<Result>(work: (transaction: Transaction) => Promise<Result>): Promise<Result> {
+  async transaction<Result>(
+    work: (transaction: Transaction) => Promise<Result>,
+    options?: TransactionOptions,
+  ): Promise<Result> {
     const { cipher } = this;
     const client = await this.#acquire(cipher);
     try {
-      return await this.#transactionOn(client, cipher, work);
+      return await this.#transactionOn(client, cipher, work, options?.hasLongPauses);
     } catch (error) {
       this.#noteFailure(causeOf(error));
       throw error;
@@ -141,8 +150,10 @@ export class KnexDatabase implements Database {
     client: PooledClient,
     cipher: PayloadCipher,
     work: (transaction: Transaction) => Promise<Result>,
+    hasLongPauses = false,
   ): Promise<Result> {
     const open = new OpenTransaction({
+      hasLongPauses,
       client,
       cipher,
       count: () => (this.#statementCount += 1),
@@ -161,6 +172,20 @@ export class KnexDatabase implements Database {
     } finally {
       this.#commitCount += open.isCommitted ? 1 : 0;
     }
+  }
+
+  async checkSpace(): Promise<void> {
+    if (!this.#isDiskFull) return;
+    try {
+      await this.transaction(async (transaction) => {
+        await transaction.run(SET_SETTINGS, [['work_mem'], ['64kB'], true]);
+        await transaction.run(WRITE_TEMPORARY_FILE, []);
+      });
+    } catch (error) {
+      // Another refusal, such as that of `temp_file_limit`, says nothing about the disk.
+      if (error instanceof EngineError) throw error;
+    }
+    this.#isDiskFull = false;
   }
 
   useCipher(cipher: PayloadCipher, onRefused?: () => void): void {
@@ -200,6 +225,7 @@ export class KnexDatabase implements Database {
     this.#waitingCount += 1;
     try {
       const client = await this.#pool.acquireConnection();
+      client.isLong = false;
       if ((client.keyLabels ?? null) !== keyLabels) await this.#declareKeys(client, keyLabels);
       this.#noteReachable(true, undefined);
       return client;
@@ -224,11 +250,20 @@ export class KnexDatabase implements Database {
   #noteFailure(cause: unknown): void {
     if (isKeyRefusal(cause)) this.#onKeysRefused?.();
     if (codeOf(cause) === STATEMENT_LOST) this.#parts.onLostSession?.();
-    if (codeOf(cause) !== READ_ONLY || performance.now() - this.#readOnlyLoggedAt < READ_ONLY_LOG_MS) return;
-    this.#readOnlyLoggedAt = performance.now();
-    this.#parts.log.warn('database.read-only', {
-      notice: 'the database is read-only, as a standby is; work resumes when it takes writes again',
-    });
+    if (isReadOnly(cause))
+      this.#warn(
+        'database.read-only',
+        'the database is read-only, as a standby is; work resumes when it takes writes again',
+      );
+    if (codeOf(cause) !== DISK_FULL) return;
+    this.#isDiskFull = true;
+    this.#warn('database.disk-full', "the database's disk is full; work resumes when it has space again");
+  }
+
+  #warn(event: string, notice: string): void {
+    if (performance.now() - (this.#loggedAt.get(event) ?? -Infinity) < REPEAT_LOG_MS) return;
+    this.#loggedAt.set(event, performance.now());
+    this.#parts.log.warn(event, { notice });
   }
 
   #noteReachable(isReachable: boolean, cause: unknown): void {

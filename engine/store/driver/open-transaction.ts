@@ -2,22 +2,47 @@
  * One transaction on one connection: not begun, open, then settled for good. What is run in one go of this process is
  * one round trip: `BEGIN` travels with the first statements, and `COMMIT` may with the last (`commitBehind`).
  *
- * It keeps K1 to K3 of `knex-database.ts`.
+ * It keeps K1 to K3 of `knex-database.ts`, and D4 of `database.ts`.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StoreCode } from './codes.ts';
-import { asStoreError, isConnectionLost, type UnavailableOutcome } from './connection-errors.ts';
+import {
+  asStoreError,
+  IDLE_TOO_LONG,
+  isConnectionLost,
+  outageError,
+  type UnavailableOutcome,
+} from './connection-errors.ts';
 import type { Statement, Transaction } from './database.ts';
 import { Pipeline, type StatementAnswer } from './pipeline.ts';
-import type { PooledClient } from './pooled-client.ts';
-import { SET_SETTINGS } from './session-settings.ts';
+import { abandon, isIdle, type PooledClient } from './pooled-client.ts';
+import { IDLE_SETTING, SET_SETTINGS } from './session-settings.ts';
 
 const BEGIN: Statement = { name: 'BEGIN', text: 'BEGIN ISOLATION LEVEL READ COMMITTED' };
 const COMMIT: Statement = { name: 'COMMIT', text: 'COMMIT' };
 const ROLLBACK: Statement = { name: 'ROLLBACK', text: 'ROLLBACK' };
 
+/**
+ * A commit whose wait for the synchronous standby was cut short, by a cancel or a restart, is visible on the primary all the
+ * same. A repeated request would find it, write nothing, and be acknowledged as a duplicate although a failover loses it.
+ * This statement writes a few bytes to the log and to no table, so that the commit waits for the standby in any case.
+ */
+const AWAIT_STANDBY: Statement = {
+  name: '',
+  text: `
+SELECT pg_catalog.pg_logical_emit_message(true, 'sutra', ''::text)
+WHERE current_setting('synchronous_standby_names') <> '' AND NOT pg_is_in_recovery()`,
+};
+
+/** A server without a synchronous standby is asked again after this, because it can get one at any time. */
+const STANDBY_CHECK_MS = 1_000;
+
+/** Makes a minute of the default limit. A guess: six times the longest pause that the limits allow for one request. */
+const LONG_PAUSE_FACTOR = 6;
+
 export interface TransactionHost {
+  readonly hasLongPauses: boolean;
   readonly client: PooledClient;
   readonly cipher: PayloadCipher;
   /** Called for each statement that is sent. */
@@ -33,6 +58,8 @@ export class OpenTransaction implements Transaction {
   /** Collects statements, and has not left yet. */
   #trip: Pipeline | null = null;
   #hasBegun = false;
+  #hasSent = false;
+  readonly #idleLimitMs: number;
   #isSettled = false;
   #failure: { readonly error: unknown } | null = null;
   /** `COMMIT` was sent. Null within: it failed, or was passed over behind a failure. */
@@ -41,6 +68,7 @@ export class OpenTransaction implements Transaction {
   constructor(host: TransactionHost) {
     this.#host = host;
     this.cipher = host.cipher;
+    this.#idleLimitMs = (host.client.idleLimitMs ?? Infinity) * (host.hasLongPauses ? LONG_PAUSE_FACTOR : 1);
   }
 
   /** Not `async`: its frame would keep the values until they are answered. */
@@ -63,6 +91,8 @@ export class OpenTransaction implements Transaction {
     void this.#control(BEGIN);
     const settings = this.#host.client.transactionSettings;
     if (settings !== undefined) void this.#control(SET_SETTINGS, settings);
+    if (this.#host.hasLongPauses && this.#idleLimitMs < 2 ** 31)
+      void this.#control(SET_SETTINGS, [[IDLE_SETTING], [String(this.#idleLimitMs)], true]);
   }
 
   readonly #failed = (error: unknown): never => {
@@ -73,8 +103,20 @@ export class OpenTransaction implements Transaction {
   commitBehind(): void {
     if (this.#isSettled || !this.#hasBegun || this.#failure !== null) return;
     this.#isSettled = true;
+    this.#awaitStandby();
     this.#commit = this.#control(COMMIT);
     this.#send();
+  }
+
+  /** Not counted as a statement: without a standby it is sent only now and then. */
+  #awaitStandby(): void {
+    const { client } = this.#host;
+    if (client.standbyCheckAt === undefined || performance.now() < client.standbyCheckAt) return;
+    (this.#trip ??= new Pipeline(client)).add(AWAIT_STANDBY, []).then(
+      ({ rows }) => (client.standbyCheckAt = rows.length > 0 ? 0 : performance.now() + STANDBY_CHECK_MS),
+      // The COMMIT behind it fails with the same error.
+      () => {},
+    );
   }
 
   async commit(): Promise<void> {
@@ -134,7 +176,17 @@ export class OpenTransaction implements Transaction {
   }
 
   #send(): void {
-    this.#trip?.send();
+    if (this.#trip === null) return;
+    const { client } = this.#host;
+    // The server has ended the session by now. If the trip were sent, a reset could hide that, and the outcome would be unknown.
+    if (
+      this.#hasSent &&
+      isIdle(client) &&
+      performance.now() - (client.answeredAt ?? Infinity) > this.#idleLimitMs
+    )
+      abandon(client, outageError(IDLE_TOO_LONG));
+    this.#hasSent = true;
+    this.#trip.send();
     this.#trip = null;
   }
 }

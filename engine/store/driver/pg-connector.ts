@@ -5,15 +5,18 @@
  * N1 The host that worked last is tried first, so that a dead host delays one connection and not every one.
  * N2 A failure gives the reason of each host, and no part of a password.
  * N3 The only start-up parameters are those that every pooler takes, and the URL's own `options`.
+ * N4 A server whose commits wait for a missing standby is passed over. Each further commit would hold one of its
+ *    connection slots until the standby is back, even after its client has left.
+ * N5 A commit whose wait for the standby was cancelled fails, although PostgreSQL reports it as done.
  */
 import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
 import type { DatabaseHost } from '../../../base/database-url.ts';
-import { codeOf } from './connection-errors.ts';
+import { codeOf, outageError } from './connection-errors.ts';
 import { resultTypes } from './database-values.ts';
 import type { PgTarget, SessionAttributes } from './pg-target.ts';
 import { tlsAttempts } from './pg-tls.ts';
-import { dispose, type PooledClient } from './pooled-client.ts';
+import { abandon, dispose, type PooledClient } from './pooled-client.ts';
 
 const KEEP_ALIVE_MS = 10_000;
 
@@ -24,6 +27,11 @@ export interface ServerFacts {
   readonly isReadOnly: boolean;
   /** The server has LZ4, and nobody has chosen how it compresses large values. */
   readonly mayUseLz4: boolean;
+  /** `synchronous_standby_names` is set. */
+  readonly hasStandby: boolean;
+  readonly synchronousCommit: string;
+  /** The role may run `AWAIT_STANDBY`, as every role may by default. */
+  readonly mayEmit: boolean;
 }
 
 const READ_FACTS = `
@@ -34,12 +42,32 @@ SELECT pg_backend_pid() AS "pid",
   EXISTS (
     SELECT FROM pg_catalog.pg_settings
     WHERE name = 'default_toast_compression' AND source = 'default' AND 'lz4' = ANY (enumvals)
-  ) AS "mayUseLz4"`;
+  ) AS "mayUseLz4",
+  current_setting('synchronous_standby_names') <> '' AS "hasStandby",
+  current_setting('synchronous_commit') AS "synchronousCommit",
+  EXISTS (
+    SELECT FROM pg_catalog.pg_proc
+    WHERE proname = 'pg_logical_emit_message' AND proargtypes[2] = 'text'::regtype
+      AND has_function_privilege(oid, 'EXECUTE')
+  ) AS "mayEmit"`;
+
+/** Takes milliseconds. A role sees the waits of its own sessions. */
+const READ_SESSIONS = `
+SELECT pid,
+  wait_event = 'SyncRep' AND state_change < now() - $1::integer * interval '1 millisecond' AS "isStuck"
+FROM pg_catalog.pg_stat_activity
+WHERE datname = current_database() AND usename = session_user`;
+
+/** What a new connection finds. `unknown`: the server is there, but does not say more. */
+export type ServerState =
+  | { readonly kind: 'silent' | 'unknown' | 'waits-for-standby' }
+  | { readonly kind: 'answers'; readonly pids: ReadonlySet<number> };
 
 export interface Connected {
   readonly client: PooledClient;
   readonly host: DatabaseHost;
   readonly facts: ServerFacts;
+  readonly hasPooler: boolean;
 }
 
 /** Says why a server is not the wanted one, or null. */
@@ -56,6 +84,8 @@ const objections = {
 } satisfies Record<SessionAttributes, Objection>;
 
 export class PgConnector {
+  /** Not tried. `pg-watch.ts` adds and removes them. */
+  readonly silentHosts = new Set<DatabaseHost>();
   readonly #target: PgTarget;
   readonly #connectMs: number;
   readonly #silenceMs: number;
@@ -77,7 +107,7 @@ export class PgConnector {
     const failures: Failure[] = [];
     let chosen: Connected | null = null;
     for (const host of this.#hosts) {
-      const connected = await this.#connectTo(host, { name, database }, failures);
+      const connected = await this.#connectToUsable(host, { name, database }, failures);
       if (connected === null) continue;
       const objection = objections[sessionAttributes](connected.facts);
       if (objection === null) {
@@ -93,6 +123,49 @@ export class PgConnector {
     const { host } = chosen;
     this.#hosts = [host, ...this.#target.hosts.filter((other) => other !== host)];
     return chosen;
+  }
+
+  /** Never rejects. */
+  async probe(host: DatabaseHost, database: string | null, signal: AbortSignal): Promise<ServerState> {
+    const failures: Failure[] = [];
+    const connected = await this.#connectTo(host, { name: 'sutra-probe', database, signal }, failures);
+    if (connected === null) {
+      const error = failures.at(-1)?.error;
+      // After a login, a pooler makes its client wait for a free server connection.
+      const hasLoggedIn = error instanceof Error && error.message === 'Query read timeout';
+      return { kind: isUnreachable(error) && !hasLoggedIn ? 'silent' : 'unknown' };
+    }
+    const state = await this.#readState(connected.client);
+    void connected.client.end();
+    return state;
+  }
+
+  async #readState(client: PooledClient): Promise<ServerState> {
+    try {
+      const query = { text: READ_SESSIONS, values: [this.#connectMs], query_timeout: this.#connectMs };
+      const { rows } = await client.query<{ pid: number; isStuck: boolean | null }>(query);
+      if (rows.some(({ isStuck }) => isStuck)) return { kind: 'waits-for-standby' };
+      return { kind: 'answers', pids: new Set(rows.map(({ pid }) => pid)) };
+    } catch {
+      return { kind: 'unknown' };
+    }
+  }
+
+  async #connectToUsable(
+    host: DatabaseHost,
+    purpose: Purpose,
+    failures: Failure[],
+  ): Promise<Connected | null> {
+    if (this.silentHosts.has(host)) {
+      failures.push({ host, error: outageError('SERVER_SILENT') });
+      return null;
+    }
+    const connected = await this.#connectTo(host, purpose, failures);
+    if (connected?.facts.hasStandby !== true) return connected;
+    if ((await this.#readState(connected.client)).kind !== 'waits-for-standby') return connected;
+    void connected.client.end();
+    failures.push({ host, error: outageError('STANDBY_MISSING') });
+    return null;
   }
 
   async #connectTo(host: DatabaseHost, purpose: Purpose, failures: Failure[]): Promise<Connected | null> {
@@ -117,14 +190,22 @@ export class PgConnector {
     const client: PooledClient = new pg.Client(this.#configOf(host, ssl, purpose));
     client.on('error', (error) => dispose(client, error));
     client.on('end', () => dispose(client, 'the connection ended'));
+    client.on('notice', ({ routine }) => {
+      if (routine === 'SyncRepWaitForLSN') abandon(client, outageError('STANDBY_MISSING'));
+    });
+    const giveUp = (): void => void client.connection.stream.destroy();
     try {
+      purpose.signal?.throwIfAborted();
+      purpose.signal?.addEventListener('abort', giveUp);
+      client.once('end', () => purpose.signal?.removeEventListener('abort', giveUp));
       await client.connect();
       const query = { text: READ_FACTS, query_timeout: this.#connectMs };
       const [facts] = (await client.query<ServerFacts>(query)).rows;
       if (facts === undefined) throw new TypeError('the server did not describe itself');
-      return { client, host, facts };
+      // A pooler makes up the process id in its greeting, because it answers cancel requests itself.
+      return { client, host, facts, hasPooler: Reflect.get(client, 'processID') !== facts.pid };
     } catch (error) {
-      client.connection.stream.destroy();
+      giveUp();
       if (options === undefined || !/unsupported startup parameter/.test(String(error))) throw error;
       // PgBouncer refuses `options`. The settings in it are applied by statements as well (pg-sessions.ts).
       this.#options = undefined;
@@ -165,6 +246,8 @@ interface Purpose {
   /** The default `application_name`. */
   readonly name: string;
   readonly database: string | null;
+  /** Closes the connection. */
+  readonly signal?: AbortSignal;
 }
 
 interface Failure {

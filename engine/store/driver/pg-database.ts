@@ -3,7 +3,7 @@
  *
  * P1 Opening connects to nothing: the first statement does, and so does every one after an outage.
  * P2 A call waits at most `acquireMs` for a connection and `statementMs` for an answer; a server that fell
- *    silent is given up `silenceMs` after a statement was sent.
+ *    silent is given up about a second and `connectMs` after a statement was sent (`pg-watch.ts`), else after `silenceMs`.
  * P3 No error of an idle connection reaches the process: the connection is marked, and the pool drops it.
  */
 import knexFactory from 'knex';
@@ -23,6 +23,8 @@ export interface PgDatabaseOptions {
   readonly poolMax: number;
   /** `sutra.datasource.schema`. Default: as `pg-schema.ts` finds it. */
   readonly schema?: string | null;
+  /** `sutra.datasource.idle-in-transaction-timeout`. Default: as `defaultTimeouts`. */
+  readonly idleInTransactionMs?: number | undefined;
   readonly log?: Log;
   /** For tests of outages. Default: `defaultTimeouts`, or what the URL says. */
   readonly timeouts?: PgTimeouts;
@@ -33,7 +35,7 @@ export const defaultTimeouts: PgTimeouts = {
   connectMs: 4_000,
   acquireMs: 5_000,
   statementMs: 30_000,
-  idleInTransactionMs: 30_000,
+  idleInTransactionMs: 10_000,
   silenceMs: 40_000,
 };
 
@@ -50,7 +52,8 @@ function openNow(options: PgDatabaseOptions): Database {
   const target = readTarget(options.url, log);
   const notice = tlsNotice(target.parameters);
   if (notice !== null) log.warn('database.tls', { notice });
-  const timeouts = options.timeouts ?? timeoutsOf(target);
+  const { idleInTransactionMs = defaultTimeouts.idleInTransactionMs } = options;
+  const timeouts = options.timeouts ?? { ...timeoutsOf(target), idleInTransactionMs };
   const sessions = new PgSessions(target, options.schema ?? null, timeouts, log);
   const listener = new PgListener(() => sessions.openListener(), log);
   return new KnexDatabase({
@@ -60,7 +63,7 @@ function openNow(options: PgDatabaseOptions): Database {
     log,
     onLostSession: () => sessions.noteLostSession(),
     listen: (channel, onNotification) => listener.listen(channel, onNotification),
-    closeRest: () => listener.close(),
+    closeRest: () => listener.close().finally(() => sessions.close()),
   });
 }
 

@@ -14,7 +14,7 @@ type OnNotification = (payload: string) => void;
 
 /** Delay before the n-th attempt in a row; half of it is jitter, so that replicas do not come back in step. */
 const FIRST_DELAY_MS = 200;
-const MAX_DELAY_MS = 10_000;
+const MAX_DELAY_MS = 2_000;
 
 export class PgListener {
   readonly #openClient: () => Promise<pg.Client | null>;

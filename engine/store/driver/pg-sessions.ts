@@ -14,8 +14,15 @@ import { codeOf } from './connection-errors.ts';
 import { PgConnector, type Connected, type ServerFacts } from './pg-connector.ts';
 import { findInstallation, findSchema } from './pg-schema.ts';
 import type { PgTarget } from './pg-target.ts';
+import { PgWatch } from './pg-watch.ts';
 import type { PooledClient } from './pooled-client.ts';
-import { plannerSettings, requiredSettings, SET_SETTINGS } from './session-settings.ts';
+import {
+  IDLE_SETTING,
+  keepAliveSettings,
+  plannerSettings,
+  requiredSettings,
+  SET_SETTINGS,
+} from './session-settings.ts';
 
 export interface PgTimeouts {
   /** A TCP connection and the server's greeting. Shorter than `acquireMs`, so that its error is the one seen. */
@@ -25,27 +32,34 @@ export interface PgTimeouts {
   readonly statementMs: number;
   /** The server ends a session that holds a transaction open and sends nothing: its row locks block others. */
   readonly idleInTransactionMs: number;
-  /** Longer than `statementMs`: it is for a server that vanished without closing the connection. */
+  /** Longer than `statementMs`: it is for a silence that `pg-watch.ts` cannot explain. */
   readonly silenceMs: number;
 }
 
 /** How long a notification may take through a pooler in session mode. A guess: hundreds of round trips. */
 const NOTIFICATION_MS = 1_000;
 
+const LISTENER = 'sutra-listener';
+
+const UNIT_MS: Readonly<Record<string, number>> = { '': 1, ms: 1, s: 1e3, min: 6e4, h: 3.6e6, d: 8.64e7 };
+
 export class PgSessions {
   readonly #target: PgTarget;
   readonly #connector: PgConnector;
+  readonly #watch: PgWatch;
   readonly #timeouts: PgTimeouts;
   readonly #log: Log;
   readonly #configuredSchema: string | null;
   readonly #keepsSession = new Map<DatabaseHost, Promise<boolean>>();
   #hasLostSession = false;
+  #hasWarnedOfCommits = false;
   #database: string | null | undefined;
   #schema: string | undefined;
 
   constructor(target: PgTarget, schema: string | null, timeouts: PgTimeouts, log: Log) {
     this.#target = target;
     this.#connector = new PgConnector(target, timeouts);
+    this.#watch = new PgWatch(this.#connector, log);
     this.#configuredSchema = schema;
     this.#timeouts = timeouts;
     this.#log = log;
@@ -57,13 +71,16 @@ export class PgSessions {
     const { client, facts } = connected;
     try {
       const isShared = this.#target.isPooled === true || !(await this.#isKept(connected));
-      const isProxied = isShared || hasPooler(connected);
+      const isProxied = isShared || connected.hasPooler;
       const search = { configured: this.#configuredSchema, target: this.#target, isProxied };
       this.#schema ??= await findSchema(client, search, this.#log);
       const settings = this.#settings(this.#schema, facts, isProxied);
       const values = [[...settings.keys()], [...settings.values()], isShared];
       if (isShared) client.transactionSettings = values;
       else await client.query(SET_SETTINGS.text, values);
+      client.idleLimitMs = limitMsOf(settings.get(IDLE_SETTING) ?? '');
+      if (facts.mayEmit) client.standbyCheckAt = 0;
+      this.#checkCommits(facts);
       return client;
     } catch (error) {
       void client.end();
@@ -73,12 +90,18 @@ export class PgSessions {
 
   /** A connection for LISTEN, or null where notifications cannot arrive. */
   async openListener(): Promise<pg.Client | null> {
-    const connected = await this.#connect('sutra-listener');
+    const connected = await this.#connect(LISTENER);
     const { client, facts } = connected;
     let isKept = false;
     try {
       const isListening = await this.#isKept(connected);
       if (isListening && facts.version >= 140_000) await client.query('SET idle_session_timeout = 0');
+      if (isListening && !connected.hasPooler)
+        await client.query(SET_SETTINGS.text, [
+          Object.keys(keepAliveSettings),
+          Object.values(keepAliveSettings),
+          false,
+        ]);
       isKept = isListening;
       return isKept ? client : null;
     } finally {
@@ -92,9 +115,25 @@ export class PgSessions {
     this.#hasLostSession = true;
   }
 
+  /** After the pool and the listener have closed their connections. */
+  close(): void {
+    this.#watch.close();
+  }
+
+  #checkCommits({ hasStandby, synchronousCommit }: ServerFacts): void {
+    const isAsynchronous = hasStandby && (synchronousCommit === 'off' || synchronousCommit === 'local');
+    if (!isAsynchronous || this.#hasWarnedOfCommits) return;
+    this.#hasWarnedOfCommits = true;
+    this.#log.warn('database.asynchronous-commit', {
+      notice: `synchronous_commit is ${synchronousCommit}, so commits do not wait for the standby: a failover can lose acknowledged work`,
+    });
+  }
+
   async #connect(name: string): Promise<Connected> {
     if (this.#database === undefined) this.#database = await this.#findDatabase();
-    return this.#connector.connect(name, this.#database);
+    const connected = await this.#connector.connect(name, this.#database);
+    this.#watch.add(connected, name === LISTENER);
+    return connected;
   }
 
   /** `dbname` wins over the path, as in libpq. Release 0.1.0 ignored it, so tables in the other database win over both. */
@@ -123,12 +162,13 @@ export class PgSessions {
     const defaults = new Map(
       Object.entries({
         statement_timeout: String(statementMs),
-        idle_in_transaction_session_timeout: String(idleInTransactionMs),
+        [IDLE_SETTING]: String(idleInTransactionMs),
         lock_timeout: '0',
         ...(version >= 140_000 ? { idle_session_timeout: '0' } : {}),
         ...(version >= 170_000 ? { transaction_timeout: '0' } : {}),
         // With the default method, compressing large bodies is over half of the server's work.
         ...(mayUseLz4 ? { default_toast_compression: 'lz4' } : {}),
+        ...(isProxied ? {} : keepAliveSettings),
         ...plannerSettings,
       }),
     );
@@ -156,9 +196,7 @@ export class PgSessions {
 
   async #probe(connected: Connected): Promise<boolean> {
     const { client } = connected;
-    const isKept = hasPooler(connected)
-      ? await this.#hearsNotification(client)
-      : await keepsStatement(client);
+    const isKept = connected.hasPooler ? await this.#hearsNotification(client) : await keepsStatement(client);
     if (isKept) return true;
     // A pooler in statement mode refuses this, and so the start says what is wrong.
     await client.query('BEGIN');
@@ -199,9 +237,10 @@ export class PgSessions {
   }
 }
 
-/** A pooler makes up the process id in its greeting, because it answers cancel requests itself. */
-function hasPooler({ client, facts }: Connected): boolean {
-  return Reflect.get(client, 'processID') !== facts.pid;
+/** A timeout as PostgreSQL reads it: `500`, `10s`. Infinity for 0, and for a form that is left to the server. */
+function limitMsOf(text: string): number {
+  const [, count = '', unit = ''] = /^([1-9]\d*) *([a-z]*)$/.exec(text) ?? [];
+  return Number(count) * (UNIT_MS[unit] ?? 0) || Infinity;
 }
 
 /** For a pooler that passes the server's greeting on. */

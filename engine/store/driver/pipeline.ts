@@ -15,7 +15,7 @@
  */
 import pg from 'pg';
 import { bindMessage } from './bind-message.ts';
-import { isConnectionLost, isStalePlan } from './connection-errors.ts';
+import { codeOf, IDLE_TOO_LONG, isConnectionLost, isStalePlan } from './connection-errors.ts';
 import { resultTypes } from './database-values.ts';
 import type { Statement } from './database.ts';
 import type { PooledClient } from './pooled-client.ts';
@@ -63,7 +63,7 @@ let preparedOn = new WeakMap<pg.Client, Map<string, Prepared>>();
 export class Pipeline extends pg.Query {
   /** Read by the driver. Zero: the connection's own limit. */
   query_timeout = 0;
-  readonly #client: pg.Client;
+  readonly #client: PooledClient;
   readonly #hasNames: boolean;
   readonly #calls: Call[] = [];
   #doneCount = 0;
@@ -77,7 +77,10 @@ export class Pipeline extends pg.Query {
 
   /** Before `send`. @throws TypeError when another statement has the name, or for a value that cannot be bound */
   add<Row>(statement: Statement, values: readonly unknown[]): Promise<StatementAnswer<Row>> {
-    if (statement.isLong === true) this.query_timeout = LONGEST_WAIT_MS;
+    if (statement.isLong === true) {
+      this.query_timeout = LONGEST_WAIT_MS;
+      this.#client.isLong = true;
+    }
     const prepared = this.#preparedOf(statement);
     const bind = bindMessage(statement, prepared.name, values);
     return new Promise<StatementAnswer<unknown>>((resolve, reject) => {
@@ -144,6 +147,13 @@ export class Pipeline extends pg.Query {
   }
 
   #ended(error: Error | null): void {
+    this.#client.answeredAt = performance.now();
+    const why = this.#client.__knex__disposed;
+    if (error !== null && why instanceof Error && codeOf(why) === IDLE_TOO_LONG) {
+      // The driver says only that the connection was closed already.
+      this.#answer(why);
+      return;
+    }
     if (!(error instanceof pg.DatabaseError) || isConnectionLost(error)) {
       this.#answer(error);
       return;

@@ -8,6 +8,14 @@ export type PooledClient = pg.Client & {
   transactionSettings?: readonly unknown[];
   /** The encryption keys that its session names. */
   keyLabels?: string | null;
+  /** Its session's `idle_in_transaction_session_timeout`. Absent: none. */
+  idleLimitMs?: number;
+  /** When its last round trip was answered, by `performance.now()`. */
+  answeredAt?: number;
+  /** From then on, a commit asks whether the server has a synchronous standby (`open-transaction.ts`). Absent: never. */
+  standbyCheckAt?: number;
+  /** It has run a statement without a time limit since it was lent. */
+  isLong?: boolean;
 };
 
 /** Has the session name these encryption keys from now on. */
@@ -29,4 +37,15 @@ export async function declareKeys(client: PooledClient, keyLabels: string | null
 /** Has the pool throw the connection away instead of lending it again. */
 export function dispose(client: PooledClient, why: unknown): void {
   client.__knex__disposed ??= why;
+}
+
+/** Closes the connection at once. Its statements fail with `error`, even if their answers have already arrived. */
+export function abandon(client: PooledClient, error: Error): void {
+  client.connection.emit('error', error);
+  client.connection.stream.destroy();
+}
+
+/** No statement is under way. */
+export function isIdle(client: PooledClient): boolean {
+  return Reflect.get(client, 'readyForQuery') === true;
 }

@@ -13,6 +13,8 @@ export const requiredSettings: Readonly<Record<string, string>> = {
   standard_conforming_strings: 'on',
   array_nulls: 'on',
   transform_null_equals: 'off',
+  // Only a warning tells that a commit has not reached the synchronous standby.
+  client_min_messages: 'warning',
 };
 
 /** How statements are planned. The URL may override these. */
@@ -29,6 +31,15 @@ export const plannerSettings: Readonly<Record<string, string>> = {
   // Our statements take milliseconds, and compiling one takes tens of them.
   jit: 'off',
 };
+
+/** The server frees the connection slots of a lost replica within a minute, instead of the system's two hours. */
+export const keepAliveSettings: Readonly<Record<string, string>> = {
+  tcp_keepalives_idle: '30',
+  tcp_keepalives_interval: '10',
+  tcp_keepalives_count: '3',
+};
+
+export const IDLE_SETTING = 'idle_in_transaction_session_timeout';
 
 /** The session's encryption keys, which the guard of the payload tables checks. */
 export const KEYS_SETTING = 'sutra.encryption_keys';

@@ -10,6 +10,7 @@
  * E3 One session. While a transaction is open, all others wait their turn, first come first served.
  * E4 When the thread dies, calls reject as unavailable; with a directory, the next one starts it again.
  * E5 A killed process loses no committed work. A power failure may: nothing is ever flushed to the disk.
+ * E6 A PANIC, such as that of a full disk under the WAL, ends the thread. PGlite would go on without a recovery.
  */
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
@@ -123,6 +124,10 @@ function createKnex(openHost: () => Promise<EmbeddedHost>, listener: EmbeddedLis
       createTimeoutMillis: ACQUIRE_MS,
       propagateCreateError: true,
       afterCreate: (client: pg.Client, done: (error: Error | null, client: pg.Client) => void) => {
+        const { connection: wire } = client;
+        wire.on('errorMessage', ({ severity }: pg.DatabaseError) => {
+          if (severity === 'PANIC' && wire.stream instanceof EmbeddedSocket) wire.stream.killHost();
+        });
         listener.attach(client).then(
           () => done(null, client),
           (error: unknown) => done(error instanceof Error ? error : new Error(String(error)), client),

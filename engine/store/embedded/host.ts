@@ -60,7 +60,13 @@ export class EmbeddedHost {
   /** Starts the thread and waits until its database is open. Rejects with the database's own error. */
   static async start(data: EmbeddedWorkerData): Promise<EmbeddedHost> {
     const host = new EmbeddedHost(data);
-    await host.#expect('ready');
+    try {
+      await host.#expect('ready');
+    } catch (error) {
+      // A database that failed to start leaves timers, which would keep the thread and its memory.
+      await host.kill();
+      throw error;
+    }
     return host;
   }
 

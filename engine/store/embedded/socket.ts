@@ -42,6 +42,11 @@ export class EmbeddedSocket extends Duplex {
     this.#host = host;
   }
 
+  /** Ends the thread that it is attached to. */
+  killHost(): void {
+    void this.#host?.kill();
+  }
+
   setNoDelay(): this {
     return this;
   }

@@ -120,5 +120,11 @@ export const PROBE_DATABASE = {
 
 /** Resolves when the database answers and takes writes. Bounded by the pool; the caller has a shorter limit of its own. */
 export async function probeDatabase(database: Database): Promise<void> {
-  await database.run(PROBE_DATABASE, []);
+  // A transaction, because its commit waits for a synchronous standby as a turn's does.
+  await database.transaction((transaction) => {
+    const probed = transaction.run(PROBE_DATABASE, []);
+    transaction.commitBehind();
+    return probed;
+  });
+  await database.checkSpace();
 }

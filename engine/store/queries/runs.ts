@@ -1,6 +1,6 @@
 /** What people and producers read of runs and their steps. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
-import type { Database, Statement } from '../driver/database.ts';
+import type { Connection, Database, Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { StepDependency, StepOutcome } from '../runs/steps.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
@@ -49,8 +49,8 @@ FROM run
 WHERE id = $1::uuid`,
 };
 
-export async function readRun(database: Database, id: string): Promise<RunRow | null> {
-  return (await database.run<RunRow>(READ_RUN, [id]))[0] ?? null;
+export async function readRun(connection: Connection, id: string): Promise<RunRow | null> {
+  return (await connection.run<RunRow>(READ_RUN, [id]))[0] ?? null;
 }
 
 /** Null: not filtered by. */
