@@ -168,6 +168,8 @@ class Side {
       SUTRA_HTTP_PORT: '0',
       SUTRA_ADMIN_OPEN: 'true',
       SUTRA_DATASOURCE_URL: database.url,
+      // A cold engine with large orders would refuse some, and the senders do not retry.
+      SUTRA_INTAKE_MAX_WAIT: 'PT30S',
       ...this.#keysEnv,
       ...(this.#isSecured ? AUTH_REQUIRED : {}),
     });

@@ -29,6 +29,8 @@ export interface TurnQueueOptions {
   readonly maxConcurrent: number;
   /** A batch begins beside another one at once only when so many turns wait. */
   readonly minBeside: number;
+  /** So many waiting messages are never paced: senders that limit their own requests are no overload. Default: `maxBatch`. */
+  readonly maxUnpaced?: number;
   /** Turns a batch: past a few hundred a larger batch only adds latency. */
   readonly maxBatch: number;
   readonly maxInFlight: number;
@@ -246,6 +248,8 @@ export class TurnQueue implements Service {
 
   /** How many messages the next batch may take. */
   #room(): number {
+    const { maxBatch, maxUnpaced = maxBatch } = this.#options;
+    if (this.#waiting.newCount <= maxUnpaced) return Infinity;
     const nowMs = this.#nowMs();
     return this.#pacing.room(this.#waiting.newWaitMs(nowMs), nowMs);
   }

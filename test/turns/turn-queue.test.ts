@@ -317,8 +317,8 @@ describe('messages that have queued, beside work that goes on', () => {
   const messagesIn = ({ turns }: Running): number => turns.filter(({ settles }) => settles === null).length;
 
   /** A batch of `count` continuing turns runs, and 100 messages have waited for 200 ms. */
-  async function overloaded(count: number, busyShare: () => number): Promise<[Fixture, Running]> {
-    const fixture = new Fixture({ maxConcurrent: 1, maxInFlight: 1_000, busyShare });
+  async function overloaded(count: number, busyShare: () => number, maxUnpaced = 99) {
+    const fixture = new Fixture({ maxConcurrent: 1, maxInFlight: 1_000, busyShare, maxUnpaced });
     fixture.take(...many(count, 'first', timer));
     const first = await fixture.next();
     fixture.take(...many(100, 'message'));
@@ -389,6 +389,15 @@ describe('messages that have queued, beside work that goes on', () => {
       await drain(fixture, second);
     });
   }
+
+  it('Q7: are not held back while they are few', async () => {
+    const [fixture, first] = await overloaded(1, () => 1, 100);
+    fixture.take(turn('next', timer));
+    first.answer();
+    const second = await fixture.next();
+    assert.equal(messagesIn(second), 32);
+    await drain(fixture, second);
+  });
 
   it('Q7: fill whole batches of a saturated engine while no work goes on', async () => {
     const fixture = new Fixture({ maxConcurrent: 1, maxInFlight: 1_000, busyShare: () => 1 });
