@@ -14,6 +14,7 @@ import { tmpdir } from 'node:os';
 import { basename, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { hasPython } from './python/python.ts';
+import { hasRelease } from './release/release-build.ts';
 import { hasServer, readArguments } from './support/arguments.ts';
 import type { Arguments } from './support/arguments.ts';
 import { runCompiled } from './support/compiled-copy.ts';
@@ -172,6 +173,7 @@ function lacksWhatItNeeds(file: string, { tier }: Arguments): boolean {
   const source = readFileSync(moduleOf(pathToFileURL(join(ROOT_DIR, file))), 'utf8');
   return (
     (!hasServer && source.includes('postgresqlOnly(')) ||
+    (!hasRelease && source.includes('if (hasRelease)')) ||
     (!hasPython && source.includes('if (hasPython)')) ||
     ((!hasCorpus || tier === 'fast') && source.includes('if (hasCorpus)'))
   );
@@ -230,6 +232,8 @@ function printSummary(
         : 'PostgreSQL was not tested; set SUTRA_TEST_DATABASE_URL to a server where databases may be created',
     );
   }
+  if (!ran.includes('release') && tier !== 'fast')
+    console.log('not tested: a rolling upgrade; it needs PostgreSQL and test/release/build-release.sh');
   const brokers = ['rabbitmq', 'nats', 'mqtt'].filter((name) => !ran.includes(name));
   if (brokers.length > 0 && tier !== 'fast')
     console.log(`not tested: ${brokers.join(', ')}; CONTRIBUTING.md says which servers their tests need`);

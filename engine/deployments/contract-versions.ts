@@ -1,6 +1,6 @@
 /** Keeps the schemas and the effect of a contract `name@version` as they were first deployed. */
 import { EngineError } from '../../base/engine-error.ts';
-import { hasContracts, type PackageModel } from '../../definitions/model/package-model.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
 import {
   contractDifferences,
   contractDigest,
@@ -9,7 +9,6 @@ import {
 } from '../../definitions/package/contract-document.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { findContracts, insertContracts } from '../store/contracts.ts';
-import { refuseOldReplicas } from '../store/old-replicas.ts';
 
 /**
  * Records the package's contracts, in the transaction that deploys it. A channel without a contract is compared too, or
@@ -17,8 +16,6 @@ import { refuseOldReplicas } from '../store/old-replicas.ts';
  * @throws EngineError SUTRA.DEPLOYMENT.CONTRACT_CHANGED
  */
 export async function recordContracts(runner: StatementRunner, model: PackageModel): Promise<void> {
-  // Release 0.1.0 would take the failure of a task with `effect: once` as a reason to hand it out again.
-  if (hasContracts(model)) await refuseOldReplicas(runner, 'a contract');
   const versioned = [...model.channels.values()].filter(({ name }) => /.@./.test(name));
   if (versioned.length === 0) return;
   const declared = versioned

@@ -27,6 +27,7 @@ import {
 } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
+import { shutOutOldReplicas } from '../store/old-replicas.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { checkAccess } from './check-access.ts';
 import { recordContracts } from './contract-versions.ts';
@@ -84,6 +85,8 @@ export class Deployer {
     const compile = isStoredAsSaved ? packageSteps : savedPackageSteps;
     const named = isStoredAsSaved ? files : withStandardPaths(files);
     const edition = await editionOf(database, packageIdOf(named, folderName ?? undefined));
+    // Release 0.1.0 would read the package by its own rules, or not at all.
+    if (edition > 1) await shutOutOldReplicas(database, 'a new package');
     const { model, findings } = await runInSlices(
       compile(files, {
         edition,

@@ -8,6 +8,8 @@
  *    cannot even be read.
  * F4 What fails through no fault of the package ends the look, so that no newer version overtakes it, and is tried again by the
  *    next: while the database is away, and otherwise `MAX_TRIES` times. Then it is reported as in F3.
+ * F5 While replicas of release 0.1.0 forbid new packages, the look ends too, but without failing: a rolling upgrade needs this
+ *    replica to start.
  */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -54,6 +56,7 @@ export class FolderWatch implements Service {
   #timer: NodeJS.Timeout | null = null;
   #looking: Promise<void> | null = null;
   #isStopped = true;
+  #postponed: string | null = null;
 
   constructor(options: FolderWatchOptions) {
     this.#options = options;
@@ -115,18 +118,25 @@ export class FolderWatch implements Service {
     }
     for (const name of this.#seen.keys()) if (!names.includes(name)) this.#seen.delete(name);
     // Older versions first, so that the newest is deployed last and stays the active one.
-    for (const name of due.sort(compareVersions)) await this.#handle(name);
+    for (const name of due.sort(compareVersions)) if (!(await this.#handle(name))) return;
   }
 
-  async #handle(name: string): Promise<void> {
+  /** False: the package is postponed (F5). */
+  async #handle(name: string): Promise<boolean> {
     const seen = this.#seen.get(name);
-    if (seen === undefined) return;
+    if (seen === undefined) return true;
     try {
       await this.#deploy(name, seen);
       seen.isFirstSight = false;
     } catch (error) {
       const refusal = error instanceof EngineError ? error : null;
       if (refusal?.code === 'SUTRA.PERSISTENCE_UNAVAILABLE') throw error;
+      if (refusal?.code === 'SUTRA.STORE.OLD_REPLICA_RUNNING') {
+        if (this.#postponed !== name)
+          this.#options.log.warn('deployment-postponed', { package: name, message: refusal.message });
+        this.#postponed = name;
+        return false;
+      }
       if (!isFaultOfPackage(error)) {
         seen.failedCount += 1;
         if (seen.failedCount < MAX_TRIES) throw error;
@@ -140,6 +150,7 @@ export class FolderWatch implements Service {
     }
     seen.handled = seen.signature;
     seen.failedCount = 0;
+    return true;
   }
 
   async #deploy(name: string, seen: SeenPackage): Promise<void> {

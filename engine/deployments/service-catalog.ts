@@ -11,7 +11,6 @@ import type { Finding } from '../../base/engine-error.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { serviceOf } from '../../definitions/model/service-policy.ts';
 import type { Connection, Database } from '../store/driver/database.ts';
-import { refuseOldReplicas } from '../store/old-replicas.ts';
 import {
   changeService,
   listServices,
@@ -106,7 +105,6 @@ export async function seedServices(
 ): Promise<readonly Finding[]> {
   const { tenant, module } = model.identity;
   const { services = [] } = model;
-  if (services.length > 0) await refuseOldReplicas(transaction, 'services');
   const warnings: Finding[] = [];
   for (const { name, policy, place } of services) {
     await changeService(transaction, { tenant, module, name }, (row) => {

@@ -7,7 +7,7 @@ import { inputViolation } from '../codec/contract-checks.ts';
 import type { TransactionalSink } from '../ports/transport.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
-import { refuseOldReplicas } from '../store/old-replicas.ts';
+import { shutOutOldReplicas } from '../store/old-replicas.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { cancelStepTasks } from '../store/runs/cancel.ts';
 import { findRun, insertRun, lockRuns, readRunHead, updateRuns, type RunHead } from '../store/runs/runs.ts';
@@ -51,7 +51,6 @@ export class Runs {
   readonly #options: RunsOptions;
   readonly #writer: StepWriter;
   readonly #heads = new Map<string, RunHead>();
-  #hasNoOldReplicas = false;
 
   constructor(options: RunsOptions) {
     this.#options = options;
@@ -64,8 +63,7 @@ export class Runs {
   }: NewRun): Promise<{ readonly run: RunRow; readonly isDuplicate: boolean }> {
     const { database } = this.#options;
     // Such a replica would complete a step's task without telling its run.
-    if (!this.#hasNoOldReplicas) await refuseOldReplicas(database, 'a run');
-    this.#hasNoOldReplicas = true;
+    await shutOutOldReplicas(database, 'a run');
     const head = { id: newId(), keySecret: randomBytes(32), ...named };
     // Again only if the retention deletes the earlier run at this very moment.
     for (;;) {

@@ -8,7 +8,7 @@
  * M3 When nothing is missing, it only reads: a role that may create nothing can start the engine.
  * M4 A migration has no time limit, and neither has the wait for another engine's. Both report to the log.
  * M5 A migration that waits for a table makes running replicas queue behind it. So it waits briefly, rolls back, lets them
- *    work, and tries again.
+ *    work, and tries again. It takes its tables before it begins (`migration-locks.ts`).
  *
  * knex's own migrator is not used: its lock is a row that a killed process leaves behind, and it keeps no checksums.
  */
@@ -22,6 +22,7 @@ import { causeOf, codeOf, withServerReason } from './driver/connection-errors.ts
 import type { Connection, Database, Statement } from './driver/database.ts';
 import { KEYS_SETTING } from './driver/session-settings.ts';
 import { checkPrivileges, checkSuitable, readInstallation, type Installation } from './installation.ts';
+import { lockTables } from './migration-locks.ts';
 import * as initial from './migrations/0001-initial.ts';
 import * as partsRecordsCalls from './migrations/0002-parts-records-calls.ts';
 import * as signalsAndStarts from './migrations/0003-signals-and-starts.ts';
@@ -44,6 +45,7 @@ import * as pollers from './migrations/0019-pollers.ts';
 import * as runs from './migrations/0020-runs.ts';
 import * as streams from './migrations/0021-streams.ts';
 import * as brokerSessionsAndSignalTraces from './migrations/0022-broker-sessions-and-signal-traces.ts';
+import * as oldRelease from './migrations/0023-old-release.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -76,6 +78,7 @@ export const migrations: readonly Migration[] = [
   runs,
   streams,
   brokerSessionsAndSignalTraces,
+  oldRelease,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */
@@ -188,7 +191,7 @@ class MigrationRun {
     }, PROGRESS_MS);
     try {
       for (;;) {
-        const applied = await this.#attempt(Math.min(LOCK_ATTEMPT_MS, lockWaitMs));
+        const applied = await this.#attempt(Math.max(1, Math.min(LOCK_ATTEMPT_MS, lockWaitMs)));
         if (applied !== null) {
           if (applied.length > 0)
             this.#log.info('migration.done', { count: applied.length, tookMs: elapsedMs() });
@@ -222,7 +225,7 @@ class MigrationRun {
   async #applyMissing(transaction: Connection, lockMs: number): Promise<readonly Migration[]> {
     const run = (text: string, values: readonly unknown[] = []): Promise<unknown> =>
       transaction.run({ name: '', text }, values);
-    await run(`SET LOCAL lock_timeout = ${Math.max(1, lockMs)}`);
+    await run(`SET LOCAL lock_timeout = ${lockMs}`);
     await run('SET LOCAL statement_timeout = 0');
     // A migration may change rows without having the encryption keys.
     await run(`SET LOCAL ${KEYS_SETTING} = 'any'`);
@@ -232,6 +235,7 @@ class MigrationRun {
     this.#current = pending[0] ?? null;
     if (!hasSchema) await run(`CREATE SCHEMA ${pg.escapeIdentifier(schema)}`);
     if (!hasLedger) await run(LEDGER);
+    else await transaction.run(lockTables(tablesNamedBy(pending, this.#known), lockMs), []);
     for (const migration of pending) {
       this.#current = migration;
       // A new database takes them all in a moment.
@@ -255,6 +259,11 @@ function scriptOf({ sql }: Migration): Statement {
 /** The engine's own tables: the schema may hold an application's too. */
 function tablesOf(known: readonly Migration[]): string[] {
   return known.flatMap(({ sql }) => sql.match(/(?<=^CREATE TABLE )\w+/gm) ?? []);
+}
+
+function tablesNamedBy(pending: readonly Migration[], known: readonly Migration[]): string[] {
+  const words = new Set(pending.flatMap(({ sql }) => sql.replaceAll(/--.*/g, '').split(/\W+/)));
+  return tablesOf(known).filter((table) => words.has(table));
 }
 
 function migrationFailed(error: pg.DatabaseError, migration: Migration | null): EngineError {

@@ -1,45 +1,79 @@
 /**
- * Keeps replicas of release 0.1.0 away from features that they would bypass, such as authentication.
+ * Keeps replicas of release 0.1.0 away from everything that they would misread or bypass: packages that this release
+ * stores, authentication, encryption, gates, runs.
  *
- * That release refuses to start on this schema, so only one that was running before the migration can exist. Such a
- * feature is therefore not turned on while one is connected, and once none is, none can return.
+ * That release refuses to start on this schema, so only a replica that was running before the migration can exist.
  *
- * Rejected: triggers that fail the old release's statements, as the only means. They cannot stop its reads, they slow every write, and a
- * trial of the feature on one replica would take all the others down.
+ * O1 Nothing of that kind is turned on while such a replica shows itself, so a trial on one replica takes no other down.
+ * O2 Before the first is turned on, the release is shut out permanently: triggers refuse its every write, and so its claims,
+ *    turns, deliveries and purges (`migrations/0023-old-release.ts`). That covers a replica that O1 did not see.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { StoreCode } from './driver/codes.ts';
-import type { Statement } from './driver/database.ts';
+import type { Database, Statement } from './driver/database.ts';
+
+/** An idle replica of that release tries to claim deliveries every second. */
+const QUIET_MS = 3_000;
+const PROBE_INTERVAL_MS = 250;
+
+interface OldRelease {
+  readonly writeCount: string;
+  readonly pids: readonly number[];
+}
 
 /**
- * Each old replica keeps one connection that listens. It is known by its name, or, if the URL sets another, by its
- * last statement. Ours differs in both (`driver/pg-listener.ts`).
+ * No row: the release is shut out, or has never used this database. A frozen replica writes nothing, but keeps the connection
+ * that listens. That is known by its name, or, if the URL sets another, by its last statement. Ours differs in both
+ * (`driver/pg-listener.ts`).
  */
-export const LIST_OLD_REPLICAS: Statement = {
-  name: 'list_old_replicas',
+export const READ_OLD_RELEASE: Statement = {
+  name: 'read_old_release',
   text: `
-SELECT pid
-FROM pg_stat_activity
-WHERE datname = current_database()
-  AND pid <> pg_backend_pid()
-  AND (application_name = 'sutra-listen' OR query ~ '^LISTEN "sutra_[a-z_]+"$')
-ORDER BY pid`,
+SELECT (SELECT last_value + is_called::integer FROM old_release_write)::text AS "writeCount",
+  ARRAY(
+    SELECT pid
+    FROM pg_stat_activity
+    WHERE datname = current_database()
+      AND (application_name = 'sutra-listen' OR query ~ '^LISTEN "sutra_[a-z_]+"$')
+    ORDER BY pid) AS "pids"
+FROM old_release`,
 };
 
+export const SHUT_OUT_OLD_RELEASE: Statement = {
+  name: 'shut_out_old_release',
+  text: `
+DELETE FROM old_release`,
+};
+
+const shutOut = new WeakSet<Database>();
+
 /**
- * Call it before a feature first takes effect: at the start for a setting, at deployment for a key of a package.
+ * Call it before a feature first takes effect, outside any transaction. It takes `QUIET_MS` once in the life of an upgraded database.
  * @param feature as the operator wrote it: `sutra.auth.mode: required`
  * @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING
  */
-export async function refuseOldReplicas(runner: StatementRunner, feature: string): Promise<void> {
-  const pids = (await runner.run<{ pid: number }>(LIST_OLD_REPLICAS, [])).map(({ pid }) => pid);
-  if (pids.length === 0) return;
+export async function shutOutOldReplicas(database: Database, feature: string): Promise<void> {
+  if (database.kind === 'embedded' || shutOut.has(database)) return;
+  let writeCount: string | undefined;
+  for (let quietMs = 0; ; quietMs += PROBE_INTERVAL_MS) {
+    const [seen] = await database.run<OldRelease>(READ_OLD_RELEASE, []);
+    if (seen === undefined) break;
+    writeCount ??= seen.writeCount;
+    if (seen.pids.length > 0 || seen.writeCount !== writeCount) throw stillRunning(feature, seen.pids);
+    if (quietMs < QUIET_MS) await sleep(PROBE_INTERVAL_MS);
+    else await database.run(SHUT_OUT_OLD_RELEASE, []);
+  }
+  shutOut.add(database);
+}
+
+function stillRunning(feature: string, pids: readonly number[]): EngineError {
   const code: StoreCode = 'SUTRA.STORE.OLD_REPLICA_RUNNING';
-  throw new EngineError(
+  const sign = pids.length > 0 ? `pid ${pids.join(', ')} in pg_stat_activity` : 'one has just written to it';
+  return new EngineError(
     code,
-    `${feature} cannot be used yet: replicas of release 0.1.0, which would ignore it, are connected to this database ` +
-      `(pid ${pids.join(', ')} in pg_stat_activity). Upgrade or stop them first`,
-    { attributes: { feature, replicaCount: pids.length } },
+    `${feature} cannot be used yet: replicas of release 0.1.0, which would ignore or misread it, are connected to this ` +
+      `database (${sign}). Upgrade or stop them first`,
+    { attributes: { feature, replicaCount: Math.max(1, pids.length) } },
   );
 }

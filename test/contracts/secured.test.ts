@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import pg from 'pg';
 import { postgresqlOnly, testDatabases } from '../support/database.ts';
 import { keysEnv } from '../support/encryption.ts';
 import { TestEngine } from '../support/engine.ts';
@@ -35,30 +34,6 @@ for (const target of testDatabases()) {
       assert.equal((await stage.variables(id)).b, 'hush: paid');
       const { entries } = (await admin.get(`/sutra/instances/${id}/history`)).body;
       assert.equal(entries.find(({ event }) => event === 'taskResolved').detail.actor, operator.engine.name);
-    });
-  });
-}
-
-for (const target of postgresqlOnly()) {
-  describe(`contracts beside a replica of release 0.1.0 on ${target.name}`, () => {
-    it('cannot be deployed, and no instance can be blocked, until it has gone', async (t) => {
-      const shared = await target.create();
-      const engine = await TestEngine.start({ database: await shared.open() });
-      const old = new pg.Client({ connectionString: shared.url, application_name: 'sutra-listen' });
-      t.after(async () => {
-        await Promise.all([old.end(), engine.stop()]);
-        await shared.drop();
-      });
-      await old.connect();
-      const stage = await Stage.deploy(engine, { a: null });
-      const deployOnce = () => stage.redeploy({ a: { effect: 'once' } }, [{ call: '$a' }], {}, '2');
-      const blocked = await engine.post(`/admin/instances/${await stage.start()}/block`, { reason: 'x' });
-      assert.deepEqual(
-        [await deployOnce(), blocked].map(codeOf),
-        Array(2).fill('409 STORE.OLD_REPLICA_RUNNING'),
-      );
-      await old.query(`SET application_name = 'gone'`);
-      assert.equal((await deployOnce()).status, 201);
     });
   });
 }

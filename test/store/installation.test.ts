@@ -150,6 +150,25 @@ for (const target of postgresqlOnly()) {
       assert.match(log.lines.join(), /migration\.started .*next.*migration\.done/);
     });
 
+    it('does not deadlock with a transaction that takes its tables in another order', async () => {
+      const database = await store.open();
+      const run = (connection, text) => connection.run({ name: '', text }, []);
+      const isWaiting = `SELECT FROM pg_locks WHERE NOT granted AND relation = 'timer'::regclass
+        AND database = (SELECT oid FROM pg_database WHERE datname = current_database())`;
+      const log = collectingLog();
+      const both = andThen('ALTER TABLE outbox ADD COLUMN more text; ALTER TABLE timer ADD COLUMN most text');
+      let migrating: Promise<unknown> | undefined;
+      await database.transaction(async (open) => {
+        await run(open, 'SELECT FROM timer');
+        migrating = migrateAt(url, { migrations: both, log });
+        await eventually(async () => (await run(database, isWaiting)).length > 0);
+        await run(open, 'SELECT FROM outbox');
+      });
+      await migrating;
+      await database.close();
+      assert.equal(log.lines.filter((line) => line.includes('migration.started')).length, 1);
+    });
+
     it('that changes the types of columns costs a running one no request', async () => {
       await withEngine(
         url,

@@ -13,11 +13,16 @@ export const sutraCommand: readonly string[] = isCompiled
 export class EngineProcess {
   readonly url: string;
   readonly #env: Readonly<Record<string, string>>;
+  readonly #command: readonly string[];
   #child: ChildProcess | null = null;
   #errors = '';
 
-  /** Always the same port, so that clients find it again after a kill. */
-  constructor(port: number, env: Readonly<Record<string, string>>) {
+  /**
+   * Always the same port, so that clients find it again after a kill.
+   * @param command Node's arguments before `serve`
+   */
+  constructor(port: number, env: Readonly<Record<string, string>>, command = sutraCommand) {
+    this.#command = command;
     this.url = `http://127.0.0.1:${String(port)}`;
     this.#env = { SUTRA_HTTP_PORT: String(port), SUTRA_ADMIN_OPEN: 'true', ...env };
   }
@@ -33,7 +38,7 @@ export class EngineProcess {
 
   /** Resolves once it says that it is ready. */
   start(): Promise<void> {
-    const child = spawn(process.execPath, [...sutraCommand, 'serve'], {
+    const child = spawn(process.execPath, [...this.#command, 'serve'], {
       env: { PATH: process.env['PATH'], ...this.#env },
       cwd: fileURLToPath(new URL('.', import.meta.url)),
       stdio: ['ignore', 'pipe', 'pipe'],

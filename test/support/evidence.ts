@@ -19,6 +19,7 @@ export const evidenceParts = [
   'rabbitmq',
   'nats',
   'mqtt',
+  'release',
 ] as const;
 export type EvidencePart = (typeof evidenceParts)[number];
 

@@ -60,11 +60,11 @@ export class FaultLoad {
   readonly #running: Promise<void>[] = [];
 
   /**
-   * @param urls several replicas get the requests in turn
+   * @param urls several replicas get the requests in turn; the list may change meanwhile
    * @param paceMs a sender's pause after each order
    */
   constructor(urls: string | readonly string[], paceMs = 0) {
-    this.#urls = [urls].flat();
+    this.#urls = typeof urls === 'string' ? [urls] : urls;
     this.#paceMs = paceMs;
     // Each request under way listens to it.
     setMaxListeners(0, this.#abandoned.signal);

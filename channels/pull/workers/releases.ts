@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { newId } from '../../../base/new-id.ts';
 import { covers, type Scope, type ScopeEntry } from '../../../engine/ports/scope.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { refuseOldReplicas } from '../../../engine/store/old-replicas.ts';
+import { shutOutOldReplicas } from '../../../engine/store/old-replicas.ts';
 import {
   findReleases,
   insertRelease,
@@ -29,7 +29,7 @@ export async function admitRelease(
   if (!covers(scope, { tenant, module, channels: null })) {
     throw workerError('SUTRA.WORKER.FORBIDDEN', `You may not admit a release for ${describeArea(request)}.`);
   }
-  await refuseOldReplicas(database, 'A release');
+  await shutOutOldReplicas(database, 'A release');
   const capabilities = request.capabilities.toSorted((one, other) => (one.channel < other.channel ? -1 : 1));
   const admitted = await insertRelease(database, newId(), { ...request, capabilities });
   if (admitted !== null) return { release: admitted, isNew: true };

@@ -90,8 +90,8 @@ export const storeCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'A replica of release 0.1.0 is connected to the database, and would ignore the feature that was to be turned on.',
-    remedy: 'Nothing was changed. Finish the upgrade of all replicas without the feature, then turn it on.',
+      'A replica of release 0.1.0 is connected to the database, and would ignore or misread the new package or the feature.',
+    remedy: 'Nothing was changed. Finish the upgrade of all replicas first, then try again.',
   },
   'SUTRA.STORE.MIGRATION_BUSY': {
     httpStatus: 503,

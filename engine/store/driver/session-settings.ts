@@ -15,6 +15,8 @@ export const requiredSettings: Readonly<Record<string, string>> = {
   transform_null_equals: 'off',
   // Only a warning tells that a commit has not reached the synchronous standby.
   client_min_messages: 'warning',
+  // Tells the session from one of release 0.1.0 (../old-replicas.ts).
+  'sutra.release': 'later',
 };
 
 /** How statements are planned. The URL may override these. */

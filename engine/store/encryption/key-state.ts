@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { causeOf, codeOf } from '../driver/connection-errors.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
-import { refuseOldReplicas } from '../old-replicas.ts';
+import { shutOutOldReplicas } from '../old-replicas.ts';
 import { PAYLOAD_TABLES } from './payload-tables.ts';
 
 export interface KeyState {
@@ -74,8 +74,7 @@ const MAX_LOCK_TRIES = 40;
 
 /** Gives each table with payloads its trigger. One table at a time, which cannot deadlock with running replicas. */
 export async function guardTables(database: Database, { needed, guardedTables }: KeyState): Promise<void> {
-  // The triggers would stop them, but a first try of a key on one replica should not take all the others down.
-  if (needed.length === 0) await refuseOldReplicas(database, 'sutra.encryption.keys');
+  if (needed.length === 0) await shutOutOldReplicas(database, 'sutra.encryption.keys');
   for (const { name } of PAYLOAD_TABLES) {
     for (let tries = 1; !guardedTables.includes(name); tries += 1) {
       try {

@@ -116,22 +116,5 @@ for (const target of postgresqlOnly()) {
       await blocker.query('COMMIT');
       assert.equal((await held).status, 401);
     });
-
-    for (const [kind, name] of [
-      ['its own name', 'sutra-listen'],
-      ['a name from its URL', 'my-app'],
-    ]) {
-      it(`are joined by no third while a replica of 0.1.0 listens under ${kind}`, async (t) => {
-        const old = new pg.Client({ connectionString: shared.url, application_name: name });
-        await old.connect();
-        t.after(() => old.end());
-        await old.query('LISTEN "sutra_deployments"');
-        await assert.rejects(startSecured({ database: await shared.open() }), {
-          code: 'SUTRA.STORE.OLD_REPLICA_RUNNING',
-          message: /^sutra.auth.mode: required cannot be used yet/,
-        });
-        await (await TestEngine.start({ database: await shared.open() })).stop();
-      });
-    }
   });
 }

@@ -6,7 +6,7 @@ import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { TaskResolution } from '../../../../engine/ports/task-completion.ts';
 import { blockInstance, readBlock } from '../../../../engine/store/instances/blocks.ts';
-import { refuseOldReplicas } from '../../../../engine/store/old-replicas.ts';
+import { shutOutOldReplicas } from '../../../../engine/store/old-replicas.ts';
 import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tasks/attempts.ts';
 import { workerIdOf } from '../../../../engine/store/tasks/lock-owner.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -91,7 +91,7 @@ function blockRoute({ database, instances }: Deps): RestRoute {
     codes: [...COMMAND_CODES, 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
     handle: async ({ params: { id: instanceId }, body, caller }) => {
       const actor = caller.principal?.name ?? null;
-      await refuseOldReplicas(database, 'a policy block');
+      await shutOutOldReplicas(database, 'a policy block');
       try {
         await instances.block(instanceId, body.reason, actor);
       } catch (error) {

@@ -1,0 +1,48 @@
+/** One PostgreSQL database with real replicas of release 0.1.0, and replicas of this build in the test's process. */
+import { EngineProcess, freePort } from '../support/engine-process.ts';
+import { collectingLog, TestEngine } from '../support/engine.ts';
+import { recordEvidence } from '../support/evidence.ts';
+import { sql } from '../support/own-servers.ts';
+import { shortLifeArguments } from '../support/program.ts';
+import { RELEASE_PROGRAM } from './release-build.ts';
+
+export class MixedReplicas {
+  store;
+  readonly #stops: (() => Promise<unknown>)[] = [];
+
+  /** The database is empty, so that the release sets it up. */
+  async create(target): Promise<this> {
+    this.store = await target.create();
+    this.atEnd(() => this.store.drop());
+    await this.sql('DROP SCHEMA public CASCADE; CREATE SCHEMA public');
+    return this;
+  }
+
+  sql(text: string) {
+    return sql(this.store.url, text);
+  }
+
+  async startOld(env = {}) {
+    const command = [...shortLifeArguments, RELEASE_PROGRAM];
+    const replica = new EngineProcess(await freePort(), { ...this.store.env, ...env }, command);
+    this.atEnd(() => replica.kill());
+    await replica.start();
+    recordEvidence('release');
+    return Object.assign(new TestEngine(replica, null), { process: replica });
+  }
+
+  async startNew(env = {}) {
+    const log = collectingLog();
+    const engine = await TestEngine.start({ database: await this.store.open({ log }), env, log });
+    this.atEnd(() => engine.stop());
+    return engine;
+  }
+
+  atEnd(stop: () => Promise<unknown>): void {
+    this.#stops.unshift(stop);
+  }
+
+  async stop(): Promise<void> {
+    for (const stop of this.#stops) await stop();
+  }
+}

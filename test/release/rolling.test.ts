@@ -1,0 +1,281 @@
+/** The real release 0.1.0 and this build on one database. It needs build-release.sh. */
+import assert from 'node:assert/strict';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import * as today from '../../server/index.ts';
+import { postgresqlOnly } from '../support/database.ts';
+import { keysEnv } from '../support/encryption.ts';
+import { eventually } from '../support/eventually.ts';
+import { allEnded, audit } from '../support/fault-audit.ts';
+import { FaultLoad, faultPackage } from '../support/fault-load.ts';
+import { hasPgBouncer, startPgBouncer } from '../support/own-servers.ts';
+import { simpleOrder } from '../support/packages.ts';
+import { digestOf } from '../support/releases.ts';
+import { MixedReplicas } from './mixed-replicas.ts';
+import { hasRelease } from './release-build.ts';
+import { startStage } from './stage.ts';
+import { isTimed, stories } from './stories.ts';
+import { Client, packageOf, type Story } from './story.ts';
+
+const STILL_RUNNING = 'SUTRA.STORE.OLD_REPLICA_RUNNING';
+const upload = (files) => ({ files: Object.entries(files).map(([path, text]) => ({ path, text })) });
+
+if (hasRelease)
+  for (const target of postgresqlOnly()) {
+    describe('a rolling upgrade from release 0.1.0', { timeout: 600_000 }, () => {
+      it('loses nothing and applies nothing twice under load', (t) => underLoad(t, target));
+      describe('while both releases run', () => whileBothRun(target));
+      describe('a replica of the release that no check can see', () => hiddenReplica(target));
+      if (hasPgBouncer) it('notices a replica behind PgBouncer', (t) => behindPooler(t, target));
+    });
+  }
+
+async function underLoad(t, target) {
+  const replicas = await new MixedReplicas().create(target);
+  t.after(() => replicas.stop());
+  const old = await Promise.all([replicas.startOld(), replicas.startOld()]);
+  for (const replica of old) await replica.deploy(faultPackage);
+  const serving = old.map(({ url }) => url);
+  const load = new FaultLoad(serving);
+  replicas.atEnd(async () => load.abandon());
+  const goOn = () => {
+    const wanted = load.accepted.length + 100;
+    return eventually(() => load.accepted.length >= wanted);
+  };
+  load.begin(3, 6);
+  await goOn();
+
+  const upgraded = await replicas.startNew();
+  serving.push(upgraded.url);
+  for (const replica of old) {
+    await goOn();
+    serving.shift();
+    assert.equal(await replica.process.kill('SIGTERM'), 0, replica.process.errors);
+    assert.doesNotMatch(replica.process.errors, /"level":"error"/);
+  }
+  await goOn();
+  load.stopSending();
+  await allEnded(upgraded.engine.database, 60_000);
+  await load.stopWorking();
+
+  await audit(upgraded.engine.database, load);
+  assert.equal(load.refusals.get(500), undefined, 'no request met an internal error');
+  await assert.rejects(old[0].process.start(), /MIGRATION_UNKNOWN/);
+}
+
+/** Its order is 5 kB or 50 kB, and both releases read and rewrite it. */
+function largeOrder(lineCount: number): Story {
+  const order = { lines: Array.from({ length: lineCount }, (_, n) => ({ n, note: 'x'.repeat(35) })) };
+  const name = `lines-${lineCount}`;
+  const call = (id) => `{ call: ${name}, id: ${id}, input: { order: =order }, output: ${id} }`;
+  const work = async (client) => assert.deepEqual((await client.work()).body, { order });
+  return {
+    name,
+    steps: ` [${call('first')}, ${call('second')}, ${call('third')}]`,
+    begin: async (client) => ({ id: await client.start({ order }), none: await work(client) }),
+    finish: (client) => work(client).then(() => work(client)),
+    variables: { order },
+  };
+}
+
+function whileBothRun(target) {
+  const replicas = new MixedReplicas();
+  let old, stage;
+  before(async () => {
+    await replicas.create(target);
+    const env = {
+      SUTRA_COMPAT_CAMUNDA7: 'true',
+      SUTRA_COMPAT_CAMUNDA8: 'true',
+      ORDERS_TOKEN: 'fixture-token',
+    };
+    old = await replicas.startOld({ ...env, SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.2S' });
+    stage = await startStage(today, { ...replicas.store.env, SUTRA_HTTP_MAX_HOLD: 'PT0.1S' }, {});
+    replicas.atEnd(() => stage.stop());
+  });
+  after(() => replicas.stop());
+
+  /** Speaks to this build. A package goes to the release first, and is then the same deployment for both. */
+  class NewClient extends Client {
+    async post(path, body, headers) {
+      if (/\/deployment(s|\/create)$/.test(path)) await new Client(old.url, '', stage.peer).post(path, body);
+      return super.post(path, body, headers);
+    }
+  }
+  const clientsOf = (name) => [
+    new NewClient(stage.url, name, stage.peer),
+    new Client(old.url, name, stage.peer),
+  ];
+
+  for (const story of [...stories.filter((each) => !isTimed(each)), largeOrder(100), largeOrder(1_000)])
+    it(`${story.name}: the release finishes what this build began`, async () => {
+      const [onNew, onOld] = clientsOf(story.name);
+      if (story.steps !== undefined || story.files !== undefined) await onNew.deploy(packageOf(story));
+      const kept = story.begin === undefined ? { id: await onNew.start() } : await story.begin(onNew);
+      stage.peer.statuses.clear();
+      stage.peer.keys.clear();
+
+      await story.finish(onOld, kept);
+
+      await eventually(async () => (await onOld.instance(kept.id)).status !== 'running');
+      const { status, variables } = await onNew.instance(kept.id);
+      assert.equal(status, 'completed');
+      for (const [name, value] of Object.entries(story.variables)) assert.deepEqual(variables[name], value);
+    });
+
+  it('does not show a token where the release has moved it away', async () => {
+    const [onNew, onOld] = clientsOf('moved');
+    await onNew.deploy(
+      packageOf({ name: 'moved', steps: ' [{ call: moved, id: a }, { call: moved, id: b }]' }),
+    );
+    await onNew.start();
+    const shown = async () => (await onNew.get('/sutra/instances?processId=moved')).instances[0].elementIds;
+    assert.deepEqual(await shown(), ['a']);
+    await onOld.work();
+    assert.equal(await shown(), null);
+  });
+
+  it('leaves an instance with a calendar cycle to this build', async () => {
+    const [onNew, onOld] = clientsOf('monthly');
+    const steps = `
+  - try: [{ call: monthly }]
+    on-timeout: { every: =cycle, continue: true, steps: [{ set: { reminded: true } }] }`;
+    await onNew.deploy(packageOf({ name: 'monthly', steps }));
+    for (const cycle of ['R/P1M', '0 2 * * * Europe/Berlin']) {
+      const id = await onNew.start({ cycle });
+      const task = await onOld.fetch();
+      await assert.rejects(onOld.report('complete', task, {}), /PERSISTENCE_UNAVAILABLE/);
+      await onNew.report('complete', task, {});
+      assert.equal((await onOld.instance(id)).status, 'completed');
+    }
+  });
+
+  it('refuses every change that the release would misread or bypass', async () => {
+    const [onNew] = clientsOf('idle');
+    await onNew.deploy(packageOf({ name: 'idle', steps: ' [{ call: idle }]' }));
+    const place = { tenant: 'acme', module: 'idle' };
+    const changes = {
+      '/admin/deployments': upload(simpleOrder()),
+      '/admin/services/idle/pause': {},
+      [`/admin/instances/${await onNew.start()}/block`]: { reason: 'audit' },
+      '/admin/releases': { digest: digestOf('idle'), capabilities: ['idle@1.0.0'], ...place },
+      '/admin/contracts': { channel: 'job@1.0.0', ...place },
+      '/sutra/runs': { name: 'job', ...place },
+    };
+    for (const [path, body] of Object.entries(changes)) {
+      const { status, body: problem } = await onNew.request('POST', path, body);
+      assert.deepEqual([status, problem.code], [409, STILL_RUNNING], `${path}: ${problem.detail}`);
+    }
+    for (const env of [{ SUTRA_AUTH_MODE: 'required', SUTRA_ADMIN_OPEN: 'false' }, keysEnv('k1')])
+      await assert.rejects(replicas.startNew(env), { code: STILL_RUNNING });
+  });
+
+  it('cannot be given a contract, a gate or a buffer through the release', async () => {
+    for (const channels of [
+      'channels: [{ name: a, transport: pull, task: { effect: once } }]',
+      'channels: [{ name: a, transport: pull }]\nservices: { a: { max-concurrent: 1 } }',
+      'channels: [{ name: a, transport: pull }, { name: b, transport: local, buffer: PT1H }]',
+    ]) {
+      const files = packageOf({ name: 'sly', steps: ' [{ call: a }]', files: { 'channels.yaml': channels } });
+      assert.equal(
+        (await old.post('/admin/deployments', upload(files))).body.code,
+        'SUTRA.DEPLOYMENT.INVALID',
+      );
+    }
+  });
+
+  it("starts a replica with a new package in its folder, and deploys it after the release's last replica", async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'sutra-packages-'));
+    t.after(() => rmSync(dir, { recursive: true }));
+    for (const [path, text] of Object.entries(packageOf({ name: 'later', steps: ' [{ call: later }]' }))) {
+      mkdirSync(dirname(join(dir, path)), { recursive: true });
+      writeFileSync(join(dir, path), text);
+    }
+    const engine = await replicas.startNew({
+      SUTRA_DEPLOYMENTS_DIR: dir,
+      SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.2S',
+    });
+    const logged = (event) => engine.log.lines.filter((line) => line.includes(` ${event} `)).length;
+    assert.deepEqual([logged('deployment-postponed'), logged('deployed')], [1, 0]);
+    await old.process.kill('SIGTERM');
+    await eventually(() => logged('deployed'));
+    assert.equal(logged('deployment-postponed'), 1);
+    await engine.stop();
+  });
+}
+
+/** It is frozen and has lost its connections while new features are turned on. Then it comes back. */
+function hiddenReplica(target) {
+  const replicas = new MixedReplicas();
+  const payment = packageOf({
+    name: 'payment',
+    steps: ' [{ call: work }]',
+    files: { 'channels.yaml': 'channels: [{ name: work, transport: pull, task: { effect: once } }]' },
+  });
+  let old, upgraded, held;
+  before(async () => {
+    await replicas.create(target);
+    old = await replicas.startOld({ SUTRA_DATASOURCE_URL: `${replicas.store.url}?application_name=old` });
+    await old.deploy(simpleOrder());
+    for (const n of [1, 2]) await old.post('/channels/orders', { n });
+    held = await old.fetchTask('work', { lockDuration: 'PT5M' });
+    upgraded = await replicas.startNew();
+    process.kill(old.process.pid, 'SIGSTOP');
+  });
+  after(() => replicas.stop());
+
+  it('prevents new features as long as it has its connections', async () => {
+    const { body } = await upgraded.post('/admin/deployments', upload(payment));
+    assert.equal(body.code, STILL_RUNNING);
+    assert.match(body.detail, /pid \d+ in pg_stat_activity/);
+  });
+
+  it('can change nothing afterwards, and the database says why', async () => {
+    const ofOld = `FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'old'`;
+    await eventually(
+      async () => (await replicas.sql(`SELECT pg_terminate_backend(pid) ${ofOld}`)).length === 0,
+    );
+    await upgraded.deploy(payment);
+    const { instanceId } = (await upgraded.post('/sutra/processes/payment/start', {})).body;
+    const rows = () =>
+      replicas.sql(
+        'SELECT i.snapshot, t.* FROM instance AS i JOIN external_task AS t ON t.instance_id = i.id ORDER BY t.id',
+      );
+    const earlier = await rows();
+    process.kill(old.process.pid, 'SIGCONT');
+    await eventually(async () => (await old.get(`/sutra/instances/${instanceId}`)).status === 200);
+
+    const fetch = { workerId: 'old', channels: ['work'], asyncResponseTimeout: 'PT0S' };
+    for (const answer of [
+      await old.post('/channels/orders', { n: 3 }),
+      await old.complete(held, {}),
+      await old.post(`/sutra/instances/${held.instanceId}/cancel`, {}),
+      await old.post('/admin/deployments', upload(simpleOrder('2.0.0'))),
+    ])
+      assert.deepEqual([answer.status, answer.body.code], [503, 'SUTRA.PERSISTENCE_UNAVAILABLE']);
+    assert.equal((await old.post('/sutra/external-tasks/fetch-and-lock', fetch)).status, 500);
+    assert.deepEqual(await rows(), earlier);
+    await eventually(() => old.process.errors.includes('release 0.1.0 may no longer write'));
+    assert.equal((await upgraded.complete(held, {})).status, 200);
+    assert.equal(await old.process.kill('SIGTERM'), 0);
+  });
+}
+
+async function behindPooler(t, target) {
+  const replicas = await new MixedReplicas().create(target);
+  t.after(() => replicas.stop());
+  const pooler = await startPgBouncer(replicas.store.url, {
+    pool_mode: 'transaction',
+    default_pool_size: '1',
+  });
+  replicas.atEnd(pooler.stop);
+  const old = await replicas.startOld({ SUTRA_DATASOURCE_URL: `${pooler.url}?pgbouncer=true` });
+  const upgraded = await replicas.startNew();
+  assert.match(
+    (await upgraded.post('/admin/deployments', upload(simpleOrder()))).body.detail,
+    /has just written/,
+  );
+  await old.process.kill();
+  await upgraded.deploy(simpleOrder());
+}
