@@ -13,7 +13,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import type { StoreCode } from './driver/codes.ts';
 import type { Database, Statement } from './driver/database.ts';
 
-/** An idle replica of that release tries to claim deliveries every second. */
+/** A guess: a replica that has work writes many times meanwhile. An idle one only reads. */
 const QUIET_MS = 3_000;
 const PROBE_INTERVAL_MS = 250;
 

@@ -28,7 +28,7 @@ if (hasRelease)
       it('loses nothing and applies nothing twice under load', (t) => underLoad(t, target));
       describe('while both releases run', () => whileBothRun(target));
       describe('a replica of the release that no check can see', () => hiddenReplica(target));
-      if (hasPgBouncer) it('notices a replica behind PgBouncer', (t) => behindPooler(t, target));
+      if (hasPgBouncer) it('notices a replica that works behind PgBouncer', (t) => behindPooler(t, target));
     });
   }
 
@@ -271,11 +271,17 @@ async function behindPooler(t, target) {
   });
   replicas.atEnd(pooler.stop);
   const old = await replicas.startOld({ SUTRA_DATASOURCE_URL: `${pooler.url}?pgbouncer=true` });
+  await old.deploy(faultPackage);
   const upgraded = await replicas.startNew();
-  assert.match(
-    (await upgraded.post('/admin/deployments', upload(simpleOrder()))).body.detail,
-    /has just written/,
-  );
+  const load = new FaultLoad(old.url);
+  replicas.atEnd(async () => load.abandon());
+  load.begin(1, 0);
+  await eventually(() => load.sent > 0);
+  const { body } = await upgraded.post('/admin/deployments', upload(simpleOrder()));
+  assert.match(body.detail, /has just written/);
+  load.abandon();
   await old.process.kill();
-  await upgraded.deploy(simpleOrder());
+  await eventually(
+    async () => (await upgraded.post('/admin/deployments', upload(simpleOrder()))).status === 201,
+  );
 }
