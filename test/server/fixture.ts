@@ -73,7 +73,8 @@ export const databaseOf = (run: Database['run']): Database => ({
     throw new Error('this test has no database');
   },
   run,
-  transaction: () => Promise.reject(new Error('this test has no database')),
+  transaction: (work) => work({ run, commitBehind: () => {} }),
+  checkSpace: () => Promise.resolve(),
   notify: () => Promise.resolve(),
   statementCount: () => 0,
   commitCount: () => 0,

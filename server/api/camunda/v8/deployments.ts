@@ -58,12 +58,12 @@ async function deploy(
   return jsonAnswer(200, warnings.length === 0 ? answer : { ...answer, warnings });
 }
 
-/** As in Camunda 8. The upload would otherwise succeed, and the first start would fail. */
+/** An upload that deploys no process would succeed, and the first start would fail. Beside a process, release 0.1.0 took such a file. */
 function requireProcesses(files: readonly UploadedFile[], { processes }: PackageModel): void {
-  const paths = new Set([...processes.values()].map(({ place }) => place.file));
+  if (processes.size > 0) return;
   for (const { fileName } of files) {
     const path = packagePathOf(fileName);
-    if (path === null || !path.endsWith('.bpmn') || paths.has(path)) continue;
+    if (path === null || !path.endsWith('.bpmn')) continue;
     const code: CompatCode = 'SUTRA.COMPAT.UPLOAD_REFUSED';
     throw new EngineError(
       code,

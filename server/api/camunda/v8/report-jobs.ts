@@ -68,9 +68,7 @@ export function reportJobsRoutes(services: Services): readonly Route[] {
 
 const completeJob: Report = async (services, call) => {
   const { params, body } = call;
-  const taskId = taskIdOf(params);
-  const holder = await readTaskHolder(services.database, taskId);
-  const lock = proofOf(holder, taskId, body);
+  const { lock, holder } = await heldTask(services, taskIdOf(params), body);
   // Always a result: without one the request's own variables would be written back over newer ones.
   return tasksFor(services, call).complete({
     completionId: COMPLETION_ID,
@@ -144,14 +142,20 @@ const updateJob: Report = async (services, call) => {
 };
 
 /** In whose name the report is made (P1). */
-async function lockOf({ database }: Services, taskId: string, body: RequestBody): Promise<LockProof> {
-  return proofOf(await readTaskHolder(database, taskId), taskId, body);
+async function lockOf(services: Services, taskId: string, body: RequestBody): Promise<LockProof> {
+  return (await heldTask(services, taskId, body)).lock;
 }
 
-function proofOf({ workerId }: TaskHolder, taskId: string, body: RequestBody): LockProof {
+async function heldTask(
+  { database }: Services,
+  taskId: string,
+  body: RequestBody,
+): Promise<{ readonly lock: LockProof; readonly holder: TaskHolder }> {
   const lockToken = body.optionalText('leaseToken');
   if (lockToken !== null) checkField('leaseToken', nameViolation(lockToken));
-  return { taskId, workerId: workerId ?? NAMELESS_WORKER, lockToken, isTokenless: true };
+  const holder = await readTaskHolder(database, taskId);
+  const workerId = holder.workerId ?? NAMELESS_WORKER;
+  return { lock: { taskId, workerId, lockToken, isTokenless: true }, holder };
 }
 
 function taskIdOf({ jobKey = '' }: PathParams): string {
