@@ -8,11 +8,12 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import { parseArgs } from 'node:util';
 import { root, type MeasuredEngine } from '../engine-process.ts';
+import { cpuSecondsOf } from '../peers/cpu.ts';
 import { percentiles, worst } from './percentiles.ts';
 import { ArrivalProcess, endProcesses, runLoad, WorkerProcess } from './processes.ts';
 import { linesOf, type OverloadFigures, type Verified } from './report.ts';
 import { makeTarget, runCleanly, type OverloadTarget } from './target.ts';
-import { cpuSeconds, probeUntilRecovered, residentMb, Watch, type Probes } from './watch.ts';
+import { probeUntilRecovered, residentMb, Watch, type Probes } from './watch.ts';
 
 const { values: options } = parseArgs({
   options: {
@@ -90,7 +91,11 @@ async function measure(of: OverloadTarget, engine: MeasuredEngine): Promise<Over
   const residentBeginMb = await residentMb(pid);
   const watch = new Watch(engine.url, pid);
   const readCpu = (): Promise<number[]> =>
-    Promise.all([[pid], arrivals.map((one) => one.pid), [working.pid]].map(cpuSeconds));
+    Promise.all(
+      [[pid], arrivals.map((one) => one.pid), [working.pid]].map(
+        async (pids) => (await cpuSecondsOf(pids)) ?? NaN,
+      ),
+    );
   const cpuBefore = await readCpu();
   const before = working.counts.completed;
   for (const one of arrivals) one.go();

@@ -9,14 +9,6 @@ export async function residentMb(pid: number): Promise<number> {
   return Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1]) / 1024;
 }
 
-/** Seconds of processor time that the processes have used. Linux only. */
-export async function cpuSeconds(pids: readonly number[]): Promise<number> {
-  const stats = await Promise.all(pids.map((pid) => readFile(`/proc/${String(pid)}/stat`, 'utf8')));
-  // The 14th and 15th field are user and system time, in hundredths. The second is a name, which may have spaces.
-  const ticks = stats.flatMap((stat) => stat.slice(stat.lastIndexOf(')')).split(' ').slice(12, 14));
-  return ticks.reduce((sum, text) => sum + Number(text), 0) / 100;
-}
-
 export interface Sample {
   readonly second: number;
   readonly residentMb: number;

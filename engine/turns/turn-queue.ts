@@ -29,7 +29,7 @@ export interface TurnQueueOptions {
   readonly maxConcurrent: number;
   /** A batch begins beside another one at once only when so many turns wait. */
   readonly minBeside: number;
-  /** So many waiting messages are never paced: senders that limit their own requests are no overload. Default: `maxBatch`. */
+  /** Pacing begins only when more messages wait. Fewer can come from one client's connection pool. Default: `maxBatch`. */
   readonly maxUnpaced?: number;
   /** Turns a batch: past a few hundred a larger batch only adds latency. */
   readonly maxBatch: number;
