@@ -25,13 +25,16 @@ export interface HeapLimits {
   readonly expressionLength: number;
 }
 
+/** The young generation, which V8 counts as heap, and the engine's own objects. Both matter only in a small heap. */
+const RESERVED_BYTES = 80 * 1024 * 1024;
+
 export function heapLimitsOf(heapBytes: number): HeapLimits {
   return {
     jsonNodeCount: Math.floor(heapBytes / 512),
     jsonKeyCount: Math.floor(heapBytes / 4_096),
     instanceBytes: Math.floor(heapBytes / 6),
     batchBytes: Math.floor(heapBytes / 16),
-    requestBytes: Math.floor(heapBytes / 48),
+    requestBytes: Math.floor(Math.max(0, heapBytes - RESERVED_BYTES) / 48),
     waitingBytes: Math.floor(heapBytes / 2),
     packageBytes: Math.floor(heapBytes / 64),
     expressionLength: Math.floor(heapBytes / 2_048),

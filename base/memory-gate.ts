@@ -2,17 +2,12 @@
  * A semaphore over bytes: work on large inputs waits its turn, so that many of them at once do not fill the heap.
  *
  * G1 Callers enter in order. One that is larger than the whole capacity enters alone.
- * G2 A share lapses after about two seconds in which the thread was free. Its holder is then waiting for something else,
- *    perhaps for a worker whose own request waits here.
+ * G2 A share is held until it is given back, however long the database takes. So a holder must not wait for a worker,
+ *    whose own request may be waiting here.
  */
-
-const TICK_MS = 50;
-/** Counted in ticks, not by the clock: time in which the thread is blocked does not count. */
-const LAPSE_TICKS = 40;
 
 interface Share {
   readonly bytes: number;
-  ticks: number;
 }
 
 export class MemoryGate {
@@ -22,7 +17,6 @@ export class MemoryGate {
   readonly #waiting = new Map<Share, () => void>();
   #heldBytes = 0;
   #waitingBytes = 0;
-  #timer: NodeJS.Timeout | undefined;
 
   constructor(capacityBytes: number) {
     this.#capacityBytes = capacityBytes;
@@ -34,7 +28,7 @@ export class MemoryGate {
 
   /** Resolves with the function that gives the share back. */
   enter(bytes: number): Promise<() => void> {
-    const share = { bytes, ticks: 0 };
+    const share = { bytes };
     return new Promise((resolve) => {
       this.#waiting.set(share, () => resolve(() => this.#leave(share)));
       this.#waitingBytes += bytes;
@@ -50,24 +44,12 @@ export class MemoryGate {
 
   #admit(): void {
     for (const [share, letIn] of this.#waiting) {
-      if (this.#held.size > 0 && this.#heldBytes + share.bytes > this.#capacityBytes) {
-        this.#timer ??= setInterval(() => this.#tick(), TICK_MS);
-        return;
-      }
+      if (this.#held.size > 0 && this.#heldBytes + share.bytes > this.#capacityBytes) return;
       this.#waiting.delete(share);
       this.#waitingBytes -= share.bytes;
       this.#held.add(share);
       this.#heldBytes += share.bytes;
       letIn();
-    }
-    clearInterval(this.#timer);
-    this.#timer = undefined;
-  }
-
-  #tick(): void {
-    for (const share of this.#held) {
-      share.ticks += 1;
-      if (share.ticks > LAPSE_TICKS) this.#leave(share);
     }
   }
 }

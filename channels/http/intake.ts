@@ -36,6 +36,8 @@ export interface HttpIntakeRequest {
   readonly signal: AbortSignal;
   /** The body, refused with the server's own code when it has more than `maxBytes`. */
   readBody(maxBytes: number): Promise<Uint8Array>;
+  /** Gives the body's room in the heap to the next request. */
+  releaseBody?(): void;
 }
 
 export type HttpIntakeAnswer =
@@ -162,6 +164,7 @@ export class BoundHttpIntake implements HttpIntake, Source {
     );
     if (outcome.instanceId === null) return buffered(outcome);
     if (outcome.ackMode === 'on-persist') return persisted(outcome);
+    request.releaseBody?.();
     const settled = await outcome.settled(this.#options.maxHoldMs, request.signal);
     return settledAnswer(outcome, settled);
   }

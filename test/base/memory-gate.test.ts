@@ -25,16 +25,3 @@ test('G1: callers enter in order while they fit, and one over the capacity enter
   await setImmediate();
   assert.equal(inside.length, 4);
 });
-
-test('G2: a share that is never given back lapses', async (context) => {
-  context.mock.timers.enable({ apis: ['setInterval'] });
-  const inside = entering(new MemoryGate(10), 10, 10);
-  for (const [ticks, count] of [
-    [40, 1],
-    [1, 2],
-  ]) {
-    for (let tick = 0; tick < ticks; tick += 1) context.mock.timers.tick(50);
-    await setImmediate();
-    assert.equal(inside.length, count);
-  }
-});

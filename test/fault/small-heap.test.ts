@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { after, before, describe, it } from 'node:test';
+import pg from 'pg';
 import { anyDatabase } from '../support/database.ts';
 import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
@@ -16,9 +17,11 @@ const files = {
   'package.yaml': "labels: { tenant: default, module: shop, version: '1' }",
   'channels.yaml': `channels:
   - { name: orders, transport: http, bind: 'POST /orders', ack-mode: on-persist }
+  - { name: jobs, transport: http, bind: 'POST /jobs', ack-mode: on-complete }
   - { name: work, transport: pull }
   - { name: idle, transport: pull }`,
   'flows/order.yaml': 'steps:\n  - start: orders\n    variable: order\n  - call: idle\n    input: { a: 1 }',
+  'flows/held.yaml': 'steps:\n  - start: jobs\n    variable: order\n  - call: work\n    input: { a: 1 }',
   'flows/job.yaml': 'steps:\n  - call: work\n    input: { a: 1 }\n    output: result',
 };
 const group = '<q:alias name="group" expression="payload.group" multi="true"/>';
@@ -44,6 +47,8 @@ const wideFiles = packageFiles({
 const TOO_LARGE = [413, 'SUTRA.INTAKE.TURN_TOO_LARGE'];
 const range = (count: number) => Array.from({ length: count }, (_, n) => n);
 const list = (count: number, item: string) => `[${Array.from({ length: count }, () => item).join(',')}]`;
+/** 19 MB in the heap: seven of them end the engine. */
+const largeOrder = (n: number) => `{"order":[${n},${list(300_000, '{}')}]}`;
 
 for (const target of anyDatabase()) {
   describe(`an engine with a small heap on ${target.name}`, () => {
@@ -51,7 +56,13 @@ for (const target of anyDatabase()) {
     let storedId = '';
 
     const start = async (heapMb: number) => {
-      const env = { NODE_OPTIONS: `--max-old-space-size=${heapMb}`, SUTRA_COMPAT_CAMUNDA7: 'true' };
+      const env = {
+        NODE_OPTIONS: `--max-old-space-size=${heapMb}`,
+        SUTRA_COMPAT_CAMUNDA7: 'true',
+        SUTRA_COMPAT_CAMUNDA8: 'true',
+        SUTRA_HTTP_MAX_HOLD: 'PT4M',
+        SUTRA_EXTERNAL_TASK_MAX_ASYNC_RESPONSE_TIMEOUT: 'PT4M',
+      };
       engine = new EngineProcess(await freePort(), { ...store.env, ...env });
       await engine.start();
     };
@@ -67,8 +78,8 @@ for (const target of anyDatabase()) {
       const request = { workerId: 'w', channels: ['work'], maxTasks, lockDuration: 'PT10M' };
       return (await call('/sutra/external-tasks/fetch-and-lock', request)).json.tasks;
     };
-    const complete = (task) =>
-      call(`/sutra/external-tasks/${task.id}/complete`, { workerId: 'w', result: 1 });
+    const complete = (task, result: unknown = 1) =>
+      call(`/sutra/external-tasks/${task.id}/complete`, { workerId: 'w', result });
     /** Each has another text: equal values are stored once. */
     const write = (id: string, n: number, bytes: number) =>
       call(`/sutra/instances/${id}/variables`, { variables: { [`v${n}`]: String(n).padEnd(bytes, 'x') } });
@@ -229,12 +240,41 @@ for (const target of anyDatabase()) {
       await eventually(async () => (await call('/orders', large)).json.instanceId, 'room for a body');
     });
 
+    for (const [api, path, bodyOf] of [
+      ['a channel', '/jobs', largeOrder],
+      [
+        'Camunda 8',
+        '/v2/process-instances',
+        (n: number) =>
+          `{"processDefinitionId":"job","awaitCompletion":true,"fetchVariables":["none"],"variables":${largeOrder(n)}}`,
+      ],
+    ] as const) {
+      it(`holds many large requests to ${api} until their instances end, and takes the workers' results meanwhile`, async () => {
+        const answers = [];
+        const tasks = [];
+        for (const n of range(8)) {
+          answers.push(call(path, bodyOf(n)));
+          tasks.push(await eventually(async () => (await fetchWork(1))[0], 'a task', 60_000));
+        }
+        for (const task of tasks) assert.equal((await complete(task, 'x'.repeat(MIB))).status, 200);
+        for (const { status, json } of await Promise.all(answers)) assert.equal(status, 200, json.detail);
+      });
+    }
+
+    if (target.name !== 'embedded') {
+      it('decodes no more large bodies while the database stalls', async () => {
+        const blocker = new pg.Client(store.url);
+        await blocker.connect();
+        await blocker.query('BEGIN; LOCK TABLE instance IN EXCLUSIVE MODE');
+        const start = (n: number) => async () => (await call('/orders', largeOrder(n))).json.instanceId;
+        const ids = Promise.all(range(10).map((n) => eventually(start(n), 'a start', 120_000)));
+        await Promise.race([ids, blocker.query('SELECT pg_sleep(6)')]).finally(() => blocker.end());
+        assert.equal(new Set(await ids).size, 10);
+      });
+    }
+
     it('takes, shows and continues many large instances at once', async () => {
-      // 19 MB each in the heap.
-      const bodies = Array.from(
-        { length: 12 },
-        (_, n) => `{"variables":{"order":[${n},${list(300_000, '{}')}]}}`,
-      );
+      const bodies = range(12).map((n) => `{"variables":${largeOrder(n)}}`);
       const ids = await Promise.all(
         bodies.map((body) =>
           eventually(
@@ -248,7 +288,7 @@ for (const target of anyDatabase()) {
         ids.map(async (id) => (await call(`/sutra/instances/${id}`)).json.variables.order[0]),
       );
       assert.deepEqual(shown, [...bodies.keys()]);
-      const answers = await Promise.all((await fetchWork(12)).map(complete));
+      const answers = await Promise.all((await fetchWork(12)).map((task) => complete(task)));
       assert.deepEqual(
         answers.map(({ status }) => status),
         bodies.map(() => 200),

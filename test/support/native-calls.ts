@@ -29,6 +29,7 @@ export function nativeCalls(tasks: Services['tasks']) {
       headers: {},
       signal: new AbortController().signal,
       readBody: () => Promise.reject(new Error('there is no socket')),
+      releaseBody: () => {},
     });
   };
   const ofTask = (operationId: string) => async (id: string | null, body?: unknown) => {

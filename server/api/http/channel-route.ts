@@ -47,7 +47,12 @@ function withoutKey(call: Call): HttpIntakeRequest {
   const { 'x-api-key': key, ...headers } = call.headers;
   return key === undefined
     ? call
-    : { headers, signal: call.signal, readBody: (maxBytes) => call.readBody(maxBytes) };
+    : {
+        headers,
+        signal: call.signal,
+        readBody: (maxBytes) => call.readBody(maxBytes),
+        releaseBody: () => call.releaseBody(),
+      };
 }
 
 /** The path of another tenant or module is unknown to the caller. @throws EngineError SUTRA.AUTH.FORBIDDEN for a channel without a grant */

@@ -115,7 +115,7 @@ export class Exchange {
     return body;
   }
 
-  /** Called when the request's handler has ended. */
+  /** Called when the request's handler has ended, at the latest. */
   releaseBody(): void {
     this.#releaseBody?.();
   }

@@ -23,6 +23,11 @@ export interface Call<Params = unknown, Query = unknown, Body = unknown> {
   readonly signal: AbortSignal;
   /** For a route without a `body`, whose handler decides whether to read it and how much. */
   readBody(maxBytes: number): Promise<Buffer>;
+  /**
+   * Drops `body`, and gives its room in the heap to the next request (`body-gate.ts`). A handler calls it before it waits
+   * for a worker or for other long work, and must hold no large decoded value from then on.
+   */
+  releaseBody(): void;
 }
 
 export interface BodyReader<Body> {

@@ -118,6 +118,11 @@ class ExchangeCall implements Call {
     });
   }
 
+  releaseBody(): void {
+    this.body = undefined;
+    this.#exchange.releaseBody();
+  }
+
   /** @param giveBack called if the caller is refused now */
   async authenticateAgain(giveBack?: () => Promise<void>): Promise<void> {
     try {

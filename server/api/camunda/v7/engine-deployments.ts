@@ -60,6 +60,7 @@ export function deploymentRoutes(services: Services): readonly Route[] {
 
 async function create(services: Services, request: CamundaCall<readonly FormPart[]>): Promise<Answer> {
   const fields = new UploadFields(request.body);
+  request.releaseBody();
   const name = fields.text('deployment-name');
   const source = fields.text('deployment-source');
   const isFiltering = fields.flag('enable-duplicate-filtering') || fields.flag('deploy-changed-only');

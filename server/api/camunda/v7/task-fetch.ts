@@ -71,6 +71,7 @@ async function fetchAndLock(services: Services, request: TopicFetchRequest, call
     channels: [...terms.keys()],
     ...simplifyTerms(terms, { maxTasks, lockDurationMs: null }),
   };
+  call.releaseBody();
   const own = tasksFor(services, call);
   const { tasks, release } = await own.fetch(demand, call.signal);
   try {

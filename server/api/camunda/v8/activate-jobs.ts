@@ -69,6 +69,7 @@ async function activateJobs(
   }
   const tenants = tenantsOf(body);
   if (tenants !== null) await checkTenants(services, type, tenants, scope);
+  call.releaseBody();
   const { tasks, release } = await tasksFor(services, call).fetch(demand, signal);
   try {
     if (tenants !== null && tasks.some(({ tenant }) => !tenants.includes(tenant))) throw otherTenants(type);

@@ -20,9 +20,11 @@ import { invalidRequest } from './request-body.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
 
 export function deploymentsRoute(services: Services, definitions: Definitions): Route {
-  return route('POST', 'deployments', { grant: 'deploy', body: formParts }, ({ body, scope }) =>
-    deploy(services, definitions, readUpload(body), scope),
-  );
+  return route('POST', 'deployments', { grant: 'deploy', body: formParts }, (call) => {
+    const upload = readUpload(call.body);
+    call.releaseBody();
+    return deploy(services, definitions, upload, call.scope);
+  });
 }
 
 interface Upload {

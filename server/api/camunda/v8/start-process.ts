@@ -52,6 +52,14 @@ interface Wanted {
   readonly scope: Scope;
 }
 
+interface Begun {
+  readonly instanceId: string;
+  readonly definition: Definition;
+  /** Null: the caller does not wait for the end. */
+  readonly waitMs: number | null;
+  readonly fetchVariables: readonly string[];
+}
+
 export function startProcessRoute(services: Services, definitions: Definitions): Route {
   return route('POST', 'process-instances', { grant: 'messages:send', body: requiredBody(FIELDS) }, (call) =>
     start(services, definitions, call),
@@ -61,8 +69,21 @@ export function startProcessRoute(services: Services, definitions: Definitions):
 async function start(
   services: Services,
   definitions: Definitions,
-  { body, caller, headers, scope, signal }: CamundaCall<RequestBody>,
+  call: CamundaCall<RequestBody>,
 ): Promise<Answer> {
+  const { instanceId, definition, waitMs, fetchVariables } = await begin(services, definitions, call);
+  if (waitMs === null) return started(instanceId, definition, {});
+  call.releaseBody();
+  await afterCommit(awaitEnd(services, instanceId, waitMs, call.signal));
+  return started(instanceId, definition, await afterCommit(resultOf(services, instanceId, fetchVariables)));
+}
+
+/** A function of its own, so that a request that waits for the end does not keep its variables in the heap. */
+async function begin(
+  services: Services,
+  definitions: Definitions,
+  { body, caller, headers, scope }: CamundaCall<RequestBody>,
+): Promise<Begun> {
   refuseWhatIsNotDone(body);
   const variables = body.variables();
   const waitMs = waitOf(services, body);
@@ -72,9 +93,7 @@ async function start(
     : await byId(services, body, scope);
   const instanceId = await startWanted(services, wanted, variables, requesterOf({ caller, headers }));
   const definition = await afterCommit(definitionStarted(services, definitions, wanted, instanceId));
-  if (waitMs === null) return started(instanceId, definition, {});
-  await afterCommit(awaitEnd(services, instanceId, waitMs, signal));
-  return started(instanceId, definition, await afterCommit(resultOf(services, instanceId, fetchVariables)));
+  return { instanceId, definition, waitMs, fetchVariables };
 }
 
 function refuseWhatIsNotDone(body: RequestBody): void {

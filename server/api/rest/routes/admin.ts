@@ -55,13 +55,14 @@ function deployRoute({ deployments }: AdminDeps): RestRoute {
       'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
       'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN',
     ],
-    handle: async ({ query, body, scope }) => {
-      const uploaded = packageOf(body, query.folderName);
+    handle: async (call) => {
+      const uploaded = packageOf(call.body, call.query.folderName);
+      call.releaseBody();
       const { isNew, ...outcome } = await deployments.deploy(
         uploaded.files,
         uploaded.folderName,
         null,
-        scope,
+        call.scope,
       );
       return jsonAnswer(isNew ? 201 : 200, { ...outcome, isNew });
     },

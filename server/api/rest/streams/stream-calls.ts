@@ -74,7 +74,7 @@ export class StreamCalls {
     const readBody = (): Promise<Buffer> => Promise.resolve(bytes);
     const answer = await this.#deps.identity.audit.handle(
       route,
-      { caller, scope, headers, signal, params, query: {}, body, readBody },
+      { caller, scope, headers, signal, params, query: {}, body, readBody, releaseBody: () => {} },
       { path: route.path.replace('{id}', params.id), query: '' },
     );
     if (isOutcome) this.#stream.forget(lockToken);

@@ -8,6 +8,7 @@ import { streamError } from '../../../../channels/pull/streams/codes.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { readInstance } from '../../../../engine/store/queries/instances.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
+import type { Query } from '../../../../engine/store/streams/queries.ts';
 import { bytesAnswer } from '../../http/answer.ts';
 import { answerRaw } from '../../http/client-error.ts';
 import { parseWith } from '../../http/parse-request.ts';
@@ -73,7 +74,6 @@ function createServer(): Ws.WebSocketServer {
 }
 
 export function queryRoute(deps: StreamDeps & SensitiveDeps): RestRoute {
-  const { database } = deps;
   return defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/queries/{name}',
@@ -95,25 +95,36 @@ export function queryRoute(deps: StreamDeps & SensitiveDeps): RestRoute {
         'SUTRA.QUERY.CAPACITY',
       ],
     ],
-    handle: async ({ params, body: input, signal }) => {
-      const instanceId = params.id;
-      const queryName = parseWith(name, params.name, (error) => taskRefusal(error, 'name'));
-      const row = await readInstance(database, instanceId);
-      const found = row === null ? null : await wholeInstance(database, row);
-      if (found === null) throw instanceNotFound(instanceId);
-      const { snapshot, summary } = found;
-      const { variables } = snapshotView(snapshot, await processesOf(deps, snapshot));
-      const request = toPlainJson({ instanceId, input, variables: variables ?? {} });
-      const query = {
-        id: newId(),
-        name: queryName,
-        tenant: summary.tenant,
-        module: summary.module,
-        instanceId,
-        request,
-      };
-      const result = await deps.streams.queries.ask(query, signal);
+    handle: async (call) => {
+      const query = await queryOf(deps, call.params, call.body);
+      call.releaseBody();
+      const result = await deps.streams.queries.ask(query, call.signal);
       return bytesAnswer(200, 'application/json', Buffer.from(`{"result":${result}}`));
     },
   });
+}
+
+/** A function of its own, so that a query that waits for its worker keeps only text in the heap. */
+async function queryOf(
+  deps: StreamDeps & SensitiveDeps,
+  params: { readonly id: string; readonly name: string },
+  input: unknown,
+): Promise<Query> {
+  const { database } = deps;
+  const instanceId = params.id;
+  const queryName = parseWith(name, params.name, (error) => taskRefusal(error, 'name'));
+  const row = await readInstance(database, instanceId);
+  const found = row === null ? null : await wholeInstance(database, row);
+  if (found === null) throw instanceNotFound(instanceId);
+  const { snapshot, summary } = found;
+  const { variables } = snapshotView(snapshot, await processesOf(deps, snapshot));
+  const request = toPlainJson({ instanceId, input, variables: variables ?? {} });
+  return {
+    id: newId(),
+    name: queryName,
+    tenant: summary.tenant,
+    module: summary.module,
+    instanceId,
+    request,
+  };
 }

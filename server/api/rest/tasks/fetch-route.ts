@@ -61,7 +61,9 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
       'SUTRA.WORKER.EFFECT_MISMATCH',
     ],
     handle: async (call) => {
-      const fetched = await tasksFor(deps, call).fetch(demandOf(call.body, limits), call.signal);
+      const demand = demandOf(call.body, limits);
+      call.releaseBody();
+      const fetched = await tasksFor(deps, call).fetch(demand, call.signal);
       return {
         undelivered: fetched.release,
         ...bytesAnswer(200, 'application/json', encodeFetchAnswer(fetched.tasks)),
