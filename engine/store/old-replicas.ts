@@ -5,8 +5,8 @@
  * That release refuses to start on this schema, so only a replica that was running before the migration can exist.
  *
  * O1 Nothing of that kind is turned on while such a replica shows itself, so a trial on one replica takes no other down.
- * O2 Before the first is turned on, the release is shut out permanently: triggers refuse its every write, and so its claims,
- *    turns, deliveries and purges (`migrations/0023-old-release.ts`). That covers a replica that O1 did not see.
+ * O2 Before the first is turned on, the release is shut out permanently: the database refuses its every write and read
+ *    (`migrations/0023-old-release.ts`). That covers a replica that O1 did not see.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';

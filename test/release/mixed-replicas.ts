@@ -24,7 +24,7 @@ export class MixedReplicas {
 
   async startOld(env = {}) {
     const command = [...shortLifeArguments, RELEASE_PROGRAM];
-    const replica = new EngineProcess(await freePort(), { ...this.store.env, ...env }, command);
+    const replica = new EngineProcess(await freePort(), { ...this.store?.env, ...env }, command);
     this.atEnd(() => replica.kill());
     await replica.start();
     recordEvidence('release');

@@ -231,7 +231,7 @@ function hiddenReplica(target) {
     assert.match(body.detail, /pid \d+ in pg_stat_activity/);
   });
 
-  it('can change nothing afterwards, and the database says why', async () => {
+  it('can change and read nothing afterwards, and the database says why', async () => {
     const ofOld = `FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'old'`;
     await eventually(
       async () => (await replicas.sql(`SELECT pg_terminate_backend(pid) ${ofOld}`)).length === 0,
@@ -244,19 +244,21 @@ function hiddenReplica(target) {
       );
     const earlier = await rows();
     process.kill(old.process.pid, 'SIGCONT');
-    await eventually(async () => (await old.get(`/sutra/instances/${instanceId}`)).status === 200);
+    await eventually(async () => (await old.get('/sutra/health/ready')).status === 200);
 
     const fetch = { workerId: 'old', channels: ['work'], asyncResponseTimeout: 'PT0S' };
     for (const answer of [
+      await old.get(`/sutra/instances/${instanceId}`),
+      await old.get('/sutra/instances'),
       await old.post('/channels/orders', { n: 3 }),
       await old.complete(held, {}),
       await old.post(`/sutra/instances/${held.instanceId}/cancel`, {}),
+      await old.post('/sutra/external-tasks/fetch-and-lock', fetch),
       await old.post('/admin/deployments', upload(simpleOrder('2.0.0'))),
     ])
       assert.deepEqual([answer.status, answer.body.code], [503, 'SUTRA.PERSISTENCE_UNAVAILABLE']);
-    assert.equal((await old.post('/sutra/external-tasks/fetch-and-lock', fetch)).status, 500);
     assert.deepEqual(await rows(), earlier);
-    await eventually(() => old.process.errors.includes('release 0.1.0 may no longer write'));
+    await eventually(() => old.process.errors.includes('release 0.1.0 may no longer read'));
     assert.equal((await upgraded.complete(held, {})).status, 200);
     assert.equal(await old.process.kill('SIGTERM'), 0);
   });
