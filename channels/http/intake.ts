@@ -128,7 +128,24 @@ export class BoundHttpIntake implements HttpIntake, Source {
   }
 
   async handle(match: HttpIntakeMatch, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
-    const { binding } = match;
+    const outcome = await this.#deliver(match, request);
+    this.#options.meter.add(
+      'sutra_http_channel_messages_total',
+      1,
+      outcome.isDuplicate ? DUPLICATE : ACCEPTED,
+    );
+    if (outcome.instanceId === null) return buffered(outcome);
+    if (outcome.ackMode === 'on-persist') return persisted(outcome);
+    request.releaseBody?.();
+    const settled = await outcome.settled(this.#options.maxHoldMs, request.signal);
+    return settledAnswer(outcome, settled);
+  }
+
+  /** A method of its own, so that a request that is held for its reply does not keep its body in memory. */
+  async #deliver(
+    { binding }: HttpIntakeMatch,
+    request: HttpIntakeRequest,
+  ): Promise<InboundOutcome | BufferedOutcome> {
     if (binding.kind === 'ambiguous') {
       throw new EngineError(
         'SUTRA.HTTP_CHANNEL.PATH_AMBIGUOUS',
@@ -149,7 +166,7 @@ export class BoundHttpIntake implements HttpIntake, Source {
     const headers = inboundHeaders(request.headers, binding.credentials.headerName);
     const verified =
       signing === null ? headers : { ...headers, ...verifySignature(signing, request.headers, body) };
-    const outcome = await inbound.deliver({
+    return inbound.deliver({
       tenant: endpoint.tenant,
       module: endpoint.module,
       channel: endpoint.name,
@@ -157,16 +174,6 @@ export class BoundHttpIntake implements HttpIntake, Source {
       contentType: request.headers['content-type'] ?? null,
       body,
     });
-    this.#options.meter.add(
-      'sutra_http_channel_messages_total',
-      1,
-      outcome.isDuplicate ? DUPLICATE : ACCEPTED,
-    );
-    if (outcome.instanceId === null) return buffered(outcome);
-    if (outcome.ackMode === 'on-persist') return persisted(outcome);
-    request.releaseBody?.();
-    const settled = await outcome.settled(this.#options.maxHoldMs, request.signal);
-    return settledAnswer(outcome, settled);
   }
 }
 
