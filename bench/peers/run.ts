@@ -13,7 +13,6 @@ import { readOptions, usage, type BenchOptions } from './options.ts';
 import type { Peer } from './peer.ts';
 import { mediansOf, ratiosOf, tableOf, type Turn } from './results.ts';
 import { settingsOf } from './settings.ts';
-import { targetLines } from './targets.ts';
 
 /** Of units that come one at a time. */
 const SLICE_SECONDS = 0.5;
@@ -44,8 +43,6 @@ async function main(): Promise<void> {
   }
   for (let round = 1; round <= options.rounds; round += 1) await runRound(round, peers, results, options);
   process.stdout.write(`\n${tableOf(results)}\n`);
-  const reached = targetLines(results);
-  if (reached.length > 0) process.stdout.write(`\n${reached.join('\n')}\n`);
   await writeResults(options, facts, results);
 }
 
@@ -175,7 +172,6 @@ async function writeResults(
     ),
     medians: Object.fromEntries(Object.entries(results).map(([name, turns]) => [name, mediansOf(turns)])),
     ratios: ratiosOf(results),
-    targets: targetLines(results),
     rounds: results,
   };
   await mkdir(dirname(file), { recursive: true });

@@ -54,7 +54,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     stepsPerRun: 100,
   }),
 
-  /** Ours again, with one call for all that a worker fetched: shown beside, and compared by no target of single calls. */
+  /** Ours again, with one call for all that a worker fetched. */
   'sutra-batch': (workers) => ({
     processes: 1,
     senders: SENDERS,
