@@ -39,7 +39,7 @@ $$;
 
 -- Declared immutable only so that the planner calls it. It spares reports, dumps and autovacuum: a replica's session may
 -- write, and has that release's application name or, if the URL sets another, the layout of that release's statements.
--- It polls the deployments even when idle, so their error has the class that it logs.
+-- That release polls the deployments even when it is idle, so their error has a class that it logs.
 CREATE FUNCTION refuse_old_read(relation regclass) RETURNS boolean LANGUAGE plpgsql IMMUTABLE AS $$
 BEGIN
   IF coalesce(current_setting('sutra.release', true), '') = '' AND has_table_privilege(relation, 'INSERT') AND (
