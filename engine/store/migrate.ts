@@ -46,6 +46,7 @@ import * as runs from './migrations/0020-runs.ts';
 import * as streams from './migrations/0021-streams.ts';
 import * as brokerSessionsAndSignalTraces from './migrations/0022-broker-sessions-and-signal-traces.ts';
 import * as oldRelease from './migrations/0023-old-release.ts';
+import * as oldReads from './migrations/0024-old-reads.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -79,6 +80,7 @@ export const migrations: readonly Migration[] = [
   streams,
   brokerSessionsAndSignalTraces,
   oldRelease,
+  oldReads,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

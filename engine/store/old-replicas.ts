@@ -6,7 +6,7 @@
  *
  * O1 Nothing of that kind is turned on while such a replica shows itself, so a trial on one replica takes no other down.
  * O2 Before the first is turned on, the release is shut out permanently: the database refuses its every write and read
- *    (`migrations/0023-old-release.ts`). That covers a replica that O1 did not see.
+ *    (migrations 23 and 24). That covers a replica that O1 did not see.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';

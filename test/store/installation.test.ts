@@ -124,6 +124,20 @@ for (const target of postgresqlOnly()) {
       return migrate(database, options).finally(() => database.close());
     }
 
+    it('refuses the reads of release 0.1.0 if its writes were refused before', async () => {
+      const upTo = (version: number) => migrateAt(url, { migrations: migrations.slice(0, version) });
+      const readAsOld = () => sql(`${url}?application_name=sutra`, 'SELECT id FROM instance');
+      await sql(url, ...EMPTY);
+      await upTo(10);
+      await upTo(23);
+      await sql(url, 'DELETE FROM old_release');
+      assert.deepEqual(await readAsOld(), []);
+      await upTo(24);
+      await assert.rejects(readAsOld(), { message: /release 0\.1\.0 may no longer read/ });
+      assert.deepEqual(await sql(url, 'SELECT * FROM old_release'), []);
+      await withEngine(url, runOrder);
+    });
+
     it('may take longer than any statement, and the others wait for it', async () => {
       const slow = { migrations: andThen('SELECT pg_sleep(3.5)') };
       const impatient = `${url}?statement_timeout=1000&query_timeout=2000`;
