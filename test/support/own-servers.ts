@@ -68,6 +68,8 @@ async function end(child: ChildProcess, signal: NodeJS.Signals, directory: strin
 /** Runs statements, each by itself, on a connection with the server's defaults. Gives the rows of the last. */
 export async function sql(url: string, ...texts: string[]): Promise<Record<string, unknown>[]> {
   const client = new pg.Client(url);
+  // If the server dies, the query rejects. The same error as an event would be an uncaught exception.
+  client.on('error', () => {});
   await client.connect();
   try {
     let rows: Record<string, unknown>[] = [];
