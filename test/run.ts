@@ -17,9 +17,12 @@ import { hasPython } from './python/python.ts';
 import { hasRelease } from './release/release-build.ts';
 import { hasServer, readArguments } from './support/arguments.ts';
 import type { Arguments } from './support/arguments.ts';
+import { hasBrowser } from './support/browser.ts';
 import { runCompiled } from './support/compiled-copy.ts';
 import { hasCorpus } from './support/corpus.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
+import { hasBroker } from './support/own-brokers.ts';
+import { canMountDisks, hasNginx, hasPgBouncer, hasServerPrograms } from './support/own-servers.ts';
 import { isCompiled, moduleOf } from './support/program.ts';
 import { runFiles } from './support/run-files.ts';
 import type { FilesResult } from './support/run-files.ts';
@@ -168,14 +171,23 @@ async function runAll(
   return results;
 }
 
-/** A file of which nothing may run here, because it is about PostgreSQL or the corpus alone, and that is not there. */
+/** A file of which nothing may run here, because it asks for a program or for data that is not there. */
 function lacksWhatItNeeds(file: string, { tier }: Arguments): boolean {
   const source = readFileSync(moduleOf(pathToFileURL(join(ROOT_DIR, file))), 'utf8');
+  const guards = {
+    postgresqlOnly: hasServer,
+    hasCorpus: hasCorpus && tier !== 'fast',
+    hasRelease,
+    hasPython,
+    hasBrowser,
+    hasNginx,
+    hasPgBouncer,
+    hasServerPrograms,
+    hasBroker: hasBroker('nats'),
+  };
   return (
-    (!hasServer && source.includes('postgresqlOnly(')) ||
-    (!hasRelease && source.includes('if (hasRelease)')) ||
-    (!hasPython && source.includes('if (hasPython)')) ||
-    ((!hasCorpus || tier === 'fast') && source.includes('if (hasCorpus)'))
+    Object.entries(guards).some(([name, isThere]) => !isThere && source.includes(name)) ||
+    (source.includes('canMountDisks') && !canMountDisks())
   );
 }
 
@@ -234,9 +246,11 @@ function printSummary(
   }
   if (!ran.includes('release') && tier !== 'fast')
     console.log('not tested: a rolling upgrade; it needs PostgreSQL and test/release/build-release.sh');
-  const brokers = ['rabbitmq', 'nats', 'mqtt'].filter((name) => !ran.includes(name));
-  if (brokers.length > 0 && tier !== 'fast')
-    console.log(`not tested: ${brokers.join(', ')}; CONTRIBUTING.md says which servers their tests need`);
+  const programs = 'browser python programs promtool nginx pgbouncer initdb tmpfs rabbitmq nats mqtt'
+    .split(' ')
+    .filter((name) => !ran.includes(name));
+  if (programs.length > 0 && tier !== 'fast')
+    console.log(`not tested: ${programs.join(', ')}; CONTRIBUTING.md says what their tests need`);
   if (!hasCorpus && tier !== 'fast')
     console.log('the corpus of public models was not tested; CONTRIBUTING.md says where it goes');
   if (failures.length > 0) {

@@ -65,7 +65,7 @@ export function allDatabases(): readonly TestTarget[] {
 
 /**
  * The server alone, for what one embedded database cannot show: several replicas, kills beside a database that lives.
- * Without a server the file has no tests, which test/run.ts takes from files that call this, and from no others.
+ * Without a server the file has no tests, which test/run.ts accepts from files that call this.
  */
 export function postgresqlOnly(): readonly TestTarget[] {
   return allDatabases().filter(({ name }) => name === 'postgresql');
