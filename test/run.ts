@@ -175,18 +175,18 @@ async function runAll(
 function lacksWhatItNeeds(file: string, { tier }: Arguments): boolean {
   const source = readFileSync(moduleOf(pathToFileURL(join(ROOT_DIR, file))), 'utf8');
   const guards = {
-    postgresqlOnly: hasServer,
-    hasCorpus: hasCorpus && tier !== 'fast',
-    hasRelease,
-    hasPython,
+    'postgresqlOnly(': hasServer,
+    'if (hasCorpus)': hasCorpus && tier !== 'fast',
+    'if (hasRelease': hasRelease,
+    'if (hasPython)': hasPython,
     hasBrowser,
     hasNginx,
     hasPgBouncer,
     hasServerPrograms,
-    hasBroker: hasBroker('nats'),
+    'hasBroker(': hasBroker('nats'),
   };
   return (
-    Object.entries(guards).some(([name, isThere]) => !isThere && source.includes(name)) ||
+    Object.entries(guards).some(([text, isThere]) => !isThere && source.includes(text)) ||
     (source.includes('canMountDisks') && !canMountDisks())
   );
 }
@@ -246,11 +246,10 @@ function printSummary(
   }
   if (!ran.includes('release') && tier !== 'fast')
     console.log('not tested: a rolling upgrade; it needs PostgreSQL and test/release/build-release.sh');
-  const programs = 'browser python programs promtool nginx pgbouncer initdb tmpfs rabbitmq nats mqtt'
-    .split(' ')
-    .filter((name) => !ran.includes(name));
-  if (programs.length > 0 && tier !== 'fast')
-    console.log(`not tested: ${programs.join(', ')}; CONTRIBUTING.md says what their tests need`);
+  const withOwnLine = ['embedded', 'postgresql', 'release', 'corpus'];
+  const others = evidenceParts.filter((part) => !ran.includes(part) && !withOwnLine.includes(part));
+  if (others.length > 0 && tier !== 'fast')
+    console.log(`not tested: ${others.join(', ')}; CONTRIBUTING.md says what their tests need`);
   if (!hasCorpus && tier !== 'fast')
     console.log('the corpus of public models was not tested; CONTRIBUTING.md says where it goes');
   if (failures.length > 0) {
