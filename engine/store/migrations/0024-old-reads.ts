@@ -13,9 +13,9 @@ export const version = 24;
 export const name = '0024-old-reads';
 
 export const sql = `
--- Declared immutable only so that the planner calls it. It spares reports, dumps and autovacuum: a replica's session may
--- write, and has that release's application name or, if the URL sets another, the layout of that release's statements.
--- That release polls the deployments even when it is idle, so their error has a class that it logs.
+-- Declared immutable only so that the planner calls it. Reports, dumps and autovacuum must keep working, so a session counts
+-- as release 0.1.0 only if it may write, and has that release's application name or sends statements that look like its own.
+-- Even an idle replica polls the deployments, so that table's error has an SQLSTATE class that the replica logs.
 CREATE FUNCTION refuse_old_read(relation regclass) RETURNS boolean LANGUAGE plpgsql IMMUTABLE AS $$
 BEGIN
   IF coalesce(current_setting('sutra.release', true), '') = '' AND has_table_privilege(relation, 'INSERT') AND (
@@ -31,7 +31,7 @@ END
 $$;
 GRANT EXECUTE ON FUNCTION refuse_old_read TO PUBLIC;
 
--- It has the owner's rights, which a replica's role may lack. The new objects also discard that release's prepared plans.
+-- Runs with the owner's rights, which a replica's role may lack. Creating statistics also discards existing prepared plans.
 CREATE FUNCTION shut_out_old_reads() RETURNS trigger LANGUAGE plpgsql
 SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
