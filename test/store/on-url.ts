@@ -21,11 +21,16 @@ export async function withEngine<Result>(
   const log = collectingLog();
   const engine = new TestEngine(await startEngine({ settings, secrets, log }), log);
   recordEvidence('postgresql');
+  let result: Result;
   try {
-    return await use(engine, log.lines);
-  } finally {
-    await engine.stop();
+    result = await use(engine, log.lines);
+  } catch (error) {
+    // An unclean stop must not hide the failure that caused it.
+    await engine.engine.stop('test failed');
+    throw error;
   }
+  await engine.stop();
+  return result;
 }
 
 export async function beginOrder(engine: TestEngine): Promise<string> {

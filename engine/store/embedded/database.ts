@@ -8,13 +8,15 @@
  * E1 One process at a time: the directory is locked before anything in it is touched.
  * E2 `postgres` appears complete, by renaming; a kill during the first start leaves only `postgres.new`.
  * E3 One session. While a transaction is open, all others wait their turn, first come first served.
- * E4 When the thread dies, calls reject as unavailable; with a directory, the next one starts it again.
+ * E4 When the thread dies, calls reject as unavailable; with a directory, the next one starts it again. If that start fails,
+ *    calls reject at once with its error, while further starts are tried in the background.
  * E5 A killed process loses no committed work. A power failure may: nothing is ever flushed to the disk.
  * E6 A PANIC, such as that of a full disk under the WAL, ends the thread. PGlite would go on without a recovery.
  */
 import { existsSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import knexFactory from 'knex';
 import type { Knex } from 'knex';
 import type pg from 'pg';
@@ -60,6 +62,8 @@ export interface EmbeddedDatabase extends Database {
 /** The one session serves everybody, so a wait for it is longer than for one of a server's. */
 const ACQUIRE_MS = 30_000;
 const SILENCE_MS = 60_000;
+/** Between two starts that fail: each takes a core for about a second. */
+const RESTART_PAUSE_MS = 1_000;
 
 /**
  * Opens, and on the first start initialises (some seconds), the embedded database.
@@ -123,6 +127,8 @@ function createKnex(openHost: () => Promise<EmbeddedHost>, listener: EmbeddedLis
       acquireTimeoutMillis: ACQUIRE_MS,
       createTimeoutMillis: ACQUIRE_MS,
       propagateCreateError: true,
+      // The pool tells one waiting call of a failure in each interval.
+      createRetryIntervalMillis: 1,
       afterCreate: (client: pg.Client, done: (error: Error | null, client: pg.Client) => void) => {
         const { connection: wire } = client;
         wire.on('errorMessage', ({ severity }: pg.DatabaseError) => {
@@ -142,7 +148,10 @@ class EmbeddedRuntime {
   readonly #dataDirectory: string | null;
   readonly #lock: DirectoryLock | null;
   readonly #log: Log;
-  #host: Promise<EmbeddedHost>;
+  #host: EmbeddedHost;
+  #restarting: Promise<void> | null = null;
+  /** Why the last start failed, until one succeeds. */
+  #failure: Error | null = null;
   #isClosed = false;
 
   private constructor(
@@ -153,7 +162,7 @@ class EmbeddedRuntime {
   ) {
     this.#dataDirectory = dataDirectory;
     this.#lock = lock;
-    this.#host = Promise.resolve(host);
+    this.#host = host;
     this.#log = log;
   }
 
@@ -186,35 +195,44 @@ class EmbeddedRuntime {
   }
 
   async host(): Promise<EmbeddedHost> {
-    const host = await this.#host;
-    if (!host.isDead || this.#isClosed || this.#dataDirectory === null) return host;
-    return this.#restart(host, this.#dataDirectory);
+    if (!this.#host.isDead || this.#isClosed || this.#dataDirectory === null) return this.#host;
+    this.#restarting ??= this.#restart(this.#dataDirectory).finally(() => {
+      this.#restarting = null;
+    });
+    if (this.#failure === null) await this.#restarting;
+    if (this.#failure !== null) throw this.#failure;
+    return this.#host;
   }
 
   async kill(): Promise<void> {
-    await (await this.#host).kill();
+    await this.#restarting;
+    await this.#host.kill();
   }
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await (await this.#host).close();
+    await this.#restarting;
+    await this.#host.close();
     await this.#lock?.release();
   }
 
-  async #restart(dead: EmbeddedHost, dataDirectory: string): Promise<EmbeddedHost> {
-    // Whoever comes second finds the first one's attempt under way.
-    if ((await this.#host) !== dead) return this.host();
+  /** Never rejects. */
+  async #restart(dataDirectory: string): Promise<void> {
+    if (this.#failure !== null) await sleep(RESTART_PAUSE_MS);
+    if (this.#isClosed) return;
     this.#log.warn('database.thread-restarted', { directory: dataDirectory });
-    const next = startHost(dataDirectory, null, dataDirectory);
-    // A failed attempt leaves the dead one in place, so that the next call tries again.
-    this.#host = next.catch(() => dead);
-    return next;
+    try {
+      this.#host = await startHost(dataDirectory, null, dataDirectory);
+      this.#failure = null;
+    } catch (error) {
+      this.#failure = error instanceof Error ? error : new Error(String(error));
+    }
   }
 
   /** Another process has the directory: touch it no more. */
   async #abandon(): Promise<void> {
     this.#isClosed = true;
-    await (await this.#host).kill();
+    await this.kill();
   }
 }
 

@@ -3,13 +3,15 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import type { Statement } from '../../../engine/store/driver/database.ts';
 import { EMBEDDED_NOTICE, openEmbeddedDatabase } from '../../../engine/store/embedded/database.ts';
+import { collectingLog } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { copyMigrated, migratedSnapshot } from '../../support/migrated-database.ts';
 import { programArguments } from '../../support/program.ts';
@@ -170,6 +172,25 @@ describe('the embedded database', () => {
     assert.deepEqual(await heard, ['again'], 'it listens again');
     await stop();
     await database.close();
+  });
+
+  it('answers all waiting calls after one failed start, and starts again when it can (E4)', async (t) => {
+    const directory = await migrated();
+    const log = collectingLog();
+    const database = await openEmbeddedDatabase({ directory, log });
+    t.after(() => database.close());
+    await database.kill();
+    const control = join(directory, 'postgres', 'global', 'pg_control');
+    await rename(control, `${control}.away`);
+    const calls = Array.from({ length: 200 }, () => database.run(ONE, []).catch((error: unknown) => error));
+    for (const error of await Promise.all(calls)) {
+      assert.equal(error.code, unavailable.code);
+      assert.equal(error.cause.code, 'SUTRA.STORE.DIRECTORY_UNUSABLE');
+    }
+    const starts = log.lines.filter((line) => line.includes('database.thread-restarted'));
+    assert.ok(starts.length <= 2, `${starts.length} starts`);
+    await rename(`${control}.away`, control);
+    assert.deepEqual(await eventually(() => database.run(COUNT, []).catch(() => null)), [{ count: 0 }]);
   });
 
   it('in memory stays unavailable when its thread dies: the data is gone (E4)', async () => {
