@@ -19,7 +19,7 @@ function say(message: FromWorker, transfer: ArrayBuffer[] = []): void {
 }
 
 /**
- * A new directory is complete before it gets its name (E2 of `embedded-database.ts`). It is made by the thread that goes on to
+ * A new directory is complete before it gets its name (E2 of `database.ts`). It is made by the thread that goes on to
  * use it: another would compile PostgreSQL a second time.
  */
 async function open({ directory, snapshotFile }: EmbeddedWorkerData): Promise<PGlite> {
