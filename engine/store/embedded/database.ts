@@ -62,7 +62,7 @@ export interface EmbeddedDatabase extends Database {
 /** The one session serves everybody, so a wait for it is longer than for one of a server's. */
 const ACQUIRE_MS = 30_000;
 const SILENCE_MS = 60_000;
-/** Between two starts that fail: each takes a core for about a second. */
+/** The pause after a failed start, so that retries do not keep a core busy. */
 const RESTART_PAUSE_MS = 1_000;
 
 /**
@@ -127,7 +127,7 @@ function createKnex(openHost: () => Promise<EmbeddedHost>, listener: EmbeddedLis
       acquireTimeoutMillis: ACQUIRE_MS,
       createTimeoutMillis: ACQUIRE_MS,
       propagateCreateError: true,
-      // The pool tells one waiting call of a failure in each interval.
+      // After a failed connect, the pool rejects only one waiting call per interval. A short one answers them all quickly.
       createRetryIntervalMillis: 1,
       afterCreate: (client: pg.Client, done: (error: Error | null, client: pg.Client) => void) => {
         const { connection: wire } = client;
