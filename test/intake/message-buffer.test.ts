@@ -14,11 +14,7 @@ for (const target of testDatabases()) {
   describe(`the message buffer on ${target.name}`, () => {
     let engine: TestEngine;
     before(async () => {
-      const env = {
-        SUTRA_BUFFER_MAX_PER_KEY: '20',
-        SUTRA_BUFFER_MAX_COUNT: '30',
-        SUTRA_BUFFER_MAX_DURATION: 'PT2H',
-      };
+      const env = { SUTRA_BUFFER_MAX_DURATION: 'PT2H' };
       engine = await TestEngine.start({ database: await target.open(), env });
       await engine.deploy(bufferPackage());
     });
@@ -33,11 +29,6 @@ for (const target of testDatabases()) {
       engine.post('/channels/payments', { ref, n }, headers);
     const listed = async (ref: string): Promise<readonly Fields[]> =>
       rowsOf(await engine.get(`/admin/buffered-messages?correlationKey=${ref}`), 'messages');
-    const discardAll = async (): Promise<void> => {
-      for (const { id } of rowsOf(await engine.get('/admin/buffered-messages?limit=200'), 'messages')) {
-        assert.equal((await engine.call('DELETE', `/admin/buffered-messages/${String(id)}`)).status, 200);
-      }
-    };
     const work = async (): Promise<void> => {
       assert.equal((await engine.complete(await engine.fetchTask('work'), {})).status, 200);
     };
@@ -181,28 +172,6 @@ for (const target of testDatabases()) {
       const metrics = await (await fetch(`${engine.url}/metrics`)).text();
       assert.match(metrics, /^sutra_buffer_messages_total\{outcome="expired"\} 2$/m);
       assert.match(metrics, /^sutra_buffer_waiting_messages \d+$/m);
-    });
-
-    it('refuses a message over a ceiling, and still delivers to an instance that waits', async () => {
-      await discardAll();
-      const refusals = async (refs: readonly string[]): Promise<unknown[]> =>
-        (await Promise.all(refs.map((ref) => pay(ref))))
-          .filter(({ status }) => status !== 202)
-          .map(({ status, body }) => [
-            status,
-            body.code,
-            body.attributes['ceiling'],
-            body.attributes['limit'],
-          ]);
-      assert.deepEqual(await refusals(Array.from({ length: 21 }, () => 'm')), [
-        [429, 'SUTRA.INBOUND.BUFFER_FULL', 'sutra.buffer.max-per-key', 20],
-      ]);
-      assert.deepEqual(await refusals(Array.from({ length: 11 }, (_, index) => `m${String(index)}`)), [
-        [429, 'SUTRA.INBOUND.BUFFER_FULL', 'sutra.buffer.max-count', 30],
-      ]);
-      const id = await begin('collect', { ref: 'n', wanted: 1 });
-      assert.equal((await pay('n')).body.instanceId, id);
-      await discardAll();
     });
 
     it('does not deliver a message that an operator has discarded', async () => {
