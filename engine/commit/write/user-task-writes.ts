@@ -1,6 +1,5 @@
 /** Keeps the rows of user tasks equal to the waits of a batch's instances, by comparing the waits before and after. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { newId } from '../../../base/new-id.ts';
 import { hasUserTasks, type PackageModel } from '../../../definitions/model/package-model.ts';
 import { DEFAULT_PRIORITY } from '../../../definitions/model/user-task.ts';
 import type { Part, Scope, Snapshot, Wait } from '../../core/state/snapshot.ts';
@@ -93,7 +92,7 @@ function rowOf(
   const { deploymentId, processId } = calledAround(snapshot, part, tokenId) ?? snapshot;
   const facts = wait.task ?? {};
   return {
-    id: wait.taskId ?? newId(),
+    id: wait.taskId ?? null,
     instanceId: snapshot.instanceId,
     tokenId,
     partId: part?.id ?? null,

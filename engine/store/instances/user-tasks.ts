@@ -1,4 +1,5 @@
 /** Writes the rows by which user tasks are listed. `queries/user-tasks.ts` reads them. */
+import { newId } from '../../../base/new-id.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 
 export interface UserTaskKey {
@@ -7,8 +8,8 @@ export interface UserTaskKey {
 }
 
 export interface UserTaskWrite extends UserTaskKey {
-  /** A task that has a row keeps the id of that row. */
-  readonly id: string;
+  /** A task that has a row keeps the id of that row. Null: it gets one as it is written, because lists sort by id. */
+  readonly id: string | null;
   readonly partId: number | null;
   readonly tenant: string;
   readonly module: string;
@@ -36,7 +37,9 @@ FROM jsonb_to_recordset($1::jsonb) AS t (id uuid, "instanceId" uuid, "tokenId" i
   "candidateGroups" text[], "dueAt" timestamptz, "followUpAt" timestamptz, priority integer, "formKey" text)`;
 
 function sealedJson({ cipher }: StatementRunner, tasks: readonly UserTaskWrite[]): string {
-  return JSON.stringify(tasks.map((task) => ({ ...task, name: cipher.seal(task.name, task.instanceId) })));
+  return JSON.stringify(
+    tasks.map((task) => ({ ...task, id: task.id ?? newId(), name: cipher.seal(task.name, task.instanceId) })),
+  );
 }
 
 /** Claims, task listeners and migrations change a row. */

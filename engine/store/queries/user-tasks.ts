@@ -14,6 +14,7 @@ import { decodeCursor, readPage, runComposed, UUID_PART, type Page, type PageReq
 import { inScopeSql } from './scope.ts';
 
 export interface UserTaskRow extends UserTaskWrite {
+  readonly id: string;
   readonly createdAt: Date;
 }
 
