@@ -1,7 +1,7 @@
 /**
  * Measures how fast turns leave a non-empty queue, to estimate how long the next one would wait.
  *
- * L1 Only time in which turns were waiting counts, because an idle queue says nothing about capacity.
+ * L1 Each backlog is measured by itself. A low rate that outlived its backlog would refuse the bursts that could correct it.
  * L2 The last second or so has the most weight, so a database that slows down is noticed.
  */
 const memoryMs = 1_000;
@@ -14,7 +14,10 @@ export class DrainRate {
 
   /** Turns were taken just now, and others stay behind or do not. */
   left(count: number, hasMore: boolean, nowMs: number): void {
-    if (this.#since !== null) {
+    if (!hasMore) {
+      this.#turns = 0;
+      this.#ms = 0;
+    } else if (this.#since !== null) {
       const tookMs = nowMs - this.#since;
       const keeps = Math.exp(-tookMs / memoryMs);
       this.#turns = this.#turns * keeps + count;

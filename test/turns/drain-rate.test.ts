@@ -27,11 +27,12 @@ test('the wait follows from how many wait and how fast they leave', () => {
   assert.equal(rate.waitMs(0), 0);
 });
 
-test('an idle time in between does not count (L1)', () => {
+test('neither an earlier backlog nor the idle time after it counts (L1)', () => {
   const rate = new DrainRate();
-  const nowMs = busy(rate, 0, 50, 20, 10);
-  rate.left(20, false, nowMs + 10);
-  rate.left(5, true, nowMs + 60_000);
+  const nowMs = busy(rate, 0, 50, 20, 500);
+  rate.left(20, false, nowMs + 500);
+  assert.equal(rate.waitMs(4_000), 0);
+  busy(rate, nowMs + 60_000, 1, 20, 10);
   assert.equal(Math.round(rate.waitMs(4_000)), 2_000);
 });
 

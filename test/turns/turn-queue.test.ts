@@ -290,6 +290,24 @@ describe('a turn that there is no room for', () => {
     refused.take(turn('due', timer));
   });
 
+  for (const [backlog, count] of [
+    ['one message more than a batch', 11],
+    ['several batches', 30],
+  ] as const) {
+    it(`Q6: is taken in a burst, however slowly an earlier backlog of ${backlog} drained`, async () => {
+      const fixture = new Fixture({ maxConcurrent: 1, maxBatch: 10, maxInFlight: 1_000 });
+      const earlier = fixture.submit(...Array.from({ length: count }, (_, index) => turn(`a${index}`)));
+      for (let left = count; left > 0; left -= 10) {
+        const slow = await fixture.next();
+        fixture.nowMs += 900;
+        slow.answer();
+      }
+      await Promise.all(earlier);
+      fixture.take(...Array.from({ length: 50 }, (_, index) => turn(`b${index}`)));
+      assert.deepEqual(fixture.refusals, []);
+    });
+  }
+
   it('Q5: is refused when the queue stops, which waits for what was accepted', async () => {
     const fixture = new Fixture();
     fixture.take(turn('a'));
