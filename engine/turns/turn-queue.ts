@@ -18,6 +18,7 @@
  * Q7 A saturated engine finishes work before it begins more: see `Pacing`. Messages then leave the queue more slowly, so
  *    Q6 refuses more of them.
  */
+import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Service } from '../ports/service.ts';
 import { Pacing } from './pacing.ts';
@@ -158,7 +159,7 @@ export class TurnQueue implements Service {
         },
         fail: (error) => {
           this.#settled();
-          reject(error instanceof Error ? error : new Error(String(error)));
+          reject(asError(error));
         },
         busyCount: 0,
       });

@@ -20,6 +20,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import knexFactory from 'knex';
 import type { Knex } from 'knex';
 import type pg from 'pg';
+import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { silentLog } from '../../telemetry/observe.ts';
 import type { Log } from '../../telemetry/observe.ts';
@@ -136,7 +137,7 @@ function createKnex(openHost: () => Promise<EmbeddedHost>, listener: EmbeddedLis
         });
         listener.attach(client).then(
           () => done(null, client),
-          (error: unknown) => done(error instanceof Error ? error : new Error(String(error)), client),
+          (error: unknown) => done(asError(error), client),
         );
       },
     },
@@ -225,7 +226,7 @@ class EmbeddedRuntime {
       this.#host = await startHost(dataDirectory, null, dataDirectory);
       this.#failure = null;
     } catch (error) {
-      this.#failure = error instanceof Error ? error : new Error(String(error));
+      this.#failure = asError(error);
     }
   }
 

@@ -6,6 +6,7 @@
  * `connect` resets it, and the greeting that the driver then expects is two fixed messages.
  */
 import { Duplex } from 'node:stream';
+import { asError } from '../../../base/as-error.ts';
 import type { EmbeddedHost } from './host.ts';
 
 type Done = (error?: Error | null) => void;
@@ -31,7 +32,7 @@ export class EmbeddedSocket extends Duplex {
   connect(): this {
     this.#attach().then(
       () => this.emit('connect'),
-      (error: unknown) => this.destroy(error instanceof Error ? error : new Error(String(error))),
+      (error: unknown) => this.destroy(asError(error)),
     );
     return this;
   }
