@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
-import { ASK, list, open, packageOf } from './fixture.ts';
+import { ASK, list, open, packageOf, storeAsReleased } from './fixture.ts';
 
 for (const target of postgresqlOnly()) {
   describe(`user tasks of release 0.1.0 on ${target.name}`, () => {
@@ -20,11 +20,7 @@ for (const target of postgresqlOnly()) {
       const oldest = await open(engine, 'old', { assignee: 'ann' });
       await open(engine, 'old', { assignee: 'bob' });
       await engine.stop();
-      await database.knex.raw(
-        `UPDATE instance SET snapshot = regexp_replace(snapshot, ',"task":\\{[^}]*\\}', '')`,
-      );
-      await database.knex('user_task').delete();
-      await database.knex('user_task_catch_up').insert({ deployment_id: deploymentId });
+      await storeAsReleased(database, 'old', deploymentId);
 
       await database.knex.transaction(async (transaction) => {
         await transaction.raw('SELECT FROM instance WHERE id = ? FOR UPDATE', [oldest.instanceId]);

@@ -34,6 +34,16 @@ export async function open(engine, processId, variables = {}, tenant = 'acme') {
   return task;
 }
 
+/** Makes the module's tasks as release 0.1.0 left them: their waits have no settings, and they are in no list. */
+export async function storeAsReleased({ knex }, module, deploymentId) {
+  await knex.raw(
+    `UPDATE instance SET snapshot = regexp_replace(snapshot, ',"task":\\{[^}]*\\}', '') WHERE module = ?`,
+    [module],
+  );
+  await knex('user_task').where({ module }).delete();
+  await knex('user_task_catch_up').insert({ deployment_id: deploymentId });
+}
+
 export const act = (engine, { id }, action, body = {}) => engine.post(`${TASKS}/${id}/${action}`, body);
 
 /** The status of a success, or the code of a refusal. */

@@ -4,7 +4,7 @@ import { after, before, describe, test } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
-import { act, ASK, idsOf, list, open, outcomeOf, packageOf, TASKS } from './fixture.ts';
+import { act, ASK, idsOf, list, open, outcomeOf, packageOf, storeAsReleased, TASKS } from './fixture.ts';
 
 const FILES = {
   'flows/ask.yaml': ASK,
@@ -180,11 +180,7 @@ for (const target of testDatabases()) {
       for (const assignee of ['ann', 'bob', 'cy']) await open(engine, 'old', { assignee });
       await engine.stop();
       const database = await stored.open();
-      await database.knex
-        .raw(`UPDATE instance SET snapshot = regexp_replace(snapshot, ',"task":\\{[^}]*\\}', '')
-        WHERE module = 'old'`);
-      await database.knex('user_task').where({ module: 'old' }).delete();
-      await database.knex('user_task_catch_up').insert({ deployment_id: deploymentId });
+      await storeAsReleased(database, 'old', deploymentId);
       engine = await TestEngine.start({ database });
 
       await eventually(async () => (await list(engine, 'module=old')).length === 3, 'the tasks');
