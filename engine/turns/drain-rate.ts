@@ -1,7 +1,8 @@
 /**
  * Measures how fast turns leave a non-empty queue, to estimate how long the next one would wait.
  *
- * L1 Each backlog is measured by itself. A low rate that outlived its backlog would refuse the bursts that could correct it.
+ * L1 The rate is forgotten when the queue runs empty. Otherwise one slow commit would leave a low rate behind, and an idle
+ *    engine would go on refusing bursts of messages.
  * L2 The last second or so has the most weight, so a database that slows down is noticed.
  */
 const memoryMs = 1_000;

@@ -8,7 +8,10 @@ export interface UserTaskKey {
 }
 
 export interface UserTaskWrite extends UserTaskKey {
-  /** A task that has a row keeps the id of that row. Null: it gets one as it is written, because lists sort by id. */
+  /**
+   * A task that has a row keeps the id of that row. If null, the id is made when the row is written. Lists sort by id, so they
+   * show tasks in the order in which they were written.
+   */
   readonly id: string | null;
   readonly partId: number | null;
   readonly tenant: string;
