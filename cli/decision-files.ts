@@ -4,7 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { EngineError } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
 import type { DmnModel } from '../definitions/dmn/model.ts';
-import { readDmn } from '../definitions/dmn/read-dmn.ts';
+import { readDmn } from '../definitions/dmn/read/read-dmn.ts';
 import type { PackageFile } from '../definitions/model/package-model.ts';
 import { standardFileName } from '../definitions/package/standard-names.ts';
 import type { CliCode } from './codes.ts';

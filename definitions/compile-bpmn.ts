@@ -4,27 +4,27 @@
  * P1 It never throws for bad input: every fault is a finding with a code, one sentence, and a place.
  * P2 It reports all faults of a file. Only a file that is not XML ends at its first few.
  * P3 A file with one error yields no process: a package is deployed whole or not at all.
- * P4 Whatever yields a process holds nothing that would be ignored (check-structure.ts, check-q.ts).
+ * P4 Whatever yields a process holds nothing that would be ignored (check/structure.ts, check/q.ts).
  */
 import { deepFreeze } from '../base/deep-freeze.ts';
 import type { Finding } from '../base/engine-error.ts';
 import { runAtOnce, type Steps } from '../base/steps.ts';
-import { checkGraph } from './bpmn/check-graph.ts';
-import { isDocumentation, StructureCheck } from './bpmn/check-structure.ts';
+import { checkGraph } from './bpmn/check/graph.ts';
+import { isDocumentation, StructureCheck } from './bpmn/check/structure.ts';
 import { Expressions } from './bpmn/expressions.ts';
 import { buildGraph, type GraphDraft } from './bpmn/graph.ts';
 import { BPMN_NAMESPACE } from './bpmn/namespaces.ts';
-import { bpmnXmlSteps } from './bpmn/read-bpmn-xml.ts';
-import { bpmnChildren, booleanOf, label, nameOf, placeOf, type ReadContext } from './bpmn/read-context.ts';
-import { readScopeVariables } from './bpmn/read-data.ts';
-import { readNode } from './bpmn/read-nodes.ts';
+import { bpmnXmlSteps } from './bpmn/read/bpmn-xml.ts';
+import { bpmnChildren, booleanOf, label, nameOf, placeOf, type ReadContext } from './bpmn/read/context.ts';
+import { readScopeVariables } from './bpmn/read/data.ts';
+import { readNode } from './bpmn/read/nodes.ts';
 import { Report } from './bpmn/report.ts';
 import type { RequiredVariables } from './bpmn/required-variables.ts';
 import { eventSubProcessesOf, scopeStartOf } from './bpmn/scope-start.ts';
 import { withSharedParts } from './bpmn/shared-parts.ts';
 import { semanticsOf } from './bpmn/vendor-semantics.ts';
 import { versionTagOf } from './dialects/called-versions.ts';
-import { withCamunda7Facts } from './dialects/camunda7-facts.ts';
+import { withCamunda7Facts } from './dialects/camunda7/facts.ts';
 import type { ChannelRequest } from './dialects/dialect-context.ts';
 import { feelDialectOf } from './dialects/feel-dialect.ts';
 import { timerDialectOf } from './dialects/made-for.ts';

@@ -3,7 +3,7 @@
  *
  * E1 A message is for operators and goes to the engine as it is. Nothing here puts a payload or a lock token into one.
  */
-import type { Step } from './client-types.ts';
+import type { Step } from './client/client-types.ts';
 
 /**
  * What is known about the work's effect. `not_started`: nothing was sent to the target. `failed`: the target refused.

@@ -1,6 +1,6 @@
 /** `sutra-engine/worker`: a worker for Sutra's tasks, and a client that makes them. They run on Node, Deno and Bun, and depend on nothing. */
 export { Worker, type WorkerEvents } from './worker.ts';
-export { Client } from './client.ts';
+export { Client } from './client/client.ts';
 export type {
   CallOptions,
   Enqueued,
@@ -15,16 +15,16 @@ export type {
   Step,
   StepReference,
   WaitOptions,
-} from './client-types.ts';
+} from './client/client-types.ts';
 export type { ChannelOptions, ClientOptions, WorkerOptions } from './options.ts';
-export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './auth.ts';
+export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './http/auth.ts';
 export type { Query, QueryHandler } from './queries.ts';
-export type { SlotReadiness, WorkerReadiness } from './stream.ts';
-export type { OpenWebSocket, StreamSocket } from './web-socket.ts';
-export type { Receipt } from './run-end.ts';
+export type { SlotReadiness, WorkerReadiness } from './stream/stream.ts';
+export type { OpenWebSocket, StreamSocket } from './stream/web-socket.ts';
+export type { Receipt } from './attempt/run-end.ts';
 export type { WorkerHealth, WorkerState } from './health.ts';
 export type { Handler, Task, TaskContext } from './task.ts';
-export { TaskResult } from './body.ts';
+export { TaskResult } from './http/body.ts';
 export {
   BpmnError,
   CallError,
@@ -43,6 +43,6 @@ export {
   type NonRetryableOptions,
   type RetryableOptions,
 } from './errors.ts';
-export type { HeaderSource } from './http-call.ts';
+export type { HeaderSource } from './http/http-call.ts';
 export type { StandardSchemaV1 } from './standard-schema.ts';
 export { stopOnSignals, type SignalSource, type Stoppable } from './node.ts';

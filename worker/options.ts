@@ -1,19 +1,19 @@
+import type { Classify } from './attempt/outcome.ts';
+import { parseDuration } from './duration.ts';
+import { WorkerOptionsError } from './errors.ts';
 /**
  * The options of a worker and of a client, read once.
  *
  * O1 A wrong option is refused with a message that names it, all of them at once. Nothing is lowered or guessed.
  */
-import { fetchAnyPort } from './any-port.ts';
-import { isToken, type Auth } from './auth.ts';
-import type { Stringify } from './body.ts';
-import { parseDuration } from './duration.ts';
-import { WorkerOptionsError } from './errors.ts';
-import type { HeaderSource } from './http-call.ts';
-import type { Classify } from './outcome.ts';
+import { fetchAnyPort } from './http/any-port.ts';
+import { isToken, type Auth } from './http/auth.ts';
+import type { Stringify } from './http/body.ts';
+import type { HeaderSource } from './http/http-call.ts';
 import type { QueryHandler } from './queries.ts';
 import type { StandardSchemaV1 } from './standard-schema.ts';
+import { openWebSocket, type OpenWebSocket } from './stream/web-socket.ts';
 import { isObject, type Handler } from './task.ts';
-import { openWebSocket, type OpenWebSocket } from './web-socket.ts';
 
 export interface ChannelOptions<Body = unknown> {
   readonly handler: Handler<Body>;

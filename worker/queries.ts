@@ -1,7 +1,7 @@
-/** Runs the handlers of queries. Whatever a handler does, its query is answered once and the worker goes on. */
-import type { Stringify } from './body.ts';
 import { messageOf } from './errors.ts';
-import type { StreamConnection } from './stream-connection.ts';
+/** Runs the handlers of queries. Whatever a handler does, its query is answered once and the worker goes on. */
+import type { Stringify } from './http/body.ts';
+import type { StreamConnection } from './stream/stream-connection.ts';
 
 export interface Query<Input = unknown> {
   readonly instanceId: string;

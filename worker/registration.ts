@@ -1,8 +1,8 @@
+import { callErrorOf } from './attempt/verdict.ts';
 /** Registers a worker under a release before its first fetch, and ends the registration after its last task. */
-import type { EngineClient } from './engine-client.ts';
+import type { EngineClient } from './http/engine-client.ts';
 import type { Settings } from './options.ts';
-import type { PollOutcome } from './poll-loop.ts';
-import { callErrorOf } from './verdict.ts';
+import type { PollOutcome } from './polling/poll-loop.ts';
 
 export class Registration {
   readonly #settings: Settings;

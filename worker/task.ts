@@ -1,5 +1,5 @@
 /** A task as a handler sees it, what a handler may do with it, and how it came off the wire. */
-import { decodeBase64 } from './body.ts';
+import { decodeBase64 } from './http/body.ts';
 
 export interface Task<Body = unknown> {
   readonly id: string;

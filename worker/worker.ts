@@ -1,3 +1,9 @@
+import type { Receipt, RunEnd } from './attempt/run-end.ts';
+import { TaskRun } from './attempt/task-run.ts';
+import { callErrorOf, lossOf } from './attempt/verdict.ts';
+import { Emitter, type Listener } from './emitter.ts';
+import { DrainError, LockLostError, messageOf, type AbortReason, type CallError } from './errors.ts';
+import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';
 /**
  * A worker: fetches tasks of its channels, runs their handlers, and tells the engine how they ended.
  *
@@ -8,25 +14,19 @@
  * I4 A worker that cannot fetch says so: `health()`, the event `unhealthy`, a line in the log.
  * I5 `stop` always resolves, within the drain time, the graces and one call's time; then no timer and no call is left.
  */
-import { Authorizer } from './auth.ts';
-import { Emitter, type Listener } from './emitter.ts';
-import { EngineClient, REVOKED } from './engine-client.ts';
-import { DrainError, LockLostError, messageOf, type AbortReason, type CallError } from './errors.ts';
-import { TaskFetcher, type FetchedTask } from './fetch-tasks.ts';
-import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';
-import { HttpCaller } from './http-call.ts';
+import { Authorizer } from './http/auth.ts';
+import { EngineClient, REVOKED } from './http/engine-client.ts';
+import { HttpCaller } from './http/http-call.ts';
 import { readOptions, type Settings, type WorkerOptions } from './options.ts';
-import { PollLoop, type Poll, type PollOutcome } from './poll-loop.ts';
+import { TaskFetcher, type FetchedTask } from './polling/fetch-tasks.ts';
+import { PollLoop, type Poll, type PollOutcome } from './polling/poll-loop.ts';
+import { Watchdog } from './polling/watchdog.ts';
 import { runQuery } from './queries.ts';
 import { Registration } from './registration.ts';
-import type { Receipt, RunEnd } from './run-end.ts';
 import { Slots } from './slots.ts';
-import { Stream, type WorkerReadiness } from './stream.ts';
-import { TaskRun } from './task-run.ts';
+import { Stream, type WorkerReadiness } from './stream/stream.ts';
 import { objectOf, readReference, type LockReference, type Task } from './task.ts';
 import { monotonicNow, sleep, startTimer } from './timing.ts';
-import { callErrorOf, lossOf } from './verdict.ts';
-import { Watchdog } from './watchdog.ts';
 
 export interface WorkerEvents {
   /** A handler begins. Each is followed by exactly one of `completed`, `failed` and `lock-lost`. */

@@ -12,7 +12,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
-import { Authorizer, type ClientCredentials } from '../../worker/auth.ts';
+import { Authorizer, type ClientCredentials } from '../../worker/http/auth.ts';
 import type { CliCode } from '../codes.ts';
 import { isRow, rowOf, textOf, type Row } from './row.ts';
 

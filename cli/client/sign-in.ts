@@ -2,7 +2,7 @@
 import { Option, type Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import type { SecretSource } from '../../config/secrets.ts';
-import type { ClientCredentials } from '../../worker/auth.ts';
+import type { ClientCredentials } from '../../worker/http/auth.ts';
 import type { CliCode } from '../codes.ts';
 
 export interface SignInOptions {

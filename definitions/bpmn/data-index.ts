@@ -9,7 +9,7 @@ import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { FLOW_NODES } from './elements.ts';
 import { BPMN_NAMESPACE } from './namespaces.ts';
 import { isVariableName } from './q-values.ts';
-import { bpmnChildren, type ReadContext } from './read-context.ts';
+import { bpmnChildren, type ReadContext } from './read/context.ts';
 
 const KINDS = [
   'dataObject',

@@ -337,7 +337,7 @@ export const bpmnElements: ReadonlyMap<string, ElementRow> = new Map([
 
 /**
  * Which event definitions may stand on which events, without `EventDefinition`; every other pair is refused.
- * What a start event may have depends on its scope too: read-events.ts. BPMN 2.0.2 §10.5, tables 10.84-10.93.
+ * What a start event may have depends on its scope too: read/events.ts. BPMN 2.0.2 §10.5, tables 10.84-10.93.
  */
 const EXECUTED_EVENTS: Readonly<Record<string, readonly string[]>> = {
   startEvent: ['message', 'timer', 'signal', 'conditional', 'error', 'escalation', 'compensate'],

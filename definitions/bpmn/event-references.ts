@@ -3,7 +3,7 @@ import type { XmlElement } from '../xml/document.ts';
 import { attributeOf, findAttribute } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import type { GraphDraft } from './graph.ts';
-import { bpmnChildren, label, type ReadContext, resolveRoot, siteOf, withoutPrefix } from './read-context.ts';
+import { bpmnChildren, label, type ReadContext, resolveRoot, siteOf, withoutPrefix } from './read/context.ts';
 import { semanticsOf } from './vendor-semantics.ts';
 
 /** Engines that evaluate expressions here would throw something else than what is written. */

@@ -1,6 +1,6 @@
 /** How flow nodes are joined other than by sequence flows: by associations and by links. */
 import { attributeOf, type XmlElement } from '../xml/document.ts';
-import { eventKind, findEventDefinitions, type ReadContext, withoutPrefix } from './read-context.ts';
+import { eventKind, findEventDefinitions, type ReadContext, withoutPrefix } from './read/context.ts';
 
 /** What of a flow node matters here. */
 interface Joined {

@@ -11,8 +11,8 @@ import { shown } from '../xml/shown.ts';
 import { ACTIVITIES, bpmnElements, FLOW_NODES, SUB_PROCESSES } from './elements.ts';
 import { associationsOf, type Links, linksOf } from './graph-joins.ts';
 import { BPMN_NAMESPACE } from './namespaces.ts';
-import { bpmnChildren, label, type ReadContext, withoutPrefix } from './read-context.ts';
-import { readAudit } from './read-q.ts';
+import { bpmnChildren, label, type ReadContext, withoutPrefix } from './read/context.ts';
+import { readAudit } from './read/q.ts';
 
 export interface NodeDraft {
   readonly element: XmlElement;

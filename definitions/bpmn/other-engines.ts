@@ -1,7 +1,7 @@
 /** Settings of other engines that stand where one of ours is missing. */
 import type { XmlElement } from '../xml/document.ts';
 import { BPMN_NAMESPACE } from './namespaces.ts';
-import { bpmnChildren } from './read-context.ts';
+import { bpmnChildren } from './read/context.ts';
 
 /**
  * Says that such a setting was seen: an author should not have to guess that it is not read. Empty when the

@@ -1,7 +1,7 @@
 /** Where a scope, a process or a sub-process, begins: what its start events and unjoined nodes say. */
 import type { ScopeStart } from '../model/model.ts';
 import { ACTIVITY_KINDS, type GraphDraft, type NodeDraft } from './graph.ts';
-import { eventKindsOf, type ReadContext } from './read-context.ts';
+import { eventKindsOf, type ReadContext } from './read/context.ts';
 
 export function childrenOf(graph: GraphDraft, ids: readonly string[]): readonly NodeDraft[] {
   return ids.flatMap((id) => graph.nodes.get(id) ?? []);

@@ -8,7 +8,7 @@ import type { CompiledExpression } from '../feel.ts';
 import type { JobDefinition } from '../model/vendor-model.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { SEMANTICS_NAMESPACE } from './namespaces.ts';
-import { bpmnChildren, type ReadContext } from './read-context.ts';
+import { bpmnChildren, type ReadContext } from './read/context.ts';
 
 /** Each element with its attributes. All values are FEEL unless noted. */
 export interface VendorSemantics {

@@ -1,6 +1,6 @@
 /** The diagram of a deployed process: the one that its author drew, or else an automatic layout. */
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
-import { readBpmnXml } from '../bpmn/read-bpmn-xml.ts';
+import { readBpmnXml } from '../bpmn/read/bpmn-xml.ts';
 import { buildDocument } from '../flows/build/document.ts';
 import { writeBpmn } from '../flows/convert/write-bpmn.ts';
 import { readFlow } from '../flows/read/read-flow.ts';

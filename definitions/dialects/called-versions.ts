@@ -6,9 +6,9 @@
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, part, stringLiteral, trimmed, type Written } from '../xml/source-text.ts';
-import { camunda7 } from './camunda7-registry.ts';
+import { camunda7 } from './camunda7/registry.ts';
 import { type DialectContext, isCorrected, made, refuse } from './dialect-context.ts';
-import { feelOfValue } from './juel-written.ts';
+import { feelOfValue } from './juel/written.ts';
 import { camundaAttribute, ownAttribute, zeebeElement } from './vendor-settings.ts';
 
 type BindingAttributes = Readonly<Record<string, Written | null>>;

@@ -2,12 +2,12 @@
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import type { XmlAttribute, XmlElement } from '../xml/document.ts';
 import { writtenAttribute } from '../xml/source-text.ts';
-import { camunda7 } from './camunda7-registry.ts';
+import { camunda7 } from './camunda7/registry.ts';
 import { type DialectContext, isCorrected, made } from './dialect-context.ts';
-import { jbpm } from './jbpm-registry.ts';
+import { jbpm } from './jbpm/registry.ts';
 import { becomesTask } from './listener-tasks.ts';
 import { type DialectRegistry, type ExtensionRow, findRow } from './registry.ts';
-import { zeebe } from './zeebe-registry.ts';
+import { zeebe } from './zeebe/registry.ts';
 
 export const dialectRegistries: readonly DialectRegistry[] = [zeebe, camunda7, jbpm];
 

@@ -48,7 +48,7 @@ export interface DialectContext {
   readonly required: RequiredVariables;
   /** Whether the file was made for Camunda 7 or one of its forks: then it has their defaults. */
   readonly isCamunda7: boolean;
-  /** Whether its JUEL has Java's properties, methods and texts (juel-exact.ts). */
+  /** Whether its JUEL has Java's properties, methods and texts (juel/exact.ts). */
   readonly isExactJuel: boolean;
   /** Whether it was made for Camunda 8, or uses its extensions. */
   readonly isCamunda8: boolean;

@@ -3,12 +3,12 @@ import { compileExpression } from '../feel.ts';
 import { attributeOf, findAttribute, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, joined, stringLiteral, type Written, writtenAttribute } from '../xml/source-text.ts';
-import { callMapping } from './camunda7-activities.ts';
+import { callMapping } from './camunda7/activities.ts';
 import { type DialectContext, isCorrected, labelOf, made, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
-import { feelOfJuel, feelOfValue, isJuel } from './juel-written.ts';
+import { feelOfJuel, feelOfValue, isJuel } from './juel/written.ts';
 import { camundaAttribute, camundaElements, ownAttribute, zeebeElement } from './vendor-settings.ts';
-import { feelOfZeebe, isZeebeExpression } from './zeebe-expressions.ts';
+import { feelOfZeebe, isZeebeExpression } from './zeebe/expressions.ts';
 
 /** `around`: the elements around the definition, from the outermost. */
 export function mapSignal(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {

@@ -2,8 +2,8 @@
 import { Q_NAMESPACE } from '../bpmn/namespaces.ts';
 import type { FeelDialect } from '../feel.ts';
 import type { XmlElement } from '../xml/document.ts';
-import { camunda7 } from './camunda7-registry.ts';
-import { zeebe } from './zeebe-registry.ts';
+import { camunda7 } from './camunda7/registry.ts';
+import { zeebe } from './zeebe/registry.ts';
 
 /**
  * Camunda's in a file that uses one of Zeebe's elements, or that declares a namespace of Camunda and does not declare

@@ -4,7 +4,7 @@ import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import type { Written } from '../xml/source-text.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
-import { isJuel } from './juel-written.ts';
+import { isJuel } from './juel/written.ts';
 import { camundaElements, ownChildren, zeebeElements } from './vendor-settings.ts';
 
 const EMBEDDED = 'camunda-forms:bpmn:';

@@ -1,5 +1,5 @@
 /** Warns where an element of a Camunda file runs here, but can take another path or give another value than there. */
-import { bpmnChildren } from '../bpmn/read-context.ts';
+import { bpmnChildren } from '../bpmn/read/context.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, type Written } from '../xml/source-text.ts';

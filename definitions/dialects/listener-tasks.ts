@@ -6,18 +6,18 @@
  */
 import { FLOW_NODES } from '../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
-import { bpmnChildren } from '../bpmn/read-context.ts';
+import { bpmnChildren } from '../bpmn/read/context.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { trimmed, writtenText } from '../xml/source-text.ts';
-import { camunda7 } from './camunda7-registry.ts';
-import { bindCode, bindSettingScript } from './camunda7-tasks.ts';
+import { camunda7 } from './camunda7/registry.ts';
+import { bindCode, bindSettingScript } from './camunda7/tasks.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
 import { bindUnbound } from './unbound-work.ts';
 import { camundaElements, ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
-import { bindJob } from './zeebe-jobs.ts';
-import { enclose, needsOwnScope, scopeObstacleOf } from './zeebe-listener-scope.ts';
+import { bindJob } from './zeebe/jobs.ts';
+import { enclose, needsOwnScope, scopeObstacleOf } from './zeebe/listener-scope.ts';
 
 type Side = 'before' | 'after';
 

@@ -11,10 +11,10 @@ import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import type { TimerDialect } from '../model/timer-definition.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { TranslatedDocument } from '../xml/translated-document.ts';
-import { camunda7 } from './camunda7-registry.ts';
-import { JBPM_NAMESPACE } from './jbpm-constants.ts';
+import { camunda7 } from './camunda7/registry.ts';
+import { JBPM_NAMESPACE } from './jbpm/constants.ts';
 import { startsAsJuel } from './translate-expression.ts';
-import { zeebe } from './zeebe-registry.ts';
+import { zeebe } from './zeebe/registry.ts';
 
 /** Of the attribute in which Camunda Modeler names the platform: `Camunda Platform` is 7, `Camunda Cloud` is 8. */
 const MODELER = 'http://camunda.org/schema/modeler/1.0';

@@ -10,9 +10,9 @@ import { shown } from '../xml/shown.ts';
 import { type Written, writtenAttribute } from '../xml/source-text.ts';
 import { type DialectContext, isCorrected, made, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
-import { feelOfJuel, isJuel } from './juel-written.ts';
+import { feelOfJuel, isJuel } from './juel/written.ts';
 import { ownAttribute, zeebeElement } from './vendor-settings.ts';
-import { constantText, feelOfZeebe, isZeebeExpression } from './zeebe-expressions.ts';
+import { constantText, feelOfZeebe, isZeebeExpression } from './zeebe/expressions.ts';
 
 /** The variable that holds the business key, and the alias by which an instance is found. */
 const BUSINESS_KEY = 'businessKey';

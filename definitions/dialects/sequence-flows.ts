@@ -7,7 +7,7 @@
  * F3 Camunda 7 and 8 ignore conditions after parallel and event-based gateways.
  */
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
-import { bpmnChildren } from '../bpmn/read-context.ts';
+import { bpmnChildren } from '../bpmn/read/context.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
 

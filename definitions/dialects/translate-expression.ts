@@ -2,7 +2,7 @@
 import type { XmlElement } from '../xml/document.ts';
 import { joined, writtenText } from '../xml/source-text.ts';
 import { type DialectContext, made } from './dialect-context.ts';
-import { feelOfJuel } from './juel-written.ts';
+import { feelOfJuel } from './juel/written.ts';
 
 const EXPRESSIONS: ReadonlySet<string> = new Set([
   'conditionExpression',

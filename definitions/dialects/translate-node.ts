@@ -11,26 +11,26 @@ import {
   mapInputOutput,
   mapLoop,
   translateCalled,
-} from './camunda7-activities.ts';
-import { bindCamundaWork, bindScript, hasEventDefinition, isBound } from './camunda7-tasks.ts';
-import { mapDataObjects, setInitialValues } from './data-object-values.ts';
+} from './camunda7/activities.ts';
+import { mapDataObjects, setInitialValues } from './camunda7/data-object-values.ts';
+import { declareError } from './camunda7/root-references.ts';
+import { bindCamundaWork, bindScript, hasEventDefinition, isBound } from './camunda7/tasks.ts';
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { checkConditionFilter, mapSignal, mapTerminate, mapThrownCode } from './event-definitions.ts';
-import { readConstants } from './jbpm-constants.ts';
-import { bindWorkItem, checkFlowPriorities } from './jbpm-nodes.ts';
+import { readConstants } from './jbpm/constants.ts';
+import { bindWorkItem, checkFlowPriorities } from './jbpm/nodes.ts';
 import { warnOfKnownDifferences } from './known-differences.ts';
 import { addListenerTasks } from './listener-tasks.ts';
 import { messageOf, registerBusinessKey, sendOnChannel, waitOnChannel } from './messages.ts';
-import { declareError } from './root-references.ts';
 import { useStrictConditions } from './strict-conditions.ts';
 import { becomeTask } from './task-drafts.ts';
 import { bindUnbound } from './unbound-work.ts';
 import { mapUserTask } from './user-tasks.ts';
 import { camundaAttribute, zeebeElement } from './vendor-settings.ts';
-import { addFirstEditionOutput, mapAdHoc, mapIo, mapZeebeLoop, useCamunda8Variables } from './zeebe-data.ts';
-import { bindZeebeWork, mapZeebeCall, mapZeebeScript } from './zeebe-nodes.ts';
-import { mapTaskListeners } from './zeebe-task-listeners.ts';
+import { addFirstEditionOutput, mapAdHoc, mapIo, mapZeebeLoop, useCamunda8Variables } from './zeebe/data.ts';
+import { bindZeebeWork, mapZeebeCall, mapZeebeScript } from './zeebe/nodes.ts';
+import { mapTaskListeners } from './zeebe/task-listeners.ts';
 
 /** `around`: the elements around it, from the outermost. */
 type Translator = (context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]) => void;

@@ -5,10 +5,10 @@
  * D2 Every place in the result is one in the author's file.
  */
 import type { Finding } from '../../base/engine-error.ts';
-import { isDocumentation } from '../bpmn/check-structure.ts';
+import { isDocumentation } from '../bpmn/check/structure.ts';
 import { ElementMaker } from '../bpmn/element-maker.ts';
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
-import { bpmnChildren } from '../bpmn/read-context.ts';
+import { bpmnChildren } from '../bpmn/read/context.ts';
 import { Report } from '../bpmn/report.ts';
 import { RequiredVariables } from '../bpmn/required-variables.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';

@@ -4,7 +4,7 @@
  * U1 A setting that cannot be read is left out with a warning. Release 0.1.0 read none, and its files must still deploy.
  * U2 Candidates from several places are added up. Of other settings, those of the file's own engine come first.
  */
-import { bpmnChildren, withoutPrefix } from '../bpmn/read-context.ts';
+import { bpmnChildren, withoutPrefix } from '../bpmn/read/context.ts';
 import { compileExpression, FeelSyntaxError } from '../feel.ts';
 import { isSettingExpression, settingFault, type UserTaskSetting } from '../model/user-task.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
@@ -13,9 +13,9 @@ import { filled, joined, part, trimmed, type Written, writtenText } from '../xml
 import { type DialectContext, labelOf, made, warnOfDifference } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { inlineFormOf } from './inline-forms.ts';
-import { isJuel, tryJuel } from './juel-written.ts';
+import { isJuel, tryJuel } from './juel/written.ts';
 import { camundaAttribute, ownAttribute, zeebeElement } from './vendor-settings.ts';
-import { feelOfZeebe } from './zeebe-expressions.ts';
+import { feelOfZeebe } from './zeebe/expressions.ts';
 
 /** A text as it was written: a value, FEEL after `=`, or JUEL. */
 type Source = readonly [UserTaskSetting, Written | null];

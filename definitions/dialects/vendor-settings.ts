@@ -2,9 +2,9 @@
 import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import type { XmlElement } from '../xml/document.ts';
 import { type Written, writtenAttribute } from '../xml/source-text.ts';
-import { camunda7 } from './camunda7-registry.ts';
+import { camunda7 } from './camunda7/registry.ts';
 import type { DialectContext } from './dialect-context.ts';
-import { zeebe } from './zeebe-registry.ts';
+import { zeebe } from './zeebe/registry.ts';
 
 /** The attribute of Camunda 7 or a fork. */
 export function camundaAttribute(

@@ -2,7 +2,7 @@
  * The static checks of the FEEL texts of decision models (feel/check/check-expression.ts).
  *
  * C1 All of it is a warning: by the standard an expression that can have no value is null, and a model with one is a model.
- * C2 Unknown names are reported where texts are read (compile-text.ts), and not here.
+ * C2 Unknown names are reported where texts are read (compile/text.ts), and not here.
  */
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -11,8 +11,8 @@ import { checkExpression, checkUnaryTests, type FeelFinding } from '../feel/chec
 import type { CheckScope, KnownTypes } from '../feel/check/scope.ts';
 import { anyType, staticTypeOf } from '../feel/check/static-type.ts';
 import type { DmnCode } from './codes.ts';
-import type { ReadText } from './compile-scope.ts';
-import type { ItemType } from './item-types.ts';
+import type { ReadText } from './compile/scope.ts';
+import type { ItemType } from './types/item-types.ts';
 
 /** A person corrects tens of faults, not thousands. */
 const MAX_FINDINGS = 500;

@@ -1,7 +1,7 @@
 /** What decisions need from outside, also through others. */
 import type { FeelType } from '../feel/compile/conformance.ts';
-import { anyItem, type ItemType } from './item-types.ts';
 import type { Element, Link } from './requirement-graph.ts';
+import { anyItem, type ItemType } from './types/item-types.ts';
 
 export interface NeededInput {
   readonly name: string;

@@ -6,8 +6,8 @@
  */
 import type { FeelContext, FeelValue } from '../feel/runtime.ts';
 import type { Environment } from './environment.ts';
-import { contextItem, type ItemType } from './item-types.ts';
 import type { Element, Link, Links } from './requirement-graph.ts';
+import { contextItem, type ItemType } from './types/item-types.ts';
 
 /** The names that the logic of a decision may use. */
 export interface DecisionNames {

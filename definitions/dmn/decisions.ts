@@ -20,18 +20,18 @@ import type { FeelType } from '../feel/compile/conformance.ts';
 import type { FeelValue } from '../feel/runtime.ts';
 import type { PackageFile } from '../package-file.ts';
 import { checkTexts } from './check-texts.ts';
-import type { Callable } from './compile-elements.ts';
-import { compileModels, type CompiledModels } from './compile-models.ts';
-import { faulty } from './compile-typed.ts';
+import type { Callable } from './compile/elements.ts';
+import { compileModels, type CompiledModels } from './compile/models.ts';
+import { faulty } from './compile/typed.ts';
 import type { NeededInput } from './decision-inputs.ts';
 import { DecisionRun, type DecisionProblem } from './decision-run.ts';
 import { Environment, type InputLookup } from './environment.ts';
-import { TypeFault } from './item-conformance.ts';
 import type { DmnModel } from './model.ts';
-import { readDmn } from './read-dmn.ts';
-import { readInput } from './read-input.ts';
+import { readDmn } from './read/read-dmn.ts';
 import type { Element } from './requirement-graph.ts';
 import { shapeOf, type ResultShape } from './result-rows.ts';
+import { TypeFault } from './types/item-conformance.ts';
+import { readInput } from './types/read-input.ts';
 
 export type { DecisionProblem } from './decision-run.ts';
 

@@ -2,7 +2,7 @@
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { FileReport } from '../xml/file-report.ts';
 import type { DmnCode } from './codes.ts';
-import { isDmnNamespace } from './namespaces.ts';
+import { isDmnNamespace } from './read/namespaces.ts';
 
 const OWNERS: ReadonlySet<string> = new Set([
   ...['decision', 'inputData', 'businessKnowledgeModel', 'decisionService', 'knowledgeSource'],

@@ -5,8 +5,8 @@
  */
 import type { FeelContext, FeelValue } from '../feel/runtime.ts';
 import { isFeelContext, isList, propertyOf } from '../feel/value-kind.ts';
-import { policyOf } from './hit-policies.ts';
 import type { DecisionElement } from './model.ts';
+import { policyOf } from './table/hit-policies.ts';
 
 /** How a decision's value is made of rows. */
 export interface ResultShape {

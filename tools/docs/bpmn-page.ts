@@ -1,7 +1,7 @@
+import { refusedAttributes } from '../../definitions/bpmn/check/refused-attributes.ts';
 /** Writes `docs/bpmn.md`: what the compiler does with every element, event and restricted attribute of BPMN. */
 import { bpmnCodes } from '../../definitions/bpmn/codes.ts';
 import { bpmnElements, type ElementRow } from '../../definitions/bpmn/elements.ts';
-import { refusedAttributes } from '../../definitions/bpmn/refused-attributes.ts';
 import { elementNotes, restrictedAttributes, type RestrictedAttribute } from './bpmn-notes.ts';
 import { type EventProbe, probeEvents, probeProcess } from './bpmn-probes.ts';
 import { GENERATED, line } from './markdown.ts';

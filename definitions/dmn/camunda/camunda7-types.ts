@@ -16,10 +16,10 @@ import { UTC, type Zone } from '../../feel/temporal/shapes.ts';
 import { isFeelContext, isList } from '../../feel/value-kind.ts';
 import { isFeelNumber, isInteger, toDecimal } from '../../values/number.ts';
 import { Temporal } from '../../values/value.ts';
-import type { Compiled } from '../compile-scope.ts';
+import type { Compiled } from '../compile/scope.ts';
 import { fail } from '../decision-run.ts';
-import { anyItem } from '../item-types.ts';
 import type { TypeReference } from '../model.ts';
+import { anyItem } from '../types/item-types.ts';
 
 /** Undefined: the value cannot be converted. */
 type Convert = (value: FeelValue, run: Run) => FeelValue | undefined;

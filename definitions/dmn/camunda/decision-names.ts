@@ -11,14 +11,14 @@
  * Source: DecisionEvaluator of dmn-scala; DefaultDmnDecisionContext of Camunda 7.
  */
 import type { FeelValue } from '../../feel/runtime.ts';
-import type { Known } from '../compile-elements.ts';
+import type { Known } from '../compile/elements.ts';
 import { typesOf, valueIn, visibleBy, type DecisionNames } from '../decision-scope.ts';
 import type { Environment } from '../environment.ts';
-import { namesOnly } from '../inferred-type.ts';
-import { anyItem, type ItemType } from '../item-types.ts';
-import { withTemporals } from '../read-input.ts';
 import type { DecisionNode, Link, Links, RequirementGraph } from '../requirement-graph.ts';
 import { columnOf, rowsOf, shapeOf } from '../result-rows.ts';
+import { namesOnly } from '../types/inferred-type.ts';
+import { anyItem, type ItemType } from '../types/item-types.ts';
+import { withTemporals } from '../types/read-input.ts';
 import { seenByFeel } from './camunda7-types.ts';
 
 /** Undefined: it has no value in this evaluation. */

@@ -1,5 +1,5 @@
 /** Expressions in JUEL, which Camunda 7 runs in decision models beside FEEL. They are translated as in processes. */
-import { translateJuel } from '../../dialects/juel-translate.ts';
+import { translateJuel } from '../../dialects/juel/translate.ts';
 import { SyntaxFault } from '../../feel/check-text.ts';
 import { parseExpression } from '../../feel/parse-expression.ts';
 import { shown } from '../../xml/shown.ts';

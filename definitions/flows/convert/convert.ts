@@ -6,7 +6,7 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { SEMANTICS_NAMESPACE } from '../../bpmn/namespaces.ts';
-import { readBpmnXml } from '../../bpmn/read-bpmn-xml.ts';
+import { readBpmnXml } from '../../bpmn/read/bpmn-xml.ts';
 import { compileDocument } from '../../compile-bpmn.ts';
 import { translateDialects, type TranslateOptions } from '../../dialects/translate.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';

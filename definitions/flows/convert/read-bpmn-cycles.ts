@@ -1,5 +1,5 @@
 /** Sequence flows that lead back, which a list of steps has no way to say. */
-import { label } from '../../bpmn/read-context.ts';
+import { label } from '../../bpmn/read/context.ts';
 import { shown } from '../../xml/shown.ts';
 import { type BpmnSource, refuse } from './read-bpmn-source.ts';
 

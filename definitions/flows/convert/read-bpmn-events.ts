@@ -1,7 +1,7 @@
 /** Events of a BPMN process to what flows wait for, throw, and end with. */
 import { isEventDefinition } from '../../bpmn/elements.ts';
 import type { NodeDraft } from '../../bpmn/graph.ts';
-import { eventKind, findEventDefinitions, label, qChild, withoutPrefix } from '../../bpmn/read-context.ts';
+import { eventKind, findEventDefinitions, label, qChild, withoutPrefix } from '../../bpmn/read/context.ts';
 import { isWrittenTime } from '../../time/timer-text.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { joined, trimmed, type Written } from '../../xml/source-text.ts';

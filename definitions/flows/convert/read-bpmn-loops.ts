@@ -1,5 +1,5 @@
 /** Loop characteristics of sub-processes to `for-each` and `repeat`. */
-import { bpmnChildren, label, qChild } from '../../bpmn/read-context.ts';
+import { bpmnChildren, label, qChild } from '../../bpmn/read/context.ts';
 import type { XmlElement } from '../../xml/document.ts';
 import { part, trimmed, type Written } from '../../xml/source-text.ts';
 import type { ForEachStep, RepeatStep } from '../flow.ts';

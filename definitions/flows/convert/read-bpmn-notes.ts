@@ -5,7 +5,7 @@
  */
 import { bpmnElements, FLOW_NODES } from '../../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
-import { bpmnChildren, label, qChild } from '../../bpmn/read-context.ts';
+import { bpmnChildren, label, qChild } from '../../bpmn/read/context.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { buildDocument } from '../build/document.ts';

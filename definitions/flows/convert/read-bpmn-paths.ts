@@ -4,7 +4,7 @@
  * P1 Every flow node of the scope is in a step, or is a gateway, start or end that the steps imply, or was refused.
  */
 import type { FlowDraft, NodeDraft } from '../../bpmn/graph.ts';
-import { label } from '../../bpmn/read-context.ts';
+import { label } from '../../bpmn/read/context.ts';
 import { madeFor } from '../../xml/source-text.ts';
 import type { EndStep, Step, Steps } from '../flow.ts';
 import { refuseCycles } from './read-bpmn-cycles.ts';

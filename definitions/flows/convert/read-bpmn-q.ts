@@ -1,6 +1,6 @@
 /** Elements of the q: vocabulary to the options of steps. Their form was checked with the file. */
 import { Q_NAMESPACE } from '../../bpmn/namespaces.ts';
-import { qChildren } from '../../bpmn/read-context.ts';
+import { qChildren } from '../../bpmn/read/context.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import type { Written } from '../../xml/source-text.ts';
 import type { FlowAlias, FlowMessage, FlowReply, FlowRetry, FlowSource, Pair } from '../flow.ts';

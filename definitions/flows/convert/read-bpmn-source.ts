@@ -2,7 +2,7 @@
 import type { Place } from '../../../base/engine-error.ts';
 import type { GraphDraft, NodeDraft } from '../../bpmn/graph.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../bpmn/namespaces.ts';
-import { bpmnChildren, label, qChild, type ReadContext } from '../../bpmn/read-context.ts';
+import { bpmnChildren, label, qChild, type ReadContext } from '../../bpmn/read/context.ts';
 import type { Report } from '../../bpmn/report.ts';
 import { findAttribute, type XmlElement } from '../../xml/document.ts';
 import { filled, madeFor, type Written, writtenAttribute, writtenText } from '../../xml/source-text.ts';

@@ -1,8 +1,8 @@
 /** Tasks and call activities of a BPMN process to steps. */
 import type { NodeDraft } from '../../bpmn/graph.ts';
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
-import { bpmnChildren, label, qChild, qChildren, withoutPrefix } from '../../bpmn/read-context.ts';
-import { DECISION_PREFIX } from '../../bpmn/read-decision.ts';
+import { bpmnChildren, label, qChild, qChildren, withoutPrefix } from '../../bpmn/read/context.ts';
+import { DECISION_PREFIX } from '../../bpmn/read/decision.ts';
 import { isSettingExpression, settingFault } from '../../model/user-task.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';

@@ -8,11 +8,11 @@
  * C3 The file was compiled before: its own faults are not this reader's.
  */
 import type { Finding } from '../../../base/engine-error.ts';
-import { isDocumentation, StructureCheck } from '../../bpmn/check-structure.ts';
+import { isDocumentation, StructureCheck } from '../../bpmn/check/structure.ts';
 import { Expressions } from '../../bpmn/expressions.ts';
 import { buildGraph } from '../../bpmn/graph.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../bpmn/namespaces.ts';
-import { bpmnChildren, qChildren, type ReadContext } from '../../bpmn/read-context.ts';
+import { bpmnChildren, qChildren, type ReadContext } from '../../bpmn/read/context.ts';
 import { Report } from '../../bpmn/report.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
 import { CURRENT_EDITION } from '../../edition.ts';

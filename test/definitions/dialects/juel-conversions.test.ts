@@ -1,7 +1,7 @@
 /** JUEL's type conversions and Camunda 7's Object values. The results follow Camunda 7's JUEL sources. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { translateJuel } from '../../../definitions/dialects/juel-translate.ts';
+import { translateJuel } from '../../../definitions/dialects/juel/translate.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
 import { feelOf, NOW_MS } from './juel-run.ts';
 

@@ -7,7 +7,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { translateJuel } from '../../../definitions/dialects/juel-translate.ts';
+import { translateJuel } from '../../../definitions/dialects/juel/translate.ts';
 import { compileExpression } from '../../../definitions/feel.ts';
 import type { XmlElement } from '../../../definitions/xml/document.ts';
 import { readXml } from '../../../definitions/xml/read-xml.ts';

@@ -1,6 +1,6 @@
 /** Translates JUEL and evaluates what comes of it. */
 import assert from 'node:assert/strict';
-import { type JuelOptions, translateJuel } from '../../../definitions/dialects/juel-translate.ts';
+import { type JuelOptions, translateJuel } from '../../../definitions/dialects/juel/translate.ts';
 import { compileExpression, TurnBudget } from '../../../definitions/feel.ts';
 import { toText } from '../../../definitions/feel/number-text.ts';
 import { isFeelNumber } from '../../../definitions/values/number.ts';

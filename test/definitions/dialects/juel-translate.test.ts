@@ -1,7 +1,7 @@
 /** JUEL texts and the FEEL that is made of them, by hand. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { translateJuel } from '../../../definitions/dialects/juel-translate.ts';
+import { translateJuel } from '../../../definitions/dialects/juel/translate.ts';
 import { Temporal, type Context, type Value } from '../../../definitions/values/value.ts';
 import { evaluateFeel, evaluateJuel, feelOf, NOW_MS } from './juel-run.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { compileItemTypes } from '../../../definitions/dmn/compile-item-types.ts';
-import { conform, TypeFault } from '../../../definitions/dmn/item-conformance.ts';
-import { anyItem, type ItemType } from '../../../definitions/dmn/item-types.ts';
-import { readInput } from '../../../definitions/dmn/read-input.ts';
+import { compileItemTypes } from '../../../definitions/dmn/compile/item-types.ts';
+import { conform, TypeFault } from '../../../definitions/dmn/types/item-conformance.ts';
+import { anyItem, type ItemType } from '../../../definitions/dmn/types/item-types.ts';
+import { readInput } from '../../../definitions/dmn/types/read-input.ts';
 import { Meter, TurnBudget } from '../../../definitions/feel/budget.ts';
 import { coerced } from '../../../definitions/feel/compile/conformance.ts';
 import { Evaluation } from '../../../definitions/feel/compile/evaluation.ts';

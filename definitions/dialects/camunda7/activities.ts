@@ -1,0 +1,301 @@
+/** Camunda 7: data, calls and loops of activities. */
+import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
+import { isCamundaName, isVariableName } from '../../bpmn/q-values.ts';
+import { bpmnChildren } from '../../bpmn/read/context.ts';
+import type { XmlElement } from '../../xml/document.ts';
+import { shown } from '../../xml/shown.ts';
+import {
+  filled,
+  joined,
+  stringLiteral,
+  trimmed,
+  type Written,
+  writtenAttribute,
+  writtenText,
+} from '../../xml/source-text.ts';
+import { camunda7Binding } from '../called-versions.ts';
+import { type DialectContext, isCorrected, labelOf, made, refuse } from '../dialect-context.ts';
+import type { ElementDraft } from '../element-draft.ts';
+import { isFeelName } from '../juel/feel-text.ts';
+import { feelOfJuel, feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
+import {
+  addInputs,
+  addOutputs,
+  isEvent,
+  mapEventData,
+  passInputs,
+  type VariableMapping,
+} from '../task-drafts.ts';
+import { camundaAttribute, camundaElements, ownAttribute, ownChildren } from '../vendor-settings.ts';
+import { feelOfHolder } from './values.ts';
+
+/** `camunda:inputOutput` of an activity, and of an event that has become one. */
+export function mapInputOutput(context: DialectContext, draft: ElementDraft): void {
+  const [inputOutput] = camundaElements(draft.base, 'inputOutput');
+  if (inputOutput === undefined) return;
+  const inputs = parameters(context, inputOutput, 'inputParameter');
+  const outputs = parameters(context, inputOutput, 'outputParameter');
+  if (isEvent(draft) && mapEventData(context, draft, inputOutput, inputs, outputs)) return;
+  addInputs(context, draft, inputs);
+  addOutputs(context, draft, outputs);
+}
+
+function parameters(
+  context: DialectContext,
+  inputOutput: XmlElement,
+  kind: string,
+): readonly VariableMapping[] {
+  return ownChildren(inputOutput, kind).flatMap((element) => {
+    const target = ownAttribute(context, element, 'name');
+    const source = feelOfHolder(context, element);
+    return target === null || source === null ? [] : [{ target, source, element }];
+  });
+}
+
+/** Whether it says with `camunda:in` or `camunda:out` what goes in or comes out. */
+export function hasCallMapping(call: XmlElement): boolean {
+  return camundaElements(call, 'in').length + camundaElements(call, 'out').length > 0;
+}
+
+/** `camunda:in`, `camunda:out` and what is called. Without a mapping nothing goes in, or comes out. */
+export function mapCall(context: DialectContext, draft: ElementDraft): void {
+  const { make } = context;
+  const type = camundaAttribute(context, draft.base, 'calledElementType');
+  if (type !== null && type.text !== 'key') {
+    const message = `calledElementType is ${shown(type.text)}; a call finds a process by its key, the id that it has in its file`;
+    refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', type, message);
+  }
+  const ins = mapDirection(context, draft, 'in');
+  const outs = mapDirection(context, draft, 'out');
+  const at = made(context, draft.base, '');
+  const none = made(context, draft.base, 'none');
+  if (draft.hasQ('call')) return;
+  draft.addExtension(
+    make.q('call', at, {
+      ...camunda7Binding(context, draft.base, 'calledElement'),
+      input: ins === 'none' ? none : null,
+      output: outs === 'none' ? none : null,
+    }),
+  );
+}
+
+/** The binding of a call whose data follows our own rules. */
+export function mapCallBinding(context: DialectContext, draft: ElementDraft): void {
+  const written = filled(camundaAttribute(context, draft.base, 'calledElementBinding'));
+  if (written === null || draft.hasQ('call')) return;
+  if (!isCorrected(context, written, 'this call takes the version of its own package')) return;
+  draft.addExtension(context.make.q('call', written, camunda7Binding(context, draft.base, 'calledElement')));
+}
+
+/** A `calledElement` in JUEL. */
+export function translateCalled(context: DialectContext, draft: ElementDraft): void {
+  const called = draft.attribute('calledElement');
+  if (called === null || !isJuel(called.value)) return;
+  const written = {
+    text: called.value,
+    place: () => context.document.placeOfAttribute(draft.base, called),
+    inside: (index: number) => context.document.placeInAttribute(draft.base, called, index),
+  };
+  const feel = feelOfJuel(context, written);
+  draft.set(
+    context.make.attribute(
+      'calledElement',
+      feel === null ? { ...written, text: '=null' } : joined(feel, ['=', feel]),
+    ),
+  );
+}
+
+/** What `camunda:in` or `camunda:out` say. `all`: everything, and what is mapped besides. */
+function mapDirection(
+  context: DialectContext,
+  draft: ElementDraft,
+  direction: 'in' | 'out',
+): 'all' | 'some' | 'none' {
+  const elements = camundaElements(draft.base, direction);
+  const all = elements.filter((element) => ownAttribute(context, element, 'variables')?.text === 'all');
+  const mappings = elements.flatMap((element) => callMapping(context, element) ?? []);
+  if (direction === 'out') keepLocalOutputs(context, draft, elements);
+  else mappings.push(...inheritedKey(context, draft));
+  const passesLocals =
+    direction === 'in' && all.length > 0 && all.every((element) => isLocal(context, element));
+  const locals = passesLocals ? localNames(context, draft, mappings) : [];
+  passInputs(context, draft, locals);
+  const inherits = direction === 'in' && isSet(context, draft, 'inheritVariables');
+  if ((all.length > 0 && !passesLocals) || inherits) {
+    if (direction === 'in') addInputs(context, draft, mappings);
+    else if (draft.hasQ('local') && mappings.length > 0) refuseLocal(context, draft);
+    else addOutputs(context, draft, mappings);
+    return 'all';
+  }
+  for (const { target, source, element } of mappings) {
+    const at = made(context, element, '');
+    draft.addExtension(
+      direction === 'in'
+        ? context.make.q('param', at, { name: target, expression: source })
+        : context.make.q('output', at, { variable: target, expression: source }),
+    );
+  }
+  return mappings.length + locals.length === 0 ? 'none' : 'some';
+}
+
+function isLocal(context: DialectContext, mapping: XmlElement): boolean {
+  const local = ownAttribute(context, mapping, 'local');
+  return local?.text === 'true' && isCorrected(context, local, 'local is not read');
+}
+
+/** The variables of the call activity itself, but for those that a mapping sets. */
+function localNames(
+  context: DialectContext,
+  { base }: ElementDraft,
+  mapped: readonly VariableMapping[],
+): readonly Written[] {
+  const inputs = camundaElements(base, 'inputOutput').flatMap((holder) =>
+    ownChildren(holder, 'inputParameter'),
+  );
+  const names = [
+    ...inputs.map((input) => ownAttribute(context, input, 'name')),
+    ...bpmnChildren(base, 'multiInstanceLoopCharacteristics').map((loop) =>
+      filled(camundaAttribute(context, loop, 'elementVariable')),
+    ),
+  ];
+  return names.flatMap((name) =>
+    name === null || mapped.some(({ target }) => target.text === name.text) ? [] : [name],
+  );
+}
+
+/** `camunda:out` with `local` sets variables of the call activity, which only its output parameters carry out. */
+function keepLocalOutputs(context: DialectContext, draft: ElementDraft, outs: readonly XmlElement[]): void {
+  const locals = outs.filter((element) => isLocal(context, element));
+  if (locals.length === 0) return;
+  if (locals.length < outs.length) refuseLocal(context, draft);
+  else draft.addExtension(context.make.q('local', made(context, draft.base, '')));
+}
+
+function refuseLocal(context: DialectContext, { base }: ElementDraft): void {
+  const message = `${labelOf(base)} mixes local with other out mappings, which is not executed; make all of them local and name each variable, or use only variables="all"`;
+  refuse(
+    context,
+    'SUTRA.DIALECT.EXTENSION_REFUSED',
+    made(context, camundaElements(base, 'out')[0] ?? base, ''),
+    message,
+  );
+}
+
+/** A flag of Activiti and Flowable on a call activity. */
+function isSet(context: DialectContext, { base }: ElementDraft, name: string): boolean {
+  const flag = camundaAttribute(context, base, name);
+  return flag?.text === 'true' && isCorrected(context, flag, `${name} is not read`);
+}
+
+function inheritedKey(context: DialectContext, draft: ElementDraft): readonly VariableMapping[] {
+  const target = made(context, draft.base, 'businessKey');
+  const key = filled(camundaAttribute(context, draft.base, 'businessKey'));
+  const own =
+    key !== null && isCorrected(context, key, 'businessKey is not read') ? feelOfValue(context, key) : null;
+  const source = own ?? (isSet(context, draft, 'inheritBusinessKey') ? target : null);
+  return source === null ? [] : [{ target, source, element: draft.base }];
+}
+
+/** `camunda:in`, `camunda:out` and what is like them; null when it was reported. */
+export function callMapping(context: DialectContext, element: XmlElement): VariableMapping | null {
+  const key = ownAttribute(context, element, 'businessKey');
+  if (key !== null) {
+    const isRead =
+      isJuel(key.text) || (key.text !== '' && isCorrected(context, key, 'this key is not passed on'));
+    const source = isRead ? feelOfValue(context, key) : null;
+    return source === null ? null : { target: made(context, element, 'businessKey'), source, element };
+  }
+  const target = ownAttribute(context, element, 'target');
+  const name = ownAttribute(context, element, 'source');
+  const expression = ownAttribute(context, element, 'sourceExpression') ?? name;
+  if (target === null || expression === null || expression.text.trim() === '') return null;
+  const isText =
+    expression !== name &&
+    !isJuel(expression.text) &&
+    isCorrected(context, expression, 'this text is taken for a variable');
+  if (isText) return { target, source: stringLiteral(expression), element };
+  const source = isJuel(expression.text)
+    ? feelOfJuel(context, expression)
+    : variableOf(context, trimmed(expression));
+  if (source === null) return null;
+  // The engine keeps the counter from 1, also in a called process.
+  const isCounter = target.text === 'loopCounter' && element.localName === 'in';
+  return { target, source: isCounter ? joined(source, ['juelNumber(', source, ') + 1']) : source, element };
+}
+
+function variableOf(context: DialectContext, name: Written): Written | null {
+  if (name.text === 'loopCounter') return feelOfJuel(context, { ...name, text: '${loopCounter}' });
+  if (isFeelName(name.text) || (!context.isExactJuel && isVariableName(name.text))) return name;
+  if (context.isExactJuel && isCamundaName(name.text)) return joined(name, ['`', name, '`']);
+  const message = `${shown(name.text)} is no name of a variable: letters, digits and _`;
+  return refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', name, message);
+}
+
+/**
+ * `camunda:collection` and `camunda:elementVariable` of a multi-instance loop. Beside them BPMN's own references say the
+ * same once more, or the half of it.
+ */
+export function mapLoop(context: DialectContext, draft: ElementDraft): void {
+  const collection = camundaAttribute(context, draft.base, 'collection');
+  const variable = camundaAttribute(context, draft.base, 'elementVariable');
+  const [reference] = draft.bpmn('loopDataInputRef');
+  if ((collection === null && variable === null) || draft.hasQ('loop')) return;
+  const written = collection ?? (reference === undefined ? null : writtenText(context.document, reference));
+  if (written === null) return;
+  const [dataItem] = draft.bpmn('inputDataItem');
+  const item = filled(variable) ?? itemName(context, dataItem);
+  const name = trimmed(written);
+  const feel = isJuel(name.text) ? feelOfJuel(context, name) : variableOf(context, name);
+  const count = cardinalityOf(context, draft);
+  const items = feel === null || count === null ? feel : countedItems(written, feel, count);
+  const taken = ['loopDataInputRef', 'inputDataItem', ...(count === null ? [] : ['loopCardinality'])];
+  draft.dropChildren(({ localName }) => taken.includes(localName));
+  draft.addExtension(
+    context.make.q('loop', written, { collection: items ?? { ...written, text: 'null' }, item }),
+  );
+}
+
+/** `elementIndexVariable` of Activiti and Flowable. Called for the activity around the loop. */
+export function addIndexVariable(context: DialectContext, draft: ElementDraft): void {
+  for (const element of bpmnChildren(draft.base, 'multiInstanceLoopCharacteristics')) {
+    const target = filled(camundaAttribute(context, element, 'elementIndexVariable'));
+    if (target === null || target.text === 'loopCounter') continue;
+    if (!isCorrected(context, target, 'this variable is not set')) continue;
+    const source = feelOfJuel(context, { ...target, text: '${loopCounter}' });
+    if (source !== null) addInputs(context, draft, [{ target, source, element }]);
+  }
+}
+
+/** FEEL; null for none, or for one without a translation, which was reported with the other expressions. */
+function cardinalityOf(context: DialectContext, { base }: ElementDraft): Written | null {
+  const element = base.children.find(
+    ({ namespace, localName }) => namespace === BPMN_NAMESPACE && localName === 'loopCardinality',
+  );
+  if (element === undefined) return null;
+  const written = trimmed(writtenText(context.document, element));
+  const feel = isJuel(written.text) ? tryJuel(context, written) : written;
+  return typeof feel === 'string' ? null : feel;
+}
+
+/** Beside a collection the cardinality counts the instances, and each takes the item of its number, as there. */
+function countedItems(at: Written, collection: Written, count: Written): Written {
+  // A range that goes down is no empty one in FEEL.
+  const pieces = [
+    'if (',
+    count,
+    ') < 1 then [] else for instanceNumber in 1..(',
+    count,
+    ') return (',
+    collection,
+  ];
+  return joined(at, [...pieces, ')[instanceNumber]']);
+}
+
+function itemName(context: DialectContext, dataItem: XmlElement | undefined): Written | null {
+  const name = dataItem?.attributes.find(
+    ({ namespace, localName }) => namespace === '' && localName === 'name',
+  );
+  return dataItem === undefined || name === undefined
+    ? null
+    : writtenAttribute(context.document, dataItem, name);
+}

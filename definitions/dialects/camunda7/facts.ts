@@ -1,0 +1,43 @@
+/** What a process keeps of its file for the clients of Camunda 7. */
+import { deepFreeze } from '../../../base/deep-freeze.ts';
+import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
+import type { ProcessDefinition } from '../../model/model.ts';
+import { attributeOf, type XmlElement } from '../../xml/document.ts';
+import { camundaElements, ownChildren } from '../vendor-settings.ts';
+
+type Properties = Readonly<Record<string, string | null>>;
+
+/** @param root of the file as its author wrote it */
+export function withCamunda7Facts(
+  processes: readonly ProcessDefinition[],
+  root: XmlElement,
+  isCamunda7: boolean,
+): readonly ProcessDefinition[] {
+  const properties = propertiesById(root);
+  if (!isCamunda7 && properties.size === 0) return processes;
+  return processes.map((process) => {
+    const own = new Map([...properties].filter(([id]) => process.nodes.has(id)));
+    return Object.freeze({
+      ...process,
+      ...(isCamunda7 ? { isCamunda7 } : {}),
+      ...(own.size === 0 ? {} : { extensionProperties: own }),
+    });
+  });
+}
+
+function propertiesById(root: XmlElement): ReadonlyMap<string, Properties> {
+  const found = new Map<string, Properties>();
+  const pending = [root];
+  for (let element = pending.pop(); element !== undefined; element = pending.pop()) {
+    const entries = camundaElements(element, 'properties')
+      .flatMap((holder) => ownChildren(holder, 'property'))
+      .flatMap((property) => {
+        const name = attributeOf(property, 'name');
+        return name === null ? [] : [[name, attributeOf(property, 'value')] as const];
+      });
+    if (entries.length > 0)
+      found.set(attributeOf(element, 'id') ?? '', deepFreeze(Object.fromEntries(entries)));
+    for (const child of element.children) if (child.namespace === BPMN_NAMESPACE) pending.push(child);
+  }
+  return found;
+}

@@ -1,0 +1,59 @@
+/** Expressions in JUEL, as texts with places. */
+import type { WhenMissing } from '../../bpmn/required-variables.ts';
+import { shown } from '../../xml/shown.ts';
+import { rewritten, stringLiteral, type Written } from '../../xml/source-text.ts';
+import type { DialectContext } from '../dialect-context.ts';
+import { type JuelOptions, translateJuel } from './translate.ts';
+import { noteVariables } from './variables.ts';
+
+const JUEL = /[$#]\{/;
+
+export function isJuel(text: string): boolean {
+  return JUEL.test(text);
+}
+
+/** What those engines call what is called otherwise here. Their `loopCounter` counts from 0, that of BPMN from 1. */
+const REPLACEMENTS: ReadonlyMap<string, string> = new Map([
+  ['nrOfInstances', 'numberOfInstances'],
+  ['nrOfActiveInstances', 'numberOfActiveInstances'],
+  ['nrOfCompletedInstances', 'numberOfCompletedInstances'],
+  ['loopCounter', 'loopCounter - 1'],
+  ['execution.processBusinessKey', 'businessKey'],
+  ['execution.businessKey', 'businessKey'],
+]);
+
+function optionsOf({ edition, isExactJuel }: DialectContext): JuelOptions {
+  return { replacements: REPLACEMENTS, edition, isExact: isExactJuel };
+}
+
+/** `${…}` as FEEL; null when it has no translation, which was reported. */
+export function feelOfJuel(
+  context: DialectContext,
+  juel: Written,
+  whenMissing?: WhenMissing,
+): Written | null {
+  const translation = tryJuel(context, juel, whenMissing);
+  if (typeof translation !== 'string') return translation;
+  const refused = translateJuel(juel.text, optionsOf(context));
+  const offset = refused.kind === 'refused' ? refused.offset : 0;
+  const message = `${shown(juel.text.trim())} is not translated into FEEL: ${translation}`;
+  context.report.at('SUTRA.DIALECT.EXPRESSION_REFUSED', juel.inside(offset), message);
+  return null;
+}
+
+/** As `feelOfJuel`; a text: why it has no translation, which is not reported. */
+export function tryJuel(
+  context: DialectContext,
+  juel: Written,
+  whenMissing: WhenMissing = 'fails',
+): Written | string {
+  const translation = translateJuel(juel.text, optionsOf(context));
+  if (translation.kind === 'refused') return translation.message;
+  noteVariables(context, juel, whenMissing);
+  return rewritten(juel, translation.text, translation.offsets);
+}
+
+/** A value that may be JUEL and else is a text. */
+export function feelOfValue(context: DialectContext, written: Written): Written | null {
+  return isJuel(written.text) ? feelOfJuel(context, written) : stringLiteral(written);
+}

@@ -1,0 +1,324 @@
+/**
+ * One attempt at one task: its handler runs while its lock is kept, then the engine is told how it ended.
+ *
+ * U1 A run has exactly one end: completed, failed or lost. It is told once, through `onEnd`.
+ * U2 `run` never rejects, and settles with its handler, or when `giveBack` is asked for.
+ * U3 Under a lock that a verdict has ended nothing is reported. One that only our own reckoning has ended is reported once:
+ *    the engine decides, and refuses what is late by the token. The result of a withdrawn task with a contract is reported
+ *    too, so that the engine can record it as ignored.
+ * U4 A report is repeated, byte for byte, until it is answered or the lock has ended. Meanwhile the lock is extended only for a
+ *    task with a contract, where losing it may cost an incident.
+ * U5 `completed` means that the engine said so.
+ * U6 Unlocking says that the work has not begun. So a task with `effect: once` is never unlocked once its handler has run: its
+ *    outcome is reported as unknown.
+ */
+import type { BackoffOptions } from '../backoff.ts';
+import { parseDuration } from '../duration.ts';
+import {
+  CallError,
+  DeadlineError,
+  DrainError,
+  LockLostError,
+  NonRetryableError,
+  RetryableError,
+  WithdrawnError,
+  type AbortReason,
+} from '../errors.ts';
+import type { EngineClient, RefusedReply, Reply, TaskCall } from '../http/engine-client.ts';
+import { describe } from '../http/engine-client.ts';
+import { repeatCall, type RepeatedReply } from '../http/repeat-call.ts';
+import type { Running } from '../slots.ts';
+import type { LockedTask, LockReference, Task, TaskContext } from '../task.ts';
+import { monotonicNow, startTimer } from '../timing.ts';
+import { LockKeeper } from './lock-keeper.ts';
+import { failureId, failureReport, outcomeOf, type OutcomeOptions, type Report } from './outcome.ts';
+import { endOf, type RunEnd } from './run-end.ts';
+import { callErrorOf, lossOf, type Loss } from './verdict.ts';
+
+export interface TaskRunOptions extends OutcomeOptions {
+  readonly locked: LockedTask;
+  /** Milliseconds. */
+  readonly lockDurationMs: number;
+  /** Monotonic milliseconds. */
+  readonly lockExpiresAt: number;
+  /** Monotonic milliseconds; null: none. */
+  readonly deadlineAt: number | null;
+  readonly client: EngineClient;
+  readonly callTimeoutMs: number;
+  readonly backoff: BackoffOptions;
+  /** The handler has given its result, which is being reported. Not for a failure: its task may come again at once. */
+  readonly onResult: (run: TaskRun) => void;
+  readonly onEnd: (run: TaskRun, end: RunEnd) => void;
+}
+
+/** How long a lock is extended for a report that gets no answer, unless a deadline comes first. A guess. */
+const MAX_REPORTING_MS = 15 * 60_000;
+/** The waits after refusals for lack of capacity, for a task with a contract; the last one repeats. */
+const CAPACITY_WAITS_MS = [50, 100, 200, 250] as const;
+
+export class TaskRun implements Running {
+  readonly #options: TaskRunOptions;
+  readonly #keeper: LockKeeper;
+  readonly #work = new AbortController();
+  /** Ends the reports of a run that was given back. */
+  readonly #reporting = new AbortController();
+  #loss: Loss | null = null;
+  #hasEnded = false;
+  #isReporting = false;
+  /** Refusals for lack of capacity in a row, by call. */
+  readonly #capacityRefusals: Partial<Record<TaskCall['call'], number>> = {};
+
+  constructor(options: TaskRunOptions) {
+    this.#options = options;
+    const { lockDurationMs, lockExpiresAt, callTimeoutMs, backoff, log } = options;
+    this.#keeper = new LockKeeper({
+      lockDurationMs,
+      expiresAt: lockExpiresAt,
+      callTimeoutMs,
+      backoff,
+      extend: (lockDuration, timeoutMs, signal) =>
+        this.#call('extend-lock', { lockDuration })(timeoutMs, signal),
+      onLost: (loss) => this.abort(loss),
+      log: (line) => log(`task ${this.task.id}: ${line}`),
+    });
+  }
+
+  get task(): Task {
+    return this.#options.locked.task;
+  }
+
+  get channel(): string {
+    return this.task.channel;
+  }
+
+  get lock(): LockReference {
+    return { id: this.task.id, lockToken: this.#options.locked.lockToken };
+  }
+
+  /** Its handler is done, and its outcome is on its way to the engine. */
+  get isReporting(): boolean {
+    return this.#isReporting;
+  }
+
+  /** Its handler was told to stop. */
+  get isAborted(): boolean {
+    return this.#work.signal.aborted;
+  }
+
+  async run(): Promise<void> {
+    const { deadlineAt } = this.#options;
+    const cancelDeadline =
+      deadlineAt === null
+        ? (): void => {}
+        : startTimer(deadlineAt - monotonicNow(), () =>
+            this.abort({ reason: new DeadlineError("the call's deadline has passed"), code: null }),
+          );
+    this.#keeper.start();
+    try {
+      const report = await outcomeOf(this.task, this.#context(), this.#options);
+      if (this.task.effect === undefined) this.#keeper.stop();
+      if (this.#hasEnded) return;
+      const finished = this.#finish(report);
+      if (report.call === 'complete') this.#options.onResult(this);
+      await finished;
+    } finally {
+      cancelDeadline();
+      this.#keeper.stop();
+      // Unreachable, unless one of the above has a fault: a run without an end would be the worst of it.
+      this.#end({ kind: 'lost', reason: new LockLostError('the run ended in a fault'), code: null });
+    }
+  }
+
+  /** Tells the handler to stop. The first reason stands, but a verdict counts more than our reckoning. */
+  abort(loss: Loss): void {
+    if (this.#loss === null || (this.#loss.code === null && loss.code !== null)) this.#loss = loss;
+    this.#work.abort(loss.reason);
+  }
+
+  /** Ends the run whatever its handler does, and unlocks its task: with one call, for which nobody waits long. */
+  async giveBack(reason: AbortReason): Promise<void> {
+    this.#keeper.stop();
+    this.abort({ reason, code: null });
+    this.#reporting.abort();
+    await this.#unlock(reason);
+  }
+
+  async #unlock(reason: AbortReason): Promise<void> {
+    if (this.#hasEnded) return;
+    const isGone = this.#loss?.code !== null && this.#loss?.code !== undefined;
+    this.#end({ kind: 'lost', reason: this.#loss?.reason ?? reason, code: this.#loss?.code ?? null });
+    if (isGone) return;
+    const { callTimeoutMs } = this.#options;
+    if (this.task.effect !== 'once') await this.#call('unlock', {})(callTimeoutMs);
+    // A report that is under way may still be taken. If not, the lock runs out, which has the same effect.
+    else if (!this.#isReporting) {
+      const fields = {
+        errorMessage: 'the worker stopped during the work',
+        outcome: 'unknown',
+        ...failureId(this.task),
+      };
+      await this.#call('failure', fields)(callTimeoutMs);
+    }
+  }
+
+  async #finish(report: Report): Promise<void> {
+    const loss = this.#loss;
+    if (loss !== null && loss.code !== null) {
+      const isWorthTelling = this.task.effect !== undefined && loss.reason instanceof WithdrawnError;
+      if (isWorthTelling && report.call !== 'failure') await this.#report(report, true);
+      else this.#end({ kind: 'lost', ...loss });
+    } else if (loss !== null && report.call === 'failure') {
+      // It stopped as it was told to; that is no failure of the work.
+      if (loss.reason instanceof DrainError) await this.#unlock(loss.reason);
+      else this.#end({ kind: 'lost', ...loss });
+    } else {
+      await this.#report(report, loss === null || loss.reason instanceof DrainError);
+    }
+  }
+
+  /** @param hasLock false: by our reckoning it has ended, and one try must do. */
+  async #report(report: Report, hasLock: boolean): Promise<void> {
+    const { call, fields } = report;
+    this.#isReporting = true;
+    const answered = await this.#repeat(call, fields, hasLock, this.#reporting.signal);
+    const { reply } = answered;
+    if (this.#hasEnded) return;
+    if (reply.kind === 'taken') {
+      this.#end(endOf(report, reply.body));
+      return;
+    }
+    if (reply.kind === 'unanswered') {
+      const message = `nothing answered the ${call} before the lock ended (${describe(reply)}); whether the engine has it is not known`;
+      this.#end({ kind: 'lost', reason: this.#loss?.reason ?? new LockLostError(message), code: null });
+      return;
+    }
+    const reason = lossOf(reply);
+    if (reason === null) await this.#reportRefusal(report, reply, hasLock);
+    else if (report.call === 'failure' && answered.mayHaveBeenTaken && this.task.effect === undefined) {
+      // The failure has no id by which the engine could know it again: taken the first time, it ended the lock itself.
+      this.#end({ kind: 'failed', error: report.error, status: 'UNKNOWN', retries: null });
+    } else this.#end({ kind: 'lost', reason, code: reply.code });
+  }
+
+  /** The lock is still ours, and the engine does not take what we said: it is told that, in the plainest form. */
+  async #reportRefusal(report: Report, refused: RefusedReply, hasLock: boolean): Promise<void> {
+    const { call } = report;
+    this.#options.log(`task ${this.task.id}: its ${call} was refused, ${describe(refused)}`);
+    if (call !== 'failure') {
+      const message = `the engine refused the ${call}: ${describe(refused)}`;
+      const failure =
+        refused.status === 400
+          ? new NonRetryableError(message, { details: '' })
+          : new RetryableError(message, { details: '' });
+      await this.#report(failureReport(this.task, failure, callErrorOf(refused)), hasLock);
+      return;
+    }
+    const { errorMessage, retries, outcome } = report.fields;
+    const fields = {
+      errorMessage,
+      ...failureId(this.task),
+      ...(retries === 0 ? { retries } : {}),
+      ...(outcome === 'not_started' || outcome === 'failed' ? { outcome } : {}),
+    };
+    // A retry time or a budget over its ceiling, say; what is left cannot be refused.
+    if (Object.keys(report.fields).every((name) => name in fields)) {
+      const reason = new LockLostError(`the failure could not be reported: ${describe(refused)}`);
+      this.#end({ kind: 'lost', reason, code: refused.code });
+      return;
+    }
+    await this.#report({ call, fields, error: report.error }, hasLock);
+  }
+
+  #repeat(
+    call: TaskCall['call'],
+    fields: TaskCall['fields'],
+    hasLock: boolean,
+    signal: AbortSignal,
+  ): Promise<RepeatedReply> {
+    const { callTimeoutMs, backoff, deadlineAt } = this.#options;
+    const make = this.#call(call, fields);
+    const isKept = this.task.effect !== undefined;
+    const latest = isKept ? Math.min(monotonicNow() + MAX_REPORTING_MS, deadlineAt ?? Infinity) : Infinity;
+    return repeatCall({
+      make: (timeoutMs) => make(timeoutMs, signal),
+      isRepeatable,
+      until: () => (hasLock ? Math.min(this.#keeper.expiresAt, latest) : 0),
+      callTimeoutMs,
+      signal,
+      backoff,
+    });
+  }
+
+  #call(
+    call: TaskCall['call'],
+    fields: TaskCall['fields'],
+  ): (timeoutMs: number, signal?: AbortSignal) => Promise<Reply> {
+    const { client, locked } = this.#options;
+    const make = client.about({ call, taskId: locked.task.id, lockToken: locked.lockToken, fields });
+    return async (timeoutMs, signal) => {
+      const reply = await make(signal === undefined ? { timeoutMs } : { timeoutMs, signal });
+      if (this.task.effect === undefined) return reply;
+      const isAtCapacity = reply.kind === 'unanswered' && reply.code?.endsWith('.CAPACITY') === true;
+      const count = this.#capacityRefusals[call] ?? 0;
+      this.#capacityRefusals[call] = isAtCapacity ? count + 1 : 0;
+      if (!isAtCapacity) return reply;
+      return {
+        ...reply,
+        retryAfterMs: CAPACITY_WAITS_MS[Math.min(count, CAPACITY_WAITS_MS.length - 1)] ?? null,
+      };
+    };
+  }
+
+  #context(): TaskContext {
+    const keeper = this.#keeper;
+    return {
+      signal: this.#work.signal,
+      idempotencyKey: this.task.idempotencyKey,
+      get lockExpiresAt(): Date {
+        return new Date(Date.now() + keeper.expiresAt - monotonicNow());
+      },
+      extend: async (duration) => {
+        const ms = parseDuration(duration);
+        if (ms === null || ms === 0) throw new TypeError('extend takes an ISO-8601 duration such as "PT5M"');
+        demandTaken(await keeper.extend(ms));
+      },
+      progress: async (progress) => {
+        if (this.#hasEnded) throw new CallError('the run has ended', null, null);
+        const { callTimeoutMs } = this.#options;
+        const reply = await this.#call('progress', { progress })(callTimeoutMs, this.#reporting.signal);
+        this.#abortIfLost(reply);
+        if (reply.kind === 'unanswered') return false;
+        demandTaken(reply);
+        return true;
+      },
+      credential: async (slot) => {
+        if (this.#hasEnded) throw new CallError('the run has ended', null, null);
+        const { reply } = await this.#repeat('credentials', { slot }, true, this.#work.signal);
+        this.#abortIfLost(reply);
+        if (reply.kind !== 'taken') throw callErrorOf(reply);
+        return String(reply.body['value']);
+      },
+    };
+  }
+
+  #abortIfLost(reply: Reply): void {
+    const reason = reply.kind === 'refused' ? lossOf(reply) : null;
+    if (reason !== null && reply.kind === 'refused') this.abort({ reason, code: reply.code });
+  }
+
+  #end(end: RunEnd): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    this.#options.onEnd(this, end);
+  }
+}
+
+function demandTaken(reply: Reply): void {
+  if (reply.kind !== 'taken') throw callErrorOf(reply);
+}
+
+function isRepeatable(reply: Reply): boolean {
+  // The operator must repair a secret that cannot be read; to wait for that would hold the task.
+  if (reply.kind === 'unanswered') return reply.code !== 'SUTRA.CREDENTIAL.UNAVAILABLE';
+  return reply.kind === 'refused' && reply.attributes['retryable'] === true;
+}

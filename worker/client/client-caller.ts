@@ -1,0 +1,111 @@
+import { Backoff, retryAfterMs } from '../backoff.ts';
+import { CallError } from '../errors.ts';
+/** The calls of a `Client`. Each is safe to repeat, and is repeated until the engine has answered it or its time is over. */
+import { Authorizer } from '../http/auth.ts';
+import { HttpCaller, type HttpAnswer, type NoAnswer } from '../http/http-call.ts';
+import { readClientOptions, type ClientSettings } from '../options.ts';
+import { isObject } from '../task.ts';
+import { monotonicNow, sleep } from '../timing.ts';
+
+export interface ClientCall {
+  readonly method: 'GET' | 'POST';
+  readonly path: string;
+  /** Parameters that are undefined are left out. */
+  readonly query?: Readonly<Record<string, string | undefined>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: unknown;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** An instance's variables can be this large on an engine with a large heap. */
+const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
+const MAX_WAIT_MS = 5_000;
+const PASSING_STATUSES: readonly number[] = [408, 429, 502, 503, 504];
+
+export class ClientCaller {
+  readonly #settings: ClientSettings;
+  readonly #http: HttpCaller;
+
+  /** @throws WorkerOptionsError */
+  constructor(options: unknown) {
+    const settings = readClientOptions(options);
+    const { auth, fetch, headers } = settings;
+    this.#settings = settings;
+    this.#http = new HttpCaller({
+      fetch,
+      headers,
+      authorizer: auth === null ? null : new Authorizer(auth, fetch),
+    });
+  }
+
+  /** The answer's JSON object. @throws CallError */
+  async json<Answer>(call: ClientCall): Promise<Answer> {
+    const answer = await this.call(call);
+    const value = this.parse(answer.text);
+    if (isObject(value)) return value as Answer;
+    throw new CallError(`${answer.status} without what an engine's answer has`, null, answer.status);
+  }
+
+  /** An answer with a status of 2xx. @throws CallError, or the signal's reason */
+  async call({
+    method,
+    path,
+    query = {},
+    headers = {},
+    body,
+    signal = new AbortController().signal,
+  }: ClientCall): Promise<HttpAnswer> {
+    const { baseUrl, callTimeoutMs: timeoutMs, retryForMs, stringify, auth } = this.#settings;
+    const search = new URLSearchParams(
+      Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined),
+    );
+    const url = `${baseUrl}${path}${search.size === 0 ? '' : `?${search.toString()}`}`;
+    const request = {
+      method,
+      url,
+      headers,
+      body: body === undefined ? null : stringify(body),
+      timeoutMs,
+      signal,
+    };
+    const backoff = new Backoff({ maxMs: MAX_WAIT_MS, now: monotonicNow, random: Math.random });
+    const until = monotonicNow() + retryForMs;
+    for (let isFirst = true; ; isFirst = false) {
+      const answer = await this.#http.call({ maxAnswerBytes: MAX_ANSWER_BYTES, ...request });
+      signal.throwIfAborted();
+      if (answer.kind === 'answer' && answer.status >= 200 && answer.status < 300) return answer;
+      const mayRenew = isFirst && auth !== null && typeof auth !== 'string';
+      const waitMs = backoff.next(
+        answer.kind === 'answer'
+          ? retryAfterMs(answer.headers.get('retry-after'), answer.headers.get('date'))
+          : null,
+      );
+      const mayPass =
+        answer.kind === 'none' ||
+        PASSING_STATUSES.includes(answer.status) ||
+        (answer.status === 401 && mayRenew);
+      if (!mayPass || monotonicNow() + waitMs >= until) throw this.#errorOf(answer);
+      await sleep(waitMs, signal);
+    }
+  }
+
+  /** Undefined: it is no JSON. */
+  parse(text: string): unknown {
+    try {
+      return this.#settings.parseJson(text);
+    } catch {
+      return undefined;
+    }
+  }
+
+  #errorOf(answer: HttpAnswer | NoAnswer): CallError {
+    if (answer.kind === 'none')
+      return new CallError(`the engine did not answer: ${answer.message}`, null, null);
+    const problem = this.parse(answer.text);
+    const { code, detail, attributes } = isObject(problem) ? problem : {};
+    if (typeof code !== 'string')
+      return new CallError(`${answer.status}, not from an engine`, null, answer.status);
+    const message = typeof detail === 'string' ? `${code}: ${detail}` : code;
+    return new CallError(message, code, answer.status, isObject(attributes) ? attributes : {});
+  }
+}

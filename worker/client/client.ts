@@ -1,0 +1,172 @@
+import { parseDuration } from '../duration.ts';
+import { StepFailedError, WaitTimeoutError } from '../errors.ts';
+/** For programs that make work: sends messages, starts processes, enqueues jobs, and waits for their results. */
+import { decodeBase64, isJsonType } from '../http/body.ts';
+import type { ClientOptions } from '../options.ts';
+import { isObject } from '../task.ts';
+import { monotonicNow, sleep } from '../timing.ts';
+import { ClientCaller } from './client-caller.ts';
+import type * as T from './client-types.ts';
+
+/** A result that comes quickly is seen quickly, and a long wait costs the engine one read a second. */
+const FIRST_POLL_MS = 20;
+const MAX_POLL_MS = 1_000;
+const ENDED: readonly T.Step['status'][] = ['SUCCEEDED', 'EXHAUSTED', 'CANCELLED', 'SKIPPED'];
+
+/** Every method rejects with a `CallError` if the engine refuses the call, or does not answer within `retryFor`. */
+export class Client {
+  readonly #caller: ClientCaller;
+
+  /** @throws WorkerOptionsError which names every option that is wrong */
+  constructor(options: ClientOptions) {
+    this.#caller = new ClientCaller(options);
+  }
+
+  /** Sends a JSON message. @param path that the HTTP channel is bound to, such as `/channels/orders` */
+  async send<Reply = unknown>(
+    path: string,
+    body: unknown,
+    options: T.SendOptions = {},
+  ): Promise<T.Sent<Reply>> {
+    if (!path.startsWith('/'))
+      throw new TypeError('send takes the path of a channel, such as "/channels/orders"');
+    const headers = { ...Object.fromEntries(new Headers(options.headers)), ...keyHeader(options) };
+    const answer = await this.#caller.call({ method: 'POST', path, headers, body, signal: options.signal });
+    const value = isJsonType(answer.headers.get('content-type') ?? '')
+      ? this.#caller.parse(answer.text)
+      : answer.text;
+    const instanceId = answer.headers.get('sutra-instance-id');
+    if (instanceId !== null)
+      return { instanceId, duplicate: answer.headers.has('sutra-duplicate'), reply: value as Reply };
+    if (isObject(value) && 'instanceId' in value) return value as unknown as T.Sent<Reply>;
+    throw new TypeError(`the answer of ${path} is not that of a channel`);
+  }
+
+  /** Starts a process at its start event without a trigger. */
+  start(
+    processId: string,
+    variables: Readonly<Record<string, unknown>> = {},
+    options: T.StartOptions = {},
+  ): Promise<T.Started> {
+    const { tenant, module, businessKey, signal } = options;
+    const path = `/sutra/processes/${encodeURIComponent(processId)}/start`;
+    const body = { variables, businessKey };
+    return this.#caller.json({
+      method: 'POST',
+      path,
+      query: { tenant, module },
+      headers: keyHeader(options),
+      body,
+      signal,
+    });
+  }
+
+  getInstance<Variables = T.Instance['variables']>(
+    id: string,
+    { signal }: T.CallOptions = {},
+  ): Promise<T.Instance<Variables>> {
+    return this.#caller.json({ method: 'GET', path: `/sutra/instances/${encodeURIComponent(id)}`, signal });
+  }
+
+  /** Resolves when the instance has ended or failed; see its `status`. @throws WaitTimeoutError */
+  waitForInstance<Variables = T.Instance['variables']>(
+    id: string,
+    options: T.WaitOptions = {},
+  ): Promise<T.Instance<Variables>> {
+    const read = (): Promise<T.Instance<Variables>> => this.getInstance<Variables>(id, options);
+    return poll(`instance ${id}`, read, ({ status }) => status !== 'running', options);
+  }
+
+  createRun(
+    name: string,
+    options: T.KeyedOptions & T.Place = {},
+  ): Promise<T.Run & { readonly duplicate: boolean }> {
+    const { tenant, module, idempotencyKey = crypto.randomUUID(), signal } = options;
+    return this.#caller.json({
+      method: 'POST',
+      path: '/sutra/runs',
+      body: { name, tenant, module, idempotencyKey },
+      signal,
+    });
+  }
+
+  /** Adds a durable job for the workers of `channel`. */
+  async enqueue(channel: string, input: unknown, options: T.EnqueueOptions = {}): Promise<T.Enqueued> {
+    const { idempotencyKey, after, maxAttempts, timeout, priority, signal } = options;
+    // Jobs of different channels often have the same key, such as an order's id.
+    const runKey = idempotencyKey === undefined ? {} : { idempotencyKey: `${channel} ${idempotencyKey}` };
+    const runId = options.runId ?? (await this.createRun(channel, { ...options, ...runKey })).id;
+    const body = { channel, input, idempotencyKey, after, maxAttempts, timeout, priority };
+    const step = await this.#caller.json<Omit<T.Enqueued, 'runId'>>({
+      method: 'POST',
+      path: `${runPath(runId)}/steps`,
+      body,
+      signal,
+    });
+    if (options.runId === undefined) await this.finishRun(runId, options);
+    return { runId, ...step };
+  }
+
+  /** Says that no further step will come. */
+  finishRun(id: string, { signal }: T.CallOptions = {}): Promise<T.Run> {
+    return this.#caller.json({ method: 'POST', path: `${runPath(id)}/finish`, body: {}, signal });
+  }
+
+  getRun(
+    id: string,
+    { cursor, signal }: T.CallOptions & { readonly cursor?: string } = {},
+  ): Promise<T.RunPage> {
+    return this.#caller.json({ method: 'GET', path: runPath(id), query: { cursor }, signal });
+  }
+
+  getStep<Result = unknown>(
+    { runId, id }: T.StepReference,
+    { signal }: T.CallOptions = {},
+  ): Promise<T.Step<Result>> {
+    return this.#caller.json({
+      method: 'GET',
+      path: `${runPath(runId)}/steps/${encodeURIComponent(id)}`,
+      signal,
+    });
+  }
+
+  /**
+   * Waits for a step's result: a JSON value, or a `Uint8Array` for any other type.
+   * @throws StepFailedError when it is exhausted, cancelled or skipped; WaitTimeoutError
+   */
+  async waitForResult<Result = unknown>(
+    reference: T.StepReference,
+    options: T.WaitOptions = {},
+  ): Promise<Result> {
+    const read = (): Promise<T.Step> => this.getStep(reference, options);
+    const step = await poll(`step ${reference.id}`, read, ({ status }) => ENDED.includes(status), options);
+    if (step.status !== 'SUCCEEDED') throw new StepFailedError(step);
+    return (step.resultBase64 === undefined ? step.result : decodeBase64(step.resultBase64)) as Result;
+  }
+}
+
+function runPath(id: string): string {
+  return `/sutra/runs/${encodeURIComponent(id)}`;
+}
+
+function keyHeader({ idempotencyKey = crypto.randomUUID() }: T.KeyedOptions): Record<string, string> {
+  return { 'idempotency-key': idempotencyKey };
+}
+
+async function poll<Value>(
+  subject: string,
+  read: () => Promise<Value>,
+  hasEnded: (value: Value) => boolean,
+  { timeout = 'PT5M', signal = new AbortController().signal }: T.WaitOptions,
+): Promise<Value> {
+  const timeoutMs = parseDuration(timeout);
+  if (timeoutMs === null) throw new TypeError('timeout takes an ISO-8601 duration such as "PT5M"');
+  const until = monotonicNow() + timeoutMs;
+  for (let waitMs = FIRST_POLL_MS; ; waitMs = Math.min(waitMs * 1.5, MAX_POLL_MS)) {
+    const value = await read();
+    if (hasEnded(value)) return value;
+    const leftMs = until - monotonicNow();
+    if (leftMs <= 0) throw new WaitTimeoutError(`${subject} has not ended within ${timeout}; it goes on`);
+    await sleep(Math.min(waitMs, leftMs), signal);
+  }
+}

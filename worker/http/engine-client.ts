@@ -1,0 +1,227 @@
+/**
+ * The calls of the external task surface, each made once.
+ *
+ * C1 Only an engine's own word counts: a 200 with the fields that it must have, or a problem document with a `SUTRA.` code and one
+ *    of the statuses of a verdict. A proxy's page, a cut body, 401, 429 and 5xx are no answer: the call may be repeated.
+ * C2 Every call about a lock carries its token, so that two processes of one worker id never act on each other's locks.
+ */
+import { parseHttpDate, retryAfterMs } from '../backoff.ts';
+import { isObject } from '../task.ts';
+import type { HttpAnswer, HttpCall, HttpCaller } from './http-call.ts';
+
+export type Reply = TakenReply | RefusedReply | UnansweredReply;
+
+/** The engine has done it. */
+export interface TakenReply {
+  readonly kind: 'taken';
+  readonly body: Readonly<Record<string, unknown>>;
+  /** When the call was made and when its answer began; monotonic milliseconds. */
+  readonly sentAt: number;
+  readonly headersAt: number;
+  /** The answer's `Date`, in milliseconds since the epoch, cut to seconds; null: it had none. */
+  readonly serverNowMs: number | null;
+}
+
+/** The engine has changed nothing and says why. */
+export interface RefusedReply {
+  readonly kind: 'refused';
+  readonly status: number;
+  readonly code: string;
+  readonly detail: string;
+  readonly attributes: Readonly<Record<string, unknown>>;
+}
+
+/** Whether the engine has done it is not known. */
+export interface UnansweredReply {
+  readonly kind: 'unanswered';
+  readonly message: string;
+  /** What was there instead of an answer; null: nothing. */
+  readonly status: number | null;
+  readonly retryAfterMs: number | null;
+  /** Because the caller gave it up. */
+  readonly isAborted: boolean;
+  /** The engine's code, where it had one: for a 401, a 429 or a 503, say. */
+  readonly code?: string;
+}
+
+export interface EngineClientOptions {
+  /** Or the worker's stream. */
+  readonly http: Pick<HttpCaller, 'call'>;
+  /** Without a slash at its end. */
+  readonly baseUrl: string;
+  readonly workerId: string;
+  readonly parseJson: (text: string) => unknown;
+  /** Told of each call that the engine refuses because the worker's registration is revoked. */
+  readonly onRevoked?: (reply: RefusedReply) => void;
+}
+
+export interface CallBounds {
+  readonly timeoutMs: number;
+  readonly signal?: AbortSignal;
+  readonly onHeaders?: () => void;
+}
+
+export interface TaskCall {
+  readonly call:
+    | 'complete'
+    | 'failure'
+    | 'bpmn-error'
+    | 'extend-lock'
+    | 'unlock'
+    | 'progress'
+    | 'credentials';
+  readonly taskId: string;
+  readonly lockToken: string;
+  readonly fields: Readonly<Record<string, unknown>>;
+}
+
+const TASKS = '/sutra/external-tasks';
+/** The engine's answers have about 32 MB of bodies, or one task of any size; base64 makes a third more of it. */
+const MAX_FETCH_BYTES = 256 * 1024 * 1024;
+/** A problem document or a few fields. */
+const MAX_ANSWER_BYTES = 1024 * 1024;
+/** What a call has done is in these; an answer without them is not the engine's. */
+const ANSWER_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly unknown[]>>>> = {
+  complete: { outcome: ['ACCEPTED', 'DUPLICATE'] },
+  'bpmn-error': { outcome: ['ACCEPTED', 'DUPLICATE'] },
+  failure: { status: ['PENDING', 'TERMINAL', 'IGNORED', 'REJECTED', 'FAILED'] },
+};
+const VERDICT_STATUSES: readonly number[] = [400, 404, 409, 413, 415, 422];
+export const REVOKED = 'SUTRA.WORKER.REVOKED';
+/** A 403 that is about one secret, not about the worker's own credentials. */
+const DENIED = 'SUTRA.CREDENTIAL.DENIED';
+const MAX_DETAIL_LENGTH = 300;
+
+export class EngineClient {
+  /** A registration replaces it. */
+  workerId: string;
+  readonly #options: EngineClientOptions;
+
+  constructor(options: EngineClientOptions) {
+    this.#options = options;
+    this.workerId = options.workerId;
+  }
+
+  /** `body.tasks` of a taken reply is an array. */
+  async fetchAndLock(fields: Readonly<Record<string, unknown>>, bounds: CallBounds): Promise<Reply> {
+    const reply = await this.#request(
+      'POST',
+      `${TASKS}/fetch-and-lock`,
+      this.#bodyOf(fields),
+      { frame: { type: 'fetch' }, ...bounds },
+      MAX_FETCH_BYTES,
+    );
+    return reply.kind === 'taken' && !Array.isArray(reply.body['tasks']) ? strange(200) : reply;
+  }
+
+  /**
+   * A call about a locked task, which sends the same bytes however often it is made. `body` of a taken reply has the task's
+   * id and what `ANSWER_FIELDS` says, or the value of a credential.
+   */
+  about({ call, taskId, lockToken, fields }: TaskCall): (bounds: CallBounds) => Promise<Reply> {
+    const path = `${TASKS}/${encodeURIComponent(taskId)}/${call}`;
+    const body = this.#bodyOf({ lockToken, ...fields });
+    const streamed = call === 'credentials' ? {} : { frame: { type: 'call', call, taskId } as const };
+    return async (bounds) => {
+      const reply = await this.#request('POST', path, body, { ...streamed, ...bounds }, MAX_ANSWER_BYTES);
+      if (reply.kind !== 'taken') return reply;
+      if (call === 'credentials') return typeof reply.body['value'] === 'string' ? reply : strange(200);
+      const isIts = Object.entries(ANSWER_FIELDS[call] ?? {}).every(([name, values]) =>
+        values.includes(reply.body[name]),
+      );
+      return reply.body['taskId'] === taskId && isIts ? reply : strange(200);
+    };
+  }
+
+  /** Any other call. @param body undefined: none */
+  send(method: string, path: string, body: unknown, bounds: CallBounds): Promise<Reply> {
+    return this.#request(
+      method,
+      path,
+      body === undefined ? null : JSON.stringify(body),
+      bounds,
+      MAX_ANSWER_BYTES,
+    );
+  }
+
+  #bodyOf(fields: Readonly<Record<string, unknown>>): string {
+    return JSON.stringify({ workerId: this.workerId, ...fields });
+  }
+
+  async #request(
+    method: string,
+    path: string,
+    body: string | null,
+    bounds: CallBounds & Pick<HttpCall, 'frame'>,
+    maxAnswerBytes: number,
+  ): Promise<Reply> {
+    const { http, baseUrl, onRevoked } = this.#options;
+    const answer = await http.call({ method, url: `${baseUrl}${path}`, body, maxAnswerBytes, ...bounds });
+    if (answer.kind === 'answer') {
+      const reply = this.#read(answer);
+      if (reply.kind === 'refused' && reply.code === REVOKED) onRevoked?.(reply);
+      return reply;
+    }
+    const { message, isAborted } = answer;
+    return { kind: 'unanswered', message, status: null, retryAfterMs: null, isAborted };
+  }
+
+  #read(answer: HttpAnswer): Reply {
+    const { status, headers, text, sentAt, headersAt } = answer;
+    const body = this.#parse(text);
+    const date = headers.get('date');
+    if (status === 200 || status === 201) {
+      const serverNowMs = date === null ? Number.NaN : parseHttpDate(date);
+      return body === null
+        ? strange(status)
+        : {
+            kind: 'taken',
+            body,
+            sentAt,
+            headersAt,
+            serverNowMs: Number.isFinite(serverNowMs) ? serverNowMs : null,
+          };
+    }
+    const code = body?.['code'];
+    const isEngines = typeof code === 'string' && code.split('.')[0] === 'SUTRA';
+    if (isEngines && (VERDICT_STATUSES.includes(status) || code === DENIED)) {
+      const { detail, attributes } = body ?? {};
+      return {
+        kind: 'refused',
+        status,
+        code,
+        detail: typeof detail === 'string' ? detail.slice(0, MAX_DETAIL_LENGTH) : '',
+        attributes: isObject(attributes) ? attributes : {},
+      };
+    }
+    const message = isEngines ? `${status} ${code}` : `${status}, not from an engine that can answer`;
+    const askedMs = retryAfterMs(headers.get('retry-after'), date);
+    return {
+      kind: 'unanswered',
+      message,
+      status,
+      retryAfterMs: askedMs,
+      isAborted: false,
+      ...(isEngines ? { code } : {}),
+    };
+  }
+
+  #parse(text: string): Readonly<Record<string, unknown>> | null {
+    try {
+      const value = this.#options.parseJson(text);
+      return isObject(value) ? value : null;
+    } catch {
+      return null;
+    }
+  }
+}
+
+function strange(status: number): UnansweredReply {
+  const message = `${status} without what an engine's answer has`;
+  return { kind: 'unanswered', message, status, retryAfterMs: null, isAborted: false };
+}
+
+/** One line about a reply that is no success. */
+export function describe(reply: RefusedReply | UnansweredReply): string {
+  return reply.kind === 'refused' ? `${reply.code}: ${reply.detail}` : reply.message;
+}

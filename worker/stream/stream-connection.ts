@@ -1,0 +1,228 @@
+/**
+ * One WebSocket to the engine, from its registration to its end. docs/streams.md has the frames.
+ *
+ * N1 Every call ends: with its reply, at its timeout, or with the connection.
+ * N2 A frame that is not understood ends the connection, because a reply or a cancellation may have been in it.
+ * N3 A fetch that is given up still waits for its reply, so that the tasks in it can be given back.
+ */
+import { parseDuration } from '../duration.ts';
+import { CallError } from '../errors.ts';
+import type { HttpAnswer, HttpCall, NoAnswer } from '../http/http-call.ts';
+import { isObject, objectOf } from '../task.ts';
+import { monotonicNow, startTimer } from '../timing.ts';
+import type { StreamSocket } from './web-socket.ts';
+
+export const PROTOCOL_VERSION = 1;
+
+type Head = Readonly<Record<string, unknown>>;
+
+export interface ConnectionListener {
+  /** The body of the frame `register`. */
+  registration(): unknown;
+  onCancel(lockToken: string, code: string): void;
+  onQuery(name: string, request: string, connection: StreamConnection, queryId: string): void;
+  /** The reply to a fetch that has timed out. */
+  onLateReply(text: string): void;
+}
+
+/** The handshake has failed. A WebSocket does not tell why. */
+export class HandshakeError extends Error {}
+
+/** Ticks of the ping interval without a frame. Counted, so that a blocked event loop is one tick. */
+const SILENT_TICKS = 3;
+const NO_TASKS = '{"tasks":[]}';
+
+export class StreamConnection {
+  /** Rejects with a `CallError` if the engine refuses the stream. */
+  readonly registered: Promise<void>;
+  /** Resolves when it takes no more calls: with null if the engine has asked for a new stream. */
+  readonly ended: Promise<Error | null>;
+  /** Resolves when its socket is given up. */
+  readonly closed: Promise<void>;
+  readonly #socket: StreamSocket;
+  readonly #listener: ConnectionListener;
+  readonly #pending = new Map<number, (answer: { head: Head; text: string } | string) => void>();
+  #onRegistered: () => void = () => {};
+  #onEnded: (cause: Error | null) => void = () => {};
+  #onClosed: () => void = () => {};
+  #state: 'connecting' | 'registering' | 'open' | 'leaving' | 'closed' = 'connecting';
+  #maxBodyBytes = 0;
+  #lastId = 0;
+  #queryCount = 0;
+  #silentTicks = 0;
+  #cancelTimer: () => void;
+
+  constructor(socket: StreamSocket, listener: ConnectionListener, timeoutMs: number) {
+    this.#socket = socket;
+    this.#listener = listener;
+    this.ended = new Promise((resolve) => (this.#onEnded = resolve));
+    this.closed = new Promise((resolve) => (this.#onClosed = resolve));
+    this.registered = new Promise((resolve, reject) => {
+      this.#onRegistered = resolve;
+      void this.ended.then((cause) => reject(cause ?? new Error('the replica is stopping')));
+    });
+    this.#cancelTimer = startTimer(timeoutMs, () =>
+      this.close(new Error(`the stream was not registered within ${timeoutMs} ms`)),
+    );
+    const onBroken = (): void =>
+      this.close(
+        this.#state === 'connecting'
+          ? new HandshakeError('the handshake failed')
+          : new Error('the stream broke'),
+      );
+    socket.addEventListener('error', onBroken);
+    socket.addEventListener('close', onBroken);
+    socket.addEventListener('message', (event) => this.#receive(isObject(event) ? event['data'] : null));
+    socket.addEventListener('open', () => {
+      if (this.#state !== 'connecting') return;
+      this.#state = 'registering';
+      this.send({ type: 'register', version: PROTOCOL_VERSION }, JSON.stringify(listener.registration()));
+    });
+  }
+
+  get isOpen(): boolean {
+    return this.#state === 'open';
+  }
+
+  get maxBodyBytes(): number {
+    return this.#maxBodyBytes;
+  }
+
+  fits(body: string): boolean {
+    const most = this.#maxBodyBytes;
+    return body.length * 3 <= most || (body.length <= most && new TextEncoder().encode(body).length <= most);
+  }
+
+  send(head: Head, body?: string): void {
+    if (this.#state === 'closed') return;
+    this.#socket.send(body === undefined ? JSON.stringify(head) : `${JSON.stringify(head)}\n${body}`);
+  }
+
+  call(head: Head, { body, timeoutMs, signal, onHeaders }: HttpCall): Promise<HttpAnswer | NoAnswer> {
+    const isFetch = head['type'] === 'fetch';
+    const givenUp: NoAnswer = { kind: 'none', isAborted: true, message: 'the call was given up' };
+    if (signal?.aborted === true) return Promise.resolve(givenUp);
+    const id = (this.#lastId += 1);
+    const sentAt = monotonicNow();
+    return new Promise((resolve) => {
+      const end = (answer: HttpAnswer | NoAnswer): void => {
+        this.#pending.delete(id);
+        cancelTimer();
+        signal?.removeEventListener('abort', onAbort);
+        resolve(answer);
+        this.#leaveIfDone();
+      };
+      const fail = (message: string): void => end({ kind: 'none', isAborted: false, message });
+      const onAbort = (): void => (isFetch ? this.send({ type: 'end-fetch' }) : end(givenUp));
+      const cancelTimer = startTimer(timeoutMs, () => fail(`no reply within ${timeoutMs} ms`));
+      signal?.addEventListener('abort', onAbort);
+      this.#pending.set(id, (reply) => {
+        if (typeof reply === 'string') return fail(reply);
+        if (signal?.aborted === true && reply.text === NO_TASKS) return end(givenUp);
+        onHeaders?.();
+        return end(answerOf(reply.head, reply.text, sentAt));
+      });
+      this.send({ ...head, id }, body ?? '{}');
+    });
+  }
+
+  /** Once for each `onQuery`. */
+  answerQuery(queryId: string, type: 'query-result' | 'query-failure', body: string): void {
+    this.send({ type, queryId }, body);
+    this.#queryCount -= 1;
+    this.#leaveIfDone();
+  }
+
+  close(cause: Error): void {
+    if (this.#state === 'closed') return;
+    this.#state = 'closed';
+    this.#cancelTimer();
+    for (const settle of [...this.#pending.values()]) settle(cause.message);
+    this.#socket.close();
+    this.#socket.terminate?.();
+    this.#onEnded(cause);
+    this.#onClosed();
+  }
+
+  #leaveIfDone(): void {
+    if (this.#state === 'leaving' && this.#pending.size + this.#queryCount === 0)
+      this.close(new Error('the stream has moved'));
+  }
+
+  #receive(data: unknown): void {
+    if (this.#state === 'closed') return;
+    this.#silentTicks = 0;
+    const frame = typeof data === 'string' ? data : '';
+    const end = frame.includes('\n') ? frame.indexOf('\n') : frame.length;
+    const head = objectOf(frame.slice(0, end));
+    const text = frame.slice(end + 1);
+    switch (head['type']) {
+      case 'reply':
+        return (this.#pending.get(Number(head['id'])) ?? (() => this.#listener.onLateReply(text)))({
+          head,
+          text,
+        });
+      case 'ping':
+        return this.send({ type: 'pong' });
+      case 'cancel':
+        return this.#listener.onCancel(String(head['lockToken']), String(head['code']));
+      case 'query':
+        this.#queryCount += 1;
+        return this.#listener.onQuery(String(head['name']), text, this, String(head['queryId']));
+      case 'registered':
+        return this.#register(head);
+      case 'reconnect':
+        this.#state = 'leaving';
+        this.#onEnded(null);
+        return this.#leaveIfDone();
+      case 'rejected':
+        return this.close(refusalOf(Number(head['status']), text));
+      default:
+        return this.close(new Error('the stream brought a frame that no engine sends'));
+    }
+  }
+
+  #register({ version, pingInterval, maxBodyBytes }: Head): void {
+    const pingMs = parseDuration(String(pingInterval));
+    if (version !== PROTOCOL_VERSION || pingMs === null) {
+      const message = `the engine speaks version ${String(version)} of the stream protocol, and this worker version ${PROTOCOL_VERSION}`;
+      return this.close(new CallError(message, 'SUTRA.STREAM.VERSION_UNSUPPORTED', 400));
+    }
+    this.#state = 'open';
+    this.#maxBodyBytes = Number(maxBodyBytes);
+    this.#cancelTimer();
+    const timer = setInterval(() => {
+      this.#silentTicks += 1;
+      if (this.#silentTicks >= SILENT_TICKS) this.close(new Error('the engine sends no pings any more'));
+    }, pingMs);
+    this.#cancelTimer = () => clearInterval(timer);
+    return this.#onRegistered();
+  }
+}
+
+function answerOf({ status, date, retryAfter }: Head, text: string, sentAt: number): HttpAnswer {
+  const get = (name: string): string | null => {
+    const value = { date, 'retry-after': retryAfter }[name];
+    return typeof value === 'string' ? value : null;
+  };
+  return {
+    kind: 'answer',
+    status: Number(status),
+    headers: { get, has: (name) => get(name) !== null },
+    text,
+    sentAt,
+    headersAt: monotonicNow(),
+  };
+}
+
+/** Its code is null unless `text` is a problem document of an engine. */
+export function refusalOf(status: number, text: string): CallError {
+  const { code, detail, attributes } = objectOf(text);
+  if (typeof code !== 'string' || code.split('.')[0] !== 'SUTRA')
+    return new CallError(`the stream was refused with ${status}, not by an engine`, null, status);
+  const why =
+    code === 'SUTRA.HTTP.ROUTE_UNKNOWN'
+      ? 'the engine is too old for streams; upgrade it, or poll'
+      : String(detail);
+  return new CallError(`${code}: ${why}`, code, status, isObject(attributes) ? attributes : {});
+}

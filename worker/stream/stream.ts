@@ -1,0 +1,207 @@
+import { Backoff } from '../backoff.ts';
+import { CallError, messageOf } from '../errors.ts';
+/**
+ * Keeps a worker's stream connected, and makes the worker's calls on it.
+ *
+ * M1 It connects again after every end, until `close`. Each registration names the locks that the worker still holds.
+ * M2 Only a fetch waits for the stream. A call about a task goes over HTTP while there is none, or if its body is too large.
+ * M3 It is ready from its first registration on, except between a permanent rejection and the next registration.
+ */
+import type { Authorizer } from '../http/auth.ts';
+import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
+import type { Settings } from '../options.ts';
+import { monotonicNow, sleep } from '../timing.ts';
+import { HandshakeError, refusalOf, StreamConnection, type ConnectionListener } from './stream-connection.ts';
+
+export interface SlotReadiness {
+  /** `shared` slots take tasks and queries, `reserved` ones only queries. */
+  readonly kind: 'shared' | 'reserved';
+  readonly count: number;
+  /** Now. It is false for a moment while the worker reconnects. */
+  readonly isRegistered: boolean;
+  /** The permanent rejection since the last registration. */
+  readonly lastRejection: CallError | null;
+}
+
+export interface WorkerReadiness {
+  /** Registered, whether or not a slot is free. A reconnect does not end it; a permanent rejection does. */
+  readonly isReady: boolean;
+  /** Empty for a worker that polls. */
+  readonly slots: readonly SlotReadiness[];
+}
+
+export interface StreamOptions extends ConnectionListener {
+  readonly settings: Settings;
+  readonly http: HttpCaller;
+  readonly authorizer: Authorizer | null;
+  readonly onRegistered: () => void;
+  readonly onFailed: (error: Error) => void;
+  readonly onRejected: (error: CallError) => void;
+}
+
+/** A connection that ends sooner counts as a failure, so that nothing makes the loop spin. */
+const STEADY_MS = 1_000;
+const MAX_PROBLEM_BYTES = 65_536;
+
+export class Stream {
+  readonly #options: StreamOptions;
+  readonly #closing = new AbortController();
+  /** The last one, and those that are finishing their calls. */
+  readonly #connections = new Set<StreamConnection>();
+  readonly #waiting = new Set<(failure: string | null) => void>();
+  #connection: StreamConnection | null = null;
+  #running: Promise<void> | null = null;
+  #rejection: CallError | null = null;
+  #wasRegistered = false;
+  #isDraining = false;
+
+  constructor(options: StreamOptions) {
+    this.#options = options;
+  }
+
+  /** May be called again. */
+  start(): void {
+    this.#running ??= this.#keepConnected();
+  }
+
+  readiness(): WorkerReadiness {
+    const { concurrency, reservedSlots } = this.#options.settings;
+    const state = { isRegistered: this.#connection?.isOpen === true, lastRejection: this.#rejection };
+    const slots: SlotReadiness[] = [{ kind: 'shared', count: concurrency - reservedSlots, ...state }];
+    if (reservedSlots > 0) slots.push({ kind: 'reserved', count: reservedSlots, ...state });
+    return { isReady: this.#wasRegistered && this.#rejection === null, slots };
+  }
+
+  async call(request: HttpCall): Promise<HttpAnswer | NoAnswer> {
+    const { frame, body, signal } = request;
+    const isFetch = frame?.type === 'fetch';
+    const failure = isFetch && this.#connection?.isOpen !== true ? await this.#nextAttempt(signal) : null;
+    const connection = this.#connection;
+    if (frame !== undefined && connection?.isOpen === true && connection.fits(body ?? ''))
+      return connection.call(frame, request);
+    if (!isFetch) return this.#options.http.call(request);
+    return { kind: 'none', isAborted: signal?.aborted === true, message: failure ?? 'the stream broke' };
+  }
+
+  /** Tells the engine to send no more queries, and to let no task wait for this worker. */
+  drain(): void {
+    this.#isDraining = true;
+    if (this.#connection?.isOpen === true) this.#connection.send({ type: 'drain' });
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    for (const connection of this.#connections) connection.close(new Error('the worker has stopped'));
+    await this.#running;
+  }
+
+  /** Resolves with why the next attempt to connect has failed, or null. */
+  #nextAttempt(signal: AbortSignal | undefined): Promise<string | null> {
+    return new Promise((resolve) => {
+      const settle = (failure: string | null): void => {
+        this.#waiting.delete(settle);
+        signal?.removeEventListener('abort', onAbort);
+        resolve(failure);
+      };
+      const onAbort = (): void => settle('the call was given up');
+      this.#waiting.add(settle);
+      signal?.addEventListener('abort', onAbort);
+      if (signal?.aborted === true) onAbort();
+    });
+  }
+
+  async #keepConnected(): Promise<void> {
+    const { signal } = this.#closing;
+    const backoff = new Backoff({
+      maxMs: this.#options.settings.maxBackoffMs,
+      now: monotonicNow,
+      random: Math.random,
+    });
+    while (!signal.aborted) {
+      const startedAt = monotonicNow();
+      try {
+        const { ended } = await this.#connect();
+        const cause = await ended;
+        if (cause instanceof CallError) throw cause;
+        if (monotonicNow() - startedAt >= STEADY_MS) backoff.reset();
+      } catch (error) {
+        this.#failed(error instanceof Error ? error : new Error(messageOf(error)));
+      }
+      await sleep(backoff.next(null), signal);
+    }
+  }
+
+  async #connect(): Promise<StreamConnection> {
+    const { settings, http, onRegistered } = this.#options;
+    const { baseUrl, webSocket, pollMarginMs: timeoutMs } = settings;
+    const { signal } = this.#closing;
+    const url = `${baseUrl}/sutra/streams`;
+    const headers = await this.#headers(timeoutMs);
+    signal.throwIfAborted();
+    const connection = new StreamConnection(
+      webSocket(url.replace(/^http/, 'ws'), headers),
+      this.#options,
+      timeoutMs,
+    );
+    this.#connection = connection;
+    this.#connections.add(connection);
+    void connection.closed.then(() => this.#connections.delete(connection));
+    try {
+      await connection.registered;
+    } catch (error) {
+      if (!(error instanceof HandshakeError)) throw error;
+      // The same request without the upgrade is refused for the same reason, and its answer can be read.
+      const answer = await http.call({
+        method: 'GET',
+        url,
+        body: null,
+        maxAnswerBytes: MAX_PROBLEM_BYTES,
+        timeoutMs,
+        signal,
+      });
+      throw answer.kind === 'none' ? new Error(answer.message) : refusalOf(answer.status, answer.text);
+    }
+    this.#wasRegistered = true;
+    this.#rejection = null;
+    if (this.#isDraining) this.drain();
+    for (const settle of this.#waiting) settle(null);
+    onRegistered();
+    return connection;
+  }
+
+  async #headers(timeoutMs: number): Promise<Readonly<Record<string, string>>> {
+    const { settings, authorizer } = this.#options;
+    const read = async (): Promise<Readonly<Record<string, string>>> => ({
+      ...(typeof settings.headers === 'function' ? await settings.headers() : settings.headers),
+      ...(authorizer === null ? {} : { authorization: await authorizer.header() }),
+    });
+    const done = new AbortController();
+    const giveUp = (): void => done.abort();
+    this.#closing.signal.addEventListener('abort', giveUp);
+    try {
+      const headers = await Promise.race([read(), sleep(timeoutMs, done.signal)]);
+      if (headers === undefined) throw new Error(`no credentials within ${timeoutMs} ms`);
+      return headers;
+    } finally {
+      this.#closing.signal.removeEventListener('abort', giveUp);
+      giveUp();
+    }
+  }
+
+  #failed(error: Error): void {
+    for (const settle of this.#waiting) settle(error.message);
+    if (this.#closing.signal.aborted) return;
+    this.#options.onFailed(error);
+    if (!(error instanceof CallError) || !this.#isPermanent(error)) return;
+    const isNew = this.#rejection?.code !== error.code;
+    this.#rejection = error;
+    if (isNew) this.#options.onRejected(error);
+  }
+
+  /** 426 is also what an engine answers that has come back between the handshake and the request that asks why. */
+  #isPermanent({ code, status }: CallError): boolean {
+    if (code === null || status === null || status >= 500 || status === 426 || status === 429) return false;
+    const { settings, authorizer } = this.#options;
+    return status !== 401 || (authorizer?.isFixed !== false && typeof settings.headers !== 'function');
+  }
+}
