@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { basename, join, relative, resolve, sep } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { hasPython } from './python/python.ts';
-import { hasRelease } from './release/release-build.ts';
+import { hasReleases } from './release/release-build.ts';
 import { hasServer, readArguments } from './support/arguments.ts';
 import type { Arguments } from './support/arguments.ts';
 import { hasBrowser } from './support/browser.ts';
@@ -177,7 +177,7 @@ function lacksWhatItNeeds(file: string, { tier }: Arguments): boolean {
   const guards = {
     'postgresqlOnly(': hasServer,
     'if (hasCorpus)': hasCorpus && tier !== 'fast',
-    'if (hasRelease': hasRelease,
+    'if (hasReleases': hasReleases,
     'if (hasPython)': hasPython,
     hasBrowser,
     hasNginx,
@@ -245,7 +245,9 @@ function printSummary(
     );
   }
   if (!ran.includes('release') && tier !== 'fast')
-    console.log('not tested: a rolling upgrade; it needs PostgreSQL and test/release/build-release.sh');
+    console.log(
+      'not tested: the promises to earlier releases; they need the git history and test/release/build-release.sh',
+    );
   const withOwnLine = ['embedded', 'postgresql', 'release', 'corpus'];
   const others = evidenceParts.filter((part) => !ran.includes(part) && !withOwnLine.includes(part));
   if (others.length > 0 && tier !== 'fast')

@@ -1,4 +1,5 @@
 /** Golden cases of variables, calls, messages, time and gateways. See `cases.ts`. */
+import { parseWithValues } from '../../definitions/values/value-codec.ts';
 import { Temporal } from '../../definitions/values/value.ts';
 import { inbound } from '../core/instance.ts';
 import {
@@ -28,7 +29,7 @@ const aside = 'non-interrupting';
 
 const variables = {
   text: 'a "quoted" text, ein Umlaut ä, \u{1F600}',
-  number: 0.1 + 0.2,
+  number: parseWithValues(String(0.1 + 0.2)),
   nothing: null,
   list: [1, 'two', [true, { three: null }]],
   date: new Temporal('date', '2026-03-01'),

@@ -47,7 +47,7 @@ export interface GoldenFile {
   readonly end: { readonly status: Snapshot['status']; readonly variables: Context };
 }
 
-export function currentVersion(): string {
+function currentVersion(): string {
   return (JSON.parse(readFileSync(PACKAGE_FILE, 'utf8')) as { readonly version: string }).version;
 }
 
@@ -58,12 +58,14 @@ export function readGoldenFiles(): readonly GoldenFile[] {
     .map((name) => parseWithValues(readFileSync(join(GOLDEN_DIR, name), 'utf8')) as GoldenFile);
 }
 
-/** Writes the files of the present version; those of other versions stay as they are. `npm run format` lays them out. */
+/** Writes a file of the present version for each case that no file shows as it runs now. `npm run format` lays them out. */
 export function writeGoldenFiles(): void {
+  const contentOf = (file: GoldenFile): string => stringifyWithValues({ ...file, version: '' });
+  const known = new Set(readGoldenFiles().map(contentOf));
   for (const [name, golden] of Object.entries(cases)) {
     const file = goldenFileOf(name, golden);
     const path = join(GOLDEN_DIR, `${file.version}-${name}.json`);
-    writeFileSync(path, stringifyWithValues(file));
+    if (!known.has(contentOf(file))) writeFileSync(path, stringifyWithValues(file));
   }
 }
 

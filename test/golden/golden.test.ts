@@ -7,17 +7,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cases } from './cases.ts';
-import { currentVersion, instanceAfter, readGoldenFiles, writeGoldenFiles } from './golden-file.ts';
+import { instanceAfter, readGoldenFiles, writeGoldenFiles } from './golden-file.ts';
 import { takeStep } from './steps.ts';
 
 if (process.env['SUTRA_GOLDEN'] === 'write') writeGoldenFiles();
 
 const files = readGoldenFiles();
 
-test('each case has a file of the present version, and each file belongs to a case', () => {
-  const written = files.filter(({ version }) => version === currentVersion()).map((file) => file.case);
-  assert.deepEqual(written.sort(), Object.keys(cases).sort());
-  for (const file of files) assert.ok(cases[file.case], `${file.case} of ${file.version}`);
+test('each case has a file, and each file belongs to a case', () => {
+  assert.deepEqual(new Set(files.map((file) => file.case)), new Set(Object.keys(cases)));
 });
 
 for (const { case: name, version, points, end } of files) {

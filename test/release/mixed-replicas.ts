@@ -4,7 +4,7 @@ import { collectingLog, TestEngine } from '../support/engine.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { sql } from '../support/own-servers.ts';
 import { shortLifeArguments } from '../support/program.ts';
-import { RELEASE_PROGRAM } from './release-build.ts';
+import { releases } from './release-build.ts';
 
 export class MixedReplicas {
   store;
@@ -23,7 +23,7 @@ export class MixedReplicas {
   }
 
   async startOld(env = {}) {
-    const command = [...shortLifeArguments, RELEASE_PROGRAM];
+    const command = [...shortLifeArguments, releases[0].program];
     const replica = new EngineProcess(await freePort(), { ...this.store?.env, ...env }, command);
     this.atEnd(() => replica.kill());
     await replica.start();

@@ -1,11 +1,35 @@
-/** Release 0.1.0 as build-release.sh builds it. */
-import { existsSync } from 'node:fs';
+/** The releases of releases.json, oldest first, as build-release.sh builds them. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { isCompiled } from '../support/program.ts';
 
+export interface Release {
+  readonly version: string;
+  readonly commit: string;
+  /** The database's format number. */
+  readonly format: number;
+  /** The number of its last migration. */
+  readonly schema: number;
+  readonly snapshot: number;
+  /** The edition of the packages that it deploys. */
+  readonly edition: number;
+  /** The version of PGlite that wrote its data directories. */
+  readonly pglite: string;
+  /** Its built checkout. */
+  readonly dir: string;
+  /** Its `sutra` command. */
+  readonly program: string;
+}
+
 /** Compiled tests run in `.cache/compiled`. */
-const cache = isCompiled ? '../../../' : '../../.cache/';
-export const RELEASE_PROGRAM = fileURLToPath(
-  new URL(`${cache}release-0.1.0/dist/bin/sutra.js`, import.meta.url),
-);
-export const hasRelease = existsSync(RELEASE_PROGRAM);
+const CACHE_DIR = fileURLToPath(new URL(isCompiled ? '../../../' : '../../.cache/', import.meta.url));
+
+export const releases: readonly Release[] = JSON.parse(
+  readFileSync(new URL('../../releases.json', import.meta.url), 'utf8'),
+).map((listed) => {
+  const dir = join(CACHE_DIR, `release-${listed.version}`);
+  return { ...listed, dir, program: join(dir, 'dist/bin/sutra.js') };
+});
+
+export const hasReleases = releases.every(({ program }) => existsSync(program));

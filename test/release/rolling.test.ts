@@ -14,7 +14,7 @@ import { hasPgBouncer, startPgBouncer } from '../support/own-servers.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { digestOf } from '../support/releases.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasRelease } from './release-build.ts';
+import { hasReleases } from './release-build.ts';
 import { startStage } from './stage.ts';
 import { isTimed, stories } from './stories.ts';
 import { Client, packageOf, type Story } from './story.ts';
@@ -22,7 +22,7 @@ import { Client, packageOf, type Story } from './story.ts';
 const STILL_RUNNING = 'SUTRA.STORE.OLD_REPLICA_RUNNING';
 const upload = (files) => ({ files: Object.entries(files).map(([path, text]) => ({ path, text })) });
 
-if (hasRelease)
+if (hasReleases)
   for (const target of postgresqlOnly()) {
     describe('a rolling upgrade from release 0.1.0', { timeout: 600_000 }, () => {
       it('loses nothing and applies nothing twice under load', (t) => underLoad(t, target));

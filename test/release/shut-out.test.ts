@@ -10,13 +10,13 @@ import { eventually } from '../support/eventually.ts';
 import { hasPgBouncer, hasServerPrograms, OwnPostgres, sql, startPgBouncer } from '../support/own-servers.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasRelease } from './release-build.ts';
+import { hasReleases } from './release-build.ts';
 import { packageOf } from './story.ts';
 
 const AUTHENTICATED = { SUTRA_AUTH_MODE: 'required', SUTRA_ADMIN_OPEN: 'false' };
 const RECORDS = '/admin/data-stores/cards/records';
 
-if (hasRelease && hasPgBouncer && hasServerPrograms && postgresqlOnly().length > 0) {
+if (hasReleases && hasPgBouncer && hasServerPrograms && postgresqlOnly().length > 0) {
   describe('a replica of release 0.1.0 that is idle behind a pooler', { timeout: 300_000 }, () => {
     const replicas = new MixedReplicas();
     let server: OwnPostgres, pooler, old, paths: string[];
