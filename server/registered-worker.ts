@@ -9,6 +9,7 @@
  *    failure but an outcome, and kept likewise.
  * W3 A fetch that fails is tried again with a growing delay; `stop` waits for the functions under way.
  */
+import { growingDelayMs } from '../base/backoff.ts';
 import { EngineError } from '../base/engine-error.ts';
 import { keepDiagnostic } from '../channels/pull/diagnostics.ts';
 import { MAX_MESSAGE_LENGTH, type TaskService } from '../channels/pull/task-service.ts';
@@ -86,7 +87,7 @@ export class RegisteredWorker implements Service {
       } catch (error) {
         failures += 1;
         this.#options.log.warn('registered-fetch-failed', { failures, error: messageOf(error) });
-        await this.#pause(Math.min(50 * 2 ** failures, maxDelayMs));
+        await this.#pause(growingDelayMs(failures, 100, maxDelayMs));
       }
     }
   }
@@ -178,7 +179,7 @@ export class RegisteredWorker implements Service {
         if (!isPassing(error)) return error;
         if (this.#stopping.signal.aborted) throw error;
         log.warn('registered-completion-put-off', { taskId, failures, error: messageOf(error) });
-        await this.#pause(Math.min(50 * 2 ** failures, maxDelayMs));
+        await this.#pause(growingDelayMs(failures, 100, maxDelayMs));
       }
     }
   }

@@ -9,6 +9,7 @@
  * C4 `stop` lets commits under way finish and acknowledges them. Every other message is left to the broker.
  */
 import { setMaxListeners } from 'node:events';
+import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { MemoryGate } from '../../base/memory-gate.ts';
 import { newId } from '../../base/new-id.ts';
@@ -20,7 +21,6 @@ import type {
   InboundOutcome,
   InboundPort,
 } from '../../engine/ports/transport.ts';
-import { backoffDelayMs } from '../../engine/scheduler/backoff.ts';
 import { errorLabel, refusalKind } from '../../engine/scheduler/refusal.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { BrokerAdapter, IncomingMessage, Settlement } from './adapter.ts';

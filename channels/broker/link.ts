@@ -9,10 +9,10 @@
  */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffDelayMs } from '../../base/backoff.ts';
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint, ConnectionStatus } from '../../engine/ports/transport.ts';
-import { backoffDelayMs } from '../../engine/scheduler/backoff.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
 import { codeOf, UnsendableError, type BrokerAdapter, type Connection } from './adapter.ts';
 

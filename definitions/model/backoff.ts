@@ -1,4 +1,5 @@
 /** The presets and the formula of `task: backoff`. See docs/policies.md. */
+import { growingDelayMs } from '../../base/backoff.ts';
 import type { Backoff } from './task-contract.ts';
 
 /** No delay between two attempts is longer. */
@@ -26,6 +27,6 @@ export const BACKOFF_PRESETS = {
  */
 export function backoffMs(backoff: Backoff, failureCount: number, random: number): number {
   const { initialMs, multiplier, maxMs, jitterPercent } = backoff;
-  const nominalMs = Math.min(maxMs, initialMs * multiplier ** (failureCount - 1));
+  const nominalMs = growingDelayMs(failureCount, initialMs, maxMs, multiplier);
   return Math.min(Math.round(nominalMs * (1 + ((2 * random - 1) * jitterPercent) / 100)), MAX_BACKOFF_MS);
 }

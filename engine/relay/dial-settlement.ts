@@ -6,9 +6,9 @@
  */
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Delivery, DeliveryResult } from '../ports/transport.ts';
-import { backoffDelayMs } from '../scheduler/backoff.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import type { RelayCode } from './codes.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';

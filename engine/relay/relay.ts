@@ -12,11 +12,11 @@
  * L4 A database failure neither ends a loop nor makes it spin: the pass is retried with backoff.
  * L5 After `stop`, the relay has no statement, request or timer left.
  */
+import { backoffDelayMs } from '../../base/backoff.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Sink, Transport } from '../ports/transport.ts';
-import { backoffDelayMs } from '../scheduler/backoff.ts';
 import { errorLabel } from '../scheduler/refusal.ts';
 import { WakeLoop } from '../scheduler/wake-loop.ts';
 import { nextOutboxDue } from '../store/outbox/delivery.ts';

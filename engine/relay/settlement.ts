@@ -7,11 +7,11 @@
  * E2 If a method resolves, its write is durable. If it rejects, nothing changed, and the row is due again at its `visible_at`.
  * E3 The request of a call with `q:retry` is not poisoned. Its instance is told of the failure, and that turn deletes the row.
  */
+import { backoffDelayMs } from '../../base/backoff.ts';
 import { newId } from '../../base/new-id.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Delivery } from '../ports/transport.ts';
-import { backoffDelayMs } from '../scheduler/backoff.ts';
 import { isOutage } from '../scheduler/refusal.ts';
 import type { Poisoning, Reschedule } from '../store/outbox/delivery.ts';
 import { poisonDeliveries, rescheduleDeliveries } from '../store/outbox/delivery.ts';

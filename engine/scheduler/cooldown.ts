@@ -6,8 +6,7 @@
  * A2 At most `capacity` keys are kept. The oldest is dropped, which only means that it is retried sooner.
  */
 import { performance } from 'node:perf_hooks';
-import type { BackoffSettings } from './backoff.ts';
-import { backoffDelayMs } from './backoff.ts';
+import { backoffDelayMs, type BackoffSettings } from '../../base/backoff.ts';
 
 interface Entry {
   readonly times: number;

@@ -13,9 +13,9 @@
  * C5 A database failure neither ends the loop nor makes it spin: the pass is retried with backoff.
  */
 import { performance } from 'node:perf_hooks';
+import { backoffDelayMs } from '../../base/backoff.ts';
 import type { Service } from '../ports/service.ts';
 import type { SettledTurn } from '../turns/ports.ts';
-import { backoffDelayMs } from './backoff.ts';
 import { Cooldown } from './cooldown.ts';
 import { refusalKind } from './refusal.ts';
 import { WakeLoop } from './wake-loop.ts';

@@ -12,8 +12,8 @@
  */
 import { performance } from 'node:perf_hooks';
 import { setTimeout, clearTimeout } from 'node:timers';
+import { backoffDelayMs } from '../../base/backoff.ts';
 import type { Service } from '../ports/service.ts';
-import { backoffDelayMs } from './backoff.ts';
 
 /** After a failed pass. The cap bounds how late work resumes after an outage; both are guesses. */
 const RECOVERY = { baseDelayMs: 100, maxDelayMs: 2_000, jitter: true } as const;

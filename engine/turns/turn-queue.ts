@@ -19,6 +19,7 @@
  *    Q6 refuses more of them.
  */
 import { asError } from '../../base/as-error.ts';
+import { equalJitter, growingDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Service } from '../ports/service.ts';
 import { Pacing } from './pacing.ts';
@@ -325,7 +326,7 @@ export class TurnQueue implements Service {
       return;
     }
     turn.busyCount += 1;
-    const delayMs = Math.min(2 ** turn.busyCount, maxBusyDelayMs) * (0.5 + Math.random() / 2);
+    const delayMs = equalJitter(growingDelayMs(turn.busyCount, 2, maxBusyDelayMs), Math.random());
     // Not unref'd: it ends within a second, and someone waits for the answer.
     setTimeout(() => {
       this.#push(turn);

@@ -64,7 +64,10 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       ),
     ],
   },
-  'engine/core': { ours: ['base/invariant-error.ts', 'base/trace-context.ts', 'definitions'], packages: [] },
+  'engine/core': {
+    ours: ['base/backoff.ts', 'base/invariant-error.ts', 'base/trace-context.ts', 'definitions'],
+    packages: [],
+  },
   'engine/store': {
     ours: [
       'base',
@@ -111,13 +114,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'channels/http': { ours: transport, packages: ['node:'] },
   // Messages have the same headers and CloudEvents as over HTTP.
   'channels/broker': {
-    ours: [
-      ...transport,
-      'channels/http',
-      'engine/scheduler/backoff.ts',
-      'engine/scheduler/refusal.ts',
-      'engine/store/broker-sessions.ts',
-    ],
+    ours: [...transport, 'channels/http', 'engine/scheduler/refusal.ts', 'engine/store/broker-sessions.ts'],
     packages: ['amqplib', '@nats-io/transport-node', '@nats-io/jetstream', 'mqtt', 'node:'],
   },
   'channels/local': { ours: transport, packages: ['node:'] },

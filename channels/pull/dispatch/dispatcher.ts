@@ -24,6 +24,7 @@
  * D9 A queue whose service is closed (`service-gates.ts`) wakes nobody until it may have opened.
  */
 import { setImmediate } from 'node:timers';
+import { growingDelayMs } from '../../../base/backoff.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Service } from '../../../engine/ports/service.ts';
@@ -127,7 +128,8 @@ export class TaskDispatcher implements Service {
       empty: this.#empty,
       services,
       work: () => this.#work(),
-      retryDelayMs: () => FIRST_LOOK_DELAY_MS * 2 ** Math.min(this.#fruitlessCount, 5),
+      retryDelayMs: () =>
+        growingDelayMs(this.#fruitlessCount + 1, FIRST_LOOK_DELAY_MS, 32 * FIRST_LOOK_DELAY_MS),
     });
     meter.gauge('sutra_fetches_waiting', () => this.#waiting.size);
   }
@@ -422,7 +424,9 @@ export class TaskDispatcher implements Service {
       this.#wakeUps.timer.expect(firstExpiryMs);
     }
     if (isContended) {
-      this.#wakeUps.timer.expect(CONTENTION_DELAY_MS * 2 ** Math.min(this.#fruitlessCount, 5));
+      this.#wakeUps.timer.expect(
+        growingDelayMs(this.#fruitlessCount + 1, CONTENTION_DELAY_MS, 32 * CONTENTION_DELAY_MS),
+      );
     } else {
       this.#spare(
         new Set(unserved.filter((fetch) => !hasMore(fetch)).map(({ groupKey }) => groupKey)),

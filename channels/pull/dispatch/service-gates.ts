@@ -7,6 +7,7 @@
  * S3 An opening during a claim is not lost: that claim may have counted before it, and so does not close the gate.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
+import { growingDelayMs } from '../../../base/backoff.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { ServiceGate } from '../../../engine/ports/transport.ts';
 import type { Connection } from '../../../engine/store/driver/database.ts';
@@ -23,7 +24,7 @@ import { TICK_MS } from './wake-timer.ts';
  * grows to a third of a second if the row stays locked, as it does when that replica is frozen.
  */
 function busyDelayMs(busyCount: number): number {
-  return (1 + 4 * Math.random()) * 2 ** Math.min(Math.max(busyCount - 4, 0), 6);
+  return (1 + 4 * Math.random()) * growingDelayMs(busyCount - 3, 1, 64);
 }
 
 /** A guess at how many tasks a gate lets through when it opens. A claim that leaves tasks behind wakes more fetches. */

@@ -9,6 +9,7 @@
  *    attempt's: `<key of the first>.<attempt>`. So an answer to an earlier one never satisfies a later one.
  * R4 What an answer says is no failure, and neither is a BPMN error of whoever did the work.
  */
+import { growingDelayMs } from '../../../base/backoff.ts';
 import type { RetryDefinition, ServiceTask } from '../../../definitions/model/model.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { LiveToken } from '../state/live-state.ts';
@@ -104,8 +105,7 @@ function delayAfter(
   { code }: AttemptFailure,
 ): number | null {
   if (retry === null || attempt >= retry.maxAttempts || retry.nonRetryableCodes.includes(code)) return null;
-  // A power that is too large is infinite, and so above the maximum.
   return Math.round(
-    Math.min(retry.initialDelayMs * retry.backoffCoefficient ** (attempt - 1), retry.maxDelayMs),
+    growingDelayMs(attempt, retry.initialDelayMs, retry.maxDelayMs, retry.backoffCoefficient),
   );
 }

@@ -8,6 +8,7 @@
  * L3 Between two attempts nothing keeps the process alive. After `close` there is neither a connection nor a timer.
  */
 import type pg from 'pg';
+import { equalJitter, growingDelayMs } from '../../../base/backoff.ts';
 import type { Log } from '../../telemetry/observe.ts';
 
 type OnNotification = (payload: string) => void;
@@ -111,9 +112,9 @@ export class PgListener {
   #retryLater(): null {
     if (this.#isClosed || this.#listeners.size === 0) return null;
     if (this.#failedCount === 0) this.#log.warn('doorbell.lost');
-    const delayMs = Math.min(FIRST_DELAY_MS * 2 ** this.#failedCount, MAX_DELAY_MS);
     this.#failedCount += 1;
-    this.#timer = setTimeout(() => void this.#connect(), delayMs * (0.5 + Math.random() / 2));
+    const delayMs = growingDelayMs(this.#failedCount, FIRST_DELAY_MS, MAX_DELAY_MS);
+    this.#timer = setTimeout(() => void this.#connect(), equalJitter(delayMs, Math.random()));
     this.#timer.unref();
     return null;
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { backoffDelayMs } from '../../engine/scheduler/backoff.ts';
+import { backoffDelayMs, growingDelayMs } from '../../base/backoff.ts';
 
 const plain = { baseDelayMs: 1_000, maxDelayMs: 300_000, jitter: false };
 const jittered = { ...plain, jitter: true };
@@ -72,4 +72,12 @@ test('without jitter, delays never shrink from one failure to the next', () => {
     assert.ok(delayMs >= previous);
     previous = delayMs;
   }
+});
+
+test('another multiplier gives its own delays, and a delay of zero stays zero however many failures there are', () => {
+  assert.deepEqual(
+    [0, 1, 2, 3, 4, 5_000].map((failures) => growingDelayMs(failures, 100, 300, 1.5)),
+    [100, 100, 150, 225, 300, 300],
+  );
+  assert.equal(growingDelayMs(5_000, 0, 1_000, 10), 0);
 });
