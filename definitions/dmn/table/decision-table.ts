@@ -20,10 +20,10 @@ import type { DecisionTable, DmnDialect, TableInput } from '../model.ts';
 import { namesOnly } from '../types/inferred-type.ts';
 import { anyItem, listItem, type ItemType } from '../types/item-types.ts';
 import { compileCell, type Cell } from './cells.ts';
+import { ofColumnType } from './column-types.ts';
 import { policyOf, type Hit, type Policy } from './hit-policies.ts';
 import { createMatcher, type Matcher } from './matching.ts';
 import { compileOutputs, type Outputs } from './outputs.ts';
-import { ofColumnType } from './types.ts';
 
 /** What a table takes of the stack besides what is in it. */
 const OWN_HEIGHT = 6;

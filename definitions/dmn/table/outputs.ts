@@ -16,8 +16,8 @@ import { compileEachTest, compileTestText, compileText, type CompiledTests } fro
 import { fail } from '../decision-run.ts';
 import type { DecisionTable, SourceText, TableOutput } from '../model.ts';
 import { anyItem, contextItem, type ItemType } from '../types/item-types.ts';
+import { ofColumnType } from './column-types.ts';
 import type { Hit } from './hit-policies.ts';
-import { ofColumnType } from './types.ts';
 
 /** Units for an output's context and each of its entries. */
 const ENTRY_UNITS = 3;
