@@ -2,7 +2,7 @@
  * The one coded error of the project, and the shape of the tables that document its codes.
  *
  * It lives in the lowest folder so that every other folder can throw it; each folder keeps its own
- * `codes.ts` table, and `docs/errors.md` is generated from all of them.
+ * `codes.ts` table, and `docs/reference/errors.md` is generated from all of them.
  */
 
 /** One documented error code. `remedy` is written for the operator at three in the morning. */

@@ -1,6 +1,6 @@
 /**
  * Limits that follow the size of the JavaScript heap (`--max-old-space-size`). A small heap refuses the input that would
- * end the process, and a large one takes it. docs/limits.md lists them.
+ * end the process, and a large one takes it. docs/reference/limits.md lists them.
  *
  * The shares were found by sending the costliest bodies that fit them to an engine with a heap of 512 MB.
  */

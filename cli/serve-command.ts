@@ -21,7 +21,7 @@ Every setting is a key of the file or an environment variable; the environment w
   SUTRA_DEPLOYMENTS_DIR   a folder of packages, watched
 
 A second process with the same SUTRA_DATASOURCE_URL and another port is a second replica.
-'sutra config' prints every setting, its value and where it came from; docs/config.md explains them.`,
+'sutra config' prints every setting, its value and where it came from; docs/reference/config.md explains them.`,
     )
     .action(async (options: { config?: string }) => {
       const loaded = loadSettings(options.config === undefined ? {} : { configFile: options.config });

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The `sutra` command. Each sub-command is a file of its own; exit codes are in docs/cli.md. */
+/** The `sutra` command. Each sub-command is a file of its own; exit codes are in docs/reference/cli.md. */
 import { Command } from 'commander';
 import { commandsFor } from './command-loaders.ts';
 import { reportFailure } from './failure.ts';

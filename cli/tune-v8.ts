@@ -1,5 +1,5 @@
 /**
- * V8's defaults are those of a browser's tab. These are for a process that is the engine's alone; `docs/performance.md` has what each gave.
+ * V8's defaults are those of a browser's tab. These are for a process that is the engine's alone; `docs/reference/performance.md` has what each gave.
  * Only on the version on which they were measured: others lack some of them, and would complain. Node's command line has the last word.
  */
 import { setFlagsFromString } from 'node:v8';

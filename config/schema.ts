@@ -1,6 +1,6 @@
 /**
  * Every setting: key, kind, default, bounds and meaning, in one table whose rows are in `rows/`. The environment's name
- * follows from the key. `docs/config.md` is generated from here.
+ * follows from the key. `docs/reference/config.md` is generated from here.
  *
  * C1 A default is written as an operator would write it, and goes through the same parser.
  * C2 A value outside its bounds stops the boot; nothing is clamped.

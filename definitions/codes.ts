@@ -96,7 +96,7 @@ export const definitionsCodes = {
     meaning:
       'A JSON text has more objects, lists, long numbers or different keys than the heap of the engine allows.',
     remedy:
-      'Nothing was kept. Send the data in several messages, or give the engine a larger heap (docs/limits.md).',
+      'Nothing was kept. Send the data in several messages, or give the engine a larger heap (docs/reference/limits.md).',
   },
   'SUTRA.CODEC.TOO_DEEP': {
     httpStatus: 400,

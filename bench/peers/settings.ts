@@ -34,7 +34,7 @@ export function numberOf(settings: SettingsOf, key: string): number {
 const isSingle = (workers: number): boolean => workers === 1;
 
 const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
-  /** Single-call completes; `maxTasks` is what a fetch may take. docs/config.md has the engine's own, left at their defaults. */
+  /** Single-call completes; `maxTasks` is what a fetch may take. docs/reference/config.md has the engine's own, left at their defaults. */
   sutra: (workers) => ({
     processes: 1,
     senders: SENDERS,

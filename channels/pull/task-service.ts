@@ -2,7 +2,7 @@
  * Everything that workers and operators do with tasks, in values: no JSON and no HTTP. The native API, both Camunda APIs,
  * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
  *
- * S1 A statement that changes no row is never a success: the caller is told why, with a code of docs/external-tasks.md.
+ * S1 A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
  * S2 A lock holder's call is one statement when it succeeds. Only a refusal reads, to say why.
  * S3 Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
  */

@@ -2,7 +2,7 @@
  * What all commands that talk to a running engine have in common: their options, and how they end.
  *
  * X1 Exit codes: 0 done; 1 the engine refused something, or does not have it; 2 the command line is wrong; 3 no engine
- *    answered. docs/cli.md has them for scripts.
+ *    answered. docs/reference/cli.md has them for scripts.
  * X2 Standard output has the result alone, with `--json` exactly one JSON document; all else is on standard error.
  */
 import { Command, InvalidArgumentError } from 'commander';

@@ -1,4 +1,4 @@
-/** What the answer of an endpoint means for its task. `docs/work-command.md` has the table. */
+/** What the answer of an endpoint means for its task. `docs/reference/work-command.md` has the table. */
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { failed, isFailureOutcome, type Failed, type Outcome } from './outcome.ts';

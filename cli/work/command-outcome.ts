@@ -1,4 +1,4 @@
-/** What the end of a command means for its task. `docs/work-command.md` has the table. */
+/** What the end of a command means for its task. `docs/reference/work-command.md` has the table. */
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { failed, type Completed, type Failed, type Outcome, type TaskResult } from './outcome.ts';
 import type { Report } from './report.ts';

@@ -1,4 +1,4 @@
-/** Reads the keys of a channel on a broker or a folder. See docs/transports.md. */
+/** Reads the keys of a channel on a broker or a folder. See docs/reference/transports.md. */
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import { sha256 } from '../../base/sha256.ts';
 import type { ChannelDefinition, PackageIdentity } from '../model/package-model.ts';

@@ -2,7 +2,7 @@
  * What a vendor writes into BPMN files, as a table, and what becomes of it.
  *
  * R1 A name of a known vendor's namespace that is not in its table is reported: it may change what runs there.
- * R2 `docs/models.md` is this table.
+ * R2 `docs/reference/models.md` is this table.
  */
 
 /**

@@ -37,7 +37,7 @@ export interface Variable {
   readonly place: Place;
 }
 
-/** Whose rules a model is read by. The differences are listed in docs/decisions.md. */
+/** Whose rules a model is read by. The differences are listed in docs/reference/decisions.md. */
 export type DmnDialect = 'standard' | 'camunda7' | 'camunda8';
 
 export interface DmnModel {

@@ -1,5 +1,5 @@
 /**
- * Which variables a process can have, and what they can be: by what writes them (docs/packages.md, Variables and scopes).
+ * Which variables a process can have, and what they can be: by what writes them (docs/reference/packages.md, Variables and scopes).
  *
  * V1 `isComplete`: nothing in the process can make a variable of another name. What an operator writes does not count.
  * V2 Where others can be made, those that are known may be written as well, so nothing is known of their types.

@@ -1,5 +1,5 @@
 /**
- * A flow: a process as a list of steps that is read from top to bottom (docs/flows.md).
+ * A flow: a process as a list of steps that is read from top to bottom (docs/reference/flows.md).
  *
  * F1 It is what the author wrote, with places, and nothing else: what BPMN needs besides (gateways, sequence flows, the
  *    start and end events of parts) is made from it by build/document.ts, and found again by convert/read-bpmn.ts.

@@ -31,7 +31,7 @@ export function formatFindings(
   return [...lines, summary].join('\n');
 }
 
-/** Shape: docs/lint.md. A finding has its remedy, or null. */
+/** Shape: docs/reference/lint.md. A finding has its remedy, or null. */
 export function formatFindingsJson(findings: readonly Finding[], codes: CodeTable): string {
   const listed = findings.map(({ code, severity, message, place }) => {
     return { code, severity, message, remedy: remedyOf(code, codes, place), place };

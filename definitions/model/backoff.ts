@@ -1,4 +1,4 @@
-/** The presets and the formula of `task: backoff`. See docs/policies.md. */
+/** The presets and the formula of `task: backoff`. See docs/reference/policies.md. */
 import { growingDelayMs } from '../../base/backoff.ts';
 import type { Backoff } from './task-contract.ts';
 

@@ -1,4 +1,4 @@
-/** What a pull channel promises about its tasks. See docs/contracts.md. */
+/** What a pull channel promises about its tasks. See docs/reference/contracts.md. */
 
 export const TASK_EFFECTS = ['unknown', 'idempotent', 'once'] as const;
 export type TaskEffect = (typeof TASK_EFFECTS)[number];

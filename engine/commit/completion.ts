@@ -1,5 +1,5 @@
 /**
- * Decides the outcome of a worker's completion, under the task's row lock. See docs/external-tasks.md.
+ * Decides the outcome of a worker's completion, under the task's row lock. See docs/reference/external-tasks.md.
  *
  * C1 A worker with a stale lock never gets a response that looks like success.
  * C2 Only the result or BPMN error that the instance received is `ACCEPTED`. Repeating it with the same completion id gets

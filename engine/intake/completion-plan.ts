@@ -1,6 +1,6 @@
 /**
  * Where a worker's result goes, decided under the task's lock: to the call that waits for it, or, for a
- * task that came from a send, wherever a message on that channel goes. See docs/external-tasks.md.
+ * task that came from a send, wherever a message on that channel goes. See docs/reference/external-tasks.md.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';

@@ -1,6 +1,6 @@
 /**
  * The inbound path: one door for messages, completions, timers, looped-back deliveries and operators'
- * commands. See docs/packages.md.
+ * commands. See docs/reference/packages.md.
  *
  * N1 Everything that changes an instance is a turn of the queue; nothing else writes one.
  * N2 A refused message leaves nothing behind but a dead letter, if its channel keeps them; a duplicate runs nothing

@@ -1,5 +1,5 @@
 /**
- * Takes messages out of the buffer: delivers them, expires them, discards them. See docs/messages.md.
+ * Takes messages out of the buffer: delivers them, expires them, discards them. See docs/reference/messages.md.
  *
  * U1 A buffered message is delivered by an ordinary turn, which locks its row and settles it in the same commit.
  * U2 A message that is given up becomes a dead letter in the transaction that deletes it, if its channel asks for that.

@@ -130,7 +130,7 @@ export const intakeCodes = {
     meaning:
       "The instances that one message reaches, or the records that one turn reads, would take more than a sixth of the engine's heap; or over 2,000 instances hold the value of a multi alias. Nothing was changed.",
     remedy:
-      'Send a smaller message, reach fewer instances or records at once, or give the engine a larger heap (docs/limits.md).',
+      'Send a smaller message, reach fewer instances or records at once, or give the engine a larger heap (docs/reference/limits.md).',
   },
   'SUTRA.INTAKE.TURN_FAILED': {
     httpStatus: 500,

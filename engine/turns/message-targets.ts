@@ -1,5 +1,5 @@
 /**
- * Routes a message to its possible targets. See docs/packages.md.
+ * Routes a message to its possible targets. See docs/reference/packages.md.
  *
  * Start events of the active deployment come first, by message type. Otherwise the targets are the waits on the channel,
  * first by the implicit key that the message echoes and then by aliases. Whether an instance is really waiting is known

@@ -1,4 +1,4 @@
-# Needs a RabbitMQ on this machine, and `npm install amqplib@2` beside the engine. See docs/transports.md.
+# Needs a RabbitMQ on this machine, and `npm install amqplib@2` beside the engine. See docs/reference/transports.md.
 channels:
   - name: orders
     transport: rabbitmq

@@ -175,7 +175,7 @@ function tellNext(engine: RunningEngine, isKept: boolean): void {
     say('  npm start                   serve, with a database in .sutra/data');
     say('  npx sutra serve --help      every way to configure it');
     say('  npx sutra lint examples/order-scoring');
-    say('  docs/external-tasks.md      write a worker in any language');
+    say('  docs/reference/external-tasks.md      write a worker in any language');
     return;
   }
   say(

@@ -1,4 +1,4 @@
-# Prometheus alert rules; see docs/monitoring.md. They expect the scrape job to be called "sutra".
+# Prometheus alert rules; see docs/reference/monitoring.md. They expect the scrape job to be called "sutra".
 # Every replica reports the queues of the whole database, so those rules take the maximum and not the sum.
 groups:
   - name: sutra
@@ -32,4 +32,4 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: 'The engine keeps refusing work with 429. See docs/performance.md.'
+          summary: 'The engine keeps refusing work with 429. See docs/reference/performance.md.'

@@ -45,7 +45,7 @@ class Health:
 
 
 class Worker:
-    """docs/python.md explains the options. A wrong one raises `ValueError`."""
+    """docs/reference/python.md explains the options. A wrong one raises `ValueError`."""
 
     def __init__(
         self,

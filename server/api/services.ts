@@ -172,7 +172,7 @@ export interface ServiceFilter {
   readonly module: string | null;
 }
 
-/** The services of docs/policies.md. A change resolves when every replica obeys it. @throws SUTRA.SERVICE.* */
+/** The services of docs/reference/policies.md. A change resolves when every replica obeys it. @throws SUTRA.SERVICE.* */
 export interface ServiceCommands {
   list(filter: ServiceFilter): Promise<readonly ServiceReading[]>;
   get(name: string, filter: ServiceFilter): Promise<ServiceReading>;

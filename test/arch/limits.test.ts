@@ -1,4 +1,4 @@
-/** Holds the numbers of docs/limits.md against the code. */
+/** Holds the numbers of docs/reference/limits.md against the code. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { maxHeaderSize } from 'node:http';
@@ -73,7 +73,7 @@ import * as fetchRoute from '../../server/api/rest/tasks/fetch-route.ts';
 import { MAX_PROGRESS_BYTES } from '../../server/api/rest/tasks/lock-routes.ts';
 import { MAX_SEARCHED } from '../../server/api/views/sensitive-values.ts';
 
-const page = readFileSync(new URL('../../docs/limits.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/reference/limits.md', import.meta.url), 'utf8');
 
 /** V8 adds 48 MiB for young objects to `--max-old-space-size`. */
 const heap = heapLimitsOf((512 + 48) * 2 ** 20);
@@ -188,7 +188,7 @@ function valueInCode(limit: string): string | undefined {
   return kind === 'duration' ? text : key.endsWith('-bytes') ? size(Number(text)) : count(Number(text));
 }
 
-test('every number in the tables of docs/limits.md is the one in the code', () => {
+test('every number in the tables of docs/reference/limits.md is the one in the code', () => {
   const rows = page
     .split('\n')
     .map((line) => line.split('|').map((cell) => cell.trim()))

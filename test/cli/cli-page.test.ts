@@ -1,11 +1,11 @@
-/** `docs/cli.md` has the options of the commands that it explains. */
+/** `docs/reference/cli.md` has the options of the commands that it explains. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { createCommand } from '../../cli/create-command.ts';
 import { lintCommand } from '../../cli/lint-command.ts';
 
-const page = readFileSync(new URL('../../docs/cli.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/reference/cli.md', import.meta.url), 'utf8');
 
 /** What begins the rows of the section, between backquotes. */
 function documented(section: string): readonly string[] {
@@ -13,7 +13,7 @@ function documented(section: string): readonly string[] {
   return [...text.matchAll(/^\| `(-[^`]*)`/gm)].map(([, flags = '']) => flags);
 }
 
-describe('docs/cli.md', () => {
+describe('docs/reference/cli.md', () => {
   for (const command of [createCommand(), lintCommand()]) {
     it(`has the options of ${command.name()}`, () => {
       const options = command.options.map(({ flags }) => flags);

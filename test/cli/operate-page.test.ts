@@ -1,10 +1,10 @@
-/** `docs/cli.md` has every command for a running engine, and says which takes which filter. */
+/** `docs/reference/cli.md` has every command for a running engine, and says which takes which filter. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { operateCommands } from '../../cli/operate/commands.ts';
 
-const page = readFileSync(new URL('../../docs/cli.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/reference/cli.md', import.meta.url), 'utf8');
 const sectionOf = (title) => page.split(/^## /m).find((part) => part.startsWith(`${title}\n`)) ?? '';
 const section = sectionOf('Commands for a running engine');
 const commands = operateCommands();
@@ -33,7 +33,7 @@ function tableOf(head: string): readonly (readonly string[])[] {
   );
 }
 
-describe('docs/cli.md, for a running engine,', () => {
+describe('docs/reference/cli.md, for a running engine,', () => {
   it('has each command', () => {
     const named = [...section.matchAll(/^\| `sutra ([a-z-]+)/gm)].map(([, name = '']) => name);
     assert.deepEqual(named.sort(), commands.map((command) => command.name()).sort());

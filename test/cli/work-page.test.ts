@@ -1,13 +1,13 @@
-/** `docs/work-command.md` has every option, and the numbers that the program has. */
+/** `docs/reference/work-command.md` has every option, and the numbers that the program has. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { workCommand } from '../../cli/work/work-command.ts';
 
-const page = readFileSync(new URL('../../docs/work-command.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../docs/reference/work-command.md', import.meta.url), 'utf8');
 const section = page.split(/^## /m).find((part) => part.startsWith('Options\n')) ?? '';
 
-describe('docs/work-command.md', () => {
+describe('docs/reference/work-command.md', () => {
   it('has the options', () => {
     const documented = [...section.matchAll(/^\| `(--[^`]*)`/gm)].map(([, flags = '']) => flags);
     const options = workCommand().options.map(({ flags }) => flags);

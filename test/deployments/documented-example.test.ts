@@ -1,4 +1,4 @@
-/** What `docs/packages.md` shows is what happens. */
+/** What `docs/reference/packages.md` shows is what happens. */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { it } from 'node:test';
@@ -6,7 +6,7 @@ import { qElements } from '../../definitions/bpmn/q-elements.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 
-const page = await readFile(new URL('../../docs/packages.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/reference/packages.md', import.meta.url), 'utf8');
 
 it('the page names every q: element, as one that runs or as one that is refused', () => {
   for (const name of Object.keys(qElements))

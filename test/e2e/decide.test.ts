@@ -1,4 +1,4 @@
-/** `sutra decide`: what it prints where, and with which code it ends. `docs/decisions.md` shows what happens. */
+/** `sutra decide`: what it prints where, and with which code it ends. `docs/reference/decisions.md` shows what happens. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -61,8 +61,8 @@ describe('sutra decide', { concurrency: 2 }, () => {
   const decide = (name: string, ...args: readonly string[]): Promise<CommandResult> =>
     sutra(['decide', join(folder, name), ...args]);
 
-  it('is what docs/decisions.md shows', async () => {
-    const page = await readFile(`${projectDir}docs/decisions.md`, 'utf8');
+  it('is what docs/reference/decisions.md shows', async () => {
+    const page = await readFile(`${projectDir}docs/reference/decisions.md`, 'utf8');
     const blocks = [...page.matchAll(/^```\n\$ sutra ((?:'[^']*'|[^'\n])*)\n([^]*?)^```$/gm)];
     assert.ok(blocks.length >= 2);
     for (const [, command = '', shown] of blocks) {

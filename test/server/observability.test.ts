@@ -26,7 +26,7 @@ describe('metrics', () => {
   });
 
   it('are all on the page for operators, as the table has them', async () => {
-    const page = (await readFile(new URL('../../docs/operate.md', import.meta.url), 'utf8')).split(
+    const page = (await readFile(new URL('../../docs/reference/operate.md', import.meta.url), 'utf8')).split(
       '<!-- metrics -->',
     );
     const rows = [...(page[1] ?? '').matchAll(/^\| `([a-z_]+)` *\| ([a-z]+) *\| (.*?) *\| (.*?) *\|$/gm)];

@@ -1,4 +1,4 @@
-/** The connector of `docs/http-channel.md` runs in a scenario as the page says. */
+/** The connector of `docs/reference/http-channel.md` runs in a scenario as the page says. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, it } from 'node:test';
@@ -8,7 +8,7 @@ import { assertPassed, closeDatabase, runAll } from './run.ts';
 after(closeDatabase);
 
 it("a scenario checks a connector's request, and scripts its response", async () => {
-  const page = readFileSync(`${projectDir}docs/http-channel.md`, 'utf8');
+  const page = readFileSync(`${projectDir}docs/reference/http-channel.md`, 'utf8');
   const blocks = [...page.matchAll(/<!-- file: (\S+) -->\s+```yaml\n(.*?)^```$/gms)];
   const { 'scenarios/unknown.yaml': unknown, ...files } = Object.fromEntries(
     blocks.map(([, path, text]) => [path, text]),

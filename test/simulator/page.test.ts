@@ -1,4 +1,4 @@
-/** The scenarios of `docs/scenarios.md` run on the example, and come out as the page says. */
+/** The scenarios of `docs/reference/scenarios.md` run on the example, and come out as the page says. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, describe, it } from 'node:test';
@@ -9,7 +9,7 @@ import type { ScenarioResult } from '../../server/simulator/run-scenarios.ts';
 import { projectDir } from '../e2e/command.ts';
 import { assertPassed, closeDatabase, runAll } from './run.ts';
 
-const page = readFileSync(`${projectDir}docs/scenarios.md`, 'utf8');
+const page = readFileSync(`${projectDir}docs/reference/scenarios.md`, 'utf8');
 const example = `${projectDir}examples/order-scoring`;
 
 const blocks = [...page.matchAll(/^```(yaml|text)\n(.*?)^```$/gms)].map(([, kind = '', text = '']) => ({
@@ -34,7 +34,7 @@ function printed(results: readonly ScenarioResult[]): string {
   return withoutTimes([...results.map(formatResult), formatSummary(results, [])].join('\n'));
 }
 
-describe('docs/scenarios.md', () => {
+describe('docs/reference/scenarios.md', () => {
   after(closeDatabase);
 
   it('has scenarios that pass, and one that fails as it says', async () => {

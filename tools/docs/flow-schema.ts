@@ -33,7 +33,7 @@ export function flowSchema(): Schema {
   return {
     $schema: 'http://json-schema.org/draft-07/schema#',
     title: 'Flow',
-    description: 'A process as a list of steps: a file of flows/ in a package (docs/flows.md).',
+    description: 'A process as a list of steps: a file of flows/ in a package (docs/reference/flows.md).',
     ...root,
     definitions: definitions.all,
   };

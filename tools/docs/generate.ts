@@ -1,5 +1,5 @@
 /**
- * Writes the reference pages `docs/config.md`, `docs/errors.md`, `docs/bpmn.md`, `docs/models.md` and `docs/lint.md`
+ * Writes the reference pages `docs/reference/config.md`, `docs/reference/errors.md`, `docs/reference/bpmn.md`, `docs/reference/models.md` and `docs/reference/lint.md`
  * from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
  * It also adds to the record of everything public: see public-record.ts.
  */
@@ -21,12 +21,12 @@ import { addToRecord, compareWithRecord, currentEntries, RECORD_DIR } from './pu
 /** Text of every generated page by its path from the root. */
 export async function generatePages(): Promise<ReadonlyMap<string, string>> {
   return new Map([
-    ['docs/config.md', configPage()],
-    ['docs/errors.md', await errorsPage()],
-    ['docs/bpmn.md', bpmnPage()],
-    ['docs/models.md', modelsPage()],
+    ['docs/reference/config.md', configPage()],
+    ['docs/reference/errors.md', await errorsPage()],
+    ['docs/reference/bpmn.md', bpmnPage()],
+    ['docs/reference/models.md', modelsPage()],
     ['docs/flow.schema.json', flowSchemaText()],
-    ['docs/lint.md', await lintPage()],
+    ['docs/reference/lint.md', await lintPage()],
   ]);
 }
 

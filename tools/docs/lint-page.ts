@@ -1,4 +1,4 @@
-/** Writes `docs/lint.md`: how to lint, and twenty typical mistakes with what the linter itself says of them. */
+/** Writes `docs/reference/lint.md`: how to lint, and twenty typical mistakes with what the linter itself says of them. */
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Writes `docs/models.md`: every extension of the modelers that we know, and what becomes of it. */
+/** Writes `docs/reference/models.md`: every extension of the modelers that we know, and what becomes of it. */
 import { dialectRegistries } from '../../definitions/dialects/check-names.ts';
 import type { DialectRegistry, ExtensionRow, ExtensionStatus } from '../../definitions/dialects/registry.ts';
 import { GENERATED, line } from './markdown.ts';
@@ -179,7 +179,7 @@ function publicModelsSection(): string {
   return [
     '## How many public models run',
     `The tests deploy ${readPublicModels().length} files published by engines, modelers, linters and the BPMN Model Interchange Working
-Group ([sources](../CONTRIBUTING.md#the-public-corpus)). ${withDecisions.of} of them are marked as executable. This many of those deploy:`,
+Group ([sources](../../CONTRIBUTING.md#the-public-corpus)). ${withDecisions.of} of them are marked as executable. This many of those deploy:`,
     [
       line('', 'models', 'share'),
       line('---', '---', '---'),

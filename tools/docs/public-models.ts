@@ -1,5 +1,5 @@
 /**
- * How many public models run, from the two tables that a test keeps and checks: `docs/models.md` says it.
+ * How many public models run, from the two tables that a test keeps and checks: `docs/reference/models.md` says it.
  *
  * P1 A model that does not deploy is listed with its class and a reason; nothing else is.
  * P2 Negative tests and drawings run nowhere as they are: no other class is left out of a share.

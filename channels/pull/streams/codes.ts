@@ -1,4 +1,4 @@
-/** The error codes of streams and queries. See docs/streams.md. */
+/** The error codes of streams and queries. See docs/reference/streams.md. */
 import { EngineError, type CodeTable } from '../../../base/engine-error.ts';
 
 export const streamCodes = {

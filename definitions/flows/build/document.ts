@@ -1,5 +1,5 @@
 /**
- * A flow as a BPMN document: what docs/flows.md says of each step, in elements that the checks and readers of BPMN
+ * A flow as a BPMN document: what docs/reference/flows.md says of each step, in elements that the checks and readers of BPMN
  * files know.
  *
  * D1 Every element and attribute has its place in the author's file: that of the text it is made from, else that of

@@ -1,5 +1,5 @@
 /**
- * A BPMN process to a flow: structural analysis of what docs/flows.md says a flow becomes, backwards.
+ * A BPMN process to a flow: structural analysis of what docs/reference/flows.md says a flow becomes, backwards.
  *
  * C1 It takes nothing that it cannot say: what has no step, option or form is refused, all of it at once, each with
  *    its place and what to do instead.

@@ -1,5 +1,5 @@
 /**
- * Decides a turn of a task that is under a contract, while the batch holds the task's row. See docs/contracts.md.
+ * Decides a turn of a task that is under a contract, while the batch holds the task's row. See docs/reference/contracts.md.
  *
  * D1 Every attempt ends in at most one row of `task_attempt`, written in the commit that acts on it.
  * D2 Output is searched for secrets before it is hashed, validated or given to the instance.

@@ -137,7 +137,7 @@ export const coreCodes = {
     meaning:
       "The variables of an instance, or the records and signals of one turn, would take more than a sixth of the engine's heap.",
     remedy:
-      'A refused request changed nothing. An instance that failed is kept: set variables that it no longer needs to null, or give the engine a larger heap (docs/limits.md), then retry it.',
+      'A refused request changed nothing. An instance that failed is kept: set variables that it no longer needs to null, or give the engine a larger heap (docs/reference/limits.md), then retry it.',
   },
   'SUTRA.CORE.CONDITION_NOT_BOOLEAN': {
     httpStatus: 422,

@@ -1,5 +1,5 @@
 /**
- * Buffered messages as a commit reads and writes them. See docs/messages.md.
+ * Buffered messages as a commit reads and writes them. See docs/reference/messages.md.
  *
  * M1 A message of a channel is deleted by the commit that delivers it. A publication stays until it expires, and that
  *    commit adds the receiving processes to `received_by`.

@@ -25,7 +25,7 @@ import { intakeCodes } from '../../../engine/turns/codes.ts';
 import { compatCodes } from './camunda-codes.ts';
 import { serverCodes } from './codes.ts';
 
-/** One folder's table, under the folder's name: the order is the order of `docs/errors.md`. */
+/** One folder's table, under the folder's name: the order is the order of `docs/reference/errors.md`. */
 export const codeTables: ReadonlyArray<readonly [folder: string, table: CodeTable]> = [
   ['config', configCodes],
   ['definitions', definitionsCodes],

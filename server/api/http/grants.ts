@@ -1,4 +1,4 @@
-/** The grants that routes ask for, and the roles that hold each. `docs/security.md` has the same table. */
+/** The grants that routes ask for, and the roles that hold each. `docs/reference/security.md` has the same table. */
 import type { Role } from '../../../config/roles.ts';
 
 interface GrantRow {

@@ -68,4 +68,4 @@ export class Identity implements Service {
 
 const OPEN_NOTICE =
   'sutra.auth.mode is off, and other machines can reach this address. Anybody who reaches it can read and set variables, ' +
-  'start and cancel instances, and fetch and complete tasks, in every tenant. Set sutra.auth.mode to required (docs/security.md)';
+  'start and cancel instances, and fetch and complete tasks, in every tenant. Set sutra.auth.mode to required (docs/reference/security.md)';

@@ -18,7 +18,7 @@ const routes = [
 const nameOf = ({ method, path }): string => `${method} ${path}`;
 
 /**
- * Who may call what, beside `admin`, written from docs/security.md and not from the routes' grants. The first pattern
+ * Who may call what, beside `admin`, written from docs/reference/security.md and not from the routes' grants. The first pattern
  * that fits counts. A route that fits none is expected to be for `admin` alone.
  */
 const ALLOWED: [RegExp, string][] = [

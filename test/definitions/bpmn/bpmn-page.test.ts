@@ -1,4 +1,4 @@
-/** `docs/bpmn.md`. That it is up to date is checked with the other generated pages: test/arch/codes.test.ts. */
+/** `docs/reference/bpmn.md`. That it is up to date is checked with the other generated pages: test/arch/codes.test.ts. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { bpmnElements, FLOW_NODES } from '../../../definitions/bpmn/elements.ts';

@@ -1,10 +1,10 @@
-/** The small models that `docs/packages.md` shows compile as they stand. */
+/** The small models that `docs/reference/packages.md` shows compile as they stand. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
 import { compileText, extensions, processWith } from './marked-file.ts';
 
-const page = readFileSync(new URL('../../../docs/packages.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/reference/packages.md', import.meta.url), 'utf8');
 
 /** Blocks of XML that are not whole files, each with the heading above it. */
 const snippets = page
@@ -25,7 +25,7 @@ function fileWith(text: string): string {
   return processWith(inside, roots);
 }
 
-describe('the models in docs/packages.md', () => {
+describe('the models in docs/reference/packages.md', () => {
   test('are of every subject that has its own section', () => {
     assert.deepEqual(
       [...new Set(snippets.map(([heading]) => heading))],

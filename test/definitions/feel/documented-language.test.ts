@@ -1,4 +1,4 @@
-/** `docs/feel.md`: its examples are what the language does, and its tables have all functions and warnings. */
+/** `docs/reference/feel.md`: its examples are what the language does, and its tables have all functions and warnings. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -15,7 +15,7 @@ import { parseExpression } from '../../../definitions/feel/parse-expression.ts';
 import type { FeelFunction, FeelValue, Signature, WarningCode } from '../../../definitions/feel/runtime.ts';
 import { NOW_MS, show } from './compile-run.ts';
 
-const page = readFileSync(new URL('../../../docs/feel.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/reference/feel.md', import.meta.url), 'utf8');
 
 const CAMUNDA = "in Camunda's FEEL";
 
@@ -74,7 +74,7 @@ function signaturesOf(name: string, { signatures }: FeelFunction): readonly stri
   return isOfRanges ? [`${name}(a, b)`] : signatures.map((signature) => signatureText(name, signature));
 }
 
-describe('docs/feel.md', () => {
+describe('docs/reference/feel.md', () => {
   it('has examples that are what they say', () => {
     let count = 0;
     const wrong: string[] = [];

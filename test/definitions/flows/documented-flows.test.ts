@@ -1,4 +1,4 @@
-/** `docs/flows.md`: its flows compile as they stand, and it has all words of the notation. */
+/** `docs/reference/flows.md`: its flows compile as they stand, and it has all words of the notation. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
@@ -11,7 +11,7 @@ import { compilePackage } from '../../../definitions/package/package.ts';
 import { testDecisions } from '../bpmn/test-decisions.ts';
 import { read, withSteps } from './flow-texts.ts';
 
-const page = readFileSync(new URL('../../../docs/flows.md', import.meta.url), 'utf8');
+const page = readFileSync(new URL('../../../docs/reference/flows.md', import.meta.url), 'utf8');
 
 const encode = (text: string): Uint8Array => new TextEncoder().encode(text);
 
@@ -25,7 +25,7 @@ const flows = page
     return blocks.filter((text) => /^steps:/m.test(text)).map((text) => [heading, text] as const);
   });
 
-describe('the flows in docs/flows.md', () => {
+describe('the flows in docs/reference/flows.md', () => {
   test('are of every subject that has its own section', () => {
     assert.deepEqual(
       [...new Set(flows.map(([heading]) => heading))],
@@ -128,8 +128,8 @@ test('the codes and files that the page names exist', () => {
     codes.filter((code) => !(code in flowsCodes)),
     [],
   );
-  for (const [, target = ''] of page.matchAll(/\]\(([\w.-]+)(?:#[\w-]+)?\)/g)) {
-    readFileSync(new URL(`../../../docs/${target}`, import.meta.url));
+  for (const [, target = ''] of page.matchAll(/\]\(([\w./-]+)(?:#[\w-]+)?\)/g)) {
+    readFileSync(new URL(`../../../docs/reference/${target}`, import.meta.url));
   }
 });
 

@@ -40,8 +40,8 @@ describe('lint says nothing', () => {
     });
   }
 
-  it('of the package in docs/packages.md', () => {
-    const page = readFileSync(new URL('docs/packages.md', root), 'utf8');
+  it('of the package in docs/reference/packages.md', () => {
+    const page = readFileSync(new URL('docs/reference/packages.md', root), 'utf8');
     const blocks = page.matchAll(/<!-- file: (\S+) -->\n\n```\w+\n([\s\S]*?)```/g);
     const texts = Object.fromEntries([...blocks].map(([, path = '', text = '']) => [path, text]));
     assert.equal(Object.keys(texts).length, 3);

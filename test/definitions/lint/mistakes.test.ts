@@ -1,4 +1,4 @@
-/** The mistakes that docs/lint.md shows. That the page is what the linter prints is seen by the test of generated pages. */
+/** The mistakes that docs/reference/lint.md shows. That the page is what the linter prints is seen by the test of generated pages. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { lintFile } from '../../../definitions/lint/file.ts';

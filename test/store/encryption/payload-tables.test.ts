@@ -8,7 +8,7 @@ import { anyDatabase } from '../../support/database.ts';
 const READABLE_NAMES = `id tenant module version channel name kind state status code transport effect outcome content_type
   deployment_id process_id element_id start_event_id idempotency_key dedup_key lock_owner`;
 
-/** The other columns that stay readable. Keep "What stays readable" in docs/security.md true when you add one. */
+/** The other columns that stay readable. Keep "What stays readable" in docs/reference/security.md true when you add one. */
 const READABLE = {
   alias: 'value',
   audit_entry: 'actor_name action target detail',

@@ -1,4 +1,4 @@
-/** The backlog of tasks as one number, for autoscalers. See docs/monitoring.md. */
+/** The backlog of tasks as one number, for autoscalers. See docs/reference/monitoring.md. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isInScope, type Place } from '../../../../engine/ports/scope.ts';
 import { jsonAnswer } from '../../http/answer.ts';

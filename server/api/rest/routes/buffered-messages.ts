@@ -1,4 +1,4 @@
-/** Lists and discards buffered messages. See docs/messages.md. */
+/** Lists and discards buffered messages. See docs/reference/messages.md. */
 import { listBufferedMessages } from '../../../../engine/store/queries/buffered-messages.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';

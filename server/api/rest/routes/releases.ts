@@ -1,4 +1,4 @@
-/** Admits, lists and withdraws releases. See docs/releases.md. */
+/** Admits, lists and withdraws releases. See docs/reference/releases.md. */
 import { z } from 'zod';
 import { isUuid } from '../../../../base/new-id.ts';
 import { readRelease } from '../../../../channels/pull/workers/releases.ts';

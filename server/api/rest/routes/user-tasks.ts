@@ -1,4 +1,4 @@
-/** Tasks for people: list, read, claim, unclaim, assign and complete. See docs/user-tasks.md. */
+/** Tasks for people: list, read, claim, unclaim, assign and complete. See docs/reference/user-tasks.md. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
 import { USER_TASK_ORDERS, type UserTaskRow } from '../../../../engine/store/queries/user-tasks.ts';

@@ -1,4 +1,4 @@
-/** Registers, lists and revokes workers. See docs/releases.md. */
+/** Registers, lists and revokes workers. See docs/reference/releases.md. */
 import { listWorkers, WORKER_KINDS, WORKER_STATUSES } from '../../../../engine/store/queries/workers.ts';
 import { callerOf } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';

@@ -1,4 +1,4 @@
-/** Routes of runs and their steps. See docs/runs.md. */
+/** Routes of runs and their steps. See docs/reference/runs.md. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
