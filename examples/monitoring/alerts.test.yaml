@@ -43,4 +43,5 @@ tests:
         alertname: SutraOverloaded
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: The engine keeps refusing work with 429. See docs/reference/performance.md. }
+            exp_annotations:
+              { summary: The engine keeps refusing work with 429. See docs/reference/performance.md. }

@@ -24,14 +24,14 @@ async function follow(steps: readonly PageStep[]): Promise<string> {
 }
 
 describe('the manual', () => {
-  it('has a row for every page in the table of the README', () => {
-    const rows = [...read('README.md').matchAll(/^\| \[[^\]]+\]\(docs\/([^)#]+)\)/gm)].map(
-      ([, page]) => page,
-    );
-    const pages = readdirSync(join(projectDir, 'docs')).filter((name) => name.endsWith('.md'));
-    assert.ok(pages.includes('tutorial.md'));
+  it('links to every page from its index', () => {
+    const index = read('docs/README.md');
+    const pages = readdirSync(join(projectDir, 'docs'), { recursive: true, encoding: 'utf8' })
+      .map((path) => path.replaceAll('\\', '/'))
+      .filter((path) => path.endsWith('.md') && path !== 'README.md');
+    assert.ok(pages.includes('tutorial.md') && pages.includes('reference/errors.md'));
     assert.deepEqual(
-      pages.filter((page) => !rows.includes(page)),
+      pages.filter((page) => !index.includes(`](${page})`)),
       [],
     );
   });

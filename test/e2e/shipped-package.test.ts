@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
+import { readSources } from '../arch/source-files.ts';
 import { projectDir } from './command.ts';
 
 interface Manifest {
@@ -106,10 +107,26 @@ describe('the shipped package', () => {
     assert.deepEqual(dead, []);
   });
 
+  it('has every page and heading that a message, a comment or an example names', () => {
+    const texts = new Map(readSources());
+    for (const path of shipped) {
+      if (/\.(?:md|py|ya?ml|json|sh|m?js)$/.test(path) && !path.startsWith('dist/'))
+        texts.set(path, read(path));
+    }
+    const named = [...texts].flatMap(([path, text]) =>
+      [...text.matchAll(/\bdocs\/[\w/-]+\.md(?:#[\w-]+)?/g)].map(([link]) => ({ path, link })),
+    );
+    assert.ok(named.some(({ path }) => path.endsWith('/codes.ts')));
+    assert.deepEqual(
+      named.filter(({ link }) => deadLinks('README.md', `[page](${link})`, shipped).length > 0),
+      [],
+    );
+  });
+
   it('would have a dead link reported', () => {
     const dead = ['missing.md', '../test/run.ts', 'tutorial.md#missing', '#missing'];
     const alive = ['../examples/workers', 'tutorial.md#next-steps', '#the-q-words', 'https://example.com/'];
     const page = ['# The `q:` words', ...[...dead, ...alive].map((link) => `[\`a\`](${link})`)].join('\n');
-    assert.deepEqual(deadLinks('docs/page.md', page, shipped), dead);
+    assert.deepEqual(deadLinks('docs/README.md', page, shipped), dead);
   });
 });

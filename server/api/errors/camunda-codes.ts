@@ -13,7 +13,8 @@ export const compatCodes = {
     httpStatus: 404,
     retry: 'never',
     meaning: 'The facade does not serve this path of the other system.',
-    remedy: 'docs/reference/camunda7.md lists what is served. What is not has a counterpart below /sutra or none.',
+    remedy:
+      'docs/reference/camunda7.md lists what is served. What is not has a counterpart below /sutra or none.',
   },
   'SUTRA.COMPAT.METHOD_NOT_ALLOWED': {
     httpStatus: 405,

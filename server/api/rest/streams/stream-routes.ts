@@ -40,7 +40,9 @@ export function streamRoute(deps: StreamDeps, taskRoutes: readonly RestRoute[]):
     tag: 'external tasks',
     summary:
       'Opens a WebSocket on which a worker gets tasks, cancellations and queries, and reports outcomes.',
-    answers: { 101: jsonDoc('A WebSocket. docs/reference/streams.md describes its frames.', 'StreamFrameHead') },
+    answers: {
+      101: jsonDoc('A WebSocket. docs/reference/streams.md describes its frames.', 'StreamFrameHead'),
+    },
     codes: ['SUTRA.STREAM.UPGRADE_REQUIRED'],
     handle: async (call) => {
       const { upgrade = '', connection = '' } = call.headers;
