@@ -10,6 +10,10 @@ import { flowPackage } from './packages.ts';
 const CHROME = 'Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 Chrome/140.0 Safari/537.36';
 const FIREFOX = 'Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0';
 const APP = 'https://app.example';
+const HOOKS = { 'user-agent': 'shop-hooks/2.1' };
+const LANGUAGE = { 'accept-language': 'en' };
+const JSON_TYPE = { 'content-type': 'application/json' };
+const TOKEN = { authorization: 'Bearer abc' };
 const [ORIGIN, HOST] = ['SUTRA.HTTP.ORIGIN_REFUSED', 'SUTRA.HTTP.HOST_REFUSED'];
 
 const page = `steps:
@@ -26,7 +30,7 @@ async function start(t, env = {}) {
   // Not `fetch`, which sets the Host itself.
   const send = async (method, headers, path = method === 'GET' ? '/sutra/instances' : '/page') => {
     const [response] = await once(
-      request(engine.url + path, { method, headers, agent: false }).end(),
+      request(engine.url + path, { method, headers, agent: false }).end(headers['content-type'] && '{}'),
       'response',
     );
     const text = Buffer.concat(await response.toArray()).toString();
@@ -69,6 +73,20 @@ describe('web pages', () => {
         { host: 'localhost.app.example', 'user-agent': FIREFOX, 'x-forwarded-host': 'localhost' },
       ],
       [HOST, 'GET', { host: '127.0.0.1.app.example', 'sec-fetch-site': 'same-origin' }],
+      // Over plain HTTP a browser sends no Sec-Fetch-Site, and it may have another name.
+      [ORIGIN, 'POST', { origin: APP, 'user-agent': FIREFOX, 'content-type': 'text/plain' }],
+      [ORIGIN, 'POST', { origin: APP, 'user-agent': CHROME, ...LANGUAGE, ...JSON_TYPE, ...TOKEN }],
+      [
+        ORIGIN,
+        'POST',
+        { origin: APP, ...HOOKS, ...LANGUAGE, 'content-type': 'Text/Plain; application/json' },
+      ],
+      [ORIGIN, 'POST', { origin: APP, ...HOOKS, ...LANGUAGE, authorization: 'Basic YTpi' }],
+      [ORIGIN, 'OPTIONS', { origin: APP, ...HOOKS, 'access-control-request-method': 'PUT' }],
+      ...['null', 'http://app.example'].flatMap((origin) => [
+        [HOST, 'POST', { host: 'app.example', origin, ...HOOKS, ...LANGUAGE, ...JSON_TYPE, ...TOKEN }],
+        [HOST, 'POST', { host: 'app.example', origin, 'user-agent': CHROME, ...TOKEN }],
+      ]),
     ]);
     assert.deepEqual((await engine.get('/sutra/instances')).body.instances, []);
     await check([
@@ -85,6 +103,33 @@ describe('web pages', () => {
       ],
       [null, 'POST', { 'sec-fetch-site': 'cross-site', 'user-agent': `${CHROME} Electron/30` }],
     ]);
+  });
+
+  it('are told from programs that send an Origin, on every API and under any host name', async (t) => {
+    const { engine, send, check } = await start(t, {
+      SUTRA_COMPAT_CAMUNDA7: 'true',
+      SUTRA_COMPAT_CAMUNDA8: 'true',
+    });
+    const programs = [
+      HOOKS,
+      { ...HOOKS, 'content-type': 'text/plain' },
+      { ...HOOKS, host: 'sutra.internal' },
+      { ...HOOKS, host: 'sutra.internal', origin: 'http://sutra.internal' },
+      { ...HOOKS, origin: 'null' },
+      { ...HOOKS, ...LANGUAGE, ...JSON_TYPE },
+      { 'user-agent': CHROME, ...TOKEN },
+      JSON_TYPE,
+      TOKEN,
+    ];
+    await check(programs.map((headers) => [null, 'POST', { origin: APP, ...headers }]));
+    for (const path of ['/sutra/instances', '/engine-rest/process-definition', '/v2/topology']) {
+      const { status, headers } = await send('GET', { origin: APP, host: 'sutra.internal', ...HOOKS }, path);
+      assert.deepEqual([status, headers['access-control-allow-origin']], [200, undefined], path);
+    }
+    assert.equal(
+      (await fetch(`${engine.url}/page`, { method: 'POST', headers: { origin: APP } })).status,
+      200,
+    );
   });
 
   it('of listed origins can, under listed names', async (t) => {

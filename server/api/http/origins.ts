@@ -6,7 +6,7 @@
  * O2 A page can also point its own host name at the engine's address (DNS rebinding), and is then of the same origin. So
  *    a browser must use a name that nobody else controls: `localhost`, an IP address, or a listed name. With TLS or
  *    required authentication the attack gains nothing, and any name will do.
- * O3 A program sends none of a browser's headers. It is refused only by `sutra.http.allowed-hosts`.
+ * O3 A program is refused only by `sutra.http.allowed-hosts`, even if it sends an `Origin`.
  */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -18,6 +18,8 @@ import type { HeaderList } from './security-headers.ts';
 const UNSPOOFABLE_HOST = /^(?:(?:[^:]+\.)?localhost|\d+\.\d+\.\d+\.\d+|\[[0-9a-f:.]+\])(?::\d+)?$/;
 /** Many programs begin their name with `Mozilla/` too, but name no rendering engine. */
 const BROWSER = /^Mozilla\/.*(?:AppleWebKit|Gecko|Trident)\//;
+/** A page can send these to another origin without a preflight. Source: Fetch Standard, "CORS-safelisted request-header". */
+const FORM_TYPE = /^$|text\/plain|application\/x-www-form-urlencoded|multipart\/form-data/i;
 const PREFLIGHT_SECONDS = '600';
 
 export class Origins {
@@ -46,15 +48,15 @@ export class Origins {
   /** Null: the request may go on. */
   refusalOf({ method, url, headers }: IncomingMessage): EngineError | null {
     const isListed = this.corsHeaders(headers) !== null;
-    const isHostChecked =
-      this.#hosts !== null || (!this.#isRebindingUseless && !isListed && isBrowser(headers));
+    const isChecked = !isListed && isBrowser(method, headers);
+    const isHostChecked = this.#hosts !== null || (isChecked && !this.#isRebindingUseless);
     if (isHostChecked && !this.#isOwnHost(headers.host?.toLowerCase() ?? 'localhost')) {
       return new EngineError(
         'SUTRA.HTTP.HOST_REFUSED',
         `the host ${quoteText(headers.host ?? '')} is not listed in sutra.http.allowed-hosts`,
       );
     }
-    if (isListed || isDesktopProgram(headers) || !this.#isFromOtherOrigin(method, headers)) return null;
+    if (!isChecked || !this.#isFromOtherOrigin(method, headers)) return null;
     const page = headers.origin === undefined ? 'another origin' : quoteText(headers.origin);
     // Open admin routes have a code of their own for this, which clients of release 0.1.0 know.
     const isOpenAdmin = this.#isAdminOpen && url?.startsWith('/admin/') === true;
@@ -88,13 +90,22 @@ function isDesktopProgram({ origin, referer, 'user-agent': agent }: IncomingHttp
   return agent?.includes(' Electron/') === true && referer?.startsWith('http') !== true;
 }
 
-function isBrowser(headers: IncomingHttpHeaders): boolean {
+function isBrowser(method: string | undefined, headers: IncomingHttpHeaders): boolean {
+  const { origin, 'user-agent': agent } = headers;
   if (isDesktopProgram(headers)) return false;
-  return (
-    headers.origin !== undefined ||
-    headers['sec-fetch-site'] !== undefined ||
-    BROWSER.test(headers['user-agent'] ?? '')
-  );
+  if ((headers['sec-fetch-site'] ?? headers['access-control-request-method']) !== undefined) return true;
+  if (origin === undefined) return BROWSER.test(agent ?? '');
+  // A page can change Accept-Language, but not remove it. Node's fetch sends it too, with Sec-Fetch-Mode.
+  const hasLanguage = headers['accept-language'] !== undefined && headers['sec-fetch-mode'] === undefined;
+  // A rebinding page (O2) needs no preflight, and chooses its headers. It can also make its origin `null`.
+  const mayBeRebinding = origin === 'null' || origin.replace(/^https?:\/\//, '') === headers.host;
+  const hasToken = /^Bearer /i.test(headers.authorization ?? '') || headers['x-api-key'] !== undefined;
+  if (BROWSER.test(agent ?? '')) return hasLanguage || mayBeRebinding || !hasToken;
+  if (hasLanguage && mayBeRebinding) return true;
+  // Its user may have changed or removed the browser's name. A request that needs a preflight cannot be from a page,
+  // because we refuse the preflight.
+  const isForm = /^(?:GET|HEAD|POST)$/.test(method ?? '') && FORM_TYPE.test(headers['content-type'] ?? '');
+  return isForm && !hasToken && (hasLanguage || agent === undefined);
 }
 
 /** The answer to a browser that asks whether it may send a request. Null: this is no such question. */
