@@ -7,7 +7,7 @@
  * L3 Nothing that may hold a secret is in a message or in `entries`.
  * L4 The only module that reads the process's environment.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { EngineError } from '../base/engine-error.ts';
 import type { Finding, Place } from '../base/engine-error.ts';
@@ -15,6 +15,7 @@ import { nearest } from '../base/nearest.ts';
 import { quoteText } from '../base/quote-text.ts';
 import type { configCodes } from './codes.ts';
 import { contradictions } from './contradictions.ts';
+import { findDefaultFile } from './default-file.ts';
 import { parseValue } from './parse-value.ts';
 import type { SettingRow } from './rows/row.ts';
 import { environmentName, isSettingKey, settingKeys, settingRows } from './schema.ts';
@@ -103,7 +104,6 @@ export function processEnvironment(): Environment {
 }
 
 const FILE_VARIABLE = 'SUTRA_CONFIG';
-const DEFAULT_FILE = 'sutra.yaml';
 /** Variables of the test programs; the engine does not read them. */
 const TEST_PREFIX = 'SUTRA_TEST_';
 
@@ -160,11 +160,7 @@ class Loader {
       this.#fault('SUTRA.CONFIG.FILE_UNREADABLE', `${FILE_VARIABLE} is empty: name a file or unset it`, {});
       return null;
     }
-    const [found = DEFAULT_FILE, ...others] = named === undefined ? defaultFiles(this.#cwd) : [named];
-    this.#warnings.push(
-      ...others.map((other) => `${other} is not read, because ${found} is; remove one of them`),
-    );
-    const file = resolve(this.#cwd, found);
+    const file = resolve(this.#cwd, named ?? findDefaultFile(this.#cwd, this.#warnings));
     let content: Buffer;
     try {
       content = readFileSync(file);
@@ -305,17 +301,6 @@ class Loader {
 /** A URL under the wrong key, or in broken YAML, would be quoted with its password. Our own example stays. */
 function hideDatabaseUrl(message: string): string {
   return message.replace(/(postgres(?:ql)?:\/\/)(?!user:password@|\s).*/is, '$1***');
-}
-
-/** The names in `cwd` that spell the default file in any case, also with `.yml`. The exact name comes first. */
-function defaultFiles(cwd: string): string[] {
-  try {
-    const names = readdirSync(cwd).filter((name) => /^sutra\.ya?ml$/i.test(name));
-    return names.sort().sort((one, other) => Number(other === DEFAULT_FILE) - Number(one === DEFAULT_FILE));
-  } catch {
-    // A folder that cannot be listed may still hold a readable sutra.yaml.
-    return [];
-  }
 }
 
 function describePlace(place: Place): string {

@@ -36,6 +36,38 @@ test('sutra.yaml wins over sutra.yml, which is named', () => {
   assert.deepEqual(warnings, ['sutra.yml is not read, because sutra.yaml is; remove one of them']);
 });
 
+for (const [what, text] of Object.entries({
+  'a Compose file': 'services:\n  sutra:\n    image: sutra\n    ports: [8080]\n',
+  'Helm values': 'sutra:\n  image: { tag: 1 }\n  replicas: 2\n',
+  'Kubernetes manifests': 'kind: Service\n---\nkind: Deployment\n',
+  'a playbook': '- hosts: sutra\n',
+  'a template': '{{ if .Values.on }}\n\tname: [\n',
+  'the settings of another server': 'cluster.name: sutra\nhttp.port: 9200\n',
+})) {
+  test(`a sutra.yml of another program is passed over with a warning: ${what}`, () => {
+    const { file, warnings } = load({ 'sutra.yml': text });
+    assert.equal(file, null);
+    assert.match(warnings.join(), /^sutra.yml is not read, because it has no setting of the engine/);
+    assert.equal(load({ 'SUTRA.yml': text, 'sutra.yml': yaml }).settings.http.port, 9090);
+    assert.throws(() => load({ 'sutra.yaml': text }), { code: 'SUTRA.CONFIG.INVALID' });
+    assert.throws(() => load({ 'sutra.yml': text }, { SUTRA_CONFIG: 'sutra.yml' }), {
+      code: 'SUTRA.CONFIG.INVALID',
+    });
+  });
+}
+
+test('a mistake in a sutra.yml that is meant for the engine stops the start', () => {
+  for (const text of [
+    'sutra:\n  htp:\n    port: 1\n',
+    'sutra.http.port: many\n',
+    'sutra.http.port: 1\nservices: 2\n',
+    'datasource:\n  url: postgres://db/sutra\n',
+    '# Settings\nsutra:\n\thttp: [\n',
+    Buffer.from('\ufeffsutra: [\n', 'utf16le'),
+  ])
+    assert.throws(() => load({ 'sutra.yml': text }), { code: 'SUTRA.CONFIG.INVALID' }, String(text));
+});
+
 test('an env file with CRLF gives values and secrets without the carriage return', () => {
   const env = {
     SUTRA_CONFIG: 'my.yaml\r',
