@@ -65,7 +65,7 @@ const SETTINGS: readonly Setting[] = [
     env: { SUTRA_DATASOURCE_POOL_MAX: count },
     parts: PARTS,
   })),
-  // Not below what this load has under way at once: refusals are the subject of `overload.ts`.
+  // Not below what this load has under way at once: refusals are the subject of `overload/run.ts`.
   ...['200', '1000'].map((count): Setting => ({
     name: `max-in-flight ${count}`,
     env: { SUTRA_INTAKE_MAX_IN_FLIGHT: count },

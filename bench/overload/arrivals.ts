@@ -1,6 +1,6 @@
 /**
  * Orders that arrive at a fixed rate, whatever the engine answers, as a process of its own (an open loop). An order for
- * which no connection is free is not sent and counted. Talks with `overload.ts` over the channel of `fork`.
+ * which no connection is free is not sent and counted. Talks with `run.ts` over the channel of `fork`.
  *
  * Latencies begin at the instant at which the order was to arrive, not at which it was sent: a client that was late
  * because the engine was slow must not hide it.

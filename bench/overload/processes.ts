@@ -1,4 +1,4 @@
-/** The load's processes, seen from `overload.ts`: what they have counted so far, and how they ended. */
+/** The load's processes, seen from `run.ts`: what they have counted so far, and how they ended. */
 import { fork, spawn, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { root } from '../engine-process.ts';

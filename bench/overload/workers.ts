@@ -1,6 +1,6 @@
 /**
  * Workers that go on whatever the engine answers, as a process of its own: a refused completion is sent again after
- * `Retry-After`. Talks with `overload.ts` over the channel of `fork`; any message from there ends the work.
+ * `Retry-After`. Talks with `run.ts` over the channel of `fork`; any message from there ends the work.
  */
 import { performance } from 'node:perf_hooks';
 import { HttpClient, type HttpAnswer } from '../http-client.ts';

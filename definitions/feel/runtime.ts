@@ -1,7 +1,7 @@
 /**
  * What expressions compute with, and what a computation is given.
  *
- * R1 A FEEL value is immutable. What variables hold (`Value` of ../value.ts) is used as it is, never copied.
+ * R1 A FEEL value is immutable. What variables hold (`Value` of values/value.ts) is used as it is, never copied.
  * R2 A wrong argument or operand gives null and a warning, never an exception; only the budget throws.
  */
 import type { FeelNumber } from '../values/number.ts';

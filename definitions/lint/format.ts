@@ -1,5 +1,5 @@
 /**
- * Findings as text, for people, and as JSON, for programs. SARIF is in lint-sarif.ts.
+ * Findings as text, for people, and as JSON, for programs. SARIF is in sarif.ts.
  *
  * T1 A finding is one line that editors can read, `file:line:column severity code message`; what a message holds
  *    cannot begin another one.

@@ -32,7 +32,7 @@ function spelledBy(literal: string): Spelled | null {
   return { sign, digits, exponent };
 }
 
-/** Far inside of what a JS number may hold by N1 of feel/number.ts, and most numbers are. */
+/** Far inside of what a JS number may hold by N1 of number.ts, and most numbers are. */
 const USUAL_EXPONENT = 100;
 
 function isUsual({ digits, exponent }: Spelled): boolean {

@@ -4,7 +4,7 @@
  * V1 A value is immutable data: `null`, boolean, number, string, `Temporal`, list or context.
  * V2 A value survives `decodeValue(JSON.parse(encodeValue(v)))` unchanged, types included.
  * V3 No operation here reads or writes a prototype: `__proto__` is a key like any other.
- * V4 Numbers are canonical (feel/number.ts, N1): a `Decimal` is a number that no JS number may stand for.
+ * V4 Numbers are canonical (number.ts, N1): a `Decimal` is a number that no JS number may stand for.
  */
 import { isFeelNumber, type FeelNumber } from './number.ts';
 

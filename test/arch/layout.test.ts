@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { readSources } from './source-files.ts';
+import { readSources, type Sources } from './source-files.ts';
 
 const MAX_LOOSE_FILES = 30;
 const sources = readSources();
@@ -23,4 +23,34 @@ test('canary: a folder with one file too many is found, and its sub-folders do n
   const files = (folder, length) => Array.from({ length }, (_, index) => `${folder}/${index}.ts`);
   const paths = [...files('cli', 31), ...files('base', 30), ...files('base/http', 30)];
   assert.deepEqual(crowdedFolders(paths), ['cli has 31 files']);
+});
+
+const COMMENT = /^\s*(?:\/\/|\/?\*).*/gm;
+const FILE_NAME = /(?<![\w*./<>{}-])(?:\.\.?\/)*\w[\w./-]*\.tsx?\b/g;
+
+/** A comment may name a file from its own folder, or by any end of its path. Released migrations cannot be edited. */
+function goneFiles(all: Sources): string[] {
+  const paths = [...all.keys()].map((path) => `/${path}`);
+  return [...all]
+    .filter(([path]) => !path.includes('/migrations/'))
+    .flatMap(([path, text]) =>
+      (text.match(COMMENT)?.join('\n').match(FILE_NAME) ?? [])
+        .filter(
+          (name) => !all.has(join(dirname(path), name)) && !paths.some((each) => each.endsWith(`/${name}`)),
+        )
+        .map((name) => `${path} names ${name}`),
+    );
+}
+
+test('no comment names a source file that is gone', () => {
+  assert.deepEqual(goneFiles(sources), []);
+});
+
+test('canary: a comment that names a missing file is found', () => {
+  const text = '/**\n * See `b.ts`, store/b.ts, ../store/b.ts and core/b.ts.\n */\n// As in gone.ts.';
+  const all = new Map([
+    ['engine/core/a.ts', text],
+    ['engine/store/b.ts', ''],
+  ]);
+  assert.deepEqual(goneFiles(all), ['engine/core/a.ts names core/b.ts', 'engine/core/a.ts names gone.ts']);
 });

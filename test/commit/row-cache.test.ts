@@ -1,4 +1,4 @@
-/** When a batch is given what is remembered. What then becomes of it is in `remembered-turns.test.ts`. */
+/** When a batch is given what is remembered. */
 import assert from 'node:assert/strict';
 import { beforeEach, describe, it } from 'node:test';
 import { knownOf } from '../../engine/commit/read/read-set.ts';

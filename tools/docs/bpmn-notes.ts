@@ -1,6 +1,6 @@
 /**
  * What the reference page of BPMN says about elements beside their status, which is the compiler's own.
- * `test/arch/bpmn-page.test.ts` holds every key against the compiler's table.
+ * `test/definitions/bpmn/bpmn-page.test.ts` holds every key against the compiler's table.
  */
 
 /** By the name of an element that is executed or documents. */

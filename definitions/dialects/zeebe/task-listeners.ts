@@ -1,4 +1,4 @@
-/** Camunda 8's task listeners. They run as engine/core/semantics/task-listeners.ts says. */
+/** Camunda 8's task listeners. They run as engine/core/semantics/task-changes.ts says. */
 import { bpmnChildren } from '../../bpmn/read/context.ts';
 import { TASK_LISTENER_EVENTS, type TaskListenerEvent } from '../../model/user-task.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';

@@ -3,7 +3,7 @@
  * for a call, and the tasks of those calls.
  *
  * M1 The cache is optimistic. A batch that uses a row has the database confirm it first, in the same transaction
- *    (`turn-confirm.ts`). Other replicas, operators and failed commits therefore need not invalidate the cache.
+ *    (`store/instances/confirm.ts`). Other replicas, operators and failed commits therefore need not invalidate the cache.
  * M2 A batch removes the rows that it concerns, whether or not it uses them. A concurrent batch then reads them from the
  *    database and finds them locked.
  * M3 Memory is bounded: the oldest rows are evicted first.

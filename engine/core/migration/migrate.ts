@@ -6,7 +6,7 @@
  * M2 A token stays in its scope, at a node of the same kind that does the same work. What it waits for there is kept as
  *    it is: a timer its time, a call its key, a message its aliases.
  * M3 Of the events around it, those that both models have are kept, those that are gone are withdrawn, and new ones are
- *    armed now (N1 to N3 in migrate-events.ts).
+ *    armed now (N1 to N3 in events.ts).
  * M4 Numbers, variables and aliases stay. To a model with the same elements, nothing changes but the deployment.
  * M5 Called processes of the same deployment go along; those of others stay as they are.
  * M6 A failed instance stays failed, with its failure: what it can do in the new model is found out when it is retried.

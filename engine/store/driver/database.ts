@@ -1,6 +1,6 @@
 /**
  * What the engine needs of PostgreSQL, whether it is a server (`pg-database.ts`) or the embedded one
- * (`embedded-database.ts`). Both give the same types: `bigint` and `count` as numbers (refused beyond
+ * (`embedded/database.ts`). Both give the same types: `bigint` and `count` as numbers (refused beyond
  * 2^53), `timestamptz` as `Date`, `bytea` as `Buffer`, `jsonb` as parsed JSON, `uuid` as string; the whole
  * table, and what may be bound, is in `database-values.ts`. JSON is bound as its text.
  *

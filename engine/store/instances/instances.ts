@@ -1,4 +1,4 @@
-/** Instance rows as a turn's commit uses them: lock, drop; all set-based. What it writes is in `turn-writes.ts`. */
+/** Instance rows as a turn's commit uses them: lock, drop; all set-based. What it writes is in `writes.ts`. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { StoredReply } from './inbox.ts';
 

@@ -5,7 +5,7 @@
  * A plain hash would confirm a guess at the content. So an encrypted row has a keyed hash of the id as its key, and is looked
  * for under each key of the cipher.
  *
- * Rows are found by the whole key and deleted at their address, as parts are (instance-parts.ts).
+ * Rows are found by the whole key and deleted at their address, as parts are (parts.ts).
  */
 import { createHash } from 'node:crypto';
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';

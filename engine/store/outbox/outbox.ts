@@ -1,6 +1,6 @@
 /**
  * The outbox table as a turn's commit uses it: insert what the turn sends, lock and delete what it settles.
- * How rows leave is in `outbox-delivery.ts`, what a person does with poisoned ones in `outbox-repair.ts`.
+ * How rows leave is in `delivery.ts`, what a person does with poisoned ones in `repair.ts`.
  *
  * A row is `open` until it is delivered (then it is deleted) or `poisoned` (then a person decides). A
  * poisoned row is not there for a turn.

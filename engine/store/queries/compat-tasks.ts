@@ -1,6 +1,6 @@
 /**
  * What facades of other systems read of external tasks: filtered lists with offsets, as their clients ask for them. Our
- * own lists (operate-tasks.ts) have cursors.
+ * own lists (tasks.ts) have cursors.
  *
  * I1 Never a lock token or its hash, and no body.
  * I2 An offset is of the list as it is now: rows that come or go between pages shift it.

@@ -1,6 +1,6 @@
 /**
  * What a turn's commit does to parked tasks: check and lock what it completes; hold what belongs to a failed instance.
- * That completed tasks go and leave a receipt is in `turn-writes.ts`, what is withdrawn in `withdrawals.ts`.
+ * That completed tasks go and leave a receipt is in `instances/writes.ts`, what is withdrawn in `withdrawals.ts`.
  *
  * S1 Every function runs on the turn's own connection: it holds or falls with the turn.
  * S2 Locking never waits (`SKIP LOCKED`): a row that is locked elsewhere is answered as absent, and

@@ -1,8 +1,8 @@
 /**
  * The life of a parked task outside a turn: parked by the relay, given back, failed by its worker,
- * repaired by an operator. Fetching is in `external-tasks-fetch.ts`, what a holder does with its lock in
- * `external-tasks-lock.ts`, failure in `external-tasks-failure.ts`, completion in `external-tasks-settle.ts`, what an
- * operator changes in `external-tasks-adjust.ts`.
+ * repaired by an operator. Fetching is in `fetch.ts`, what a holder does with its lock in
+ * `lock.ts`, failure in `failure.ts`, completion in `settle.ts`, what an
+ * operator changes in `adjust.ts`.
  *
  *            park                fetch                    complete, withdraw, discard
  *   outbox ───────► open, free ─────────► open, locked ─────────────────────────────► gone (+ receipt)

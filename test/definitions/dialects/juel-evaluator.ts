@@ -2,7 +2,7 @@
  * What JUEL gives, by its own rules, for the trees and data of the property tests: what translations are compared with.
  *
  * It throws `Fails` where JUEL does, and `Differs` where the result is one of those that are known to differ
- * (juel-differences.ts).
+ * (juel-differences.test.ts).
  */
 import type { JuelBinaryOperator, JuelNode, JuelPart } from '../../../definitions/dialects/juel/tree.ts';
 

@@ -1,4 +1,4 @@
-/** Where the characters of YAML scalars are. The numbers are those at the top of yaml-scalar-places.ts. */
+/** Where the characters of YAML scalars are. The numbers are those at the top of yaml/scalar-places.ts. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';

@@ -117,7 +117,7 @@ for (const target of testDatabases()) {
       const byElement = Object.fromEntries(jobs.map(({ elementId, variables }) => [elementId, variables]));
       assert.deepEqual(byElement, {
         asText: { payload: 'grüße' },
-        // The test reads JSON as any client does; the digits on the wire are looked at in camunda8-requests.test.ts.
+        // The test reads JSON as any client does; the digits on the wire are looked at in requests.test.ts.
         asNumber: { payload: 12345678901234567000 },
         asList: { payload: [1, 2] },
       });
