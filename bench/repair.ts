@@ -47,7 +47,7 @@ async function measureRetries(databaseUrl: string): Promise<string> {
   const load = new Load(engine);
   await sleep(3_000);
   const [aloneCount, startedAt] = [load.sentCount, performance.now()];
-  await runCommand('retry', '--process', 'failing', '--url', engine.url);
+  await runCommand('instance', 'retry', '--process', 'failing', '--url', engine.url);
   const seconds = (performance.now() - startedAt) / 1_000;
   const meanwhile = (load.sentCount - aloneCount) / seconds;
   await load.end();

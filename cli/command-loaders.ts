@@ -4,7 +4,6 @@
  */
 import type { Command } from 'commander';
 
-/** In the order in which they are listed. */
 const loaders: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['serve', async () => (await import('./serve-command.ts')).serveCommand()],
   ['create', async () => (await import('./create-command.ts')).createCommand()],
@@ -16,18 +15,43 @@ const loaders: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['config', async () => (await import('./config-command.ts')).configCommand()],
   ['db', async () => (await import('./db-command.ts')).dbCommand()],
   ['work', async () => (await import('./work/work-command.ts')).workCommand()],
+  ['completion', async () => (await import('./completion-command.ts')).completionCommand(listedCommands)],
 ]);
 
-/**
- * What is needed to parse a command line.
- * @param word its first: the name of a command, or anything else, for which all are needed to help or to suggest one
- */
-export async function commandsFor(word: string | undefined): Promise<readonly Command[]> {
-  if (word === '--version' || word === '-V') return [];
-  const load = word === undefined ? undefined : loaders.get(word);
-  if (load !== undefined) return [await load()];
-  const operating = (await import('./operate/commands.ts')).operateCommands();
-  if (operating.some((command) => command.name() === word)) return operating;
-  const others = await Promise.all([...loaders.values()].map((loadOne) => loadOne()));
-  return [...others, ...operating];
+/** The tree of commands as the help shows it. */
+export async function listedCommands(): Promise<readonly Command[]> {
+  const { groupedCommands } = await import('./operate/commands.ts');
+  return [...(await Promise.all([...loaders.values()].map((load) => load()))), ...groupedCommands()];
+}
+
+/** Every spelling that works, the former ones too. */
+export async function everyCommand(): Promise<readonly Command[]> {
+  return [...(await listedCommands()), ...(await import('./operate/commands.ts')).formerCommands()];
+}
+
+export interface CommandLine {
+  /** As many as are needed to parse the words. */
+  readonly commands: readonly Command[];
+  readonly words: readonly string[];
+}
+
+/** @param words those after `sutra` */
+export async function readCommandLine(words: readonly string[]): Promise<CommandLine> {
+  const [name = '', ...rest] = words;
+  if (['--version', '-V', '--help', '-h'].includes(name)) return { commands: [], words };
+  if (name === '--' && rest[0] !== undefined) {
+    const line = await readCommandLine(rest);
+    return { commands: line.commands, words: [name, ...line.words] };
+  }
+  if (name === 'help' && rest[0] !== undefined) {
+    const { commands } = await readCommandLine(rest.slice(0, 1));
+    const hasVerb = commands.length === 1 && commands[0]?.commands.some((verb) => verb.name() === rest[1]);
+    return { commands, words: hasVerb === true ? [...rest.slice(0, 2), '--help'] : words };
+  }
+  const load = loaders.get(name);
+  if (load !== undefined) return { commands: [await load()], words };
+  const found = (await import('./operate/spelling.ts')).findSpelling(name, rest);
+  // An unknown word needs all commands, so that the nearest can be suggested.
+  if (found === null) return { commands: await listedCommands(), words };
+  return { commands: [found.command], words: [name, ...found.words] };
 }

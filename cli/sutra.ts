@@ -1,18 +1,20 @@
 #!/usr/bin/env node
 /** The `sutra` command. Each sub-command is a file of its own; exit codes are in docs/reference/cli.md. */
 import { Command } from 'commander';
-import { commandsFor } from './command-loaders.ts';
+import { readCommandLine } from './command-loaders.ts';
 import { reportFailure } from './failure.ts';
+import { overview } from './overview.ts';
 import { packageVersion } from './version.ts';
 
 const program = new Command('sutra')
-  .description('A BPMN workflow engine whose work is pulled by workers.')
   .version(packageVersion())
+  .configureHelp({ formatHelp: overview })
   .showHelpAfterError('(see sutra --help)');
 
 try {
-  for (const command of await commandsFor(process.argv[2])) program.addCommand(command);
-  await program.parseAsync();
+  const { commands, words } = await readCommandLine(process.argv.slice(2));
+  for (const command of commands) program.addCommand(command);
+  await program.parseAsync(words, { from: 'user' });
 } catch (error) {
   reportFailure(error);
 }

@@ -1,8 +1,4 @@
-/**
- * `sutra retry`, `retry-task`, `requeue-delivery`, `replay`, `cancel`, `discard-task`, `discard-delivery`,
- * `discard-dead-letter`, `discard-message`: changes to what is named by its ids or, where no instance waits for it, to all that a filter
- * finds.
- */
+/** Retrying, requeueing, replaying, cancelling and discarding: of what is named by its ids, or of all that a filter finds. */
 import { Argument, InvalidArgumentError, type Command } from 'commander';
 import {
   deadLetterColumns,
@@ -27,7 +23,7 @@ import { DEFAULT_CONCURRENCY, runChange, type ChangeCommand, type ChangeOptions 
 const MAX_CONCURRENCY = 64;
 
 const retry: ChangeCommand = {
-  name: 'retry',
+  name: 'instance retry',
   description: 'Run failed instances again from where they failed, once the cause is gone.',
   noun: 'instance',
   idField: 'instanceId',
@@ -41,7 +37,7 @@ const retry: ChangeCommand = {
   },
 };
 const retryTask: ChangeCommand = {
-  name: 'retry-task',
+  name: 'task retry',
   description: 'Give terminal tasks a new failure budget, so that workers fetch them again.',
   noun: 'task',
   idField: 'taskId',
@@ -57,7 +53,7 @@ const retryTask: ChangeCommand = {
   },
 };
 const requeueDelivery: ChangeCommand = {
-  name: 'requeue-delivery',
+  name: 'delivery requeue',
   description: 'Have poisoned deliveries tried again at once.',
   noun: 'delivery',
   idField: 'deliveryId',
@@ -76,7 +72,7 @@ const foundDeadLetters: ChangeCommand['found'] = {
   columns: deadLetterColumns,
 };
 const replay: ChangeCommand = {
-  name: 'replay',
+  name: 'dead-letter replay',
   description: 'Take dead letters in as if they came now, once the cause is gone.',
   noun: 'dead letter',
   idField: 'deadLetterId',
@@ -84,7 +80,7 @@ const replay: ChangeCommand = {
   found: foundDeadLetters,
 };
 const discardDeadLetter: ChangeCommand = {
-  name: 'discard-dead-letter',
+  name: 'dead-letter discard',
   description: 'Remove dead letters for good.',
   noun: 'dead letter',
   idField: 'deadLetterId',
@@ -92,7 +88,7 @@ const discardDeadLetter: ChangeCommand = {
   found: foundDeadLetters,
 };
 const discardMessage: ChangeCommand = {
-  name: 'discard-message',
+  name: 'message discard',
   description: 'Remove buffered messages, so that no instance receives them.',
   noun: 'message',
   idField: 'messageId',
@@ -100,7 +96,7 @@ const discardMessage: ChangeCommand = {
   found: { route: messageList, state: {}, filters: messageFilters, columns: messageColumns },
 };
 const cancel: ChangeCommand = {
-  name: 'cancel',
+  name: 'instance cancel',
   description: 'End instances where they are; their tasks, timers and deliveries go with them.',
   noun: 'instance',
   idField: 'instanceId',
@@ -108,14 +104,14 @@ const cancel: ChangeCommand = {
     client.post(`/sutra/instances/${id}/cancel`, reason === undefined ? undefined : { reason }),
 };
 const discardTask: ChangeCommand = {
-  name: 'discard-task',
+  name: 'task discard',
   description: 'Remove tasks for good, whatever their state; their instances keep waiting.',
   noun: 'task',
   idField: 'taskId',
   send: (client, id) => client.delete(`/admin/external-tasks/${id}`),
 };
 const discardDelivery: ChangeCommand = {
-  name: 'discard-delivery',
+  name: 'delivery discard',
   description: 'Remove poisoned deliveries for good; an instance that waits for an answer keeps waiting.',
   noun: 'delivery',
   idField: 'deliveryId',

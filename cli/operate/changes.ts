@@ -71,7 +71,7 @@ export function resultLine(result: ChangeResult): string {
   if (error !== null) {
     return `${id}  ${isUnknown(result) ? 'unknown' : 'refused'}: ${onOneLine(error.detail)} [${error.code}]`;
   }
-  if (!isDone(result)) return `${id}  failed again: sutra instance ${id}`;
+  if (!isDone(result)) return `${id}  failed again: sutra instance show ${id}`;
   const status = (answer === null ? null : textOf(answer, 'status'))?.toLowerCase() ?? 'done';
   return `${id}  ${result.done === undefined ? '' : `${result.done}, `}${status}`;
 }

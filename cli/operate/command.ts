@@ -29,11 +29,20 @@ const unreachable: ReadonlySet<string> = new Set<CliCode>([
   'SUTRA.CLI.ANSWER_UNEXPECTED',
 ]);
 
-/** A command with the common options. Of a wrong command line it says so with exit code 2. */
+/**
+ * A command with the common options.
+ * @param name its noun and verb as `nouns.ts` has them, such as `task show`, or a single word
+ */
 export function operateCommand(name: string): Command {
-  return withEngineOptions(new Command(name))
-    .helpGroup('Commands for a running engine:')
-    .option('--json', "one JSON document with the names of the engine's routes")
+  return withEngineOptions(bareCommand(name)).option(
+    '--json',
+    "one JSON document with the names of the engine's routes",
+  );
+}
+
+/** A command that answers a wrong command line with exit code 2. */
+export function bareCommand(name: string): Command {
+  return new Command(name)
     .showHelpAfterError(`(see sutra ${name} --help)`)
     .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE));
 }

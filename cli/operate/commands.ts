@@ -1,10 +1,13 @@
-/** The commands that talk to a running engine, in the order in which they are listed. */
+/** Arranges the commands for a running engine as `nouns.ts` says: under their nouns, or under their former names. */
 import type { Command } from 'commander';
+import { InvariantError } from '../../base/invariant-error.ts';
 import { changeCommands } from './change-commands.ts';
+import { bareCommand } from './command.ts';
 import { contractCommands } from './contract-commands.ts';
 import { listCommands } from './list-commands.ts';
 import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
+import { nouns } from './nouns.ts';
 import { principalCommands } from './principal-commands.ts';
 import { releaseCommands } from './release-commands.ts';
 import { runCommands } from './run-commands.ts';
@@ -12,6 +15,7 @@ import { serviceCommands } from './service-commands.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
 import { userTaskCommands } from './user-task-commands.ts';
 
+/** Each is named by its whole spelling, such as `task show`. Every call makes new ones. */
 export function operateCommands(): readonly Command[] {
   return [
     ...listCommands(),
@@ -28,4 +32,31 @@ export function operateCommands(): readonly Command[] {
     ...contractCommands(),
     ...serviceCommands(),
   ];
+}
+
+/** A command for each noun, with its verbs below it, and the few commands that are a single word. */
+export function groupedCommands(): readonly Command[] {
+  const commands = operateCommands();
+  const groups = Object.entries(nouns).map(([noun, { description, verbs }]) => {
+    const group = bareCommand(noun).description(description).helpCommand(false);
+    for (const verb of Object.keys(verbs)) group.addCommand(renamed(commands, `${noun} ${verb}`, verb));
+    return group;
+  });
+  return [...groups, ...commands.filter((command) => command.parent === null)];
+}
+
+/** The same commands under their former names. Some of those are nouns too, such as `instance`. */
+export function formerCommands(): readonly Command[] {
+  const commands = operateCommands();
+  return Object.entries(nouns).flatMap(([noun, { verbs }]) =>
+    Object.entries(verbs).flatMap(([verb, former]) =>
+      former === null ? [] : [renamed(commands, `${noun} ${verb}`, former)],
+    ),
+  );
+}
+
+function renamed(commands: readonly Command[], spelling: string, name: string): Command {
+  const command = commands.find((each) => each.name() === spelling);
+  if (command === undefined) throw new InvariantError(`no command is named ${spelling}`);
+  return command.name(name);
 }

@@ -1,4 +1,4 @@
-/** `sutra resolve-task`, `block` and `attempts`: what people do about work that must not run twice. */
+/** `sutra task resolve` and `sutra instance block|attempts`: what people do about work that must not run twice. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/values/exact-json.ts';
 import { rowsOf, shown, textOf, type Row } from '../client/row.ts';
@@ -27,7 +27,7 @@ export function contractCommands(): readonly Command[] {
 }
 
 function resolveCommand(): Command {
-  const command = operateCommand('resolve-task')
+  const command = operateCommand('task resolve')
     .description('End a terminal task with the outcome that you found at its target; it is not run again.')
     .argument('<id>', 'the task', uuid)
     .addOption(
@@ -64,7 +64,7 @@ function resultOf(text: string): NonNullable<ResolveOptions['result']> {
 }
 
 function blockCommand(): Command {
-  return operateCommand('block')
+  return operateCommand('instance block')
     .description('Stop an instance permanently and end the locks of its tasks. This cannot be undone.')
     .argument('<id>', 'the instance', uuid)
     .requiredOption('--reason <text>', 'why; kept with the block')
@@ -93,7 +93,7 @@ const attemptColumns: readonly Column<Row>[] = [
 ];
 
 function attemptsCommand(): Command {
-  return operateCommand('attempts')
+  return operateCommand('instance attempts')
     .description("List the receipts and lost locks of an instance's tasks that have a contract.")
     .argument('<id>', 'the instance', uuid)
     .action((id: string, options: OperateOptions) =>

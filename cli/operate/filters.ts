@@ -65,7 +65,7 @@ export const instanceFilters: readonly Filter[] = [
   },
 ];
 
-/** Of what `sutra retry` runs again. */
+/** Of what `sutra instance retry` runs again. */
 export const failedInstanceFilters: readonly Filter[] = [...whichFailed, ...whichInstances];
 
 export const taskFilters: readonly Filter[] = [
@@ -82,7 +82,7 @@ export const taskFilters: readonly Filter[] = [
   },
 ];
 
-/** Of what `sutra retry-task` gives a new budget. */
+/** Of what `sutra task retry` gives a new budget. */
 export const terminalTaskFilters: readonly Filter[] = [
   onChannel,
   atElement,
@@ -110,7 +110,7 @@ export const deliveryFilters: readonly Filter[] = [
   ofInstance,
 ];
 
-/** Of what `sutra requeue-delivery` has tried again. */
+/** Of what `sutra delivery requeue` has tried again. */
 export const poisonedDeliveryFilters: readonly Filter[] = [onChannel, atElement, ofInstance];
 
 /** Of what is listed, and of what is replayed or discarded. */
@@ -137,7 +137,7 @@ export const releaseFilters: readonly Filter[] = [
   ofModule,
 ];
 
-/** Of what `sutra revoke-worker` revokes. */
+/** Of what `sutra worker revoke` revokes. */
 export const activeWorkerFilters: readonly Filter[] = [
   asked('--release <id or digest>', 'only of this release', 'release'),
   onChannel,

@@ -162,17 +162,17 @@ export function instanceAdvice(instance: Row): readonly string[] {
   if (code === 'SUTRA.CORE.BLOCKED') return [];
   const isRetriable = textOf(instance, 'status') === 'failed' && code !== 'SUTRA.CORE.SUSPENDED';
   return [
-    ...(isRetriable ? [`sutra retry ${id}`] : []),
+    ...(isRetriable ? [`sutra instance retry ${id}`] : []),
     ...tasks.slice(0, 3).flatMap(taskAdvice),
-    ...deliveries.slice(0, 3).map((delivery) => `sutra requeue-delivery ${shown(delivery, 'id')}`),
+    ...deliveries.slice(0, 3).map((delivery) => `sutra delivery requeue ${shown(delivery, 'id')}`),
   ];
 }
 
 function taskAdvice(task: Row): readonly string[] {
   const id = shown(task, 'id');
-  if (effectOf(task) !== 'once') return [`sutra retry-task ${id}`];
+  if (effectOf(task) !== 'once') return [`sutra task retry ${id}`];
   return [
-    `sutra resolve-task ${id} --result <json>   # if its effect has happened`,
-    `sutra retry-task ${id}   # only if it has not`,
+    `sutra task resolve ${id} --result <json>   # if its effect has happened`,
+    `sutra task retry ${id}   # only if it has not`,
   ];
 }

@@ -1,5 +1,6 @@
-/** `sutra instances`, `tasks`, `incidents`, `deliveries`, `dead-letters`: what there is, as a table or as JSON. */
+/** The verb `list` of each noun, and `sutra audit`: what there is, as a table or as JSON. */
 import { Option, type Command } from 'commander';
+import type { EngineClient } from '../client/engine-client.ts';
 import { numberOf, rowsOf } from '../client/row.ts';
 import {
   auditColumns,
@@ -75,30 +76,38 @@ interface ListCommand {
   readonly summary?: { readonly route: ListRoute; readonly columns: Columns };
 }
 
+const principals: ListCommand = {
+  name: 'principal list',
+  description: 'List principals by name.',
+  route: principalList,
+  filters: [],
+  columns: principalColumns,
+};
+
 const lists: readonly ListCommand[] = [
   {
-    name: 'instances',
+    name: 'instance list',
     description: 'List process instances, newest first.',
     route: instanceList,
     filters: instanceFilters,
     columns: instanceColumns,
   },
   {
-    name: 'tasks',
+    name: 'task list',
     description: 'List external tasks, oldest first.',
     route: taskList,
     filters: taskFilters,
     columns: taskColumns,
   },
   {
-    name: 'user-tasks',
+    name: 'user-task list',
     description: 'List open user tasks, oldest first.',
     route: userTaskList,
     filters: userTaskFilters,
     columns: userTaskColumns,
   },
   {
-    name: 'incidents',
+    name: 'incident list',
     description: 'List what waits for a person, oldest first.',
     route: incidentList,
     filters: incidentFilters,
@@ -106,54 +115,48 @@ const lists: readonly ListCommand[] = [
     summary: { route: incidentSummary, columns: incidentGroupColumns },
     hint: [
       'The id is what these take, once the cause is gone:',
-      '  instance-failed    sutra instance, retry, cancel',
-      '  task-terminal      sutra task, retry-task, discard-task, resolve-task',
-      '  delivery-poisoned  sutra requeue-delivery, discard-delivery',
-      '  dead-letter        sutra dead-letter, replay, discard-dead-letter',
+      '  instance-failed    sutra instance show|retry|cancel',
+      '  task-terminal      sutra task show|retry|resolve|discard',
+      '  delivery-poisoned  sutra delivery requeue|discard',
+      '  dead-letter        sutra dead-letter show|replay|discard',
     ].join('\n'),
   },
   {
-    name: 'deliveries',
+    name: 'delivery list',
     description: 'List deliveries that have not left, oldest first.',
     route: deliveryList,
     filters: deliveryFilters,
     columns: deliveryColumns,
   },
   {
-    name: 'dead-letters',
+    name: 'dead-letter list',
     description: 'List what could not be processed at all, oldest first.',
     route: deadLetterList,
     filters: deadLetterFilters,
     columns: deadLetterColumns,
   },
   {
-    name: 'messages',
+    name: 'message list',
     description: 'List buffered messages, oldest first.',
     route: messageList,
     filters: messageFilters,
     columns: messageColumns,
   },
   {
-    name: 'runs',
+    name: 'run list',
     description: 'List runs, newest first.',
     route: { path: '/sutra/runs', field: 'runs' },
     filters: runFilters,
     columns: runColumns,
   },
   {
-    name: 'contracts',
+    name: 'contract list',
     description: 'List the contracts that are published or deployed.',
     route: { path: '/sutra/contracts', field: 'contracts' },
     filters: contractFilters,
     columns: contractColumns,
   },
-  {
-    name: 'principals',
-    description: 'List principals by name.',
-    route: principalList,
-    filters: [],
-    columns: principalColumns,
-  },
+  principals,
   {
     name: 'audit',
     description: 'List who changed what, newest first.',
@@ -162,14 +165,14 @@ const lists: readonly ListCommand[] = [
     columns: auditColumns,
   },
   {
-    name: 'releases',
+    name: 'release list',
     description: 'List the releases of workers, newest first.',
     route: releaseList,
     filters: releaseFilters,
     columns: releaseColumns,
   },
   {
-    name: 'workers',
+    name: 'worker list',
     description: 'List registered workers, and the others that have fetched within a minute.',
     route: workerList,
     filters: workerFilters,
@@ -193,7 +196,9 @@ export function listCommands(): readonly Command[] {
       .addOption(new Option('--all', 'all rows, however many').conflicts('limit'))
       .option('--cursor <text>', '`nextCursor` of a JSON answer: the rows after it, with the same filters')
       .action((options: ListOptions) =>
-        options.summary === true ? runSummary(list, options) : runList(list, options),
+        options.summary === true
+          ? runSummary(list, options)
+          : runAgainstEngine(options, (client) => printList(client, list, options)),
       );
     if (list.summary === undefined) return command;
     const summary = new Option('--summary', 'how many by kind, code, process and element, most first');
@@ -201,7 +206,7 @@ export function listCommands(): readonly Command[] {
   });
 }
 
-function runSummary({ name, filters, summary }: ListCommand, options: ListOptions): Promise<void> {
+function runSummary({ name, route, filters, summary }: ListCommand, options: ListOptions): Promise<void> {
   return runAgainstEngine(options, async (client) => {
     if (summary === undefined) throw new Error(`there is no summary of ${name}`);
     const answer = await client.get(summary.route.path, queryOf(filters, options));
@@ -211,31 +216,38 @@ function runSummary({ name, filters, summary }: ListCommand, options: ListOption
     }
     const groups = rowsOf(answer, summary.route.field);
     if (groups.length === 0) {
-      note(`no ${name}`);
+      note(`no ${plural(route)}`);
       return;
     }
     print(formatTable(groups, summary.columns(client.nowMs), terminalWidth()));
     note(
-      `${String(numberOf(answer, 'incidentCount'))} ${name}${answer['isCut'] === true ? ', also in groups that are not shown' : ''}`,
+      `${String(numberOf(answer, 'incidentCount'))} ${plural(route)}${answer['isCut'] === true ? ', also in groups that are not shown' : ''}`,
     );
   });
 }
 
-function runList(list: ListCommand, options: ListOptions): Promise<void> {
-  return runAgainstEngine(options, async (client) => {
-    const query = { ...queryOf(list.filters, options), cursor: options.cursor };
-    const limit = options.all === true ? null : options.limit;
-    const { rows, nextCursor } = await readRows(client, list.route, query, limit);
-    if (options.json === true) {
-      printJson({ [list.route.field]: rows, nextCursor });
-      return;
-    }
-    if (rows.length === 0) {
-      note(`no ${list.route.field.replace(/[A-Z]/g, (capital) => ` ${capital.toLowerCase()}`)}`);
-      return;
-    }
-    print(formatTable(rows, list.columns(client.nowMs), terminalWidth()));
-    if (nextCursor !== null) note(`${String(rows.length)} are shown; there are more: --limit, --all`);
-    if (list.hint !== undefined) note(`\n${list.hint}`);
-  });
+/** Prints what `sutra principal list` prints without flags. */
+export function listPrincipals(client: EngineClient, options: OperateOptions): Promise<void> {
+  return printList(client, principals, { ...options, limit: DEFAULT_LIMIT });
+}
+
+async function printList(client: EngineClient, list: ListCommand, options: ListOptions): Promise<void> {
+  const query = { ...queryOf(list.filters, options), cursor: options.cursor };
+  const limit = options.all === true ? null : options.limit;
+  const { rows, nextCursor } = await readRows(client, list.route, query, limit);
+  if (options.json === true) {
+    printJson({ [list.route.field]: rows, nextCursor });
+    return;
+  }
+  if (rows.length === 0) {
+    note(`no ${plural(list.route)}`);
+    return;
+  }
+  print(formatTable(rows, list.columns(client.nowMs), terminalWidth()));
+  if (nextCursor !== null) note(`${String(rows.length)} are shown; there are more: --limit, --all`);
+  if (list.hint !== undefined) note(`\n${list.hint}`);
+}
+
+function plural({ field }: ListRoute): string {
+  return field.replace(/[A-Z]/g, (capital) => ` ${capital.toLowerCase()}`);
 }

@@ -1,4 +1,4 @@
-/** `sutra migrate`: lets instances go on with another deployment, or says for each whether it can. */
+/** `sutra instance migrate`: lets instances go on with another deployment, or says for each whether it can. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import type { EngineClient } from '../client/engine-client.ts';
 import { textOf, type Row } from '../client/row.ts';
@@ -18,7 +18,7 @@ const ofStatus: Filter = {
 };
 
 const migrate: ChangeCommand = {
-  name: 'migrate',
+  name: 'instance migrate',
   description: 'Let running and failed instances go on with another deployment, their tasks included.',
   noun: 'instance',
   idField: 'instanceId',

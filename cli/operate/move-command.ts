@@ -1,4 +1,4 @@
-/** `sutra move`: puts a token of an instance somewhere else, or says what that would do. */
+/** `sutra instance move`: puts a token of an instance somewhere else, or says what that would do. */
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { isRow, rowOf, textOf, type Row } from '../client/row.ts';
@@ -26,7 +26,7 @@ interface MoveOptions extends OperateOptions {
 }
 
 export function moveCommand(): Command {
-  return operateCommand('move')
+  return operateCommand('instance move')
     .description('Put a token of an instance at another element of the same process or sub-process.')
     .argument('<id>', 'the instance', uuid)
     .requiredOption('--from <element>', 'the element where the token is')
@@ -62,7 +62,7 @@ function report(id: string, answer: Row, { json, dryRun }: MoveOptions): void {
     note('a dry run: nothing was changed');
     return;
   }
-  if (hasFailed) note(`${id}  moved, and failed: sutra instance ${id}`);
+  if (hasFailed) note(`${id}  moved, and failed: sutra instance show ${id}`);
   else print(`${id}  ${textOf(answer, 'status') ?? 'moved'}`);
 }
 

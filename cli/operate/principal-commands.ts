@@ -6,7 +6,18 @@ import { parseGrant } from '../../config/roles.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { rowsOf, shown, type Row } from '../client/row.ts';
 import { grantsOf, groupsOf } from './columns.ts';
-import { note, operateCommand, runAndShow, terminalWidth, uuid, type OperateOptions } from './command.ts';
+import {
+  note,
+  operateCommand,
+  print,
+  printJson,
+  runAgainstEngine,
+  runAndShow,
+  terminalWidth,
+  uuid,
+  type OperateOptions,
+} from './command.ts';
+import { listPrincipals } from './list-commands.ts';
 import { principalList } from './pages.ts';
 import { formatSheet, onOneLine, type Fact } from './table.ts';
 
@@ -33,18 +44,7 @@ export function principalCommands(): readonly Command[] {
         (me) => (me['id'] === null ? 'anonymous: authentication is off' : sheetOf(me)),
       ),
     );
-  const show = operateCommand('principal')
-    .description('Show a principal with its grants and keys.')
-    .argument(...WHO)
-    .action((who: string, options: OperateOptions) =>
-      runOn(
-        who,
-        options,
-        async (client, path) => ({ ...(await client.get(path)), ...(await client.get(`${path}/keys`)) }),
-        sheetOf,
-      ),
-    );
-  const remove = operateCommand('delete-principal')
+  const remove = operateCommand('principal delete')
     .description('Delete a principal and its keys.')
     .argument(...WHO)
     .action((who: string, options: OperateOptions) =>
@@ -55,7 +55,25 @@ export function principalCommands(): readonly Command[] {
         (row) => `deleted ${onOneLine(shown(row, 'name'))}`,
       ),
     );
-  return [whoami, show, createCommand(), updateCommand(), remove, ...keyCommands()];
+  return [whoami, showCommand(), createCommand(), updateCommand(), remove, ...keyCommands()];
+}
+
+function showCommand(): Command {
+  const command = operateCommand('principal show')
+    .description('Show a principal with its grants and keys.')
+    .argument(...WHO);
+  return command.action((who: string, options: OperateOptions) =>
+    runAgainstEngine(options, async (client) => {
+      // `sutra principal list` is also the former spelling of showing a principal named "list", and that comes first.
+      const mayBeVerb = command.name() === 'principal' && who === 'list';
+      if (mayBeVerb && (await findByName(client, who)) === undefined) return listPrincipals(client, options);
+      const path = `${principalList.path}/${await idOf(client, who)}`;
+      const principal = { ...(await client.get(path)), ...(await client.get(`${path}/keys`)) };
+      if (options.json === true) printJson(principal);
+      else print(sheetOf(principal));
+      if (mayBeVerb) note('\nThis is the principal named "list". To list all: sutra principal list --all');
+    }),
+  );
 }
 
 function withFields(command: Command): Command {
@@ -74,7 +92,7 @@ function withFields(command: Command): Command {
 }
 
 function createCommand(): Command {
-  return withFields(operateCommand('create-principal'))
+  return withFields(operateCommand('principal create'))
     .description('Create a principal: a person or a program, with its roles.')
     .argument('<name>', 'unique; the audit log shows it')
     .action((name: string, options: FieldOptions) =>
@@ -87,7 +105,7 @@ function createCommand(): Command {
 }
 
 function updateCommand(): Command {
-  const command = withFields(operateCommand('update-principal'))
+  const command = withFields(operateCommand('principal update'))
     .description('Change a principal. --grant and --group replace the whole list.')
     .argument(...WHO)
     .option('--no-subject', 'remove the link')
@@ -103,7 +121,7 @@ function updateCommand(): Command {
 }
 
 function keyCommands(): readonly Command[] {
-  const create = operateCommand('create-key')
+  const create = operateCommand('principal create-key')
     .description('Create a key for a principal, and print it. It is never shown again.')
     .argument(...WHO)
     .option('--expires <when>', 'an instant, or a duration from now such as P90D (default: never)', expiry)
@@ -119,10 +137,10 @@ function keyCommands(): readonly Command[] {
         },
       );
     });
-  const revoke = operateCommand('revoke-key')
+  const revoke = operateCommand('principal revoke-key')
     .description('Revoke a key. Every replica refuses it within 2 seconds.')
     .argument(...WHO)
-    .argument('<key-id>', 'as `sutra principal` shows it', uuid)
+    .argument('<key-id>', 'as `sutra principal show` shows it', uuid)
     .action((who: string, keyId: string, options: OperateOptions) =>
       runOn(
         who,
@@ -150,9 +168,13 @@ function runOn(
 
 async function idOf(client: EngineClient, who: string): Promise<string> {
   if (isUuid(who)) return who;
-  const [found] = rowsOf(await client.get(principalList.path, { name: who }), principalList.field);
+  const found = await findByName(client, who);
   if (found !== undefined) return shown(found, 'id');
   throw new Refusal(404, 'SUTRA.PRINCIPAL.NOT_FOUND', `there is no principal ${JSON.stringify(who)}`);
+}
+
+async function findByName(client: EngineClient, name: string): Promise<Row | undefined> {
+  return rowsOf(await client.get(principalList.path, { name }), principalList.field)[0];
 }
 
 function fieldsOf({ name, grant, group, groups, subject, disable, enable }: FieldOptions): Row {

@@ -1,4 +1,4 @@
-/** `sutra admit-release`, `withdraw-release` and `revoke-worker`. */
+/** `sutra release admit|withdraw` and `sutra worker revoke`. */
 import type { Command } from 'commander';
 import { shown } from '../client/row.ts';
 import { changeCommand } from './change-commands.ts';
@@ -18,14 +18,14 @@ export function releaseCommands(): readonly Command[] {
   return [
     admitCommand(),
     changeCommand({
-      name: 'withdraw-release',
+      name: 'release withdraw',
       description: 'Withdraw releases: their workers are revoked, and no new one can register.',
       noun: 'release',
       idField: 'id',
       send: (client, id) => client.delete(`/admin/releases/${id}`),
     }),
     changeCommand({
-      name: 'revoke-worker',
+      name: 'worker revoke',
       description: 'Revoke registered workers and end their locks.',
       noun: 'worker',
       idField: 'id',
@@ -42,7 +42,7 @@ export function releaseCommands(): readonly Command[] {
 
 function admitCommand(): Command {
   const repeatable = (text: string, before: readonly string[] = []): readonly string[] => [...before, text];
-  const command = operateCommand('admit-release')
+  const command = operateCommand('release admit')
     .description('Admit a build of a worker, and print the id of the release.')
     .argument('<digest>', 'sha256: and 64 hexadecimal digits, such as the digest of its image')
     .argument('<channel...>', 'the channels that it can serve')

@@ -40,7 +40,7 @@ interface ReplayOptions extends OperateOptions {
 }
 
 export function runCommands(): readonly Command[] {
-  const show = operateCommand('run')
+  const show = operateCommand('run show')
     .description('Show a run with its steps, or one step with its attempts and its result.')
     .argument('<id>', 'the run', uuid)
     .argument('[step]', 'one of its steps', uuid)
@@ -49,7 +49,7 @@ export function runCommands(): readonly Command[] {
         ? runAndShow(options, (client) => readRun(client, id), formatRun)
         : runAndShow(options, (client) => client.get(`/sutra/runs/${id}/steps/${step}`), formatStep),
     );
-  const finish = operateCommand('finish-run')
+  const finish = operateCommand('run finish')
     .description('Say that a run gets no further step.')
     .argument('<id>', 'the run', uuid)
     .action((id: string, options: OperateOptions) =>
@@ -59,7 +59,7 @@ export function runCommands(): readonly Command[] {
         (run) => `finished ${id}: ${shown(run, 'status')}`,
       ),
     );
-  const cancel = operateCommand('cancel-run')
+  const cancel = operateCommand('run cancel')
     .description('Cancel all open steps of a run, or one. They can be replayed.')
     .argument('<id>', 'the run', uuid)
     .argument('[step]', 'one of its steps', uuid)
@@ -75,7 +75,7 @@ export function runCommands(): readonly Command[] {
 }
 
 function enqueueCommand(): Command {
-  return withInput(operateCommand('enqueue'))
+  return withInput(operateCommand('run enqueue'))
     .description('Add a step to a run. Without --run, it makes a finished run of this one step.')
     .addOption(new Option('--run <id>', 'the run').argParser(uuid).conflicts(['tenant', 'module']))
     .option('--idempotency-key <text>', 'repeating the command with this key adds nothing')
@@ -105,7 +105,7 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
 }
 
 function replayCommand(): Command {
-  return operateCommand('replay-task')
+  return operateCommand('task replay')
     .description(
       'Preview the replay of an exhausted or cancelled task. With --acknowledge-duplicate-risk, replay it.',
     )
@@ -133,7 +133,7 @@ function replayCommand(): Command {
 }
 
 function contractCommands(): readonly Command[] {
-  const publish = operateCommand('publish-contract')
+  const publish = operateCommand('contract publish')
     .description('Publish a contract without a package.')
     .argument('<file>', 'JSON, as POST /admin/contracts takes it', contractFile)
     .action((contract: Row, options: OperateOptions) =>
@@ -143,7 +143,7 @@ function contractCommands(): readonly Command[] {
         (row) => `published ${onOneLine(shown(row, 'channel'))}`,
       ),
     );
-  const test = withInput(operateCommand('test-contract'))
+  const test = withInput(operateCommand('contract test'))
     .description('Try a contract with one attempt. A real worker does the work.')
     .action((channel: string, { tenant, module, input = {}, ...options }: ModuleOptions) => {
       const path = `/admin/contracts/${encodeURIComponent(channel)}/test`;

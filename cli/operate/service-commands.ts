@@ -1,4 +1,4 @@
-/** `sutra services`, `service-policy`, `pause` and `resume`. */
+/** The verbs of `sutra service`. */
 import { InvalidArgumentError, type Command } from 'commander';
 import type { EngineClient } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
@@ -32,12 +32,12 @@ interface PolicyOptions extends ServiceOptions {
 }
 
 export function serviceCommands(): readonly Command[] {
-  const pause = ofService('pause', 'Stop handing out the tasks of a service. Locked ones may finish.')
+  const pause = ofService('service pause', 'Stop handing out the tasks of a service. Locked ones may finish.')
     .option('--reason <text>', 'why, for other operators')
     .action((name: string, options: ServiceOptions) =>
       showAfter(options, (client) => client.post(pathOf(name, 'pause', options), { reason: options.reason })),
     );
-  const resume = ofService('resume', 'End the pause of a service, and close its circuit.').action(
+  const resume = ofService('service resume', 'End the pause of a service, and close its circuit.').action(
     (name: string, options: ServiceOptions) =>
       showAfter(options, (client) => client.post(pathOf(name, 'resume', options))),
   );
@@ -52,7 +52,7 @@ function withPlace(command: Command): Command {
 
 function ofService(name: string, description: string): Command {
   return withPlace(
-    operateCommand(name).description(description).argument('<service>', 'as sutra services shows it'),
+    operateCommand(name).description(description).argument('<service>', 'as sutra service list shows it'),
   );
 }
 
@@ -93,7 +93,7 @@ function showAfter(options: ServiceOptions, send: (client: EngineClient) => Prom
 }
 
 function listCommand(): Command {
-  const command = operateCommand('services').description(
+  const command = operateCommand('service list').description(
     'List services, and why each does or does not hand out tasks.',
   );
   return withPlace(command).action((options: ServiceOptions) =>
@@ -110,7 +110,7 @@ function listCommand(): Command {
 function policyCommand(): Command {
   const limit = (text: string): number | typeof NONE => (text === NONE ? NONE : count(text));
   return ofService(
-    'service-policy',
+    'service policy',
     "Show a service's policy, or change some of its rules. The value none removes a rule.",
   )
     .option('--max-concurrent <number>', 'the most tasks that are locked at once', limit)

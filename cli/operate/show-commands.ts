@@ -1,4 +1,4 @@
-/** `sutra instance`, `sutra task`, `sutra dead-letter`: one thing whole. */
+/** `sutra instance show`, `sutra task show`, `sutra dead-letter show`: one thing whole. */
 import { Option, type Command } from 'commander';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { rowsOf, textOf, type Row } from '../client/row.ts';
@@ -30,7 +30,7 @@ const DEFAULT_ENTRIES = 200;
 const PAGE_TURNS = '200';
 
 export function instanceCommand(): Command {
-  return operateCommand('instance')
+  return operateCommand('instance show')
     .description('Show one instance: where it stands, what it waits for, why it failed, and its history.')
     .argument('<id>', 'the instance', uuid)
     .option('--limit <number>', 'so many entries of the history, the latest', count, DEFAULT_ENTRIES)
@@ -108,7 +108,7 @@ async function readHistory(client: EngineClient, id: string, limit: number | nul
 }
 
 export function taskCommand(): Command {
-  return operateCommand('task')
+  return operateCommand('task show')
     .description('Show one external task with its request and its last error.')
     .argument('<id>', 'the task', uuid)
     .action((id: string, options: OperateOptions) =>
@@ -119,13 +119,13 @@ export function taskCommand(): Command {
           return;
         }
         print(formatTask(task, client.nowMs, terminalWidth()));
-        if (textOf(task, 'state') === 'failed') note(`\nOnce the cause is gone:\n  sutra retry-task ${id}`);
+        if (textOf(task, 'state') === 'failed') note(`\nOnce the cause is gone:\n  sutra task retry ${id}`);
       }),
     );
 }
 
 export function deadLetterCommand(): Command {
-  return operateCommand('dead-letter')
+  return operateCommand('dead-letter show')
     .description('Show one dead letter with its headers, its body, and why it was refused.')
     .argument('<id>', 'the dead letter', uuid)
     .action((id: string, options: OperateOptions) =>
@@ -136,7 +136,7 @@ export function deadLetterCommand(): Command {
           return;
         }
         print(formatDeadLetter(letter, client.nowMs, terminalWidth()));
-        note(`\nOnce the cause is gone:\n  sutra replay ${id}`);
+        note(`\nOnce the cause is gone:\n  sutra dead-letter replay ${id}`);
       }),
     );
 }

@@ -1,4 +1,4 @@
-/** `sutra user-task`, `claim`, `unclaim`, `assign` and `complete`. */
+/** The verbs of `sutra user-task show`, but for `list`. */
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
@@ -26,19 +26,21 @@ export function userTaskCommands(): readonly Command[] {
   const command = (name: string, description: string): Command =>
     operateCommand(name).description(description).argument('<id>', 'the user task', uuid);
   return [
-    command('user-task', 'Show one user task, with its variables and the fields of its form.').action(show),
-    command('claim', 'Take a user task, unless somebody else has it.')
+    command('user-task show', 'Show one user task, with its variables and the fields of its form.').action(
+      show,
+    ),
+    command('user-task claim', 'Take a user task, unless somebody else has it.')
       .option(...USER)
       .action((id: string, options: ChangeOptions) => change(id, 'claim', options)),
-    command('unclaim', 'Give a user task back to its candidates.')
+    command('user-task unclaim', 'Give a user task back to its candidates.')
       .option(...USER)
       .action((id: string, options: ChangeOptions) => change(id, 'unclaim', options)),
-    command('assign', 'Give a user task to a user, whoever has it now.')
+    command('user-task assign', 'Give a user task to a user, whoever has it now.')
       .argument('<assignee>', 'the user')
       .action((id: string, assignee: string, options: ChangeOptions) =>
         change(id, 'assign', options, { assignee }),
       ),
-    command('complete', 'Complete a user task.')
+    command('user-task complete', 'Complete a user task.')
       .option(...USER)
       .option('--variables <json>', "a JSON object with the values of the form's fields", jsonObject)
       .action((id: string, options: ChangeOptions) =>

@@ -84,7 +84,6 @@ export function workCommand(): Command {
 
 function engineOptions(command: Command): Command {
   return withEngineOptions(command)
-    .helpGroup('Commands for a running engine:')
     .option('--worker-id <id>', 'as which tasks are locked (default: a random one)', workerId)
     .option('--release <digest>', 'register under this admitted release', workerId)
     .option(

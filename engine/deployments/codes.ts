@@ -96,7 +96,7 @@ export const deploymentCodes = {
     retry: 'never',
     meaning:
       'A warning: the package gives a service another policy than it has. A package sets only the first one.',
-    remedy: 'The package is deployed, and the policy is unchanged. Change it with `sutra service-policy`.',
+    remedy: 'The package is deployed, and the policy is unchanged. Change it with `sutra service policy`.',
   },
   'SUTRA.TENANT.NOT_FOUND': {
     httpStatus: 404,

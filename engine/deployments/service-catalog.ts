@@ -110,7 +110,7 @@ export async function seedServices(
     await changeService(transaction, { tenant, module, name }, (row) => {
       if (row.policyVersion === 0) return { policyVersion: 1, policy };
       if (isDeepStrictEqual(row.policy, policy)) return null;
-      const message = `The service ${name} has another policy already, and keeps it. Change it with sutra service-policy.`;
+      const message = `The service ${name} has another policy already, and keeps it. Change it with sutra service policy.`;
       warnings.push({ code: 'SUTRA.SERVICE.POLICY_KEPT', severity: 'warning', message, place });
       return null;
     });

@@ -57,7 +57,8 @@ export const intakeCodes = {
     retry: 'safe',
     meaning:
       'No instance waits for the message yet, and the buffer is at the ceiling in attributes.ceiling. The message was not kept.',
-    remedy: 'Send it again later. Find out with `sutra messages` why messages pile up, or raise the ceiling.',
+    remedy:
+      'Send it again later. Find out with `sutra message list` why messages pile up, or raise the ceiling.',
   },
   'SUTRA.BUFFER.SENDER_UNCHECKED': {
     httpStatus: 409,

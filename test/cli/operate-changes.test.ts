@@ -139,7 +139,7 @@ describe('what became of a change', () => {
   it('is a line each', () => {
     assert.deepEqual([done, again, refused, unknown].map(resultLine), [
       'a  pending',
-      'b  failed again: sutra instance b',
+      'b  failed again: sutra instance show b',
       'c  refused: no way [SUTRA.X]',
       'd  unknown: gone [SUTRA.CLI.ENGINE_UNREACHABLE]',
     ]);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { operateCommands } from '../../cli/operate/commands.ts';
+import { nouns } from '../../cli/operate/nouns.ts';
 
 const page = readFileSync(new URL('../../docs/reference/cli.md', import.meta.url), 'utf8');
 const sectionOf = (title) => page.split(/^## /m).find((part) => part.startsWith(`${title}\n`)) ?? '';
@@ -22,7 +23,7 @@ const otherOptions: ReadonlySet<string> = new Set([
 /** The cells of each row of the table whose head begins with the word. */
 function tableOf(head: string): readonly (readonly string[])[] {
   const lines = section.split('\n');
-  const from = lines.findIndex((line) => line.startsWith(`| ${head}`) && line.includes('`instances`'));
+  const from = lines.findIndex((line) => line.startsWith(`| ${head}`) && line.includes('`instance list`'));
   assert.ok(from >= 0, `a table of ${head}`);
   const length = lines.slice(from).findIndex((line) => !line.startsWith('|'));
   return lines.slice(from, from + length).map((line) =>
@@ -34,9 +35,13 @@ function tableOf(head: string): readonly (readonly string[])[] {
 }
 
 describe('docs/reference/cli.md, for a running engine,', () => {
-  it('has each command', () => {
-    const named = [...section.matchAll(/^\| `sutra ([a-z-]+)/gm)].map(([, name = '']) => name);
-    assert.deepEqual(named.sort(), commands.map((command) => command.name()).sort());
+  it('has each command with its former name', () => {
+    const rows = section.matchAll(/^\| `sutra ([a-z-]+(?: [a-z-]+)?).*\| (?:`([a-z-]+)`)? *\|$/gm);
+    const formerName = ([noun, verb]) => nouns[noun]?.verbs[verb] ?? '';
+    assert.deepEqual(
+      [...rows].map(([, name, former = '']) => `${name}, ${former}`).sort(),
+      commands.map((command) => `${command.name()}, ${formerName(command.name().split(' '))}`).sort(),
+    );
   });
 
   it('has the options that all have', () => {

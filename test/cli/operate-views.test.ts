@@ -248,9 +248,9 @@ describe('an instance', () => {
 
   it('comes with the commands that can help', () => {
     assert.deepEqual(instanceAdvice(instance), [
-      'sutra retry 018f0001-0000-7000-8000-000000000001',
-      'sutra retry-task t-1',
-      'sutra requeue-delivery d-1',
+      'sutra instance retry 018f0001-0000-7000-8000-000000000001',
+      'sutra task retry t-1',
+      'sutra delivery requeue d-1',
     ]);
     assert.deepEqual(instanceAdvice({ id: 'x', status: 'running', openTasks: [], deliveries: [] }), []);
   });

@@ -1,4 +1,4 @@
-/** `sutra migrate` against a running engine: by filter and by id, dry and for real, with workers at work. */
+/** `sutra instance migrate` against a running engine: by filter and by id, dry and for real, with workers at work. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { becomes, fastPolling } from '../deployments/states.ts';
@@ -25,7 +25,7 @@ const ways = (more: string): string =>
 const otherWay =
   '<userTask id="ask"/><sequenceFlow id="to-ask" sourceRef="choose" targetRef="ask"><conditionExpression>way != "pick"</conditionExpression></sequenceFlow>';
 
-describe('sutra migrate', () => {
+describe('sutra instance migrate', () => {
   const [target] = testDatabases();
   let engine: TestEngine;
   before(async () => {

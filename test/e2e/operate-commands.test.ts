@@ -62,7 +62,7 @@ describe("the operators' commands", () => {
     assert.deepEqual(firstColumn(await run(['deliveries', '--state', 'poisoned'])), [deliveryId(1)]);
     const incidents = await run(['incidents', '--kind', 'task-terminal']);
     assert.match(incidents.stdout, new RegExp(`^task-terminal +${taskId} .* the warehouse says 503$`, 'm'));
-    assert.match(incidents.stderr, /sutra task, retry-task, discard-task/);
+    assert.match(incidents.stderr, /sutra task show\|retry\|resolve\|discard/);
     const groups = await run(['incidents', '--summary', '--process', 'order']);
     assert.deepEqual(firstColumn(groups), ['2', '1']);
     assert.match(groups.stdout, /^2 +instance-failed +order +choose +SUTRA\.CORE\.NO_FLOW_TAKEN$/m);
@@ -107,7 +107,7 @@ describe("the operators' commands", () => {
     ]) {
       assert.match(shown.stdout, line);
     }
-    assert.match(shown.stderr, new RegExp(`sutra retry ${instanceId}`));
+    assert.match(shown.stderr, new RegExp(`sutra instance retry ${instanceId}`));
     const short = await run(['instance', instanceId, '--limit', '1']);
     assert.match(short.stderr, /\d+ earlier entries of the history are not shown/);
     assert.equal(short.stdout.match(/^\S+Z /gm)?.length, 1);
@@ -172,7 +172,7 @@ describe("the operators' commands", () => {
       code: 1,
       stdout: `${good}  running\n3 instances: 1 done, 1 failed again, 1 refused\n`,
       stderr:
-        `${bad}  failed again: sutra instance ${bad}\n` +
+        `${bad}  failed again: sutra instance show ${bad}\n` +
         `${UNKNOWN}  refused: There is no instance ${UNKNOWN}. [SUTRA.INSTANCE.NOT_FOUND]\n`,
     });
     await repair(bad, 'N-2');
@@ -201,7 +201,7 @@ describe("the operators' commands", () => {
     const rest = await run(['retry', '--all']);
     assert.equal(rest.code, 1);
     assert.equal(rest.stdout, '2 instances: 0 done, 2 failed again\n');
-    assert.equal(rest.stderr.match(/failed again: sutra instance/g)?.length, 2);
+    assert.equal(rest.stderr.match(/failed again: sutra instance show/g)?.length, 2);
   });
 
   it('give terminal tasks a new budget, named or found', async () => {
@@ -264,7 +264,7 @@ describe("the operators' commands", () => {
     ]) {
       assert.match(shown.stdout, line);
     }
-    assert.match(shown.stderr, new RegExp(`sutra replay ${one}`));
+    assert.match(shown.stderr, new RegExp(`sutra dead-letter replay ${one}`));
     assert.equal(((await json(['dead-letter', one])) as { id: string }).id, one);
 
     const started = { variables: { payload: { id: 'R-1' } } };

@@ -37,7 +37,7 @@ export function stepsOf(page: string): PageStep[] {
 }
 
 /** Commands that only look. A reader repeats them until the engine has caught up. */
-const LOOKS_ONLY = /^(?:npx sutra (?:instances|tasks|incidents)\b.*\n)+$/;
+const LOOKS_ONLY = /^(?:npx sutra (?:instance|task|incident)(?:s| list| show)\b.*\n)+$/;
 
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 const squeezed = (line: string): string => line.trim().replaceAll(/\s+/g, ' ');

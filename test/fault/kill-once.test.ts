@@ -117,7 +117,7 @@ for (const target of anyDatabase()) {
       await cli('retry-task', '--all');
       assert.equal((await tasks('state=failed')).length, terminal.length);
       const [first] = paid;
-      assert.match(await cli('instance', first.instanceId), new RegExp(`resolve-task ${first.id}`));
+      assert.match(await cli('instance', first.instanceId), new RegExp(`task resolve ${first.id}`));
       assert.match(await cli('attempts', first.instanceId), /charge@1\.0\.0 +1 +(lost|failed)/);
       await cli(
         'resolve-task',

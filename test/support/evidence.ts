@@ -16,6 +16,7 @@ export const evidenceParts = [
   'browser',
   'promtool',
   'nginx',
+  'bash',
   'rabbitmq',
   'nats',
   'mqtt',

@@ -5,7 +5,7 @@
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { commandsFor } from '../../cli/command-loaders.ts';
+import { everyCommand } from '../../cli/command-loaders.ts';
 import { loadSettings } from '../../config/load.ts';
 import { environmentName, settingKeys } from '../../config/schema.ts';
 import { metricTable } from '../../engine/telemetry/metric-table.ts';
@@ -31,7 +31,7 @@ export async function currentEntries(): Promise<string[]> {
     rootDir: ROOT_DIR,
     routes: routeTable(placeholder as Parameters<typeof routeTable>[0]),
     settings: settingKeys.map((key) => [key, environmentName(key)]),
-    commands: await commandsFor(undefined),
+    commands: await everyCommand(),
     codes: (await readCodeTables()).flatMap(({ rows }) => rows),
     metrics: metricTable,
   });

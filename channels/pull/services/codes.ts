@@ -6,7 +6,7 @@ export const serviceCodes = {
     httpStatus: 404,
     retry: 'after-change',
     meaning: 'No live deployment has a pull channel of this service.',
-    remedy: 'Nothing was changed. `sutra services` lists the services.',
+    remedy: 'Nothing was changed. `sutra service list` lists the services.',
   },
   'SUTRA.SERVICE.AMBIGUOUS': {
     httpStatus: 409,

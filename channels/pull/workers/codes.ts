@@ -6,7 +6,7 @@ export const workerCodes = {
     httpStatus: 404,
     retry: 'after-change',
     meaning: 'No release with this id or digest is admitted for this tenant and module, or it was withdrawn.',
-    remedy: 'Nothing was changed. A deployer admits a release with `sutra admit-release`.',
+    remedy: 'Nothing was changed. A deployer admits a release with `sutra release admit`.',
   },
   'SUTRA.RELEASE.AMBIGUOUS': {
     httpStatus: 422,

@@ -1,0 +1,92 @@
+/**
+ * The commands for a running engine, by noun and verb. Beside each verb stands the single word that named the command up to
+ * release 0.2.0, or null. Scripts use those words, so they work for ever, but no help lists them.
+ */
+
+interface Noun {
+  readonly description: string;
+  readonly verbs: Readonly<Record<string, string | null>>;
+}
+
+export const nouns: Readonly<Record<string, Noun>> = {
+  incident: { description: 'Failures that wait for a person.', verbs: { list: 'incidents' } },
+  instance: {
+    description: 'Find, repair and end the instances of processes.',
+    verbs: {
+      list: 'instances',
+      show: 'instance',
+      attempts: 'attempts',
+      retry: 'retry',
+      move: 'move',
+      migrate: 'migrate',
+      cancel: 'cancel',
+      block: 'block',
+    },
+  },
+  task: {
+    description: 'Find and repair the tasks that workers fetch.',
+    verbs: {
+      list: 'tasks',
+      show: 'task',
+      retry: 'retry-task',
+      resolve: 'resolve-task',
+      replay: 'replay-task',
+      discard: 'discard-task',
+    },
+  },
+  'user-task': {
+    description: 'Find and do the tasks that wait for people.',
+    verbs: {
+      list: 'user-tasks',
+      show: 'user-task',
+      claim: 'claim',
+      unclaim: 'unclaim',
+      assign: 'assign',
+      complete: 'complete',
+    },
+  },
+  run: {
+    description: 'Enqueue and follow jobs, which need no process.',
+    verbs: { list: 'runs', show: 'run', enqueue: 'enqueue', finish: 'finish-run', cancel: 'cancel-run' },
+  },
+  message: {
+    description: 'Messages that came early, and wait for their instance.',
+    verbs: { list: 'messages', discard: 'discard-message' },
+  },
+  delivery: {
+    description: 'Outgoing messages that have not been delivered.',
+    verbs: { list: 'deliveries', requeue: 'requeue-delivery', discard: 'discard-delivery' },
+  },
+  'dead-letter': {
+    description: 'Inputs that the engine could not process.',
+    verbs: { list: 'dead-letters', show: 'dead-letter', replay: 'replay', discard: 'discard-dead-letter' },
+  },
+  service: {
+    description: 'Limit and pause the work that goes to another system.',
+    verbs: { list: 'services', policy: 'service-policy', pause: 'pause', resume: 'resume' },
+  },
+  contract: {
+    description: 'The schemas and rules of tasks.',
+    verbs: { list: 'contracts', publish: 'publish-contract', test: 'test-contract' },
+  },
+  worker: {
+    description: 'The programs that fetch tasks.',
+    verbs: { list: 'workers', revoke: 'revoke-worker' },
+  },
+  release: {
+    description: 'The builds of workers that may register.',
+    verbs: { list: 'releases', admit: 'admit-release', withdraw: 'withdraw-release' },
+  },
+  principal: {
+    description: 'People and programs, with their roles and keys.',
+    verbs: {
+      list: 'principals',
+      show: 'principal',
+      create: 'create-principal',
+      update: 'update-principal',
+      delete: 'delete-principal',
+      'create-key': 'create-key',
+      'revoke-key': 'revoke-key',
+    },
+  },
+};

@@ -1,0 +1,38 @@
+/** What `sutra --help` prints: one screen, for which no command is loaded. */
+import { nouns } from './operate/nouns.ts';
+
+const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'Write a package:': {
+    create: 'Make a package that runs, with a process and a scenario',
+    lint: 'Find errors and likely mistakes',
+    simulate: 'Run its scenarios on an engine in memory',
+    convert: 'Turn a flow into BPMN, or BPMN into flows',
+    decide: 'Evaluate the decisions of a DMN file',
+  },
+  'Run it:': {
+    serve: 'Start the engine',
+    deploy: 'Send a package to a running engine',
+    work: 'Do tasks with any program or local endpoint',
+    config: 'Print every setting, and where it came from',
+    db: "Check, migrate or encrypt the engine's database",
+  },
+  'Operate a running engine, as in `sutra instance list`:': {
+    ...Object.fromEntries(
+      Object.entries(nouns).map(([noun, { verbs }]) => [noun, Object.keys(verbs).join(' | ')]),
+    ),
+    audit: 'List who changed what',
+    whoami: 'Show the principal that the engine takes you for',
+  },
+};
+
+export function overview(): string {
+  return [
+    'Usage: sutra <command> [options]     A BPMN workflow engine whose work is pulled by workers.',
+    ...Object.entries(sections).flatMap(([title, rows]) => [
+      title,
+      ...Object.entries(rows).map(([name, text]) => `  ${name.padEnd(13)}${text}`),
+    ]),
+    'More: sutra help <command> [verb], sutra completion bash|zsh|fish, sutra --version',
+    '',
+  ].join('\n');
+}
