@@ -1,4 +1,4 @@
-/** The verbs of `sutra user-task show`, but for `list`. */
+/** The verbs of `sutra user-task`, but for `list`. */
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/values/plain-json.ts';

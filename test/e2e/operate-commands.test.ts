@@ -253,7 +253,7 @@ describe("the operators' commands", () => {
     assert.equal(listed.deadLetters.length, 3);
     const incidents = await run(['incidents', '--kind', 'dead-letter']);
     assert.deepEqual(incidents.stdout.match(/^dead-letter +\S+/gm)?.length, 3);
-    assert.match(incidents.stderr, /sutra dead-letter, replay, discard-dead-letter/);
+    assert.match(incidents.stderr, /sutra dead-letter show\|replay\|discard/);
 
     const shown = await run(['dead-letter', one]);
     for (const line of [
