@@ -30,7 +30,7 @@ import { feelDialectOf } from './dialects/feel-dialect.ts';
 import { timerDialectOf } from './dialects/made-for.ts';
 import { translateDialects, type TranslateOptions } from './dialects/translate.ts';
 import { DecisionDirectory } from './dmn/decision-directory.ts';
-import { CURRENT_EDITION, type Edition } from './edition.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from './edition.ts';
 import type { ModelExpression } from './expression-check/expression-use.ts';
 import type { FeelDialect } from './feel.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from './model/model.ts';
@@ -75,7 +75,7 @@ export function* bpmnSteps(
     xml.document,
     allowed,
   );
-  const dialect = allowed.edition === 1 ? 'standard' : feelDialectOf(xml.document.root);
+  const dialect = hasBehaviour(allowed, 'camunda-feel') ? feelDialectOf(xml.document.root) : 'standard';
   const { edition = CURRENT_EDITION } = allowed;
   yield;
   const result = yield* documentSteps(document, findings, {
@@ -195,6 +195,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
   return Object.freeze({
     id: graph.processId,
     name: nameOf(process),
+    edition: context.edition,
     ...(versionTag === null ? {} : { versionTag }),
     place: Object.freeze(placeOf(context, process)),
     nodes,

@@ -1,17 +1,194 @@
 /**
- * The edition of the rules by which a package's files are read.
+ * The editions of the rules by which a package is read and run, and the behaviours that each one brought.
  *
- * A deployment is stored as files and compiled again at every start. Its running instances fit the model that was
- * compiled when they began, so a deployment keeps the edition under which it was first stored. Code that refuses a file
- * which an earlier edition accepted, or gives it another meaning, checks the edition first. Code that only accepts more
- * needs no check.
+ * A deployment is stored as files and compiled again at every start. Its instances and its workers depend on what the
+ * files meant when they were deployed, so a deployment keeps the edition under which it was first stored.
  *
- * 1: release 0.1.0.
- * 2: vendor extensions that edition 1 left out are executed or refused; Camunda 8's variable scopes.
+ * A change that refuses a file, or gives it another meaning, is a row of `behaviours`, and its code asks for the row by
+ * name. No other file compares editions. A behaviour of the current edition must be noticed when a package is compiled
+ * under the edition before: as an error, or as the warning of `keptMeaning` at each place that would differ.
  */
-export const EDITIONS = [1, 2] as const;
 
-export type Edition = (typeof EDITIONS)[number];
+/** `format` is the database format that replicas must know before a deployment of the edition is stored. */
+export const editions = {
+  1: { release: '0.1.0', format: 1 },
+  2: { release: '0.2.0', format: 2 },
+  3: { release: '0.3.0', format: 3 },
+} as const;
+
+export type Edition = keyof typeof editions;
 
 /** The edition of new deployments. */
-export const CURRENT_EDITION: Edition = 2;
+export const CURRENT_EDITION: Edition = 3;
+
+/** The edition of the packages that the engine generates for runs. They need nothing later, so release 0.2.0 serves them too. */
+export const GENERATED_EDITION: Edition = 2;
+
+export interface BehaviourRow {
+  /** The first edition that has the behaviour. */
+  readonly since: Edition;
+  /** What the behaviour is. */
+  readonly now: string;
+  /** What earlier editions do instead. */
+  readonly before: string;
+}
+
+export const behaviours = {
+  'vendor-settings': {
+    since: 2,
+    now: 'A setting of another engine that changes what a model does is executed or refused, such as `terminateAll`, the payload of a signal or `local` of a call.',
+    before: 'It is left out.',
+  },
+  'difference-warnings': {
+    since: 2,
+    now: 'A place where a Camunda model runs differently than in Camunda gets a warning.',
+    before: 'It gets none.',
+  },
+  'file-origin': {
+    since: 2,
+    now: 'A file that was converted to Camunda 8 is read by that engine’s rules alone, and a target namespace of camunda.org marks a file of Camunda 7.',
+    before: 'Any file that declares a namespace of Camunda 7 is read by its rules too.',
+  },
+  'unmarked-pools': {
+    since: 2,
+    now: 'In a Camunda file, a pool without `isExecutable` beside an executable process is not deployed.',
+    before: 'It is deployed.',
+  },
+  'camunda-feel': {
+    since: 2,
+    now: 'BPMN and DMN files that were made for Camunda get Camunda’s FEEL.',
+    before: 'They get standard FEEL.',
+  },
+  'strict-conditions': {
+    since: 2,
+    now: 'In a Camunda file, a condition that gives null raises an incident, and so does an empty one in Camunda 7.',
+    before: 'Null counts as false.',
+  },
+  'exact-juel': {
+    since: 2,
+    now: 'JUEL reads properties and writes text as Java does. A missing variable, or a value that cannot be converted, raises an incident.',
+    before: 'FEEL’s rules apply to those, which mostly give null.',
+  },
+  'call-bindings': {
+    since: 2,
+    now: 'A call of a process or decision follows its binding, and takes the latest version without one. A Camunda 7 decision task gives the result that `mapDecisionResult` names.',
+    before: 'A call takes the version in its own package, and a decision gives the standard’s result.',
+  },
+  'computed-messages': {
+    since: 2,
+    now: 'A message name may be an expression, and a Zeebe `correlationKey` without `=` names a variable.',
+    before: 'Both are fixed text.',
+  },
+  'data-object-values': {
+    since: 2,
+    now: 'A data object of Activiti or Flowable begins with the value that the model gives it.',
+    before: 'It begins as null.',
+  },
+  'user-task-settings': {
+    since: 2,
+    now: 'An assignee, candidate or date of a user task that cannot be evaluated raises an incident.',
+    before: 'The task opens without it.',
+  },
+  listeners: {
+    since: 2,
+    now: 'Execution listeners of Camunda 7 and task listeners of Camunda 8 run as tasks.',
+    before: 'They are refused or left out.',
+  },
+  'uploaded-forms': {
+    since: 2,
+    now: 'An upload to a Camunda API keeps its `.form` files.',
+    before: 'They are left out, so the same models with other forms are the same deployment.',
+  },
+  'strict-formats': {
+    since: 2,
+    now: 'A body that cannot be written in the CSV or XML of its content type fails its element.',
+    before: 'It is sent as JSON under that content type.',
+  },
+  'compensation-of-interrupted-blocks': {
+    since: 2,
+    now: 'In a flow, `compensate` also undoes the finished steps of a `try` that was interrupted.',
+    before:
+      'It does so only if every handler of such a `try` runs `compensate` and gives out no work. Any other flow may undo those steps by hand, and would undo them twice.',
+  },
+  'camunda7-assignments': {
+    since: 2,
+    now: 'The engine evaluates `${execution.setVariable(…)}` and scripts that only set variables, and takes any other method call of a task for that of a bean.',
+    before: 'The assignments are work for a worker, and a method of a string is evaluated.',
+  },
+  'camunda7-null-retries': {
+    since: 2,
+    now: 'In the Camunda 7 API, `retries` of a task is null until a worker reports a failure or an operator sets it.',
+    before: 'It is a number from the beginning.',
+  },
+  'camunda7-local-variables': {
+    since: 2,
+    now: 'In the Camunda 7 API, `localVariables` of a completion stay in their task, and a poll with `localVariables` gets only the task’s own.',
+    before: 'They become variables of the process, and such a poll gets all variables.',
+  },
+  'camunda7-loop-counter': {
+    since: 2,
+    now: 'Clients of the Camunda 7 API, and mappings into a called process, get `loopCounter` from 0.',
+    before: 'They get it from 1.',
+  },
+  'camunda7-deserialised-values': {
+    since: 2,
+    now: 'In the Camunda 7 API, `deserializeValues` gives the content of an `Object` that is serialised as JSON.',
+    before: 'The value is always the serialised string.',
+  },
+  'camunda7-version-tag': {
+    since: 2,
+    now: 'The Camunda 7 API shows the model’s own version tag, if it has one.',
+    before: 'It shows the version label of the package. Filters take either.',
+  },
+  'camunda8-variables': {
+    since: 2,
+    now: 'Mappings of a Camunda 8 file follow that engine’s scopes: they run in order, targets nest, an input without a source is null, and `outputElement` leaks no variable.',
+    before: 'They follow the rules of BPMN files with `q:` mappings.',
+  },
+  'camunda8-job-settings': {
+    since: 2,
+    now: 'A Camunda 8 job has the `retries` of its task, and headers keep their line breaks.',
+    before: 'It has the retries of its channel, and line breaks become spaces.',
+  },
+  'camunda8-message-starts': {
+    since: 2,
+    now: 'A Camunda 8 message goes to waiting instances first, and starts no process while an instance runs that the same correlation key started.',
+    before: 'A message start event takes every message, and the waits in its module then get none.',
+  },
+  'every-end-wins-a-race': {
+    since: 3,
+    now: 'In `parallel` with `any`, a branch that finishes at an `end` step cancels the other branches.',
+    before: 'They go on, unless the `end` has `terminate: true`.',
+  },
+} as const satisfies Record<string, BehaviourRow>;
+
+export type Behaviour = keyof typeof behaviours;
+
+/** @param holder a compiled package or process, or the options of a compilation. Without an edition: the current one. */
+export function hasBehaviour(
+  holder: { readonly edition?: Edition | undefined } | null | undefined,
+  behaviour: Behaviour,
+): boolean {
+  return (holder?.edition ?? CURRENT_EDITION) >= behaviours[behaviour].since;
+}
+
+/** The warning for a place that a later edition reads differently. @param effect what happens there, without a full stop */
+export function keptMeaning(effect: string) {
+  const message = `an earlier release stored this package, so ${effect}; deploy it under a new version to correct that`;
+  return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message } as const;
+}
+
+/** False: a newer release stored that number. */
+export function isEdition(stored: number): stored is Edition {
+  return Object.hasOwn(editions, stored);
+}
+
+export function formatOf(edition: Edition): (typeof editions)[Edition]['format'] {
+  return editions[edition].format;
+}
+
+/** The newest edition that a database of that format may hold. */
+export function editionOfFormat(format: number): Edition {
+  const known = Object.keys(editions).map(Number).filter(isEdition);
+  return known.findLast((edition) => formatOf(edition) <= format) ?? 1;
+}

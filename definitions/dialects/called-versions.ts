@@ -3,6 +3,7 @@
  *
  * Source: their manuals on call activities and business rule tasks. Without a binding both take the latest version.
  */
+import { hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, part, stringLiteral, trimmed, type Written } from '../xml/source-text.ts';
@@ -57,7 +58,7 @@ export function zeebeBinding(context: DialectContext, called: XmlElement): Bindi
   const binding = filled(ownAttribute(context, called, 'bindingType'));
   if (binding === null) return latestByDefault(context, called);
   // Edition 1 took any other word for the caller's own deployment.
-  if (context.edition === 1 && binding.text !== 'latest') return {};
+  if (!hasBehaviour(context, 'call-bindings') && binding.text !== 'latest') return {};
   if (binding.text !== 'versionTag') return plainBinding(context, binding);
   const written = filled(ownAttribute(context, called, 'versionTag'));
   const tag = written === null ? null : trimmed(written);
@@ -69,7 +70,9 @@ export function zeebeBinding(context: DialectContext, called: XmlElement): Bindi
 
 function latestByDefault(context: DialectContext, element: XmlElement): BindingAttributes {
   const binding = made(context, element, 'latest');
-  return isCorrected(context, binding, 'this call takes the version of its own package') ? { binding } : {};
+  return isCorrected(context, 'call-bindings', binding, 'this call takes the version of its own package')
+    ? { binding }
+    : {};
 }
 
 function plainBinding(context: DialectContext, binding: Written): BindingAttributes {

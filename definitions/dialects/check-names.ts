@@ -73,6 +73,7 @@ function isRefused(
   if (value === '' || row.harmless?.includes(value) === true) return false;
   return isCorrected(
     context,
+    'vendor-settings',
     writtenAttribute(context.document, element, attribute),
     `${attribute.name} is left out`,
   );
@@ -112,7 +113,8 @@ function reportRefused(context: DialectContext, element: XmlElement, row: Extens
     report.warning('SUTRA.DIALECT.LISTENER_IGNORED', element, message);
     return;
   }
-  if (!isCorrected(context, made(context, element, ''), `${element.name} is left out`)) return;
+  if (!isCorrected(context, 'vendor-settings', made(context, element, ''), `${element.name} is left out`))
+    return;
   const remedy = isListener ? '; or say listeners: ignore in package.yaml' : '';
   const code = isListener ? 'SUTRA.DIALECT.CODE_NOT_EXECUTED' : 'SUTRA.DIALECT.EXTENSION_REFUSED';
   report.error(code, element, `${refused(element.name, row)}${remedy}`);

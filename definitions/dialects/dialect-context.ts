@@ -4,7 +4,7 @@ import type { ElementMaker } from '../bpmn/element-maker.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
 import type { Report } from '../bpmn/report.ts';
 import type { RequiredVariables } from '../bpmn/required-variables.ts';
-import type { Edition } from '../edition.ts';
+import { type Edition, type Behaviour, hasBehaviour, keptMeaning } from '../edition.ts';
 import type { XmlDocument, XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { madeFor, type Written } from '../xml/source-text.ts';
@@ -82,13 +82,18 @@ export function warnOfDifference({ report }: DialectContext, at: Written, messag
 }
 
 /**
- * Whether a correction of edition 2 applies. A deployment of edition 1 keeps its meaning and gets a warning.
- * @param effect what edition 1 does, as a sentence without its full stop
+ * As `hasBehaviour`, but a deployment of an earlier edition gets a warning.
+ * @param effect what that edition does, as a sentence without its full stop
  */
-export function isCorrected({ edition, report }: DialectContext, at: Written, effect: string): boolean {
-  if (edition > 1) return true;
-  const message = `an earlier release stored this package, so ${effect}; deploy it under a new version to correct that`;
-  report.warningAt('SUTRA.DIALECT.EARLIER_EDITION', at.place(), message);
+export function isCorrected(
+  context: DialectContext,
+  behaviour: Behaviour,
+  at: Written,
+  effect: string,
+): boolean {
+  if (hasBehaviour(context, behaviour)) return true;
+  const { code, message } = keptMeaning(effect);
+  context.report.warningAt(code, at.place(), message);
   return false;
 }
 

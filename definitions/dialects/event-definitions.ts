@@ -19,7 +19,10 @@ export function mapSignal(context: DialectContext, draft: ElementDraft, around: 
     event !== undefined && !(event.localName === 'startEvent' && scope?.localName === 'process');
   if (mayCompute) addComputedName(context, draft, rootAttribute(context, signal, 'name'), context.isCamunda7);
   const reach = signal === null ? null : camundaAttribute(context, signal, 'scope');
-  if (reach?.text === 'processInstance' && isCorrected(context, reach, 'this signal reaches all instances')) {
+  if (
+    reach?.text === 'processInstance' &&
+    isCorrected(context, 'vendor-settings', reach, 'this signal reaches all instances')
+  ) {
     draft.addExtension(context.make.semantics('signalInInstance', reach));
   }
   addSignalPayload(context, draft);
@@ -29,7 +32,8 @@ export function mapSignal(context: DialectContext, draft: ElementDraft, around: 
 function addSignalPayload(context: DialectContext, draft: ElementDraft): void {
   const elements = camundaElements(draft.base, 'in');
   const at = made(context, elements[0] ?? draft.base, '');
-  if (elements.length === 0 || !isCorrected(context, at, 'this signal has no payload')) return;
+  if (elements.length === 0 || !isCorrected(context, 'vendor-settings', at, 'this signal has no payload'))
+    return;
   const entries = new Map<string, PayloadEntry>();
   for (const element of elements) {
     const key = ownAttribute(context, element, 'businessKey');
@@ -87,7 +91,8 @@ export function mapThrownCode(
   const root = rootOf(context, draft, `${kind}Ref`);
   addComputedName(context, draft, rootAttribute(context, root, `${kind}Code`), false);
   const message = root === null ? null : filled(camundaAttribute(context, root, 'errorMessage'));
-  if (message === null || !isCorrected(context, message, 'this error message is not used')) return;
+  if (message === null || !isCorrected(context, 'vendor-settings', message, 'this error message is not used'))
+    return;
   const expression = feelOfValue(context, message);
   if (expression !== null)
     draft.addExtension(context.make.semantics('errorMessage', message, { expression }));
@@ -108,7 +113,10 @@ function addComputedName(
 
 export function mapTerminate(context: DialectContext, draft: ElementDraft): void {
   const all = camundaAttribute(context, draft.base, 'terminateAll');
-  if (all?.text === 'true' && isCorrected(context, all, 'this event ends only its own scope')) {
+  if (
+    all?.text === 'true' &&
+    isCorrected(context, 'vendor-settings', all, 'this event ends only its own scope')
+  ) {
     draft.addExtension(context.make.semantics('terminateAll', all));
   }
 }
@@ -132,7 +140,8 @@ export function checkConditionFilter(context: DialectContext, draft: ElementDraf
   };
   const narrow =
     leavesOut(names, namesIn(draft.bpmn('condition')[0])) ?? leavesOut(events, ['create', 'update']);
-  if (narrow === null || !isCorrected(context, narrow, 'this filter is not applied')) return;
+  if (narrow === null || !isCorrected(context, 'vendor-settings', narrow, 'this filter is not applied'))
+    return;
   const attribute =
     narrow === names ? (filter === null ? 'variableName' : 'variableNames') : 'variableEvents';
   const message = `${attribute} ${shown(narrow.text)} of ${labelOf(draft.base)} is not executed: the condition is evaluated whenever one of its variables is created or updated; remove the filter, or express it in the condition`;

@@ -1,4 +1,5 @@
 /** Forms that are written in the model: Zeebe's `userTaskForm`, and the form fields of Camunda 7. */
+import { hasBehaviour } from '../edition.ts';
 import { parseForm } from '../forms/parse-form.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
@@ -48,7 +49,7 @@ function componentOf(context: DialectContext, field: XmlElement): object {
       .flatMap(({ children }) => children)
       .map((constraint) => [attributeOf(constraint, 'name'), attributeOf(constraint, 'config') ?? '']),
   );
-  if (constraints.has('validator') && context.edition > 1)
+  if (constraints.has('validator') && hasBehaviour(context, 'difference-warnings'))
     warnOfDifference(
       context,
       made(context, field, ''),

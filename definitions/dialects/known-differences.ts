@@ -1,5 +1,6 @@
-/** Warns where an element of a Camunda file runs here, but can take another path or give another value than there. */
 import { bpmnChildren } from '../bpmn/read/context.ts';
+/** Warns where an element of a Camunda file runs here, but can take another path or give another value than there. */
+import { hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, type Written } from '../xml/source-text.ts';
@@ -31,7 +32,7 @@ const CAMUNDA8: readonly Check[] = [
 ];
 
 export function warnOfKnownDifferences(context: DialectContext, element: XmlElement): void {
-  if (context.edition === 1) return;
+  if (!hasBehaviour(context, 'difference-warnings')) return;
   for (const check of [...(context.isCamunda7 ? CAMUNDA7 : []), ...(context.isCamunda8 ? CAMUNDA8 : [])]) {
     for (const [at, message] of check(context, element)) {
       if (at !== null) warnOfDifference(context, at, message);

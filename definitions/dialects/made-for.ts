@@ -7,7 +7,7 @@
  * M4 A file that was converted to Camunda 8 may keep that namespace and name no platform. Its jobs show what it is.
  */
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
-import { CURRENT_EDITION, type Edition } from '../edition.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import type { TimerDialect } from '../model/timer-definition.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { TranslatedDocument } from '../xml/translated-document.ts';
@@ -26,13 +26,14 @@ const THEIR_TARGET = /^https?:\/\/(?:www\.)?(?:activiti|flowable|operaton)\.org\
 const CAMUNDA_TARGET = /^https?:\/\/(?:www\.)?camunda\.(?:org|com)\/(?!schema\/zeebe)/;
 
 export function isMadeForCamunda7(root: XmlElement, edition: Edition): boolean {
-  if (declares(root, [Q_NAMESPACE]) || (edition > 1 && isOnlyForCamunda8(root))) return false;
+  if (declares(root, [Q_NAMESPACE]) || (hasBehaviour({ edition }, 'file-origin') && isOnlyForCamunda8(root)))
+    return false;
   if (declares(root, camunda7.namespaces)) return true;
   const target = attributeOf(root, 'targetNamespace') ?? '';
   const saysSo =
     platformOf(root) === 'Camunda Platform' ||
     THEIR_TARGET.test(target) ||
-    (edition > 1 && CAMUNDA_TARGET.test(target));
+    (hasBehaviour({ edition }, 'file-origin') && CAMUNDA_TARGET.test(target));
   return !declares(root, zeebe.namespaces) && (saysSo || hasJuel(root));
 }
 

@@ -29,7 +29,10 @@ function nameOf(context: DialectContext, message: XmlElement): Written | null {
 /** Null: the name depends on variables. */
 function constantName(context: DialectContext, name: Written): string | null {
   const isExpression = isZeebeExpression(name) || isJuel(name.text);
-  if (!isExpression || !isCorrected(context, name, 'this expression is taken for the name itself'))
+  if (
+    !isExpression ||
+    !isCorrected(context, 'computed-messages', name, 'this expression is taken for the name itself')
+  )
     return name.text.trim();
   return isZeebeExpression(name) ? (constantText(name)?.text.trim() ?? null) : null;
 }
@@ -117,7 +120,10 @@ function keyOf(
 
 /** Camunda 8 refuses a key without `=`. Before version 0.23 Zeebe read it as the path of a variable. */
 function isPath(context: DialectContext, key: Written): boolean {
-  return !isZeebeExpression(key) && isCorrected(context, key, 'this correlation key is a fixed text');
+  return (
+    !isZeebeExpression(key) &&
+    isCorrected(context, 'computed-messages', key, 'this correlation key is a fixed text')
+  );
 }
 
 function brought(header: string, variable: string): string {

@@ -1,5 +1,6 @@
-/** One element of a process: what the vendors' settings on it become. */
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../bpmn/namespaces.ts';
+/** One element of a process: what the vendors' settings on it become. */
+import { hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlElement } from '../xml/document.ts';
 import { shown } from '../xml/shown.ts';
 import { filled, writtenAttribute } from '../xml/source-text.ts';
@@ -167,7 +168,7 @@ function throwMessage(context: DialectContext, draft: ElementDraft): void {
   const message = messageOf(context, definition);
   if (message !== null) {
     sendOnChannel(context, draft, message);
-    if (context.isCamunda7 && context.edition > 1) {
+    if (context.isCamunda7 && hasBehaviour(context, 'difference-warnings')) {
       const text = `${labelOf(draft.base)} has no implementation and sends its message on a channel; in Camunda 7 it does nothing`;
       warnOfDifference(context, made(context, definition, ''), text);
     }

@@ -11,7 +11,7 @@ import { BPMN_NAMESPACE } from '../bpmn/namespaces.ts';
 import { bpmnChildren } from '../bpmn/read/context.ts';
 import { Report } from '../bpmn/report.ts';
 import { RequiredVariables } from '../bpmn/required-variables.ts';
-import { CURRENT_EDITION, type Edition } from '../edition.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../xml/document.ts';
 import { Origins, TranslatedDocument } from '../xml/translated-document.ts';
 import { AddedErrors } from './added-errors.ts';
@@ -67,7 +67,7 @@ export function translateDialects(
     channelRequests: [],
     required: new RequiredVariables(),
     isCamunda7: isMadeForCamunda7(base.root, edition),
-    isExactJuel: edition > 1 && feelDialectOf(base.root) === 'camunda',
+    isExactJuel: hasBehaviour({ edition }, 'exact-juel') && feelDialectOf(base.root) === 'camunda',
     isCamunda8: isMadeForCamunda8(base.root),
     isJbpm: isMadeForJbpm(base.root),
     process: null,
@@ -105,7 +105,7 @@ function withPoolsMarked(context: DialectContext, root: XmlElement): XmlElement 
   const unmarked = processes.filter(
     (process) => attributeOf(process, 'isExecutable') === null && pools.has(attributeOf(process, 'id')),
   );
-  const isCamunda = context.edition > 1 && (context.isCamunda7 || context.isCamunda8);
+  const isCamunda = hasBehaviour(context, 'unmarked-pools') && (context.isCamunda7 || context.isCamunda8);
   // Activiti and Flowable execute them.
   const isFork = [...root.prefixes.values()].some((namespace) => /activiti|flowable/.test(namespace));
   if (!isCamunda || isFork || unmarked.length === 0) return root;

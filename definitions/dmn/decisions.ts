@@ -13,7 +13,7 @@
  */
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
-import { CURRENT_EDITION, type Edition } from '../edition.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import { Meter, type TurnBudget } from '../feel/budget.ts';
 import { deserialised } from '../feel/camunda/object-values.ts';
 import type { FeelType } from '../feel/compile/conformance.ts';
@@ -90,7 +90,11 @@ export function* decisionSteps(
   edition: Edition,
   maxExpressionLength: number,
 ): Steps<CompiledDecisions> {
-  const byDialect = yield* compileFiles(files, edition > 1, maxExpressionLength);
+  const byDialect = yield* compileFiles(
+    files,
+    hasBehaviour({ edition }, 'camunda-feel'),
+    maxExpressionLength,
+  );
   const marked = byDialect.sources.filter(({ dialect }) => dialect !== 'standard');
   if (marked.length === 0) return { models: byDialect.models, findings: byDialect.findings };
   const byStandard = yield* compileFiles(files, false, maxExpressionLength);

@@ -1,3 +1,5 @@
+import type { Place } from '../../base/engine-error.ts';
+import type { Decision } from '../dmn/decisions.ts';
 /**
  * The compiled process model: what a BPMN file means to the engine, checked and immutable.
  *
@@ -7,8 +9,7 @@
  * M3 Expressions are compiled: a model that exists cannot fail to parse later.
  * M4 Everything carries a `place`, so that a fault at run time names file, line, column and element.
  */
-import type { Place } from '../../base/engine-error.ts';
-import type { Decision } from '../dmn/decisions.ts';
+import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
@@ -22,6 +23,8 @@ export interface ProcessDefinition {
   readonly name: string | null;
   /** What calls can be bound to. Absent: the package's version stands for it. */
   readonly versionTag?: string;
+  /** That of its package. Absent: the current one. */
+  readonly edition?: Edition;
   /** Its file was made for Camunda 7 or one of its forks. */
   readonly isCamunda7?: true;
   /** `camunda:properties` by the id of their element. */

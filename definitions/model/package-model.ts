@@ -1,9 +1,10 @@
-/**
- * A checked package: everything that one deployment brings, compiled and immutable.
- */
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { Place } from '../../base/engine-error.ts';
 import type { DecisionDirectory } from '../dmn/decision-directory.ts';
+/**
+ * A checked package: everything that one deployment brings, compiled and immutable.
+ */
+import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import type { CsvOptions } from '../formats/read-csv.ts';
 import type { PackageFile } from '../package-file.ts';
@@ -104,6 +105,7 @@ export interface PackageModel {
   readonly identity: PackageIdentity;
   /** `dep-` and the first 24 hex digits of the SHA-256 over the sorted (path, SHA-256) list. */
   readonly deploymentId: string;
+  readonly edition: Edition;
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
   /** Absent: none. */
   readonly services?: readonly ServiceSeed[];

@@ -15,7 +15,7 @@ import { type BpmnOptions, bpmnSteps } from '../compile-bpmn.ts';
 import type { ChannelRequest } from '../dialects/dialect-context.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { decisionSteps } from '../dmn/decisions.ts';
-import { CURRENT_EDITION, type Edition } from '../edition.ts';
+import { CURRENT_EDITION, type Edition, GENERATED_EDITION } from '../edition.ts';
 import { checkUses } from '../expression-check/check-uses.ts';
 import type { ModelExpression } from '../expression-check/expression-use.ts';
 import { compileFlow } from '../flows/compile-flow.ts';
@@ -75,7 +75,8 @@ export function* packageSteps(
   files: readonly PackageFile[],
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
-  const { edition = CURRENT_EDITION, maxExpressionLength = Infinity, isGenerated = false } = options;
+  const { maxExpressionLength = Infinity, isGenerated = false } = options;
+  const edition = options.edition ?? (isGenerated ? GENERATED_EDITION : CURRENT_EDITION);
   const layout = layOut(files);
   const labels = readIdentity(files, options.folderName);
   const findings: Finding[] = [...layout.findings, ...labels.findings];
@@ -121,6 +122,7 @@ export function* packageSteps(
   const model: PackageModel = {
     identity,
     deploymentId: deploymentIdOf(allFiles),
+    edition,
     channels: withSchemas(channels, schemas.schemas),
     ...(reading.services?.length ? { services: reading.services } : {}),
     processes: withSensitiveNames(withOrigins(processes, labels.deployedWith)),

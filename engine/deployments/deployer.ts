@@ -1,3 +1,8 @@
+import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { runInSlices } from '../../base/steps.ts';
+import type { PackageAccess } from '../../config/package-access.ts';
+import { listensAt } from '../../definitions/channels/bind.ts';
+import { transportKindOf } from '../../definitions/channels/transports.ts';
 /**
  * Deploying: check the whole package, store it, make it the one that starts instances.
  *
@@ -6,11 +11,7 @@
  *    active. They keep the edition under which they were first stored.
  * Y3 At most one deployment of a (tenant, module) is active; the others drain.
  */
-import { EngineError, type Finding } from '../../base/engine-error.ts';
-import { runInSlices } from '../../base/steps.ts';
-import type { PackageAccess } from '../../config/package-access.ts';
-import { listensAt } from '../../definitions/channels/bind.ts';
-import { transportKindOf } from '../../definitions/channels/transports.ts';
+import { formatOf } from '../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { packageIdOf, packageSteps, type TaskCeilings } from '../../definitions/package/package.ts';
@@ -86,7 +87,7 @@ export class Deployer {
     const named = isStoredAsSaved ? files : withStandardPaths(files);
     const edition = await editionOf(database, packageIdOf(named, folderName ?? undefined));
     // Release 0.1.0 would read the package by its own rules, or not at all.
-    if (edition > 1) await shutOutOldReplicas(database, 'a new package');
+    if (formatOf(edition) > 1) await shutOutOldReplicas(database, 'a new package');
     const { model, findings } = await runInSlices(
       compile(files, {
         edition,

@@ -1,4 +1,5 @@
 /** `q:userTask`: who does a user task, by when, and with which form. */
+import { hasBehaviour } from '../../edition.ts';
 import { compileExpression, type CompiledExpression } from '../../feel.ts';
 import {
   isSettingExpression,
@@ -36,7 +37,7 @@ export function readUserTaskDetails(
     formId: element === null ? null : attributeOf(element, 'form'),
     inlineForm: schema?.ok === true ? (schema.value as Context) : null,
     description: description === '' ? null : description,
-    isLenient: context.edition === 1,
+    isLenient: !hasBehaviour(context, 'user-task-settings'),
   };
   return { details };
 }
@@ -51,9 +52,9 @@ function readSetting(
   const { value } = attribute;
   // The static checks could refuse a stored package, so they do not get its settings. The translator has compiled them once.
   if (isSettingExpression(value))
-    return context.edition === 1
-      ? compileExpression(value, 'camunda')
-      : context.expressions.attribute(element, name);
+    return hasBehaviour(context, 'user-task-settings')
+      ? context.expressions.attribute(element, name)
+      : compileExpression(value, 'camunda');
   const fault = settingFault(name, value);
   if (fault !== null)
     context.report.attributeError(

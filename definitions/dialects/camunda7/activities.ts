@@ -1,7 +1,8 @@
-/** Camunda 7: data, calls and loops of activities. */
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { isCamundaName, isVariableName } from '../../bpmn/q-values.ts';
 import { bpmnChildren } from '../../bpmn/read/context.ts';
+/** Camunda 7: data, calls and loops of activities. */
+import { hasBehaviour } from '../../edition.ts';
 import type { XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import {
@@ -83,7 +84,8 @@ export function mapCall(context: DialectContext, draft: ElementDraft): void {
 export function mapCallBinding(context: DialectContext, draft: ElementDraft): void {
   const written = filled(camundaAttribute(context, draft.base, 'calledElementBinding'));
   if (written === null || draft.hasQ('call')) return;
-  if (!isCorrected(context, written, 'this call takes the version of its own package')) return;
+  if (!isCorrected(context, 'call-bindings', written, 'this call takes the version of its own package'))
+    return;
   draft.addExtension(context.make.q('call', written, camunda7Binding(context, draft.base, 'calledElement')));
 }
 
@@ -140,7 +142,7 @@ function mapDirection(
 
 function isLocal(context: DialectContext, mapping: XmlElement): boolean {
   const local = ownAttribute(context, mapping, 'local');
-  return local?.text === 'true' && isCorrected(context, local, 'local is not read');
+  return local?.text === 'true' && isCorrected(context, 'vendor-settings', local, 'local is not read');
 }
 
 /** The variables of the call activity itself, but for those that a mapping sets. */
@@ -184,14 +186,16 @@ function refuseLocal(context: DialectContext, { base }: ElementDraft): void {
 /** A flag of Activiti and Flowable on a call activity. */
 function isSet(context: DialectContext, { base }: ElementDraft, name: string): boolean {
   const flag = camundaAttribute(context, base, name);
-  return flag?.text === 'true' && isCorrected(context, flag, `${name} is not read`);
+  return flag?.text === 'true' && isCorrected(context, 'vendor-settings', flag, `${name} is not read`);
 }
 
 function inheritedKey(context: DialectContext, draft: ElementDraft): readonly VariableMapping[] {
   const target = made(context, draft.base, 'businessKey');
   const key = filled(camundaAttribute(context, draft.base, 'businessKey'));
   const own =
-    key !== null && isCorrected(context, key, 'businessKey is not read') ? feelOfValue(context, key) : null;
+    key !== null && isCorrected(context, 'vendor-settings', key, 'businessKey is not read')
+      ? feelOfValue(context, key)
+      : null;
   const source = own ?? (isSet(context, draft, 'inheritBusinessKey') ? target : null);
   return source === null ? [] : [{ target, source, element: draft.base }];
 }
@@ -201,7 +205,8 @@ export function callMapping(context: DialectContext, element: XmlElement): Varia
   const key = ownAttribute(context, element, 'businessKey');
   if (key !== null) {
     const isRead =
-      isJuel(key.text) || (key.text !== '' && isCorrected(context, key, 'this key is not passed on'));
+      isJuel(key.text) ||
+      (key.text !== '' && isCorrected(context, 'vendor-settings', key, 'this key is not passed on'));
     const source = isRead ? feelOfValue(context, key) : null;
     return source === null ? null : { target: made(context, element, 'businessKey'), source, element };
   }
@@ -212,19 +217,23 @@ export function callMapping(context: DialectContext, element: XmlElement): Varia
   const isText =
     expression !== name &&
     !isJuel(expression.text) &&
-    isCorrected(context, expression, 'this text is taken for a variable');
+    isCorrected(context, 'vendor-settings', expression, 'this text is taken for a variable');
   if (isText) return { target, source: stringLiteral(expression), element };
   const source = isJuel(expression.text)
     ? feelOfJuel(context, expression)
     : variableOf(context, trimmed(expression));
   if (source === null) return null;
   // The engine keeps the counter from 1, also in a called process.
-  const isCounter = target.text === 'loopCounter' && element.localName === 'in';
+  const isCounter =
+    target.text === 'loopCounter' &&
+    element.localName === 'in' &&
+    hasBehaviour(context, 'camunda7-loop-counter');
   return { target, source: isCounter ? joined(source, ['juelNumber(', source, ') + 1']) : source, element };
 }
 
 function variableOf(context: DialectContext, name: Written): Written | null {
-  if (name.text === 'loopCounter') return feelOfJuel(context, { ...name, text: '${loopCounter}' });
+  if (name.text === 'loopCounter' && hasBehaviour(context, 'camunda7-loop-counter'))
+    return feelOfJuel(context, { ...name, text: '${loopCounter}' });
   if (isFeelName(name.text) || (!context.isExactJuel && isVariableName(name.text))) return name;
   if (context.isExactJuel && isCamundaName(name.text)) return joined(name, ['`', name, '`']);
   const message = `${shown(name.text)} is no name of a variable: letters, digits and _`;
@@ -260,7 +269,7 @@ export function addIndexVariable(context: DialectContext, draft: ElementDraft): 
   for (const element of bpmnChildren(draft.base, 'multiInstanceLoopCharacteristics')) {
     const target = filled(camundaAttribute(context, element, 'elementIndexVariable'));
     if (target === null || target.text === 'loopCounter') continue;
-    if (!isCorrected(context, target, 'this variable is not set')) continue;
+    if (!isCorrected(context, 'vendor-settings', target, 'this variable is not set')) continue;
     const source = feelOfJuel(context, { ...target, text: '${loopCounter}' });
     if (source !== null) addInputs(context, draft, [{ target, source, element }]);
   }

@@ -1,4 +1,5 @@
 /** Expressions and scripts that do nothing but set variables: they become a script with a result. */
+import { hasBehaviour } from '../../edition.ts';
 import { joined, part, stringLiteral, type Written } from '../../xml/source-text.ts';
 import type { DialectContext } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
@@ -12,7 +13,7 @@ export function bindAssignment(context: DialectContext, draft: ElementDraft, exp
   const [start, , name = 'businessKey'] = START.exec(expression.text) ?? [];
   const end = expression.text.lastIndexOf(')');
   // With `unbound-tasks: external-task`, release 0.1.0 gave such a task to a worker.
-  if (start === undefined || context.edition === 1) return false;
+  if (start === undefined || !hasBehaviour(context, 'camunda7-assignments')) return false;
   const value = part(expression, start.length, end);
   if (expression.text.slice(end + 1).trim() !== '}' || /[$#]\{/.test(value.text)) return false;
   const feel = tryJuel(context, joined(expression, ['${', value, '}']));
@@ -37,7 +38,7 @@ export function bindLiteralScript(
 ): boolean {
   if (
     !context.isCamunda7 ||
-    context.edition === 1 ||
+    !hasBehaviour(context, 'camunda7-assignments') ||
     !/^(?:groovy|javascript|js|ecmascript)$/i.test(format.trim())
   )
     return false;

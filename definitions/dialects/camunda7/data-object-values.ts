@@ -1,5 +1,6 @@
-/** Activiti and Flowable: a `dataObject` with a `value` is a variable of its process or sub-process with that value. */
 import { bpmnChildren } from '../../bpmn/read/context.ts';
+/** Activiti and Flowable: a `dataObject` with a `value` is a variable of its process or sub-process with that value. */
+import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { joined, stringLiteral, trimmed, type Written, writtenText } from '../../xml/source-text.ts';
@@ -22,7 +23,10 @@ const LITERALS: ReadonlyMap<string, RegExp> = new Map([
 export function mapDataObjects(context: DialectContext, draft: ElementDraft): void {
   const values = initialValues(context, draft.base);
   const [first] = values;
-  if (first === undefined || !isCorrected(context, first.source, 'data objects have no initial values'))
+  if (
+    first === undefined ||
+    !isCorrected(context, 'data-object-values', first.source, 'data objects have no initial values')
+  )
     return;
   const isProcess = draft.localName === 'process';
   const canBeSet = isProcess
@@ -41,7 +45,7 @@ export function mapDataObjects(context: DialectContext, draft: ElementDraft): vo
 
 /** For a start event of `process`. A variable that the instance is started with wins over the initial value. */
 export function setInitialValues(context: DialectContext, draft: ElementDraft, process: XmlElement): void {
-  if (context.edition === 1) return;
+  if (!hasBehaviour(context, 'data-object-values')) return;
   const values = initialValues(context, process).filter(({ source }) => source.text !== '');
   addOutputs(
     context,

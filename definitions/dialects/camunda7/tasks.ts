@@ -1,6 +1,7 @@
-/** Camunda 7: what does the work of a task. */
 import { isEventDefinition } from '../../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
+/** Camunda 7: what does the work of a task. */
+import { hasBehaviour } from '../../edition.ts';
 import { ANY_JOB_TYPE } from '../../model/vendor-model.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
@@ -189,7 +190,14 @@ function bindDecision(context: DialectContext, draft: ElementDraft, decision: Wr
   draft.set(make.attribute('implementation', joined(decision, ['decision:', ...computed])));
   addResult(context, draft, draft.base);
   const mapping = filled(camundaAttribute(context, draft.base, 'mapDecisionResult'));
-  if (!isCorrected(context, decision, 'this decision is that of its own package, and follows the standard')) {
+  if (
+    !isCorrected(
+      context,
+      'call-bindings',
+      decision,
+      'this decision is that of its own package, and follows the standard',
+    )
+  ) {
     if (mapping?.text !== 'singleResult') return true;
     const message = `${labelOf(draft.base)}: the result of a decision with one output is its value, not a map with it`;
     context.report.warningAt('SUTRA.DIALECT.RESULT_DIFFERS', mapping.place(), message);
@@ -271,7 +279,7 @@ function bindExpression(
   if (resultVariable(context, holder) === null && bindAssignment(context, draft, expression)) return true;
   // As the whole work of a task, a method is that of a bean, even if a string or a getter has its name.
   const callsBean =
-    context.edition > 1 &&
+    hasBehaviour(context, 'camunda7-assignments') &&
     (resultVariable(context, holder) === null ? BEAN_CALL : GETTER_CALL).test(expression.text);
   const juel = callsBean ? 'there are no beans here' : null;
   const feel = isJuel(expression.text) ? (juel ?? tryJuel(context, expression)) : stringLiteral(expression);

@@ -8,7 +8,7 @@
  *
  * Source: JSR 245, Expression Language 2.2, and JUEL 2.2 where that says nothing: methods, escapes, null properties.
  */
-import { CURRENT_EDITION, type Edition } from '../../edition.ts';
+import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../edition.ts';
 import { compileExpression, FeelSyntaxError, type FeelDialect } from '../../feel.ts';
 import { exactly, exactText } from './exact.ts';
 import { JuelFault, type JuelRefusalReason } from './fault.ts';
@@ -62,7 +62,9 @@ export function translateJuel(
 ): JuelTranslation {
   try {
     const { pieces } = translation(text, replacements, isExact);
-    return edition === 1 ? compiledAsStored(pieces) : compiled(pieces, isExact ? 'camunda' : 'standard');
+    return hasBehaviour({ edition }, 'exact-juel')
+      ? compiled(pieces, isExact ? 'camunda' : 'standard')
+      : compiledAsStored(pieces);
   } catch (error) {
     if (!(error instanceof JuelFault)) throw error;
     const { reason, message, offset } = error;

@@ -1,3 +1,5 @@
+import { bpmnChildren } from '../../bpmn/read/context.ts';
+import type { WhenMissing } from '../../bpmn/required-variables.ts';
 /**
  * The names that a JUEL text of a Camunda 7 file reads.
  *
@@ -6,8 +8,7 @@
  * V2 What that engine provides and this one does not is null, with a warning.
  * V3 Where a result may differ and no value at run time can tell, the text gets a warning.
  */
-import { bpmnChildren } from '../../bpmn/read/context.ts';
-import type { WhenMissing } from '../../bpmn/required-variables.ts';
+import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import type { Written } from '../../xml/source-text.ts';
 import type { DialectContext } from '../dialect-context.ts';
@@ -32,7 +33,7 @@ const OF_EXECUTION = [
 
 /** @param juel a text that has a translation */
 export function noteVariables(context: DialectContext, juel: Written, whenMissing: WhenMissing): void {
-  if (context.edition === 1 || !context.isCamunda7) return;
+  if (!hasBehaviour(context, 'exact-juel') || !context.isCamunda7) return;
   const told = new Set<string>();
   const tell = (offset: number, message: string | null): void => {
     if (message === null || told.has(message)) return;

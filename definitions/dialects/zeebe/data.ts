@@ -1,6 +1,7 @@
-/** Zeebe: variable mappings and loops. The rules by which they run are in engine/core/data/camunda8-mappings.ts. */
 import { isVariableName } from '../../bpmn/q-values.ts';
 import { bpmnChildren } from '../../bpmn/read/context.ts';
+/** Zeebe: variable mappings and loops. The rules by which they run are in engine/core/data/camunda8-mappings.ts. */
+import { hasBehaviour } from '../../edition.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import { filled, joined, stringLiteral, type Written } from '../../xml/source-text.ts';
@@ -17,7 +18,7 @@ const NO_LOCALS = ['loopCounter', 'null', 'true', 'false'];
 
 /** Gives the process of a Camunda 8 file that engine's rules for variables. */
 export function useCamunda8Variables(context: DialectContext, draft: ElementDraft): void {
-  if (!context.isCamunda8 || context.edition === 1) return;
+  if (!context.isCamunda8 || !hasBehaviour(context, 'camunda8-variables')) return;
   draft.addExtension(context.make.semantics('camunda8Variables', made(context, draft.base, '')));
 }
 
@@ -26,7 +27,7 @@ export function mapIo(context: DialectContext, draft: ElementDraft): void {
   const io = zeebeElement(draft.base, 'ioMapping');
   if (io === null) return;
   const at = made(context, io, '');
-  const isCurrent = isCorrected(context, at, OLD_RULES);
+  const isCurrent = isCorrected(context, 'camunda8-variables', at, OLD_RULES);
   let inputs = zeebeMappings(context, io, 'input');
   const outputs = zeebeMappings(context, io, 'output');
   if (inputs.length > 0 && outputs.length === 0 && throwsSignal(draft)) {
@@ -55,8 +56,8 @@ export function zeebeMappings(
   return ownChildren(io, kind).flatMap((element) => {
     const source = ownAttribute(context, element, 'source');
     const target = ownAttribute(context, element, 'target');
-    if (target === null || (source === null && context.edition === 1)) return [];
-    const isEmpty = source === null || (source.text === '' && context.edition > 1);
+    if (target === null || (source === null && !hasBehaviour(context, 'camunda8-variables'))) return [];
+    const isEmpty = source === null || (source.text === '' && hasBehaviour(context, 'camunda8-variables'));
     return [{ source: isEmpty ? made(context, element, 'null') : feelOfZeebe(source), target, element }];
   });
 }
@@ -95,7 +96,10 @@ export function mapZeebeLoop(context: DialectContext, draft: ElementDraft): void
   const name = element === null ? '' : feelOfZeebe(element).text.trim();
   const isWhole = isVariableName(name) && !NO_LOCALS.includes(name);
   const isComputed =
-    output !== null && element !== null && !isWhole && isCorrected(context, element, OLD_RULES);
+    output !== null &&
+    element !== null &&
+    !isWhole &&
+    isCorrected(context, 'camunda8-variables', element, OLD_RULES);
   if (isComputed) addLoopOutput(context, draft, output, feelOfZeebe(element), item);
   draft.addExtension(
     context.make.q('loop', at, {
@@ -141,7 +145,7 @@ function collectedVariable(context: DialectContext, loop: XmlElement): Written |
 
 /** Edition 1: fills the variable that is made for an `outputElement`. Called for the activity around the loop. */
 export function addFirstEditionOutput(context: DialectContext, draft: ElementDraft): void {
-  if (context.edition > 1) return;
+  if (hasBehaviour(context, 'camunda8-variables')) return;
   for (const loop of bpmnChildren(draft.base, 'multiInstanceLoopCharacteristics')) {
     const characteristics = zeebeElement(loop, 'loopCharacteristics');
     if (characteristics === null) continue;

@@ -40,7 +40,11 @@ export function bindJob(
 }
 
 function addRetries(context: DialectContext, draft: ElementDraft, retries: Written | null): void {
-  if (retries === null || !isCorrected(context, retries, 'the retries of this task are not read')) return;
+  if (
+    retries === null ||
+    !isCorrected(context, 'camunda8-job-settings', retries, 'the retries of this task are not read')
+  )
+    return;
   if (!isZeebeExpression(retries) && !/^\s*\d{1,9}\s*$/.test(retries.text)) {
     const message = `the retries ${shown(retries.text)} of ${labelOf(draft.base)} must be a whole number, or FEEL after =`;
     refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', retries, message);
@@ -65,7 +69,9 @@ function addHeaders(
   const plainNames = new Set<string>();
   for (const { name, value: written } of headers.values()) {
     const hasBreaks = /[\t\n\r]/.test(written.text);
-    const isExact = hasBreaks && isCorrected(context, written, 'the line breaks of this header are spaces');
+    const isExact =
+      hasBreaks &&
+      isCorrected(context, 'camunda8-job-settings', written, 'the line breaks of this header are spaces');
     const value = isExact ? written : { ...written, text: written.text.replace(/[\t\n\r]/g, ' ') };
     const key = name.text.toLowerCase();
     const isPlain = !isExact && valueFault('header-name', name.text) === null && !plainNames.has(key);

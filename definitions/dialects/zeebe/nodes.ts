@@ -1,5 +1,6 @@
-/** Zeebe: what does the work of a task, and what a call activity calls. */
 import { BPMN_NAMESPACE } from '../../bpmn/namespaces.ts';
+/** Zeebe: what does the work of a task, and what a call activity calls. */
+import { hasBehaviour } from '../../edition.ts';
 import type { XmlElement } from '../../xml/document.ts';
 import { joined, trimmed, type Written } from '../../xml/source-text.ts';
 import { zeebeBinding } from '../called-versions.ts';
@@ -36,6 +37,7 @@ function bindDecision(context: DialectContext, draft: ElementDraft, decision: Xm
   draft.set(context.make.attribute('implementation', joined(name, ['decision:', name])));
   const isCalled = isCorrected(
     context,
+    'call-bindings',
     id,
     'this decision is that of its own package, and follows the standard',
   );
@@ -72,13 +74,13 @@ export function mapZeebeCall(context: DialectContext, draft: ElementDraft): void
   const givesNothing = isFalse('propagateAllParentVariables');
   const io = zeebeElement(draft.base, 'ioMapping');
   const inputs = givesNothing && io !== null ? zeebeMappings(context, io, 'input') : [];
-  if (context.edition > 1)
+  if (hasBehaviour(context, 'camunda8-variables'))
     passInputs(
       context,
       draft,
       inputs.map(({ target }) => target),
     );
-  for (const { target, source, element } of context.edition > 1 ? [] : inputs) {
+  for (const { target, source, element } of hasBehaviour(context, 'camunda8-variables') ? [] : inputs) {
     draft.addExtension(make.q('param', made(context, element, ''), { name: target, expression: source }));
   }
   draft.addExtension(

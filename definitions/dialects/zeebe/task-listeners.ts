@@ -44,7 +44,7 @@ export function mapTaskListeners(
   const list = context.listeners === 'ignore' ? null : zeebeElement(draft.base, 'taskListeners');
   for (const listener of list === null ? [] : ownChildren(list, 'taskListener')) {
     const at = made(context, listener, '');
-    if (!isCorrected(context, at, `${listener.name} is left out`)) continue;
+    if (!isCorrected(context, 'listeners', at, `${listener.name} is left out`)) continue;
     const written = attributeOf(listener, 'eventType') ?? '';
     const event = TASK_LISTENER_EVENTS.find((each) => each === written) ?? EARLIER_NAMES.get(written);
     const obstacle =
