@@ -28,7 +28,7 @@ export async function diagramOf(
   files: readonly PackageFile[],
 ): Promise<ProcessDiagram> {
   const file = files.find(({ path }) => path === process.place.file);
-  const root = file === undefined ? undefined : rootOf(file);
+  const root = file === undefined ? undefined : rootOf(file, process);
   if (file === undefined || root === undefined) return NO_DIAGRAM;
   if (hasShapeOf(root, process)) {
     const decoded = decodeXmlBytes(file.content, file.path);
@@ -40,10 +40,10 @@ export async function diagramOf(
   return { xml, isLaidOut: xml !== null };
 }
 
-function rootOf(file: PackageFile): XmlElement | undefined {
+function rootOf(file: PackageFile, { edition }: ProcessDefinition): XmlElement | undefined {
   if (!isFlow(file)) return readBpmnXml(file).document?.root;
   const { flow } = readFlow(file);
-  return flow === null ? undefined : buildDocument(flow, []).root;
+  return flow === null ? undefined : buildDocument(flow, [], edition).root;
 }
 
 function hasShapeOf(element: XmlElement, process: ProcessDefinition): boolean {

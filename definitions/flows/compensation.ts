@@ -1,8 +1,9 @@
-/** Which steps of a flow can be undone, and which of them each `compensate` step reaches. */
 import { isVariableName } from '../bpmn/q-values.ts';
 import type { Written } from '../xml/source-text.ts';
 import { partsOf } from './flow-parts.ts';
 import type { CompensateStep, Flow, Step, Steps, Trigger } from './flow.ts';
+/** Which steps of a flow can be undone, and which of them each `compensate` step reaches. */
+import { interrupts } from './races.ts';
 
 export interface FlowCompensation {
   /** From each id that a `compensate` step may name to the id of the BPMN activity that it means. */
@@ -13,6 +14,8 @@ export interface FlowCompensation {
   readonly keptNames: ReadonlyMap<Step, readonly string[]>;
   /** Whether any of this is inside a block. If not, BPMN's own rules give the same result as those of flows. */
   readonly isNested: boolean;
+  /** Whether the author may have written ordinary steps that undo those of an interrupted `try`. */
+  readonly mayUndoByHand: boolean;
 }
 
 export function compensationOf(flow: Flow): FlowCompensation {
@@ -45,7 +48,20 @@ export function compensationOf(flow: Flow): FlowCompensation {
     }
   };
   visit(flow.steps, [], false);
-  return { activityIds, throws, keptNames, isNested };
+  return { activityIds, throws, keptNames, isNested, mayUndoByHand: allIn(flow.steps).some(leavesUndoOpen) };
+}
+
+/** Whether the step is a `try` around steps that can be undone, with a handler that does not leave them to `compensate`. */
+function leavesUndoOpen(step: Step): boolean {
+  if (step.verb !== 'try' || !allIn(step.steps).some(hasOwnUndo)) return false;
+  return step.handlers.filter(interrupts).some(({ steps }) => {
+    return !steps.some(({ verb }) => verb === 'compensate') || allIn(steps).some(givesOutWork);
+  });
+}
+
+function givesOutWork(step: Step): boolean {
+  if (step.verb === 'end') return step.message !== null;
+  return ['call', 'send', 'signal', 'flow', 'user-task'].includes(step.verb);
 }
 
 function allIn(steps: Steps): readonly Step[] {

@@ -31,7 +31,7 @@ export function compileFlowTree(
   { decisions = DecisionDirectory.empty, edition }: FlowOptions = {},
 ): BpmnResult {
   const findings = [...found];
-  const document = buildDocument(flow, findings);
+  const document = buildDocument(flow, findings, edition);
   const compiled = compileDocument(document, findings, decisions, edition);
   return { ...compiled, findings: compiled.findings.map(inFlowWords) };
 }

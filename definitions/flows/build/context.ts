@@ -1,9 +1,11 @@
-/** What the builders of one document share. */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
+import { type Edition, keptMeaning } from '../../edition.ts';
 import type { Written } from '../../xml/source-text.ts';
 import type { PlaceSource } from '../../xml/translated-document.ts';
 import type { FlowCompensation } from '../compensation.ts';
+/** What the builders of one document share. */
+import type { Step } from '../flow.ts';
 import type { BuiltIds } from './ids.ts';
 import type { BuiltRoots } from './roots.ts';
 
@@ -13,7 +15,15 @@ export interface BuildContext {
   /** What stands beside the process. */
   readonly roots: BuiltRoots;
   readonly compensation: FlowCompensation;
+  readonly edition: Edition;
+  /** The `end` steps that finish a branch of `parallel` with `any`. */
+  readonly winningEnds: Set<Step>;
   readonly findings: Finding[];
+}
+
+/** Warns that a later edition would build the step differently. @param effect as for `keptMeaning` */
+export function warnOfEdition({ findings }: BuildContext, { id, place }: Step, effect: string): void {
+  findings.push({ ...keptMeaning(effect), place: { ...place(), elementId: id.text } });
 }
 
 /** A text that the author did not write, for something that stands at `place`. */

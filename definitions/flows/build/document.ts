@@ -1,3 +1,5 @@
+import type { Finding } from '../../../base/engine-error.ts';
+import { ElementMaker } from '../../bpmn/element-maker.ts';
 /**
  * A flow as a BPMN document: what docs/reference/flows.md says of each step, in elements that the checks and readers of BPMN
  * files know.
@@ -7,8 +9,7 @@
  * D2 The same flow makes the same document, ids included.
  * D3 It is whole: what leads nowhere gets an end, and a step that nothing leads to is reported.
  */
-import type { Finding } from '../../../base/engine-error.ts';
-import { ElementMaker } from '../../bpmn/element-maker.ts';
+import { CURRENT_EDITION, type Edition } from '../../edition.ts';
 import type { XmlDocument, XmlElement } from '../../xml/document.ts';
 import { MadeDocument } from '../../xml/made-document.ts';
 import { Origins } from '../../xml/translated-document.ts';
@@ -24,7 +25,11 @@ import { openSite } from './steps.ts';
 import { aliasesOf, auditOf, variablesOf } from './vocabulary.ts';
 
 /** Adds to `findings` what is wrong with how the steps follow each other; the document is there all the same. */
-export function buildDocument(flow: Flow, findings: Finding[]): XmlDocument {
+export function buildDocument(
+  flow: Flow,
+  findings: Finding[],
+  edition: Edition = CURRENT_EDITION,
+): XmlDocument {
   const origins = new Origins();
   const make = new ElementMaker(origins);
   const ids = new BuiltIds(flow, findings);
@@ -33,6 +38,8 @@ export function buildDocument(flow: Flow, findings: Finding[]): XmlDocument {
     ids,
     roots: new BuiltRoots(make, ids),
     compensation: compensationOf(flow),
+    edition,
+    winningEnds: new Set(),
     findings,
   };
   const process = buildProcess(context, flow);

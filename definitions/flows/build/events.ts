@@ -1,9 +1,10 @@
 /** Steps that are one event of BPMN. */
+import { hasBehaviour } from '../../edition.ts';
 import type { XmlElement } from '../../xml/document.ts';
 import type { Written } from '../../xml/source-text.ts';
 import type { PlaceSource } from '../../xml/translated-document.ts';
 import type { FlowMessage, FlowReply, Trigger } from '../flow.ts';
-import { made } from './context.ts';
+import { made, warnOfEdition } from './context.ts';
 import { nodeOf, through, type NodeExtras, type Outcome, type Site, type StepBuilder } from './site.ts';
 import { triggerOf } from './triggers.ts';
 import { replyOf, sendOf } from './vocabulary.ts';
@@ -45,9 +46,14 @@ export const buildCompensate: StepBuilder<'compensate'> = (site, step, from) => 
   const activityRef = target && { ...target, text: compensation.activityIds.get(target.text) ?? target.text };
   const tryIds = target === null ? (compensation.throws.get(step) ?? []) : [];
   const inside = tryIds.length === 0 ? null : made(place, tryIds.join(' '));
-  const extensions = compensation.isNested
-    ? [make.bpmn('extensionElements', at, {}, [make.q('compensate', at, { inside })])]
-    : [];
+  const keepsToBpmn =
+    compensation.mayUndoByHand && !hasBehaviour(site.context, 'compensation-of-interrupted-blocks');
+  if (keepsToBpmn)
+    warnOfEdition(site.context, step, 'this step undoes nothing inside a try that was interrupted');
+  const extensions =
+    compensation.isNested && !keepsToBpmn
+      ? [make.bpmn('extensionElements', at, {}, [make.q('compensate', at, { inside })])]
+      : [];
   const definition = make.bpmn('compensateEventDefinition', at, { activityRef }, extensions);
   return through(site, nodeOf(step, THROW, { children: [definition] }), from);
 };
@@ -63,7 +69,8 @@ export function catching(site: Site, trigger: Trigger): NodeExtras {
 
 export const buildEnd: StepBuilder<'end'> = (site, step, from) => {
   const { make } = site.context;
-  const { message, reply, isTerminating, place } = step;
+  const { message, reply, place } = step;
+  const isTerminating = step.isTerminating || site.context.winningEnds.has(step);
   const sent = message === null ? {} : messageOf(site, message, place);
   const replied = repliedBy(site, reply, place);
   const terminated = isTerminating ? [make.bpmn('terminateEventDefinition', made(place))] : [];

@@ -1,26 +1,60 @@
-/** Steps that are a sub-process of BPMN: a scope of its own, that is through when nothing in it goes on. */
+import { hasBehaviour } from '../../edition.ts';
 import type { XmlElement } from '../../xml/document.ts';
-import type { ParallelStep, RepeatStep } from '../flow.ts';
+import type { ParallelStep, RepeatStep, Steps } from '../flow.ts';
 import { isFeel, notTrue } from '../not-true.ts';
-import { flag, made } from './context.ts';
+/** Steps that are a sub-process of BPMN: a scope of its own, that is through when nothing in it goes on. */
+import { earlyEndsOf } from '../races.ts';
+import { flag, made, warnOfEdition } from './context.ts';
 import type { Path } from './scope.ts';
-import { addedNode, insideOf, nodeOf, through, type Outcome, type Site, type StepBuilder } from './site.ts';
+import {
+  addedNode,
+  insideOf,
+  nodeOf,
+  through,
+  type Outcome,
+  type Site,
+  type StepBuilder,
+  type Owner,
+} from './site.ts';
 
 /** The first branch that is through ends the others. */
 export function buildAny(site: Site, step: ParallelStep, from: Path): Outcome {
-  const { make } = site.context;
   const inner = site.inner();
   const start = inner.scope.add(addedNode(inner, step, 'startEvent', ['-start', 'the start']), []);
   const split = addedNode(inner, step, 'parallelGateway', ['-split', 'the gateway']);
   const way = inner.scope.add(split, [start]);
   for (const [index, { name, place, steps }] of step.branches.entries()) {
-    const { open } = inner.steps(steps, inner.scope.branch(way, { name, place }));
-    if (open === null) continue;
-    const ending = make.bpmn('terminateEventDefinition', made(place));
-    const id: readonly [string, string] = [`-won-${index + 1}`, 'the end of a branch'];
-    inner.scope.add(addedNode(inner, { ...step, place }, 'endEvent', id, { children: [ending] }), [open]);
+    const owner = { ...step, place };
+    const open = buildBranch(inner, owner, index + 1, steps, inner.scope.branch(way, { name, place }));
+    addWin(inner, owner, `-won-${index + 1}`, open);
   }
   return through(site, nodeOf(step, 'subProcess', { children: inner.scope.elements() }), from);
+}
+
+/** Gives the path that leaves the branch's last step. */
+function buildBranch(site: Site, race: Owner, number: number, steps: Steps, from: Path): Path | null {
+  const { context } = site;
+  const ends = earlyEndsOf(steps);
+  if (!hasBehaviour(context, 'every-end-wins-a-race')) {
+    for (const end of ends)
+      warnOfEdition(context, end, 'a branch that ends here does not cancel the other branches');
+    return site.steps(steps, from).open;
+  }
+  for (const end of ends) context.winningEnds.add(end);
+  if (ends.every(({ verb }) => verb === 'end')) return site.steps(steps, from).open;
+  // No end of a `parallel` knows that it is the last one. A sub-process does: it completes when no path is left in it.
+  const suffix = `-branch-${number}`;
+  const inner = site.inner();
+  const start = inner.scope.add(addedNode(inner, race, 'startEvent', [`${suffix}-start`, 'the start']), []);
+  addWin(inner, race, `${suffix}-won`, inner.steps(steps, start).open);
+  const children = inner.scope.elements();
+  return site.scope.add(addedNode(site, race, 'subProcess', [suffix, 'a branch'], { children }), [from]);
+}
+
+function addWin(site: Site, race: Owner, suffix: string, open: Path | null): void {
+  if (open === null) return;
+  const children = [site.context.make.bpmn('terminateEventDefinition', made(race.place))];
+  site.scope.add(addedNode(site, race, 'endEvent', [suffix, 'the end of a branch'], { children }), [open]);
 }
 
 export const buildForEach: StepBuilder<'for-each'> = (site, step, from) => {

@@ -1,11 +1,12 @@
+import type { XmlElement } from '../../xml/document.ts';
+import type { Handler, TryStep } from '../flow.ts';
 /**
  * `try`: a sub-process, a boundary event for each handler, and what undoes it.
  *
  * T1 A handler that interrupts goes on behind the step, as what it interrupts would have.
  * T2 A handler that does not interrupt is beside the step: it ends by itself, and nothing waits for it.
  */
-import type { XmlElement } from '../../xml/document.ts';
-import type { Handler, TryStep } from '../flow.ts';
+import { interrupts } from '../races.ts';
 import { made } from './context.ts';
 import { addedNode, insideOf, joined, nodeOf, type Outcome, type Site, type StepBuilder } from './site.ts';
 import { timerOf } from './triggers.ts';
@@ -22,7 +23,7 @@ export const buildTry: StepBuilder<'try'> = (site, step, from) => {
 
 /** Null: it is beside the step. */
 function buildHandler(site: Site, step: TryStep, handler: Handler): Outcome | null {
-  const isInterrupting = handler.kind === 'error' || handler.isInterrupting;
+  const isInterrupting = interrupts(handler);
   const attributes = {
     attachedToRef: made(handler.place, step.id.text),
     cancelActivity: isInterrupting ? null : made(handler.place, 'false'),

@@ -1,10 +1,11 @@
-/** A process or sub-process of BPMN to the steps of a flow: first what each node says, then in which order. */
 import { FLOW_NODES } from '../../bpmn/elements.ts';
 import type { NodeDraft } from '../../bpmn/graph.ts';
 import { bpmnChildren, label } from '../../bpmn/read/context.ts';
 import type { XmlElement } from '../../xml/document.ts';
 import { shown } from '../../xml/shown.ts';
 import type { ParallelStep, Start, Step, Steps, TryStep } from '../flow.ts';
+/** A process or sub-process of BPMN to the steps of a flow: first what each node says, then in which order. */
+import { earlyEndsOf, withPlainEnds, goesOn } from '../races.ts';
 import {
   checkPlainStart,
   type HandlerHead,
@@ -176,13 +177,29 @@ function readInside(source: BpmnSource, draft: NodeDraft, loops: readonly string
 function branchesOfAny(id: string, steps: Steps): ParallelStep['branches'] | null {
   const [step, second] = steps;
   if (second !== undefined || step?.verb !== 'parallel' || step.id.text !== `${id}-split`) return null;
-  const branches = step.branches.map((branch, index) => {
-    const last = branch.steps.at(-1);
-    const isWon =
-      last?.verb === 'end' && last.id.text === `${id}-won-${index + 1}` && isBareTermination(last);
-    return isWon ? { ...branch, steps: branch.steps.slice(0, -1) } : branch;
+  // In a flow every end of a branch cancels the others, so a path that ends alone makes it an ordinary block.
+  if (step.branches.some((branch) => earlyEndsOf(branch.steps).length > 0 || goesOn(branch.steps)))
+    return null;
+  return step.branches.map((branch, index) => {
+    const own = withoutWin(branch.steps, `${id}-won-${index + 1}`);
+    return { ...branch, steps: withPlainEnds(unwrapped(own, `${id}-branch-${index + 1}`)) };
   });
-  return branches.some((branch, index) => branch !== step.branches[index]) ? branches : null;
+}
+
+/** The steps inside the sub-process that a flow puts around a branch whose parallel paths can all end. */
+function unwrapped(steps: Steps, id: string): Steps {
+  const [only, second] = steps;
+  if (second !== undefined || only?.verb !== 'try' || only.id.text !== id) return steps;
+  const ends = earlyEndsOf(only.steps);
+  const isMade = ends.length > 0 && ends.every(({ verb }) => verb === 'parallel');
+  return isMade && only.handlers.length === 0 && only.compensation === null
+    ? withoutWin(only.steps, `${id}-won`)
+    : steps;
+}
+
+function withoutWin(steps: Steps, id: string): Steps {
+  const last = steps.at(-1);
+  return last?.id.text === id && isBareTermination(last) ? steps.slice(0, -1) : steps;
 }
 
 function isBareTermination(step: Step): boolean {

@@ -246,13 +246,11 @@ stepsRun(
 );
 
 stepsRun(
-  'a branch that ends is through, but not first',
+  'a branch that ends is through first',
   [any('race', [job('a'), end('out')], [job('c'), job('d')]), next],
   [
     [begin(), 'a c'],
-    [answered('a'), 'c'],
-    [answered('c'), 'd'],
-    [answered('d'), 'next'],
+    [answered('a'), 'next'],
   ],
 );
 

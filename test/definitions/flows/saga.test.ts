@@ -276,3 +276,30 @@ test('compensate on a step that contains others is refused, with the place where
   const { findings } = compileFlow(flowOf([overItems([{ call: 'a' }], { compensate: [{ call: 'b' }] })]));
   assert.match(findings[0]?.message ?? '', /^for-each cannot have compensate; write it on a single step/);
 });
+
+describe('a flow that release 0.1.0 stored', () => {
+  const byHand = { send: 'log', id: 'by-hand', body: '="-b by hand"' };
+  const stored = (steps: Steps) => compileFlow(flowOf(steps), { edition: 1 });
+
+  for (const [where, steps] of [
+    ['after the handler', [work('a'), saga([work('b'), fail], [byHand]), all]],
+    ['in the handler', [work('a'), saga([work('b'), fail], [byHand, all])]],
+  ] as const) {
+    test(`does not undo twice what its handler undid by hand, with compensate ${where}`, () => {
+      const { findings, ...compiled } = stored(steps);
+      assert.ok(findings.some(({ code }) => code === 'SUTRA.DIALECT.EARLIER_EDITION'));
+      assert.deepEqual(run({ ...compiled, findings: [] }), ['+a', '+b', '-b by hand', '-a']);
+      assert.deepEqual(run(compileFlow(flowOf(steps), { edition: 2 })), [
+        '+a',
+        '+b',
+        '-b by hand',
+        '-b',
+        '-a',
+      ]);
+    });
+  }
+
+  test('undoes the steps of its try if the handler leaves that to compensate', () => {
+    assert.deepEqual(run(stored([work('a'), saga([work('b'), fail])])), ['+a', '+b', '-b', '-a']);
+  });
+});
