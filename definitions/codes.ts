@@ -72,6 +72,13 @@ export const definitionsCodes = {
     meaning: 'A payload is not one JSON value.',
     remedy: 'Nothing was kept. Correct the JSON at the named position and send it again.',
   },
+  'SUTRA.CODEC.FORMAT_UNKNOWN': {
+    httpStatus: 503,
+    retry: 'after-change',
+    meaning: 'A newer release stored an instance or a value, in a format that this replica does not know.',
+    remedy:
+      'Nothing was changed, and other instances keep running. Upgrade this replica, or send the request to a newer one.',
+  },
   'SUTRA.CODEC.KEY_DUPLICATE': {
     httpStatus: 400,
     retry: 'never',

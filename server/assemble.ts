@@ -304,6 +304,7 @@ function deploymentCommands(deployer: Deployer, registry: DeploymentRegistry): S
     deploy: (files, folderName, succession, scope) => deployer.deploy(files, folderName, succession, scope),
     drain: (deploymentId) => deployer.drain(deploymentId),
     model: (deploymentId) => registry.model(deploymentId),
+    modelToRun: (deploymentId) => registry.modelToRun(deploymentId),
     live: () => registry.live(),
     catchUp: (liveIds) => registry.catchUp(liveIds),
   };

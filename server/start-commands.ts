@@ -11,7 +11,7 @@ import type { StartCommands } from './api/services.ts';
 
 export interface StartCommandOptions {
   readonly database: Database;
-  readonly registry: Pick<DeploymentRegistry, 'live'>;
+  readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer'>;
   readonly starts: Pick<ProcessStarts, 'startProcess' | 'startByConditions'>;
   /** Called after a commit that put signals on their way. */
   readonly wakeSignals: () => void;
@@ -28,8 +28,14 @@ export function startCommands({
       ? registry.live()
       : registry.live().filter(({ model }) => isInScope(scope, model.identity));
   return {
-    startProcess: async (request, variables, idempotencyKey, scope, requester) =>
-      starts.startProcess(processToStart(live(scope), request), variables, idempotencyKey, requester),
+    startProcess: async (request, variables, idempotencyKey, scope, requester) => {
+      const deployments = live(scope);
+      const isKnown = deployments.some(
+        ({ state, model }) => state === 'active' && model.processes.has(request.processId),
+      );
+      if (!isKnown || request.module !== null) registry.refuseNewer(request.tenant, request.module, scope);
+      return starts.startProcess(processToStart(deployments, request), variables, idempotencyKey, requester);
+    },
     startByConditions: async (tenant, variables, idempotencyKey, scope, { trace }) => {
       const deployments = live(scope);
       const whose = tenantOf(deployments, tenant);

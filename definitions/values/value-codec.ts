@@ -34,7 +34,7 @@ export function encodeValue(value: Value): string {
   return stringifyWithValues(value);
 }
 
-/** The value of what `JSON.parse` made of `encodeValue`'s text. @throws EngineError SUTRA.CODEC.JSON_INVALID */
+/** The value of what `JSON.parse` made of `encodeValue`'s text. @throws EngineError SUTRA.CODEC.FORMAT_UNKNOWN */
 export function decodeValue(parsed: unknown): Value {
   return untag(parsed, 0) as Value;
 }
@@ -65,8 +65,10 @@ export function tooDeep(): EngineError {
   return new EngineError('SUTRA.CODEC.TOO_DEEP', message, { attributes: { limit: MAX_VALUE_DEPTH } });
 }
 
-function invalid(message: string): EngineError {
-  return new EngineError('SUTRA.CODEC.JSON_INVALID', message);
+/** @param what as `an instance in snapshot format 2` */
+export function formatUnknown(what: string): EngineError {
+  const message = `A newer release stored ${what}, which this replica cannot read. Nothing was changed; upgrade this replica.`;
+  return new EngineError('SUTRA.CODEC.FORMAT_UNKNOWN', message, { attributes: { retryable: true } });
 }
 
 type Entries = Readonly<Record<string, unknown>>;
@@ -126,5 +128,5 @@ function leafOf(kind: string, text: string): unknown {
 }
 
 function unknownTag(): never {
-  throw invalid('A stored value carries a $temporal tag that this version does not know.');
+  throw formatUnknown('a value of a type of its own');
 }

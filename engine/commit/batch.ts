@@ -1,3 +1,7 @@
+import { EngineError } from '../../base/engine-error.ts';
+import type { CostLimits } from '../../definitions/feel.ts';
+import { bufferingOf } from '../deployments/buffering.ts';
+import type { LiveDeployment } from '../deployments/routing.ts';
 /**
  * One transaction that carries many turns: lock what they settle, find duplicates, lock instances,
  * apply, write, commit.
@@ -13,10 +17,7 @@
  * B6 A batch that paused for so long that the database rolled it back runs again with a longer limit. If it exceeds that
  *    too, its turns run one by one, and a turn that exceeds it alone fails.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import type { CostLimits } from '../../definitions/feel.ts';
-import { bufferingOf } from '../deployments/buffering.ts';
-import type { LiveDeployment } from '../deployments/routing.ts';
+import { isOfNewerRelease } from '../deployments/stored-edition.ts';
 import type { Parking } from '../ports/transport.ts';
 import { hasIdledTooLong, isRepeatable } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
@@ -223,7 +224,7 @@ async function failed(
     for (const turn of turns) answers.push(...(await runBatch([turn], options)));
     return answers;
   }
-  if (isUnreachable) return turns.map(() => ({ kind: 'refused', error }));
+  if (isUnreachable || isOfNewerRelease(error)) return turns.map(() => ({ kind: 'refused', error }));
   options.log.error('turn-failed', {
     error: errorText(error),
     stack: error instanceof Error ? error.stack : undefined,

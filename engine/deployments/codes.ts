@@ -14,6 +14,13 @@ export const deploymentCodes = {
     meaning: 'There is no deployment of that id.',
     remedy: 'List the deployments with GET /sutra/deployments.',
   },
+  'SUTRA.DEPLOYMENT.EDITION_UNKNOWN': {
+    httpStatus: 503,
+    retry: 'after-change',
+    meaning: 'A newer release stored the deployment, in an edition that this replica does not know.',
+    remedy:
+      'Nothing was changed, and other deployments keep running. Upgrade this replica, or send the request to a newer one.',
+  },
   'SUTRA.DEPLOYMENT.TARGET_INVALID': {
     httpStatus: 409,
     retry: 'after-change',

@@ -1,5 +1,8 @@
 import { performance } from 'node:perf_hooks';
 import { EngineError } from '../../base/engine-error.ts';
+import { GENERATED_EDITION } from '../../definitions/edition.ts';
+import { isInScope, type Scope } from '../ports/scope.ts';
+import { readDeployment, type DeploymentRow } from '../store/queries/deployments.ts';
 /**
  * The live deployments as this replica knows them: compiled models and the routing table.
  *
@@ -9,6 +12,8 @@ import { EngineError } from '../../base/engine-error.ts';
  * G4 A replica that has not heard yet that a deployment drains may start an instance on it. So a deployment is
  *    retired only when it has drained for `retireGraceMs`; and whoever learns that one was retired looks for a
  *    while whether something of it is there all the same, and has it drain again.
+ * G5 A deployment of an unknown edition is not served. Its turns, and the messages and starts that may be meant for it,
+ *    are refused, so that no other version takes them in its place.
  */
 import { runInSlices, type Steps } from '../../base/steps.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
@@ -28,7 +33,7 @@ import {
   type RoutingTable,
 } from './routing.ts';
 import { ServiceCatalog } from './service-catalog.ts';
-import { editionOf } from './stored-edition.ts';
+import { editionOf, isOfNewerRelease } from './stored-edition.ts';
 
 export interface RegistryOptions {
   readonly database: Database;
@@ -65,6 +70,9 @@ export class DeploymentRegistry implements Service {
   readonly #options: RegistryOptions;
   readonly #models = new Map<string, PackageModel>();
   readonly #broken = new Set<string>();
+  /** The refusals of deployments of unknown editions, by id. */
+  readonly #newer = new Map<string, EngineError>();
+  #liveNewer: readonly DeploymentRow[] = [];
   readonly #bound: BoundVersions;
   #live: readonly LiveDeployment[] = [];
   #table: RoutingTable = new Map();
@@ -101,7 +109,20 @@ export class DeploymentRegistry implements Service {
   }
 
   route(tenant: string, module: string, channel: string): ChannelRoute | undefined {
+    if (this.#liveNewer.length > 0) this.refuseNewer(tenant, module);
     return routeOf(this.#table, tenant, module, channel);
+  }
+
+  /** G5. Null: of any tenant, or module. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN */
+  refuseNewer(tenant: string | null, module: string | null, scope: Scope = null): void {
+    const row = this.#liveNewer.find(
+      (each) =>
+        each.tenant === (tenant ?? each.tenant) &&
+        each.module === (module ?? each.module) &&
+        isInScope(scope, each),
+    );
+    const refusal = this.#newer.get(row?.id ?? '');
+    if (refusal !== undefined) throw refusal;
   }
 
   loadedModel(deploymentId: string): PackageModel | undefined {
@@ -109,7 +130,7 @@ export class DeploymentRegistry implements Service {
   }
 
   /**
-   * Null: there is no such deployment. Whoever holds a connection passes it as `runner`: to wait for a
+   * Null: there is no such deployment, or it cannot be read. Whoever holds a connection passes it as `runner`: to wait for a
    * second one could be to wait for oneself.
    * @throws EngineError when the database cannot be reached.
    */
@@ -124,8 +145,28 @@ export class DeploymentRegistry implements Service {
     const isGenerated = deployed.length === 0;
     const files = isGenerated ? await readRunChannelFiles(runner, deploymentId) : deployed;
     if (files.length === 0) return null;
-    const edition = await editionOf(runner, deploymentId);
-    return runInSlices(this.#compile(deploymentId, files, { edition, isGenerated }));
+    try {
+      const edition = isGenerated ? GENERATED_EDITION : await editionOf(runner, deploymentId);
+      return await runInSlices(this.#compile(deploymentId, files, { edition, isGenerated }));
+    } catch (error) {
+      if (!isOfNewerRelease(error)) throw error;
+      this.#broken.add(deploymentId);
+      this.#newer.set(deploymentId, error);
+      this.#options.log.error('deployment-unreadable', {
+        deploymentId,
+        code: error.code,
+        message: error.message,
+      });
+      return null;
+    }
+  }
+
+  /** As `model`, for callers that cannot do without it. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN */
+  async modelToRun(deploymentId: string, runner?: StatementRunner): Promise<PackageModel | null> {
+    const model = this.#models.get(deploymentId) ?? (await this.model(deploymentId, runner));
+    const refusal = this.#newer.get(deploymentId);
+    if (refusal !== undefined) throw refusal;
+    return model;
   }
 
   *#compile(
@@ -198,12 +239,18 @@ export class DeploymentRegistry implements Service {
       const model = await this.model(row.id);
       if (model !== null) loaded.push({ model, ...row });
     }
+    const newer = await Promise.all(
+      rows
+        .filter(({ id }) => this.#newer.has(id))
+        .map(({ id }) => readDeployment(this.#options.database, id)),
+    );
     const live = await this.#bound.follow(loaded.sort(byPreference));
     // A caller is published together with the versions that it is bound to.
     if ((await this.#bound.keep()).hasRevived) return this.#syncOnce();
     await this.#options.prepare?.(live);
     this.#signature = signature;
     this.#live = live;
+    this.#liveNewer = newer.filter((row) => row !== null);
     this.#table = buildRoutingTable(live);
     this.#forgetRetired();
     this.#options.log.info('deployments-live', {

@@ -1,13 +1,24 @@
-import { CURRENT_EDITION, type Edition, EDITIONS } from '../../definitions/edition.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { CURRENT_EDITION, type Edition, isEdition } from '../../definitions/edition.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { readDeploymentEdition } from '../store/deployments.ts';
 
 /**
  * The edition by which a deployment is compiled: the stored one, or the current one for a package that is not stored.
- * During a rolling upgrade a newer replica may store an edition that this one does not know; the current one is the
- * nearest to it.
+ * @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN
  */
 export async function editionOf(runner: StatementRunner, deploymentId: string | null): Promise<Edition> {
   const stored = deploymentId === null ? null : await readDeploymentEdition(runner, deploymentId);
-  return EDITIONS.find((edition) => edition === stored) ?? CURRENT_EDITION;
+  if (stored === null || isEdition(stored)) return stored ?? CURRENT_EDITION;
+  throw new EngineError(
+    'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',
+    `A newer release stored deployment ${deploymentId} in edition ${stored}, and this replica knows editions up to ${CURRENT_EDITION}. Nothing was changed; upgrade this replica.`,
+    { attributes: { deploymentId, edition: stored, retryable: true } },
+  );
+}
+
+/** Whether the error refuses a deployment, an instance or a value that a newer release stored. */
+export function isOfNewerRelease(error: unknown): error is EngineError {
+  const code = error instanceof EngineError ? error.code : null;
+  return code === 'SUTRA.DEPLOYMENT.EDITION_UNKNOWN' || code === 'SUTRA.CODEC.FORMAT_UNKNOWN';
 }

@@ -76,7 +76,10 @@ import { completedOf, ContractTurns, taskTurn } from './task-turns.ts';
 
 export interface IntakeOptions {
   readonly database: Database;
-  readonly deployments: Pick<DeploymentRegistry, 'route' | 'model' | 'loadedModel' | 'live' | 'services'>;
+  readonly deployments: Pick<
+    DeploymentRegistry,
+    'route' | 'modelToRun' | 'loadedModel' | 'live' | 'services'
+  >;
   readonly settings: Settings;
   /** Asked at each batch, because the transports need the intake before. Default: none, all rows go into the outbox. */
   readonly sinks?: () => DirectSinks;
@@ -137,7 +140,7 @@ export class Intake
     this.#watch = new InstanceWatch(options.database, options.log);
     const batchOptions = {
       database: options.database,
-      loadModel: (id: string, runner: StatementRunner) => options.deployments.model(id, runner),
+      loadModel: (id: string, runner: StatementRunner) => options.deployments.modelToRun(id, runner),
       liveDeployments: () => options.deployments.live(),
       planCompletion: planCompletion(options.deployments, this.#validator, options.settings.feel),
       outboxRowOf: this.outboxRowOf,

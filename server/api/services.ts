@@ -137,6 +137,8 @@ export interface DeploymentCommands {
   drain(deploymentId: string): Promise<void>;
   /** The compiled model of a deployment that this replica can read, retired ones included; else null. */
   model(deploymentId: string): Promise<PackageModel | null>;
+  /** As `model`. @throws SUTRA.DEPLOYMENT.EDITION_UNKNOWN */
+  modelToRun(deploymentId: string): Promise<PackageModel | null>;
   /** The active and draining deployments, as this replica knows them. */
   live(): readonly LiveDeployment[];
   /** Resolves when this replica routes messages to all of these live deployments. */

@@ -10,6 +10,8 @@ import {
   encodeSnapshot,
   LARGE_VALUE_LENGTH,
   type ValueKeeper,
+  decodePart,
+  decodeLargeValue,
 } from '../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../engine/core/state/snapshot.ts';
 import { start, userTask } from '../support/model-builder.ts';
@@ -30,11 +32,18 @@ test('the text of a snapshot is JSON whose properties are in the order of the ty
   );
 });
 
-for (const text of ['null', '1', '{}', '{"formatVersion":2,"scopes":[]}', '[]']) {
+for (const text of ['null', '1', '{}', '{"formatVersion":0,"scopes":[]}', '[]']) {
   test(`the text ${text} is refused: it is no snapshot of this format`, () => {
     assert.throws(() => decodeSnapshot(text), { name: 'InvariantError' });
   });
 }
+
+test('a snapshot, a part or a large value of a later format is refused with a code', () => {
+  const refusal = { code: 'SUTRA.CODEC.FORMAT_UNKNOWN' };
+  assert.throws(() => decodeSnapshot('{"formatVersion":2,"scopes":[]}'), refusal);
+  assert.throws(() => decodePart('{"formatVersion":2,"ownerTokenId":1,"scopes":[]}'), refusal);
+  assert.throws(() => decodeLargeValue('[{"$temporal":"era","text":"x"}]', 'id'), refusal);
+});
 
 test('a snapshot keeps lone surrogates, NUL characters and numbers exactly', () => {
   const number = new Decimal128('12345678901234567890.12');

@@ -4,13 +4,18 @@
  * C1 `decodeSnapshot(encodeSnapshot(s))` deep-equals `s` without its parts, and
  *    `decodePart(encodePart(p))` deep-equals `p`, the types of variables included (S1).
  * C2 Equal snapshots have equal text: properties are written in the order of `Snapshot`.
- * C3 A later version of the format is refused, never guessed at.
+ * C3 A later version of the format is refused with SUTRA.CODEC.FORMAT_UNKNOWN, never guessed at. A part without a
+ *    `formatVersion` is of version 1.
  * C4 With a keeper, the text of a snapshot does not grow with its large variables: it names them, and
  *    `restoreValues` puts them back.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { memorySize } from '../../../definitions/values/memory-size.ts';
-import { parseWithValues, stringifyWithValues } from '../../../definitions/values/value-codec.ts';
+import {
+  parseWithValues,
+  stringifyWithValues,
+  formatUnknown,
+} from '../../../definitions/values/value-codec.ts';
 import type { Context, Value } from '../../../definitions/values/value.ts';
 import type { Part, Scope, Snapshot } from './snapshot.ts';
 
@@ -100,7 +105,7 @@ function idIfLarge(value: Value, keeper: ValueKeeper): string | null {
 
 /** @throws InvariantError when the text is not a snapshot that this version reads */
 export function parseSnapshot(text: string): StoredSnapshot {
-  const parsed = parseWithValues(text);
+  const parsed = parseKnown(text);
   if (!isSnapshot(parsed)) throw new InvariantError('the stored text is not a snapshot of format version 1');
   return parsed;
 }
@@ -146,8 +151,17 @@ export function encodePart(part: Part): string {
 
 /** @throws InvariantError when the text is not a part */
 export function decodePart(text: string): Part {
-  const parsed = parseWithValues(text);
+  const parsed = parseKnown(text);
   if (!isPart(parsed)) throw new InvariantError('the stored text is not a part of a snapshot');
+  return parsed;
+}
+
+function parseKnown(text: string): unknown {
+  const parsed = parseWithValues(text);
+  const version =
+    typeof parsed === 'object' && parsed !== null && 'formatVersion' in parsed ? parsed.formatVersion : 1;
+  if (typeof version === 'number' && version > 1)
+    throw formatUnknown(`an instance in snapshot format ${version}`);
   return parsed;
 }
 

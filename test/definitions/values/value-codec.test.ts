@@ -102,7 +102,7 @@ describe('the stored form of values', () => {
     it(`refuses the unknown tag ${stored}`, () => {
       assert.throws(
         () => parseWithValues(stored),
-        (error) => error instanceof EngineError && error.code === 'SUTRA.CODEC.JSON_INVALID',
+        (error) => error instanceof EngineError && error.code === 'SUTRA.CODEC.FORMAT_UNKNOWN',
       );
     });
   }

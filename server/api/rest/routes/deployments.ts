@@ -4,7 +4,6 @@ import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { startPointsOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
-import { editionOf } from '../../../../engine/deployments/stored-edition.ts';
 import {
   DEPLOYMENT_STATES,
   listDeployments,
@@ -66,7 +65,7 @@ export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'
   ];
 }
 
-function findingsRoute(deps: Pick<Services, 'database' | 'deployments'>): RestRoute {
+function findingsRoute(deps: Pick<Services, 'deployments'>): RestRoute {
   const known = new WeakMap<PackageModel, readonly Finding[]>();
   return defineRoute({
     method: 'GET',
@@ -79,12 +78,12 @@ function findingsRoute(deps: Pick<Services, 'database' | 'deployments'>): RestRo
     answers: { 200: jsonDoc('The findings.', 'FindingList') },
     codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
     handle: async ({ params: { id } }) => {
-      const model = await deps.deployments.model(id);
+      const model = await deps.deployments.modelToRun(id);
       if (model === null) {
         throw new EngineError('SUTRA.DEPLOYMENT.NOT_FOUND', `there is no readable deployment ${id}`);
       }
-      const edition = await editionOf(deps.database, id);
-      const findings = getOrAdd(known, model, () => compilePackage(model.files, { edition }).findings);
+      const { files, edition } = model;
+      const findings = getOrAdd(known, model, () => compilePackage(files, { edition }).findings);
       return jsonAnswer(200, { findings });
     },
   });
