@@ -1,5 +1,6 @@
-/** Camunda 8 publications: one turn for all modules of the tenant whose Camunda 8 models catch the message. */
 import { EngineError } from '../../base/engine-error.ts';
+/** Camunda 8 publications: one turn for all modules of the tenant whose Camunda 8 models catch the message. */
+import { hasBehaviour } from '../../definitions/edition.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { dedupKeyOf, idempotencyKeyOf, withKey } from '../codec/dedup.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
@@ -14,7 +15,7 @@ import { startsOf } from '../turns/message-targets.ts';
 import type { BufferPlan, Target, TurnRequest } from '../turns/turn.ts';
 
 export interface PublicationDeps {
-  readonly deployments: Pick<DeploymentRegistry, 'route' | 'live'>;
+  readonly deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel' | 'live'>;
   /** @throws EngineError when the channel refuses the body. */
   readonly decode: (route: ChannelRoute, delivery: InboundDelivery) => InboundMessage;
   readonly budget: () => TurnBudget;
@@ -55,7 +56,11 @@ export function publicationRequest(
       const start = startsOf(route, message)[0]?.source ?? null;
       const dedupKey = dedupKeyOf(route.channel, start, message, budget());
       const keyed = withKey(message, dedupKey, start?.dedupKey ?? route.channel.dedupKey);
-      targets.push(...publicationTargets(route, keyed, correlationKey, budget()));
+      const startsAlways = !hasBehaviour(
+        deployments.loadedModel(route.deploymentId),
+        'camunda8-message-starts',
+      );
+      targets.push(...publicationTargets(route, keyed, correlationKey, budget(), startsAlways));
       if (dedupKey !== null) inboxKeys.push({ tenant, module, channel, dedupKey });
     } catch (error) {
       // A module deployed after the message arrived may refuse it. The others still get it.

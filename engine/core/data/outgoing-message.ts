@@ -1,7 +1,4 @@
-/**
- * Gives a message the form that its channel and content type ask for. This happens in the turn, so that a value which has
- * no such form fails its element and not the commit.
- */
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import { FormatError } from '../../../definitions/formats/format-error.ts';
 import { formatOf } from '../../../definitions/formats/media-format.ts';
 import { defaultCsvOptions, type CsvOptions } from '../../../definitions/formats/read-csv.ts';
@@ -10,6 +7,11 @@ import { writeXmlValue } from '../../../definitions/formats/xml-value.ts';
 import type { ChannelDefinition, CloudEventDefinition } from '../../../definitions/model/package-model.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
+/**
+ * Gives a message the form that its channel and content type ask for. This happens in the turn, so that a value which has
+ * no such form fails its element and not the commit.
+ */
+import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { computeOver, connectorRequest, type OutgoingMessage } from './connector-request.ts';
 import { headerValue } from './evaluate.ts';
@@ -22,6 +24,7 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 /** @param given its content type is null unless the step names one @throws ElementFailure */
 export function outgoingMessage(
   step: Step,
+  scope: LiveScope,
   channel: ChannelDefinition | undefined,
   given: OutgoingMessage,
 ): OutgoingMessage {
@@ -30,12 +33,13 @@ export function outgoingMessage(
   if (channel?.cloudEvent !== undefined)
     message = { ...message, headers: eventHeaders(step, channel.cloudEvent, given) };
   if (channel?.connector !== undefined) message = connectorRequest(step, channel.connector, message);
-  const body = writtenBody(message.contentType, message.body, channel?.csv);
+  const body = writtenBody(scope, message.contentType, message.body, channel?.csv);
   return body === message.body ? message : { ...message, body };
 }
 
 /** The text of a CSV or XML body. A string is that text already, and other types are left to the codec. @throws ElementFailure */
 export function writtenBody(
+  { graph }: LiveScope,
   contentType: string | null,
   body: Value,
   csv: CsvOptions = defaultCsvOptions,
@@ -47,6 +51,7 @@ export function writtenBody(
     return format === 'csv' ? writeCsv(body, csv) : writeXmlValue(body);
   } catch (error) {
     if (!(error instanceof FormatError)) throw error;
+    if (!hasBehaviour(graph.process, 'strict-formats')) return body;
     throw new ElementFailure(
       'SUTRA.CORE.BODY_UNWRITABLE',
       `the body cannot be written as ${format.toUpperCase()}: ${error.message}`,

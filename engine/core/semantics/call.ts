@@ -146,7 +146,7 @@ function requestOf(
   const retries = job?.retries ? jobRetries(step, token, channels, job.retries) : null;
   const fairnessKey = taskFairnessKey(step, token, channels, { channel, body, headers });
   const given = { headers, contentType: node.contentType, body };
-  const message = outgoingMessage(step, channels?.outgoingOf?.(channel), given);
+  const message = outgoingMessage(step, token.scope, channels?.outgoingOf?.(channel), given);
   return {
     channel,
     input: body,

@@ -73,7 +73,7 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
     deadlineMs: null,
     terminalWait: null,
   };
-  const message = outgoingMessage(step, channelsAt(step, scope)?.outgoingOf?.(channel), effect);
+  const message = outgoingMessage(step, scope, channelsAt(step, scope)?.outgoingOf?.(channel), effect);
   const sent = message === effect ? effect : { ...effect, ...message };
   emitSend(
     step,
@@ -111,6 +111,6 @@ export function sendReply(step: Step, token: LiveToken, definition: ReplyDefinit
   const { contentType } = definition;
   const headers = evaluateHeaders(step, token, definition.headers);
   const value = definition.body === null ? null : evaluateVariables(step, token, definition.body);
-  const body = writtenBody(contentType, value);
+  const body = writtenBody(token.scope, contentType, value);
   step.effects.push({ kind: 'reply', elementId: token.elementId, contentType, headers, body });
 }

@@ -50,7 +50,11 @@ export async function deployUpload(
     folderName,
     model: upload,
     leftOut,
-  } = await packageOfFiles(request, services.settings.compat);
+  } = await packageOfFiles(
+    request,
+    services.settings.compat,
+    (await activeIn(services, request.tenant)).active,
+  );
   if (upload === null) {
     // This throws, with the faults.
     await services.deployments.deploy(files, folderName, null, scope);
@@ -73,21 +77,30 @@ export async function deployUpload(
   };
 }
 
+/** @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN: the upload might replace what that package defines */
+async function activeIn(
+  { database, deployments }: DeployServices,
+  tenant: string,
+): Promise<{ readonly seenIds: readonly string[]; readonly active: readonly PackageModel[] }> {
+  const seenIds = (await listLiveDeployments(database))
+    .filter((row) => row.state === 'active' && row.tenant === tenant)
+    .map(({ id }) => id);
+  const active: PackageModel[] = [];
+  for (const id of seenIds) {
+    const model = await deployments.modelToRun(id);
+    if (model !== null) active.push(model);
+  }
+  return { seenIds, active };
+}
+
 async function deployJoined(
   services: DeployServices,
   upload: PackageModel,
   scope: Scope,
   attempt: number,
 ): Promise<Pick<DeployedUpload, 'deployed' | 'warnings'>> {
-  const { database, deployments, log } = services;
-  const seenIds = (await listLiveDeployments(database))
-    .filter(({ tenant, state }) => state === 'active' && tenant === upload.identity.tenant)
-    .map(({ id }) => id);
-  const active: PackageModel[] = [];
-  for (const id of seenIds) {
-    const model = await deployments.model(id);
-    if (model !== null) active.push(model);
-  }
+  const { deployments, log } = services;
+  const { seenIds, active } = await activeIn(services, upload.identity.tenant);
   const { files, supersededIds, warnings } = await jointPackage(upload, active);
   try {
     const deployed = await deployments.deploy(files, null, { seenIds, supersededIds }, scope);

@@ -1,4 +1,5 @@
 /** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
+import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
 import type { Scope, Snapshot, Token } from '../../../../engine/core/state/snapshot.ts';
 import { readInstances } from '../../../../engine/store/queries/compat-instances.ts';
@@ -11,6 +12,8 @@ import { processesOf, withParts } from '../../views/sensitive-data.ts';
 /** One instance at its last commit. */
 export interface InstanceReading {
   readonly summary: InstanceSummary;
+  /** Undefined: the model cannot be read. */
+  readonly process: ProcessDefinition | undefined;
   /** Of the process itself, without those that the model calls sensitive. Null: withheld, the model cannot be read. */
   readonly variables: Context | null;
   readonly hiddenVariables: readonly string[];
@@ -85,6 +88,7 @@ async function readingOf(
   const tokens = allTokens(snapshot);
   return {
     summary,
+    process: processOf(summary.deploymentId, summary.processId) ?? undefined,
     variables,
     hiddenVariables,
     withoutCopies: (shown) => copyFilter(snapshot, processOf)(shown),

@@ -1,3 +1,9 @@
+import { createHash } from 'node:crypto';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { quoteText } from '../../../../base/quote-text.ts';
+import { runInSlices } from '../../../../base/steps.ts';
+import type { Settings } from '../../../../config/settings.ts';
+import type { TranslateOptions } from '../../../../definitions/dialects/translate.ts';
 /**
  * Builds a package from the files of an upload. Camunda deploys files, but our deployment is a package with an identity.
  *
@@ -8,12 +14,7 @@
  * U3 A file that no package can use is left out with a note, or refused if leaving it out would change what runs.
  * U4 Of the package options that the operator allows, an upload gets the fewest with which it compiles.
  */
-import { createHash } from 'node:crypto';
-import { EngineError } from '../../../../base/engine-error.ts';
-import { quoteText } from '../../../../base/quote-text.ts';
-import { runInSlices } from '../../../../base/steps.ts';
-import type { Settings } from '../../../../config/settings.ts';
-import type { TranslateOptions } from '../../../../definitions/dialects/translate.ts';
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { parseForm } from '../../../../definitions/forms/parse-form.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
@@ -79,10 +80,11 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
   rb: 'is a script, and scripts are not run here: a model that needs it is refused at its place',
 };
 
-/** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
+/** @param active the tenant's active packages. @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
 export async function packageOfFiles(
   { files, tenant, deploymentName }: PackageRequest,
   compat: Settings['compat'],
+  active: readonly PackageModel[],
 ): Promise<PackageOfFiles> {
   const taken: PackageFile[] = [];
   const leftOut: LeftOutFile[] = [];
@@ -95,12 +97,28 @@ export async function packageOfFiles(
     else if (taken.some((other) => other.path === path)) throw refused(fileName, 'is in the upload twice');
     else taken.push({ path, content });
   }
-  if (taken.every(({ path }) => path.startsWith('forms/'))) {
+  const models = taken.filter(({ path }) => !path.startsWith('forms/'));
+  if (models.length === 0) {
     const why = leftOut.map((file) => ` ${quoteText(file.fileName)} ${file.reason}.`).join('');
     const remedy = taken.length === 0 ? '' : ' Upload a form together with the process that uses it.';
     throw uploadRefused(
       `the upload has no BPMN model (.bpmn or .bpmn20.xml) and no DMN model (.dmn).${why}${remedy}`,
     );
+  }
+  // Applications upload their models at every start. That must not move a deployment to the current edition.
+  const same = active.find(
+    (model) => !hasBehaviour(model, 'uploaded-forms') && model.identity.version === versionOf(models),
+  );
+  if (same !== undefined) {
+    const reason = 'is a form, which the release that first stored these models did not keep';
+    for (const { path } of taken)
+      if (path.startsWith('forms/')) leftOut.push({ fileName: path.slice('forms/'.length), reason });
+    return {
+      files: same.files,
+      folderName: folderNameOf(tenant, same.identity.module, same.identity.version),
+      model: same,
+      leftOut,
+    };
   }
   const version = versionOf(taken);
   const compile = async (

@@ -1,4 +1,6 @@
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 /** Process and decision definitions as Camunda shows them. */
+import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import type { LiveDefinition } from '../shared/live-definitions.ts';
@@ -28,10 +30,15 @@ export function definitionView({
     diagram: null,
     suspended: false,
     tenantId: tenantIdOf(deployment.tenant),
-    versionTag: process.versionTag ?? model.identity.version,
+    versionTag: shownVersionTag(process) ?? model.identity.version,
     historyTimeToLive: null,
     startableInTasklist: process.start.length > 0,
   };
+}
+
+/** Undefined: the version label of the package stands for it. */
+export function shownVersionTag(process: ProcessDefinition | undefined): string | undefined {
+  return hasBehaviour(process, 'camunda7-version-tag') ? process?.versionTag : undefined;
 }
 
 /** The decisions in these files of the package. */

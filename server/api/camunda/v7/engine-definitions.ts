@@ -18,7 +18,7 @@ import {
 import { BUSINESS_KEY, businessKeyOf, withBusinessKey } from './business-key.ts';
 import type { CamundaFields } from './camunda-request.ts';
 import { bodyFields, notFound, queryFields } from './camunda-request.ts';
-import { definitionView } from './definition-view.ts';
+import { definitionView, shownVersionTag } from './definition-view.ts';
 import { definitionIdOf, hrefOf, NO_TENANT, parseDefinitionId, type DefinitionKey } from './engine-ids.ts';
 import {
   pageOf,
@@ -192,7 +192,8 @@ async function matching(
   };
   return (await liveDefinitions(services, scope)).filter((definition) => {
     const { process, deployment } = definition;
-    const { id, key, name, deploymentId, versionTag } = definitionView(definition);
+    const { id, key, name, deploymentId } = definitionView(definition);
+    const versionTag = process.versionTag ?? deployment.version;
     return (
       equal('processDefinitionId', id) &&
       (ids === null || ids.includes(id)) &&
@@ -200,8 +201,8 @@ async function matching(
       (keys === null || keys.includes(key)) &&
       equal('name', String(name)) &&
       equal('deploymentId', String(deploymentId)) &&
-      (equal('versionTag', String(versionTag)) || equal('versionTag', deployment.version)) &&
-      like('versionTagLike', String(versionTag)) &&
+      (equal('versionTag', versionTag) || equal('versionTag', deployment.version)) &&
+      like('versionTagLike', versionTag) &&
       (fields.flag('withoutVersionTag') !== true || process.versionTag === undefined) &&
       like('keyLike', key) &&
       like('nameLike', process.name) &&
@@ -218,7 +219,7 @@ async function list(services: Services, fields: CamundaFields, scope: Scope): Pr
     key: ({ process }) => process.id,
     name: ({ process }) => process.name ?? '',
     version: ({ versionNumber }) => versionNumber,
-    versionTag: ({ process, deployment }) => process.versionTag ?? deployment.version,
+    versionTag: ({ process, deployment }) => shownVersionTag(process) ?? deployment.version,
     deploymentId: ({ deployment }) => deployment.id,
     deployTime: ({ deployment }) => deployment.deployedAt.getTime(),
     tenantId: ({ deployment }) => deployment.tenant,

@@ -6,6 +6,7 @@
  * V2 Variables that the model declares sensitive are hidden from every caller.
  * V3 A write works like `POST /sutra/instances/{id}/variables`: it is a turn, with a reason in the history.
  */
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
 import type { Caller } from '../../http/access.ts';
 import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
@@ -18,7 +19,7 @@ import type { CamundaFields } from './camunda-request.ts';
 import { anyJson, bodyFields, isStorable, notFound, queryFields, requestInvalid } from './camunda-request.ts';
 import { requireLive } from './engine-instances.ts';
 import { route } from './protocol.ts';
-import { shiftLoopCounter } from './task-model.ts';
+import { shiftLoopCounter, countsFromZero } from './task-model.ts';
 import { fileOf, isNote, noteOf, readVariables, writeVariableOf, writeVariables } from './variables.ts';
 
 const REASON = 'set by a client of Camunda 7';
@@ -54,12 +55,16 @@ export function variableRoutes(services: Services): readonly Route[] {
 async function getAll(services: Services, { id = '' }: PathParams, deserialises: boolean): Promise<Answer> {
   const reading = await requireLive(services, id, 'Execution');
   const variables = reading.withoutCopies(ofProcess(reading));
-  return jsonAnswer(200, writeVariables(variables, null, deserialises));
+  return jsonAnswer(200, writeVariables(variables, null, deserialises && canDeserialise(reading)));
 }
 
 async function getOne(services: Services, params: PathParams, deserialises: boolean): Promise<Answer> {
-  const { name, variables } = await requireVariable(services, params);
-  return jsonAnswer(200, writeVariableOf(variables, name, deserialises));
+  const { name, variables, reading } = await requireVariable(services, params);
+  return jsonAnswer(200, writeVariableOf(variables, name, deserialises && canDeserialise(reading)));
+}
+
+function canDeserialise({ process }: InstanceReading): boolean {
+  return hasBehaviour(process, 'camunda7-deserialised-values');
 }
 
 /** @param destination what a browser wants the answer for: its `Sec-Fetch-Dest` */
@@ -171,6 +176,7 @@ interface FoundVariable {
   readonly name: string;
   /** What it is among. */
   readonly variables: Context;
+  readonly reading: InstanceReading;
 }
 
 /** @throws EngineError SUTRA.COMPAT.NOT_FOUND */
@@ -181,18 +187,16 @@ async function requireVariable(
   const reading = await requireLive(services, id, 'Execution');
   const own = reading.withoutCopies(ofProcess(reading));
   if (isNote(name)) throw variableNotFound(name);
-  if (Object.hasOwn(own, name)) return { name, variables: own };
+  if (Object.hasOwn(own, name)) return { name, variables: own, reading };
   // The latest scope that has it: that of an activity which is at work.
   const holder = reading.scopes.findLast(
     ({ variables }) => variables !== null && Object.hasOwn(reading.withoutCopies(variables), name),
   );
   if (holder?.variables === undefined || holder.variables === null) throw variableNotFound(name);
-  const { deploymentId, processId } = reading.summary;
-  const process = (await services.deployments.model(deploymentId))?.processes.get(processId);
-  return {
-    name,
-    variables: process?.isCamunda7 === true ? shiftLoopCounter(holder.variables, -1) : holder.variables,
-  };
+  const variables = countsFromZero(reading.process)
+    ? shiftLoopCounter(holder.variables, -1)
+    : holder.variables;
+  return { name, variables, reading };
 }
 
 function variableNotFound(name: string): Error {

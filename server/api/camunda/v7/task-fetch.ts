@@ -1,12 +1,13 @@
+import { traceOf } from '../../../../base/trace-context.ts';
+import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
+import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 /**
  * `POST external-task/fetchAndLock`: the task service's fetch, with Camunda's request and response fields.
  *
  * F1 A poll without `asyncResponseTimeout` is answered at once. Any other ends by that timeout.
  * F2 A task that does not reach the client is unlocked.
  */
-import { traceOf } from '../../../../base/trace-context.ts';
-import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
-import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../../../../definitions/values/value.ts';
 import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
@@ -138,10 +139,12 @@ async function lockedViews(
     const variables =
       topic?.wantsLocalVariables === true ? localVariablesOf(model, task.elementId, all) : all;
     const properties = topic?.wantsProperties === true ? model.process?.extensionProperties : undefined;
+    const deserialises =
+      topic?.wantsDeserialised === true && hasBehaviour(model.process, 'camunda7-deserialised-values');
     return {
       ...taskView({ ...task, ...locked, businessKey: keys.get(task.instanceId) ?? null }, model),
       errorDetails: lastErrorDetails,
-      variables: writeVariables(variables, topic?.variables, topic?.wantsDeserialised),
+      variables: writeVariables(variables, topic?.variables, deserialises),
       // The only strings besides the variables that Camunda's clients hand to a handler.
       extensionProperties: { ...traceOf(task.headers), ...properties?.get(task.elementId) },
     };

@@ -1,4 +1,5 @@
 /** What the model of an external task tells a Camunda 7 client, beyond the task's row. */
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { isActivity, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
@@ -15,7 +16,7 @@ interface TaskPlace {
 export interface TaskModel {
   /** Undefined: this replica cannot read the deployment. */
   readonly process: ProcessDefinition | undefined;
-  /** The retries that a task has when nobody has chosen any. Null: its channel declares some. */
+  /** The retries that a task has when nobody has chosen any. Null: its channel declares some, or its edition always shows them. */
   readonly defaultRetries: number | null;
 }
 
@@ -33,7 +34,10 @@ export async function taskModels(
     const declared = model?.channels.get(channel)?.task?.retries ?? null;
     return {
       process: model?.processes.get(processId),
-      defaultRetries: declared === null ? settings.externalTask.retries : null,
+      defaultRetries:
+        declared === null && hasBehaviour(model, 'camunda7-null-retries')
+          ? settings.externalTask.retries
+          : null,
     };
   };
 }
@@ -41,7 +45,8 @@ export async function taskModels(
 /** The variables that the task's input parameters set. A task of our own models has no others. */
 export function localVariablesOf({ process }: TaskModel, elementId: string, variables: Context): Context {
   const node = process?.isCamunda7 === true ? process.nodes.get(elementId) : undefined;
-  if (node === undefined || !isActivity(node)) return variables;
+  if (node === undefined || !isActivity(node) || !hasBehaviour(process, 'camunda7-local-variables'))
+    return variables;
   const names = new Set(node.data.locals.flatMap((name) => [name, noteOf(name)]));
   return Object.fromEntries(Object.entries(variables).filter(([name]) => names.has(name)));
 }
@@ -51,11 +56,15 @@ export function localVariablesOf({ process }: TaskModel, elementId: string, vari
  * @param isCalled the task is in a called process, whose caller may have passed the counter
  */
 export function hasLoopCounter({ process }: TaskModel, elementId: string, isCalled: boolean): boolean {
-  if (process?.isCamunda7 !== true) return false;
+  if (process === undefined || !countsFromZero(process)) return false;
   for (let node = process.nodes.get(elementId); node !== undefined; node = process.nodes.get(node.parentId)) {
     if (isActivity(node) && node.loop !== null) return true;
   }
   return isCalled;
+}
+
+export function countsFromZero(process: ProcessDefinition | undefined): boolean {
+  return process?.isCamunda7 === true && hasBehaviour(process, 'camunda7-loop-counter');
 }
 
 /**

@@ -1,4 +1,5 @@
 /** An external task as clients of Camunda 7 read it. */
+import { shownVersionTag } from './definition-view.ts';
 import { camundaDate, definitionIdOf, tenantIdOf } from './engine-ids.ts';
 import type { TaskModel } from './task-model.ts';
 
@@ -40,7 +41,7 @@ export function taskView(
     activityInstanceId: `${task.elementId}:${task.id}`,
     processDefinitionId: definitionIdOf(task, task),
     processDefinitionKey: task.processId,
-    processDefinitionVersionTag: process?.versionTag ?? task.version,
+    processDefinitionVersionTag: shownVersionTag(process) ?? task.version,
     tenantId: tenantIdOf(task.tenant),
     businessKey: task.businessKey,
     // Workers know the first failure by null, and choose their own number then.
