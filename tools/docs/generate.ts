@@ -1,8 +1,3 @@
-/**
- * Writes the reference pages `docs/reference/config.md`, `docs/reference/errors.md`, `docs/reference/bpmn.md`, `docs/reference/models.md` and `docs/reference/lint.md`
- * from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
- * It also adds to the record of everything public: see public-record.ts.
- */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -12,6 +7,12 @@ import type { SettingRow } from '../../config/rows/row.ts';
 import { environmentName, settingRows } from '../../config/schema.ts';
 import { bpmnPage } from './bpmn-page.ts';
 import { readCodeTables, ROOT_DIR } from './code-tables.ts';
+/**
+ * Writes the reference pages `docs/reference/config.md`, `docs/reference/errors.md`, `docs/reference/bpmn.md`, `docs/reference/models.md` and `docs/reference/lint.md`
+ * from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
+ * It also adds to the record of everything public: see public-record.ts.
+ */
+import { editionsPage } from './editions-page.ts';
 import { flowSchemaText } from './flow-schema.ts';
 import { lintPage } from './lint-page.ts';
 import { GENERATED, line } from './markdown.ts';
@@ -23,6 +24,7 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
   return new Map([
     ['docs/reference/config.md', configPage()],
     ['docs/reference/errors.md', await errorsPage()],
+    ['docs/reference/editions.md', editionsPage()],
     ['docs/reference/bpmn.md', bpmnPage()],
     ['docs/reference/models.md', modelsPage()],
     ['docs/flow.schema.json', flowSchemaText()],
