@@ -15,7 +15,7 @@ import { type BpmnOptions, bpmnSteps } from '../compile-bpmn.ts';
 import type { ChannelRequest } from '../dialects/dialect-context.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { decisionSteps } from '../dmn/decisions.ts';
-import { CURRENT_EDITION, type Edition, GENERATED_EDITION } from '../edition.ts';
+import { CURRENT_EDITION, type Edition } from '../edition.ts';
 import { checkUses } from '../expression-check/check-uses.ts';
 import type { ModelExpression } from '../expression-check/expression-use.ts';
 import { compileFlow } from '../flows/compile-flow.ts';
@@ -75,8 +75,7 @@ export function* packageSteps(
   files: readonly PackageFile[],
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
-  const { maxExpressionLength = Infinity, isGenerated = false } = options;
-  const edition = options.edition ?? (isGenerated ? GENERATED_EDITION : CURRENT_EDITION);
+  const { edition = CURRENT_EDITION, maxExpressionLength = Infinity, isGenerated = false } = options;
   const layout = layOut(files);
   const labels = readIdentity(files, options.folderName);
   const findings: Finding[] = [...layout.findings, ...labels.findings];
@@ -94,12 +93,11 @@ export function* packageSteps(
   const rules = yield* decisionSteps(layout.decisions, edition, maxExpressionLength);
   findings.push(...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError));
-  const channelRequests: ChannelRequest[] = [];
-  const expressions: ModelExpression[] = [];
+  const found: FoundInModels = { findings, channelRequests: [], expressions: [] };
   const bpmn = { decisions, edition, maxExpressionLength, ...labels.allowed };
   if (layout.models.length + decisions.models.length === 0 && !isGenerated) findings.push(noModel);
-  const processes = yield* compileModels(layout.models, bpmn, { findings, channelRequests, expressions });
-  const { channels, findings: notes } = addImplicitChannels(declared, channelRequests, assumed);
+  const processes = yield* compileModels(layout.models, bpmn, found);
+  const { channels, findings: notes } = addImplicitChannels(declared, found.channelRequests, assumed);
   findings.push(...notes);
   const forms = yield* readForms(layout.forms, processes.values(), findings);
   const { maxRetries } = options.ceilings ?? {};
@@ -112,7 +110,7 @@ export function* packageSteps(
       schemas: schemas.findings.length === 0 ? schemas.schemas : new Map(),
       processes: processes.values(),
       channelExpressions: reading.expressions,
-      modelExpressions: expressions,
+      modelExpressions: found.expressions,
     })),
   );
 

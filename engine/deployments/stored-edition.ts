@@ -8,7 +8,8 @@ import { readDeploymentEdition } from '../store/deployments.ts';
  * @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN
  */
 export async function editionOf(runner: StatementRunner, deploymentId: string | null): Promise<Edition> {
-  const stored = deploymentId === null ? null : await readDeploymentEdition(runner, deploymentId);
+  if (deploymentId === null) return CURRENT_EDITION;
+  const stored = await readDeploymentEdition(runner, deploymentId);
   if (stored === null || isEdition(stored)) return stored ?? CURRENT_EDITION;
   throw new EngineError(
     'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',

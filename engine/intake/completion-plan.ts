@@ -1,10 +1,9 @@
-import { EngineError } from '../../base/engine-error.ts';
-import { InvariantError } from '../../base/invariant-error.ts';
 /**
  * Where a worker's result goes, decided under the task's lock: to the call that waits for it, or, for a
  * task that came from a send, wherever a message on that channel goes. See docs/reference/external-tasks.md.
  */
-import { hasBehaviour } from '../../definitions/edition.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { InvariantError } from '../../base/invariant-error.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
 import { channelOfTask } from '../../definitions/model/package-model.ts';
 import { decodeVariables, type DecodedChannel } from '../codec/codec.ts';
@@ -59,9 +58,7 @@ export function planCompletion(
     if (settlement.result !== null) validator.validate(model, channel, message, content.body.length);
     if (task.expectsAnswer) {
       const { channel: name, idempotencyKey: key } = task;
-      const answer = hasBehaviour(model, 'camunda7-local-variables')
-        ? withScopes(message, settlement.result)
-        : message;
+      const answer = withScopes(message, settlement.result);
       return toCall(task, { kind: 'message', channel: name, key, aliases: [], message: answer });
     }
     if (task.terms?.isStep === true) return { targets: [], isBroadcast: false, settlesOnly: true };

@@ -1,3 +1,8 @@
+import { EngineError } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { runInSlices } from '../../base/steps.ts';
+import { pull } from '../../definitions/channels/transports.ts';
 /**
  * Finds the channel that a step names, and publishes contracts.
  *
@@ -6,11 +11,7 @@
  * C2 A name that nothing declares gets a channel without a contract, unless it was a contract once.
  * C3 While a step exists, a contract or a generated package is live. Replicas look for lost locks only then.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import { getOrAdd } from '../../base/get-or-add.ts';
-import { quoteText } from '../../base/quote-text.ts';
-import { runInSlices } from '../../base/steps.ts';
-import { pull } from '../../definitions/channels/transports.ts';
+import { GENERATED_EDITION } from '../../definitions/edition.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_JOB_TYPE } from '../../definitions/model/vendor-model.ts';
 import { packageSteps, type TaskCeilings } from '../../definitions/package/package.ts';
@@ -109,7 +110,7 @@ export class RunChannels {
     const { database, registry, ceilings, published } = this.#options;
     const files = channelPackage(address, draft);
     const { model, findings } = await runInSlices(
-      packageSteps(filesOf(files), { ceilings, isGenerated: true }),
+      packageSteps(filesOf(files), { ceilings, edition: GENERATED_EDITION, isGenerated: true }),
     );
     const channel = model?.channels.get(address.channel);
     if (model === null || channel === undefined) {

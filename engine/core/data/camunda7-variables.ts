@@ -3,7 +3,9 @@
  *
  * Local variables belong to the task. Its output mappings and error conditions see them, and then they are gone.
  */
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
+import type { InboundMessage } from '../state/inbound-message.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { define, forget } from './scope-variables.ts';
 
@@ -14,6 +16,15 @@ export function isCamunda7({ graph }: LiveScope): boolean {
 /** JUEL's `execution`. An instance is its only execution. Other properties get a warning at deployment. */
 export function executionOf(instanceId: string, elementId: string): Context {
   return { id: instanceId, processInstanceId: instanceId, currentActivityId: elementId };
+}
+
+/** A worker's result as the process takes it. One that has no local variables finds them in the payload. */
+export function resultIn(scope: LiveScope, message: InboundMessage): InboundMessage {
+  if (message.scoped === undefined) return message;
+  const { scoped: _, ...merged } = message;
+  return isCamunda7(scope) && hasBehaviour(scope.graph.process, 'camunda7-local-variables')
+    ? message
+    : merged;
 }
 
 /** A snapshot has no place for local variables, so a task that fails leaves them in a variable for its retry. */

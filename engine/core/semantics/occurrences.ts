@@ -3,7 +3,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import type { CatchDefinition, FlowNode, SourceDefinition } from '../../../definitions/model/model.ts';
 import { nextTimesOf } from '../../../definitions/time/timer-times.ts';
 import { isContext, type Value } from '../../../definitions/values/value.ts';
-import { isCamunda7 } from '../data/camunda7-variables.ts';
+import { resultIn } from '../data/camunda7-variables.ts';
 import { holdPayload } from '../data/camunda8-mappings.ts';
 import { sourceOf } from '../data/correlation.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
@@ -34,9 +34,8 @@ export function messageOccurs(
     if (wait.idempotencyKey !== key) step.withdrawWait(wait);
     else step.satisfyWait(wait);
     step.complete(holder);
-    holder.message = message;
-    const scoped = isCamunda7(holder.scope) ? message.scoped : undefined;
-    takeAnswer(holder, node, scoped?.variables ?? message.payload);
+    holder.message = resultIn(holder.scope, message);
+    takeAnswer(holder, node, holder.message.scoped?.variables ?? message.payload);
     return;
   }
   const source = requireSource(node, wait);
