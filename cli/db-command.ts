@@ -13,7 +13,7 @@ interface DbOptions {
 
 export function dbCommand(): Command {
   const status = subcommand('status')
-    .description('Show the database and its pending migrations. Exit code 1 when there is one.')
+    .description('Show the database, its format and its replicas. Exit code 1 when a migration is pending.')
     .action((options: DbOptions) => run(options, null));
   const migrate = subcommand('migrate')
     .description('Create or upgrade the tables. Run it as the role that owns them.')
@@ -97,6 +97,21 @@ function formatKeys({ encryptionKeys: keys, hasPlainPayloads }: DatabaseReport):
   return [`keys      ${keys.join(', ')}${plain}`];
 }
 
+function formatReplicas({ format: number, replicas, backfills }: DatabaseReport): string[] {
+  if (number === null) return [];
+  return [
+    `format    ${number}`,
+    ...replicas.map(({ description, format: known }) => {
+      const warning = known < number ? ' (shut out: stop it)' : '';
+      return `replica   ${description}, reads formats up to ${known}${warning}`;
+    }),
+    ...backfills.map(
+      ({ name, hasPassed }) =>
+        `backfill  ${name} (${hasPassed ? 'done, but for what older replicas write' : 'running'})`,
+    ),
+  ];
+}
+
 function format(report: DatabaseReport): string {
   const { kind, serverVersion, encoding, isReadOnly, applied, pending } = report;
   const server = `${kind === 'embedded' ? 'embedded ' : ''}PostgreSQL ${serverVersion}`;
@@ -107,6 +122,7 @@ function format(report: DatabaseReport): string {
     ...applied.map((name) => `applied   ${name}`),
     `version   ${report.version}${pending.length === 0 ? ' (up to date)' : ''}`,
     ...pending.map((name) => `pending   ${name}`),
+    ...formatReplicas(report),
     ...formatKeys(report),
   ].join('\n');
 }

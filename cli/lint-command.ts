@@ -1,5 +1,6 @@
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { Finding } from '../base/engine-error.ts';
+import { packageVersion } from '../base/package-version.ts';
 import { loadSettings } from '../config/load.ts';
 import { findingCodes } from '../definitions/lint/finding-codes.ts';
 import { countFindings, formatFindings, formatFindingsJson } from '../definitions/lint/format.ts';
@@ -7,7 +8,6 @@ import type { LintOptions as PackageLintOptions } from '../definitions/lint/lint
 import { formatFindingsSarif } from '../definitions/lint/sarif.ts';
 import { cliCodes } from './codes.ts';
 import { lintTargets } from './lint-targets.ts';
-import { packageVersion } from './version.ts';
 
 interface LintOptions {
   readonly format: Format;

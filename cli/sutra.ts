@@ -1,10 +1,10 @@
 #!/usr/bin/env node
 /** The `sutra` command. Each sub-command is a file of its own; exit codes are in docs/reference/cli.md. */
 import { Command } from 'commander';
+import { packageVersion } from '../base/package-version.ts';
 import { readCommandLine } from './command-loaders.ts';
 import { reportFailure } from './failure.ts';
 import { overview } from './overview.ts';
-import { packageVersion } from './version.ts';
 
 const program = new Command('sutra')
   .version(packageVersion())

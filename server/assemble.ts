@@ -24,6 +24,7 @@ import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
 import { hasGenerated } from '../engine/runs/run-channels.ts';
+import { createBackfillLoop } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
@@ -45,12 +46,12 @@ import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
 import { deadLetterCommands } from './dead-letter-commands.ts';
 import { deliveryCommands } from './delivery-commands.ts';
+import { instanceBackfill } from './instance-backfill.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
 import { runServices } from './run-services.ts';
 import { serviceCommands } from './service-commands.ts';
 import { startCommands } from './start-commands.ts';
-import { UserTaskCatchUp } from './user-task-catch-up.ts';
 
 export interface EngineDeps {
   readonly settings: Settings;
@@ -74,7 +75,7 @@ export interface Components {
   readonly lostLockLoop: Service;
   readonly stalledSessionLoop: Service;
   readonly retention: Retention;
-  readonly userTaskCatchUp: UserTaskCatchUp;
+  readonly backfills: Service;
   /** Null: the pool has one connection, which is not to be held by a vacuum. */
   readonly vacuum: VacuumLoop | null;
   readonly folderWatch: FolderWatch | null;
@@ -134,7 +135,7 @@ export function assemble(deps: EngineDeps): Components {
     intake,
     ...loops,
     retention: new Retention({ database, settings, log }),
-    userTaskCatchUp: new UserTaskCatchUp(services),
+    backfills: createBackfillLoop(database, new Map([['instance-search', instanceBackfill(services)]]), log),
     vacuum: createVacuumLoop({ database, log }),
     folderWatch: folderWatch(deps, deployer),
     registeredWorker: createRegisteredWorker(

@@ -5,6 +5,10 @@ import type { Settings } from '../config/settings.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import { readKeyState } from '../engine/store/encryption/key-state.ts';
 import { rekey, type RekeyOptions, type RekeyReport } from '../engine/store/encryption/rekey.ts';
+import { listBackfills, type PendingBackfill } from '../engine/store/format/backfills.ts';
+import { readFormat } from '../engine/store/format/format.ts';
+import { listOldReplicas } from '../engine/store/format/old-releases.ts';
+import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
 import { migrate, readMigrationStatus } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog } from '../engine/telemetry/log.ts';
@@ -28,6 +32,10 @@ export interface DatabaseReport {
   readonly encryptionKeys: readonly string[] | null;
   /** Replicas may still write, or may have written, payloads that are not encrypted. */
   readonly hasPlainPayloads: boolean | null;
+  /** Only replicas that know this format may write. Null: migrations are pending, and the two lists are empty. */
+  readonly format: number | null;
+  readonly replicas: readonly (Replica & { readonly description: string })[];
+  readonly backfills: readonly PendingBackfill[];
 }
 
 /**
@@ -43,7 +51,11 @@ export async function administerDatabase(
   try {
     const applied = migration === null ? [] : await migrate(database, { log, ...migration });
     const status = await readMigrationStatus(database);
-    const keys = status.pending.length === 0 ? await readKeyState(database) : null;
+    const isMigrated = status.pending.length === 0;
+    const keys = isMigrated ? await readKeyState(database) : null;
+    const replicas = isMigrated
+      ? [...(await listOldReplicas(database)), ...(await listReplicas(database))]
+      : [];
     return {
       kind: database.kind,
       database: database.kind === 'embedded' ? dataDir : status.database,
@@ -57,6 +69,9 @@ export async function administerDatabase(
       pending: status.pending.map(({ name }) => name),
       encryptionKeys: keys?.needed.map(keyIdOf) ?? null,
       hasPlainPayloads: keys?.hasPlain ?? null,
+      format: isMigrated ? await readFormat(database) : null,
+      replicas: replicas.map((replica) => ({ description: describeReplica(replica), ...replica })),
+      backfills: isMigrated ? await listBackfills(database) : [],
     };
   } catch (error) {
     throw withServerReason(error);

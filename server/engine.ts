@@ -6,11 +6,14 @@ import { processEnvironment } from '../config/load.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
 import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
+import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
+import { createHeartbeatLoop } from '../engine/scheduler/heartbeat-loop.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { Keyring } from '../engine/store/encryption/keyring.ts';
+import { refreshFormat } from '../engine/store/format/format.ts';
 import { migrate } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog } from '../engine/telemetry/log.ts';
@@ -53,6 +56,7 @@ export async function startEngine(options: EngineOptions): Promise<RunningEngine
   if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
   try {
     await migrate(database, { log });
+    await refreshFormat(database);
     await new Keyring(database, options.settings.encryption?.keys ?? null, log).load();
   } catch (error) {
     await database.close();
@@ -74,8 +78,13 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
     await database.close();
     throw error;
   }
-  const lifecycle = new Lifecycle({ log, steps: stopSteps(components, database, tracer) });
+  const heartbeat = createHeartbeatLoop(database, () => void lifecycle.shutdown('format unknown'), log);
+  const lifecycle: Lifecycle = new Lifecycle({
+    log,
+    steps: stopSteps(components, heartbeat, database, tracer),
+  });
   try {
+    await heartbeat.start();
     const port = await start(components, database);
     isStarted = true;
     const url = `${settings.http.tls ? 'https' : 'http'}://${urlHost(settings.http.host)}:${String(port)}`;
@@ -107,7 +116,7 @@ async function start(components: Components, database: Database): Promise<number
     folderWatch,
     registeredWorker,
     retention,
-    components.userTaskCatchUp,
+    components.backfills,
     vacuum,
   ];
   for (const service of [...transports, intake, ...loops]) await service?.start();
@@ -115,7 +124,12 @@ async function start(components: Components, database: Database): Promise<number
   return server.start();
 }
 
-function stopSteps(components: Components, database: Database, tracer: Tracer | null): ShutdownStep[] {
+function stopSteps(
+  components: Components,
+  heartbeat: Service,
+  database: Database,
+  tracer: Tracer | null,
+): ShutdownStep[] {
   const { registry, transports, intake, relay, timerLoop, startTimerLoop, signals } = components;
   const { folderWatch, registeredWorker, retention, vacuum, server } = components;
   const each = (act: (transport: Transport) => Promise<void> | undefined) => async (): Promise<void> => {
@@ -137,7 +151,7 @@ function stopSteps(components: Components, database: Database, tracer: Tracer | 
     { name: 'signals', run: () => signals.stop() },
     { name: 'buffer', run: () => components.bufferLoop.stop() },
     { name: 'lost-locks', run: () => components.lostLockLoop.stop() },
-    { name: 'user-task-catch-up', run: () => components.userTaskCatchUp.stop() },
+    { name: 'backfills', run: () => components.backfills.stop() },
     { name: 'relay', run: () => relay.stop() },
     { name: 'intake', run: () => intake.stop() },
     { name: 'requests', run: () => server.drained() },
@@ -148,6 +162,7 @@ function stopSteps(components: Components, database: Database, tracer: Tracer | 
     { name: 'registry', run: () => registry.stop() },
     { name: 'sockets', run: () => server.close() },
     { name: 'identity', run: () => components.identity.stop() },
+    { name: 'heartbeat', run: () => heartbeat.stop() },
     { name: 'database', run: () => database.close() },
     { name: 'traces', run: () => tracer?.stop() ?? Promise.resolve() },
   ];

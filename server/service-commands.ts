@@ -11,7 +11,7 @@ import { serviceKey } from '../engine/deployments/service-catalog.ts';
 import { isInScope } from '../engine/ports/scope.ts';
 import { afterCommit } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
-import { shutOutOldReplicas } from '../engine/store/old-replicas.ts';
+import { requireFormat } from '../engine/store/format/format.ts';
 import { readGates } from '../engine/store/services/gates.ts';
 import { changeService, type ServiceName, type ServiceSettings } from '../engine/store/services/policies.ts';
 import type { LivePair } from '../engine/store/tasks/fetch.ts';
@@ -135,8 +135,10 @@ async function change(
 ): Promise<ServiceReading> {
   const { database, registry, log } = options;
   const service = await findOne(options, name, filter);
-  await shutOutOldReplicas(database, "a service's policy or pause");
-  const spreadMs = await database.transaction((transaction) => changeService(transaction, service, decide));
+  const spreadMs = await database.transaction(async (transaction) => {
+    await requireFormat(transaction, 2, "a service's policy or pause");
+    return changeService(transaction, service, decide);
+  });
   log.info(event, { tenant: service.tenant, module: service.module, service: name });
   // Only a hint: the other replicas poll.
   await database.notify(DEPLOYMENTS_CHANGED, '').catch(() => undefined);

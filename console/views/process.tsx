@@ -87,7 +87,8 @@ function LiveDiagram({ diagram, url }: { diagram: ProcessDiagram; url: string })
       <CutNotice isCut={isCut} />
       {uncounted > 0 && (
         <Notice>
-          The counts leave out {plural(uncounted, 'instance')} from an earlier release, until they next move.
+          The counts leave out {plural(uncounted, 'instance')} from an earlier release, until the engine has
+          read them.
         </Notice>
       )}
       <Card

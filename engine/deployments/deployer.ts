@@ -11,10 +11,15 @@ import { transportKindOf } from '../../definitions/channels/transports.ts';
  *    active. They keep the edition under which they were first stored.
  * Y3 At most one deployment of a (tenant, module) is active; the others drain.
  */
-import { formatOf } from '../../definitions/edition.ts';
+import { formatOf, type Edition } from '../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { packageIdOf, packageSteps, type TaskCeilings } from '../../definitions/package/package.ts';
+import {
+  packageIdOf,
+  packageSteps,
+  type CompiledPackage,
+  type TaskCeilings,
+} from '../../definitions/package/package.ts';
 import { savedPackageSteps, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Transport } from '../ports/transport.ts';
@@ -28,7 +33,7 @@ import {
 } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
-import { shutOutOldReplicas } from '../store/old-replicas.ts';
+import { requireFormat } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { checkAccess } from './check-access.ts';
 import { recordContracts } from './contract-versions.ts';
@@ -36,7 +41,7 @@ import type { DeploymentRegistry } from './registry.ts';
 import { requirePlace } from './scope-checks.ts';
 import { seedServices } from './service-catalog.ts';
 import { startTriggersOf } from './start-points.ts';
-import { editionOf } from './stored-edition.ts';
+import { editionsToTry } from './stored-edition.ts';
 
 /** Notified when the set of live deployments changed. */
 export const DEPLOYMENTS_CHANGED = 'sutra_deployments';
@@ -82,19 +87,7 @@ export class Deployer {
     scope: Scope = null,
   ): Promise<Deployed> {
     const { database } = this.#options;
-    const isStoredAsSaved = await this.#isStoredAsSaved(files, folderName);
-    const compile = isStoredAsSaved ? packageSteps : savedPackageSteps;
-    const named = isStoredAsSaved ? files : withStandardPaths(files);
-    const edition = await editionOf(database, packageIdOf(named, folderName ?? undefined));
-    // Release 0.1.0 would read the package by its own rules, or not at all.
-    if (formatOf(edition) > 1) await shutOutOldReplicas(database, 'a new package');
-    const { model, findings } = await runInSlices(
-      compile(files, {
-        edition,
-        ...(folderName === null ? {} : { folderName }),
-        ceilings: this.#options.ceilings,
-      }),
-    );
+    const { model, findings, edition } = await this.#compile(files, folderName);
     if (model === null) throw invalid(findings);
     requirePlace(scope, model.identity);
     await this.#checkTransports(model);
@@ -105,6 +98,8 @@ export class Deployer {
     const stored = { ...model.identity, id: model.deploymentId, files: model.files, edition };
     const warnings = [...findings];
     const alongside: Alongside = async (connection) => {
+      // An older replica would read the package by its own rules, or not at all.
+      await requireFormat(connection, formatOf(edition), 'a new package');
       await recordContracts(connection, model);
       warnings.push(...(await seedServices(connection, model)));
     };
@@ -125,6 +120,25 @@ export class Deployer {
       });
     }
     await this.published();
+  }
+
+  /** By the first edition that reads the package as the last one does. */
+  async #compile(
+    files: readonly PackageFile[],
+    folderName: string | null,
+  ): Promise<CompiledPackage & { readonly edition: Edition }> {
+    const { database, ceilings } = this.#options;
+    const isStoredAsSaved = await this.#isStoredAsSaved(files, folderName);
+    const steps = isStoredAsSaved ? packageSteps : savedPackageSteps;
+    const named = isStoredAsSaved ? files : withStandardPaths(files);
+    const { earlier, last } = await editionsToTry(database, packageIdOf(named, folderName ?? undefined));
+    const options = { ceilings, ...(folderName === null ? {} : { folderName }) };
+    for (const edition of earlier) {
+      const { model, findings } = await runInSlices(steps(files, { edition, ...options }));
+      if (model !== null && !findings.some(({ code }) => code === 'SUTRA.DIALECT.EARLIER_EDITION'))
+        return { model, findings, edition };
+    }
+    return { edition: last, ...(await runInSlices(steps(files, { edition: last, ...options }))) };
   }
 
   /** Files that were once stored without being renamed stay that deployment (Y2). */

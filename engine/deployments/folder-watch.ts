@@ -8,7 +8,7 @@
  *    cannot even be read.
  * F4 What fails through no fault of the package ends the look, so that no newer version overtakes it, and is tried again by the
  *    next: while the database is away, and otherwise `MAX_TRIES` times. Then it is reported as in F3.
- * F5 While replicas of release 0.1.0 forbid new packages, the look ends too, but without failing: a rolling upgrade needs this
+ * F5 While older replicas forbid a new package, the look ends too, but without failing: a rolling upgrade needs this
  *    replica to start.
  */
 import { readdir, stat } from 'node:fs/promises';

@@ -1,7 +1,9 @@
 import { EngineError } from '../../base/engine-error.ts';
-import { CURRENT_EDITION, type Edition, isEdition } from '../../definitions/edition.ts';
+import { CURRENT_EDITION, type Edition, editionOfFormat, isEdition } from '../../definitions/edition.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import { readDeploymentEdition } from '../store/deployments.ts';
+import { isDeploymentKnown, readDeploymentEdition } from '../store/deployments.ts';
+import type { Database } from '../store/driver/database.ts';
+import { readFormat } from '../store/format/format.ts';
 
 /**
  * The edition by which a deployment is compiled: the stored one, or the current one for a package that is not stored.
@@ -16,6 +18,20 @@ export async function editionOf(runner: StatementRunner, deploymentId: string | 
     `A newer release stored deployment ${deploymentId} in edition ${stored}, and this replica knows editions up to ${CURRENT_EDITION}. Nothing was changed; upgrade this replica.`,
     { attributes: { deploymentId, edition: stored, retryable: true } },
   );
+}
+
+/**
+ * The editions under which a package may be stored. An earlier one is tried first where it leaves the database's format as
+ * it is, so that a package which uses nothing new deploys beside older replicas. Edition 1 does not report where it differs.
+ */
+export async function editionsToTry(
+  database: Database,
+  deploymentId: string | null,
+): Promise<{ readonly earlier: readonly Edition[]; readonly last: Edition }> {
+  if (deploymentId !== null && (await isDeploymentKnown(database, deploymentId)))
+    return { earlier: [], last: await editionOf(database, deploymentId) };
+  const allowed = editionOfFormat(Math.max(2, await readFormat(database)));
+  return { earlier: allowed === CURRENT_EDITION ? [] : [allowed], last: CURRENT_EDITION };
 }
 
 /** Whether the error refuses a deployment, an instance or a value that a newer release stored. */

@@ -20,7 +20,7 @@ import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
 import { findContracts } from '../store/contracts.ts';
 import type { Database } from '../store/driver/database.ts';
-import { shutOutOldReplicas } from '../store/old-replicas.ts';
+import { requireFormat } from '../store/format/format.ts';
 import { filesOf, insertRunChannel, lockRunChannels } from '../store/runs/channels.ts';
 import { channelPackage, type ChannelAddress, type ContractDraft } from './channel-package.ts';
 
@@ -121,9 +121,9 @@ export class RunChannels {
       if (draft === null) throw channelInvalid(address, `cannot be made: ${why}`);
       throw new EngineError('SUTRA.CONTRACT.INVALID', why, { attributes: { findings: errors } });
     }
-    await shutOutOldReplicas(database, 'a published contract');
     const row = { id: model.deploymentId, isContract: draft !== null, files, ...address };
     const isNew = await database.transaction(async (transaction) => {
+      await requireFormat(transaction, 2, 'a published contract');
       const stored = await lockRunChannels(transaction, address);
       const same = stored.find(
         (other) => other.channel === row.channel && other.isContract === row.isContract,

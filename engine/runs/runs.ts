@@ -7,7 +7,7 @@ import { inputViolation } from '../codec/contract-checks.ts';
 import type { TransactionalSink } from '../ports/transport.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
-import { shutOutOldReplicas } from '../store/old-replicas.ts';
+import { withFormat } from '../store/format/format.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { cancelStepTasks } from '../store/runs/cancel.ts';
 import { findRun, insertRun, lockRuns, readRunHead, updateRuns, type RunHead } from '../store/runs/runs.ts';
@@ -62,12 +62,13 @@ export class Runs {
     ...named
   }: NewRun): Promise<{ readonly run: RunRow; readonly isDuplicate: boolean }> {
     const { database } = this.#options;
-    // Such a replica would complete a step's task without telling its run.
-    await shutOutOldReplicas(database, 'a run');
     const head = { id: newId(), keySecret: randomBytes(32), ...named };
     // Again only if the retention deletes the earlier run at this very moment.
     for (;;) {
-      const createdAt = await insertRun(database, head, idempotencyKey);
+      // Release 0.1.0 would complete a step's task without telling its run.
+      const createdAt = await withFormat(database, 2, 'a run', (runner) =>
+        insertRun(runner, head, idempotencyKey),
+      );
       if (createdAt !== null) {
         this.#remember(head);
         const fresh = {

@@ -47,6 +47,8 @@ import * as streams from './migrations/0021-streams.ts';
 import * as brokerSessionsAndSignalTraces from './migrations/0022-broker-sessions-and-signal-traces.ts';
 import * as oldRelease from './migrations/0023-old-release.ts';
 import * as oldReads from './migrations/0024-old-reads.ts';
+import * as format from './migrations/0025-format.ts';
+import * as oldReleases from './migrations/0026-old-releases.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -81,6 +83,8 @@ export const migrations: readonly Migration[] = [
   brokerSessionsAndSignalTraces,
   oldRelease,
   oldReads,
+  format,
+  oldReleases,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -1,14 +1,19 @@
-/** One PostgreSQL database with real replicas of release 0.1.0, and replicas of this build in the test's process. */
+/** One PostgreSQL database with real replicas of a release, and replicas of this build in the test's process. */
 import { EngineProcess, freePort } from '../support/engine-process.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { sql } from '../support/own-servers.ts';
 import { shortLifeArguments } from '../support/program.ts';
-import { releases } from './release-build.ts';
+import { releases, type Release } from './release-build.ts';
 
 export class MixedReplicas {
   store;
+  readonly release: Release;
   readonly #stops: (() => Promise<unknown>)[] = [];
+
+  constructor(release = releases[0]) {
+    this.release = release;
+  }
 
   /** The database is empty, so that the release sets it up. */
   async create(target): Promise<this> {
@@ -22,8 +27,16 @@ export class MixedReplicas {
     return sql(this.store.url, text);
   }
 
-  async startOld(env = {}) {
-    const command = [...shortLifeArguments, releases[0].program];
+  async format() {
+    return (await this.sql('SELECT number FROM database_format'))[0].number;
+  }
+
+  startOld(env = {}, release = this.release) {
+    return this.startProcess(env, [...shortLifeArguments, release.program]);
+  }
+
+  /** Without a command: of this build. */
+  async startProcess(env = {}, command?: string[]) {
     const replica = new EngineProcess(await freePort(), { ...this.store?.env, ...env }, command);
     this.atEnd(() => replica.kill());
     await replica.start();

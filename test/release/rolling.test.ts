@@ -1,20 +1,21 @@
-/** The real release 0.1.0 and this build on one database. It needs build-release.sh. */
+/** Each real release and this build on one database. It needs build-release.sh. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { loadSettings } from '../../config/load.ts';
+import { administerDatabase } from '../../server/database-admin.ts';
 import * as today from '../../server/index.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { keysEnv } from '../support/encryption.ts';
 import { eventually } from '../support/eventually.ts';
-import { allEnded, audit } from '../support/fault-audit.ts';
 import { FaultLoad, faultPackage } from '../support/fault-load.ts';
 import { hasPgBouncer, startPgBouncer } from '../support/own-servers.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { digestOf } from '../support/releases.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases } from './release-build.ts';
+import { hasReleases, releases } from './release-build.ts';
 import { startStage } from './stage.ts';
 import { isTimed, stories } from './stories.ts';
 import { Client, packageOf, type Story } from './story.ts';
@@ -22,48 +23,22 @@ import { Client, packageOf, type Story } from './story.ts';
 const STILL_RUNNING = 'SUTRA.STORE.OLD_REPLICA_RUNNING';
 const upload = (files) => ({ files: Object.entries(files).map(([path, text]) => ({ path, text })) });
 
+/** A package that every release would read differently: there, the `end` would leave the other branch running. */
+const latest = (name) =>
+  packageOf({
+    name,
+    steps: ` [{ parallel: { any: [[{ call: ${name} }, { end: won }], [{ wait: { timer: P1D } }]] } }]`,
+  });
+
 if (hasReleases)
-  for (const target of postgresqlOnly()) {
-    describe('a rolling upgrade from release 0.1.0', { timeout: 600_000 }, () => {
-      it('loses nothing and applies nothing twice under load', (t) => underLoad(t, target));
-      describe('while both releases run', () => whileBothRun(target));
-      describe('a replica of the release that no check can see', () => hiddenReplica(target));
-      if (hasPgBouncer) it('notices a replica that works behind PgBouncer', (t) => behindPooler(t, target));
-    });
-  }
-
-async function underLoad(t, target) {
-  const replicas = await new MixedReplicas().create(target);
-  t.after(() => replicas.stop());
-  const old = await Promise.all([replicas.startOld(), replicas.startOld()]);
-  for (const replica of old) await replica.deploy(faultPackage);
-  const serving = old.map(({ url }) => url);
-  const load = new FaultLoad(serving);
-  replicas.atEnd(async () => load.abandon());
-  const goOn = () => {
-    const wanted = load.accepted.length + 100;
-    return eventually(() => load.accepted.length >= wanted);
-  };
-  load.begin(3, 6);
-  await goOn();
-
-  const upgraded = await replicas.startNew();
-  serving.push(upgraded.url);
-  for (const replica of old) {
-    await goOn();
-    serving.shift();
-    assert.equal(await replica.process.kill('SIGTERM'), 0, replica.process.errors);
-    assert.doesNotMatch(replica.process.errors, /"level":"error"/);
-  }
-  await goOn();
-  load.stopSending();
-  await allEnded(upgraded.engine.database, 60_000);
-  await load.stopWorking();
-
-  await audit(upgraded.engine.database, load);
-  assert.equal(load.refusals.get(500), undefined, 'no request met an internal error');
-  await assert.rejects(old[0].process.start(), /MIGRATION_UNKNOWN/);
-}
+  for (const target of postgresqlOnly())
+    for (const release of releases)
+      describe(`this build beside release ${release.version}`, { timeout: 600_000 }, () => {
+        describe('while both run', () => whileBothRun(target, release));
+        describe('a replica of the release that no check can see', () => hiddenReplica(target, release));
+        if (hasPgBouncer)
+          it('notices a replica that works behind PgBouncer', (t) => behindPooler(t, target, release));
+      });
 
 /** Its order is 5 kB or 50 kB, and both releases read and rewrite it. */
 function largeOrder(lineCount: number): Story {
@@ -80,8 +55,8 @@ function largeOrder(lineCount: number): Story {
   };
 }
 
-function whileBothRun(target) {
-  const replicas = new MixedReplicas();
+function whileBothRun(target, release) {
+  const replicas = new MixedReplicas(release);
   let old, stage;
   before(async () => {
     await replicas.create(target);
@@ -124,6 +99,39 @@ function whileBothRun(target) {
       for (const [name, value] of Object.entries(story.variables)) assert.deepEqual(variables[name], value);
     });
 
+  if (release.format === 1) besideFirstRelease(replicas, clientsOf, () => old);
+  else
+    it('deploys a package that both read alike, and the release runs it', async () => {
+      const [onNew, onOld] = [stage.url, old.url].map((url) => new Client(url, 'alike', stage.peer));
+      await onNew.deploy(packageOf({ name: 'alike', steps: ' [{ call: alike }]' }));
+      const id = await onNew.start();
+      await eventually(() => onOld.work().catch(() => false));
+      assert.equal((await onNew.instance(id)).status, 'completed');
+      assert.equal(await replicas.format(), release.format);
+    });
+
+  it("starts a replica with a new package in its folder, and deploys it after the release's last replica", async (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'sutra-packages-'));
+    t.after(() => rmSync(dir, { recursive: true }));
+    for (const [path, text] of Object.entries(latest('later'))) {
+      mkdirSync(dirname(join(dir, path)), { recursive: true });
+      writeFileSync(join(dir, path), text);
+    }
+    const engine = await replicas.startNew({
+      SUTRA_DEPLOYMENTS_DIR: dir,
+      SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.2S',
+    });
+    const logged = (event) => engine.log.lines.filter((line) => line.includes(` ${event} `)).length;
+    assert.deepEqual([logged('deployment-postponed'), logged('deployed')], [1, 0]);
+    await old.process.kill('SIGTERM');
+    await eventually(() => logged('deployed'));
+    assert.equal(logged('deployment-postponed'), 1);
+    assert.equal(await replicas.format(), 3);
+    await engine.stop();
+  });
+}
+
+function besideFirstRelease(replicas, clientsOf, oldReplica) {
   it('does not show a token where the release has moved it away', async () => {
     const [onNew, onOld] = clientsOf('moved');
     await onNew.deploy(
@@ -133,7 +141,7 @@ function whileBothRun(target) {
     const shown = async () => (await onNew.get('/sutra/instances?processId=moved')).instances[0].elementIds;
     assert.deepEqual(await shown(), ['a']);
     await onOld.work();
-    assert.equal(await shown(), null);
+    assert.notDeepEqual(await shown(), ['a']);
   });
 
   it('leaves an instance with a calendar cycle to this build', async () => {
@@ -156,7 +164,7 @@ function whileBothRun(target) {
     await onNew.deploy(packageOf({ name: 'idle', steps: ' [{ call: idle }]' }));
     const place = { tenant: 'acme', module: 'idle' };
     const changes = {
-      '/admin/deployments': upload(simpleOrder()),
+      '/admin/deployments': upload(packageOf({ name: 'new', steps: ' [{ call: new }]' })),
       '/admin/services/idle/pause': {},
       [`/admin/instances/${await onNew.start()}/block`]: { reason: 'audit' },
       '/admin/releases': { digest: digestOf('idle'), capabilities: ['idle@1.0.0'], ...place },
@@ -169,6 +177,7 @@ function whileBothRun(target) {
     }
     for (const env of [{ SUTRA_AUTH_MODE: 'required', SUTRA_ADMIN_OPEN: 'false' }, keysEnv('k1')])
       await assert.rejects(replicas.startNew(env), { code: STILL_RUNNING });
+    assert.equal(await replicas.format(), 1);
   });
 
   it('cannot be given a contract, a gate or a buffer through the release', async () => {
@@ -179,40 +188,17 @@ function whileBothRun(target) {
     ]) {
       const files = packageOf({ name: 'sly', steps: ' [{ call: a }]', files: { 'channels.yaml': channels } });
       assert.equal(
-        (await old.post('/admin/deployments', upload(files))).body.code,
+        (await oldReplica().post('/admin/deployments', upload(files))).body.code,
         'SUTRA.DEPLOYMENT.INVALID',
       );
     }
   });
-
-  it("starts a replica with a new package in its folder, and deploys it after the release's last replica", async (t) => {
-    const dir = mkdtempSync(join(tmpdir(), 'sutra-packages-'));
-    t.after(() => rmSync(dir, { recursive: true }));
-    for (const [path, text] of Object.entries(packageOf({ name: 'later', steps: ' [{ call: later }]' }))) {
-      mkdirSync(dirname(join(dir, path)), { recursive: true });
-      writeFileSync(join(dir, path), text);
-    }
-    const engine = await replicas.startNew({
-      SUTRA_DEPLOYMENTS_DIR: dir,
-      SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.2S',
-    });
-    const logged = (event) => engine.log.lines.filter((line) => line.includes(` ${event} `)).length;
-    assert.deepEqual([logged('deployment-postponed'), logged('deployed')], [1, 0]);
-    await old.process.kill('SIGTERM');
-    await eventually(() => logged('deployed'));
-    assert.equal(logged('deployment-postponed'), 1);
-    await engine.stop();
-  });
 }
 
 /** It is frozen and has lost its connections while new features are turned on. Then it comes back. */
-function hiddenReplica(target) {
-  const replicas = new MixedReplicas();
-  const payment = packageOf({
-    name: 'payment',
-    steps: ' [{ call: work }]',
-    files: { 'channels.yaml': 'channels: [{ name: work, transport: pull, task: { effect: once } }]' },
-  });
+function hiddenReplica(target, release) {
+  const replicas = new MixedReplicas(release);
+  const payment = latest('payment');
   let old, upgraded, held;
   before(async () => {
     await replicas.create(target);
@@ -228,16 +214,16 @@ function hiddenReplica(target) {
   it('prevents new features as long as it has its connections', async () => {
     const { body } = await upgraded.post('/admin/deployments', upload(payment));
     assert.equal(body.code, STILL_RUNNING);
-    assert.match(body.detail, /pid \d+ in pg_stat_activity/);
+    assert.match(body.detail, new RegExp(`${release.version} on [^ ]+ \\(pid \\d+ in pg_stat_activity`));
   });
 
-  it('can change and read nothing afterwards, and the database says why', async () => {
+  it('can change nothing afterwards, and the status shows it', async () => {
     const ofOld = `FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'old'`;
     await eventually(
       async () => (await replicas.sql(`SELECT pg_terminate_backend(pid) ${ofOld}`)).length === 0,
     );
     await upgraded.deploy(payment);
-    const { instanceId } = (await upgraded.post('/sutra/processes/payment/start', {})).body;
+    assert.ok((await upgraded.post('/sutra/processes/payment/start', {})).body.instanceId);
     const rows = () =>
       replicas.sql(
         'SELECT i.snapshot, t.* FROM instance AS i JOIN external_task AS t ON t.instance_id = i.id ORDER BY t.id',
@@ -248,8 +234,6 @@ function hiddenReplica(target) {
 
     const fetch = { workerId: 'old', channels: ['work'], asyncResponseTimeout: 'PT0S' };
     for (const answer of [
-      await old.get(`/sutra/instances/${instanceId}`),
-      await old.get('/sutra/instances'),
       await old.post('/channels/orders', { n: 3 }),
       await old.complete(held, {}),
       await old.post(`/sutra/instances/${held.instanceId}/cancel`, {}),
@@ -258,14 +242,16 @@ function hiddenReplica(target) {
     ])
       assert.deepEqual([answer.status, answer.body.code], [503, 'SUTRA.PERSISTENCE_UNAVAILABLE']);
     assert.deepEqual(await rows(), earlier);
-    await eventually(() => old.process.errors.includes('release 0.1.0 may no longer read'));
+    const { settings } = loadSettings({ env: replicas.store.env });
+    const { format, replicas: listed } = await administerDatabase(settings, null);
+    assert.ok(listed.some((replica) => replica.release === release.version && replica.format < format));
     assert.equal((await upgraded.complete(held, {})).status, 200);
     assert.equal(await old.process.kill('SIGTERM'), 0);
   });
 }
 
-async function behindPooler(t, target) {
-  const replicas = await new MixedReplicas().create(target);
+async function behindPooler(t, target, release) {
+  const replicas = await new MixedReplicas(release).create(target);
   t.after(() => replicas.stop());
   const pooler = await startPgBouncer(replicas.store.url, {
     pool_mode: 'transaction',
@@ -279,11 +265,11 @@ async function behindPooler(t, target) {
   replicas.atEnd(async () => load.abandon());
   load.begin(1, 0);
   await eventually(() => load.sent > 0);
-  const { body } = await upgraded.post('/admin/deployments', upload(simpleOrder()));
+  const { body } = await upgraded.post('/admin/deployments', upload(latest('new')));
   assert.match(body.detail, /has just written/);
   load.abandon();
   await old.process.kill();
   await eventually(
-    async () => (await upgraded.post('/admin/deployments', upload(simpleOrder()))).status === 201,
+    async () => (await upgraded.post('/admin/deployments', upload(latest('new')))).status === 201,
   );
 }

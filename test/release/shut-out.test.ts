@@ -3,29 +3,28 @@
  * authentication is turned on by a role that owns nothing. It needs build-release.sh.
  */
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { loadSettings } from '../../config/load.ts';
+import { sql as oldReleases } from '../../engine/store/migrations/0026-old-releases.ts';
+import { administerDatabase } from '../../server/database-admin.ts';
 import { runOrder, withEngine } from '../store/on-url.ts';
 import { postgresqlOnly } from '../support/database.ts';
-import { eventually } from '../support/eventually.ts';
+import { keysEnv } from '../support/encryption.ts';
 import { hasPgBouncer, hasServerPrograms, OwnPostgres, sql, startPgBouncer } from '../support/own-servers.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases } from './release-build.ts';
-import { packageOf } from './story.ts';
+import { hasReleases, releases } from './release-build.ts';
 
 const AUTHENTICATED = { SUTRA_AUTH_MODE: 'required', SUTRA_ADMIN_OPEN: 'false' };
-const RECORDS = '/admin/data-stores/cards/records';
 
 if (hasReleases && hasPgBouncer && hasServerPrograms && postgresqlOnly().length > 0) {
   describe('a replica of release 0.1.0 that is idle behind a pooler', { timeout: 300_000 }, () => {
     const replicas = new MixedReplicas();
-    let server: OwnPostgres, pooler, old, paths: string[];
+    let server: OwnPostgres, pooler, old, task;
     const as = (role: string, database = 'sutra') => server.url(database, `${role}:secret`);
-    const answered = async () => {
-      const found = [];
-      for (const path of paths) if ((await old.get(path)).status < 500) found.push(path);
-      return found;
-    };
 
     before(async () => {
       server = await OwnPostgres.start();
@@ -44,70 +43,91 @@ if (hasReleases && hasPgBouncer && hasServerPrograms && postgresqlOnly().length 
       replicas.atEnd(pooler.stop);
       old = await replicas.startOld({
         SUTRA_DATASOURCE_URL: `${pooler.url}?pgbouncer=true&application_name=pod-7`,
-        SUTRA_COMPAT_CAMUNDA7: 'true',
-        SUTRA_COMPAT_CAMUNDA8: 'true',
       });
-      const deploymentId = await old.deploy(simpleOrder());
-      const { instanceId } = (await old.post('/channels/orders', { card: '4111' })).body;
-      const task = await old.fetchTask('work', { lockDuration: 'PT10M' });
-      await old.call('PUT', `${RECORDS}/one?tenant=test`, { value: '4111' });
-      await old.deploy(packageOf({ name: 'idle', steps: ' [{ call: idle }]' }));
-      const key = (await old.post('/v2/process-instances', { processDefinitionId: 'idle', tenantId: 'acme' }))
-        .body.processInstanceKey;
-      paths = [
-        ...['', `/${instanceId}`, `/${instanceId}/history`].map((rest) => `/sutra/instances${rest}`),
-        ...['', `/${task.id}`, '/topics'].map((rest) => `/sutra/external-tasks${rest}`),
-        ...['', `/${deploymentId}`].map((rest) => `/sutra/deployments${rest}`),
-        ...['incidents', 'incidents/summary', 'deliveries'].map((rest) => `/sutra/${rest}`),
-        ...['', '/one'].map((rest) => `${RECORDS}${rest}?tenant=test`),
-        '/admin/dead-letters',
-        `/v2/process-instances/${key}`,
-        ...['', '/count', '/topic-names', `/${task.id}`].map((rest) => `/engine-rest/external-task${rest}`),
-        ...[
-          'deployment',
-          'process-definition',
-          'process-instance',
-          'process-instance/count',
-          `process-instance/${instanceId}`,
-          `process-instance/${instanceId}/variables`,
-        ].map((rest) => `/engine-rest/${rest}`),
-      ];
+      await old.deploy(simpleOrder());
+      await old.post('/channels/orders', { card: '4111' });
+      task = await old.fetchTask('work', { lockDuration: 'PT10M' });
       await withEngine(as('owner'), () => Promise.resolve());
     });
     after(() => replicas.stop());
 
-    it('answers every read after the migration, and none once authentication is on', async () => {
-      for (const path of paths) assert.equal((await old.get(path)).status, 200, path);
-      const anonymous = await withEngine(as('app'), (engine) => engine.get(paths[0]), AUTHENTICATED);
+    it('works after the migration, and changes nothing once authentication is on', async () => {
+      assert.equal((await old.post('/channels/orders', { card: '4222' })).status, 202);
+      const anonymous = await withEngine(
+        as('app'),
+        (engine) => engine.get('/sutra/instances'),
+        AUTHENTICATED,
+      );
       assert.equal(anonymous.status, 401);
-      assert.deepEqual(await answered(), []);
-      await eventually(() => old.process.errors.includes('release 0.1.0 may no longer read'));
+      for (const answer of [
+        await old.post('/channels/orders', { card: '4333' }),
+        await old.complete(task, {}),
+        await old.post(`/sutra/instances/${task.instanceId}/cancel`, {}),
+        await old.call('PUT', '/admin/data-stores/cards/records/one?tenant=test', { value: '4111' }),
+      ])
+        assert.equal(answer.status, 503);
     });
 
-    it('leaves this build working behind the same pooler', () => withEngine(pooler.url, runOrder));
+    it('leaves this build working behind the same pooler', () =>
+      withEngine(pooler.url, async (engine) => {
+        assert.equal((await engine.complete(task, {})).status, 200);
+        assert.equal((await engine.complete(await engine.fetchTask('work'), {})).status, 200);
+        await runOrder(engine);
+      }));
 
-    it('leaves queries by hand, reports and maintenance working', async () => {
-      assert.deepEqual(await sql(as('owner'), 'ANALYZE', 'SELECT count(*) FROM instance'), [{ count: '3' }]);
-      assert.deepEqual(await sql(as('reports'), '\nSELECT count(*) AS "allOrders" FROM instance'), [
-        { allOrders: '3' },
-      ]);
+    it('lets a role that only reads see the status', async () => {
+      const { settings } = loadSettings({ env: { SUTRA_DATASOURCE_URL: as('reports') } });
+      assert.equal((await administerDatabase(settings, null)).format, 2);
+    });
+
+    it("refuses none of an operator's statements, also under the engine's name and with encryption", async () => {
+      await withEngine(as('app'), runOrder, keysEnv('k1'));
+      for (const url of [as('owner'), `${as('app')}?application_name=sutra`, pooler.url]) {
+        const rows = await sql(
+          url,
+          'ANALYZE instance',
+          'select count(*) from "instance"',
+          '\nUPDATE instance SET updated_at = updated_at',
+          "\nDELETE FROM history WHERE instance_id = '00000000-0000-0000-0000-000000000000'",
+          '\nSELECT count(*) AS "withElements" FROM instance WHERE active_elements IS NOT NULL',
+        );
+        assert.deepEqual(rows, [{ withElements: '4' }]);
+      }
     });
 
     it('stays shut out of a restored dump', async () => {
-      await server.run('pg_dump', '--format=custom', '--file=sutra.dump', as('owner'));
+      const named = (database: string) => `${as('owner', database)}?application_name=sutra`;
+      await server.run('pg_dump', '--format=custom', '--inserts', '--file=sutra.dump', named('sutra'));
       await sql(server.url(), 'CREATE DATABASE restored OWNER owner');
-      const restored = as('owner', 'restored');
-      await server.run(
-        'pg_restore',
-        '--no-owner',
-        '--single-transaction',
-        `--dbname=${restored}`,
-        'sutra.dump',
-      );
-      await withEngine(restored, runOrder);
-      await assert.rejects(sql(`${restored}?application_name=sutra`, 'SELECT id FROM instance'), {
-        message: /release 0\.1\.0 may no longer read this database/,
+      const restore = (...options: string[]) =>
+        server.run(
+          'pg_restore',
+          '--no-owner',
+          '--single-transaction',
+          `--dbname=${named('restored')}`,
+          ...options,
+          'sutra.dump',
+        );
+      await restore();
+      await sql(named('restored'), 'DELETE FROM history');
+      await restore('--data-only', '--table=history');
+      await withEngine(as('owner', 'restored'), runOrder, keysEnv('k1'));
+      await assert.rejects(sql(named('restored'), 'SET sutra.format = 1', 'DELETE FROM timer'), {
+        message: /may no longer write: it knows format 1/,
       });
     });
   });
 }
+
+if (hasReleases)
+  it('knows every statement with which release 0.1.0 writes', async () => {
+    const list = `import { findStatements } from './test/store/store-statements.ts';
+      console.log(JSON.stringify((await findStatements()).map(({ statement }) => statement.text)));`;
+    const command = ['--import', 'tsx', '--input-type=module', '--eval', list];
+    const { stdout } = await promisify(execFile)(process.execPath, command, { cwd: releases[0].dir });
+    const writes = JSON.parse(stdout).filter((text) =>
+      /\b(INSERT|DELETE)\b|(?<!FOR |KEY )\bUPDATE\b/.test(text),
+    );
+    const digests = writes.map((text) => createHash('sha256').update(text).digest('hex').slice(0, 12));
+    assert.deepEqual(oldReleases.match(/\b[\da-f]{12}\b/g), [...new Set<string>(digests)].toSorted());
+  });

@@ -124,17 +124,18 @@ for (const target of postgresqlOnly()) {
       return migrate(database, options).finally(() => database.close());
     }
 
-    it('refuses the reads of release 0.1.0 if its writes were refused before', async () => {
+    it('keeps release 0.1.0 shut out if 0.2.0 did so, and removes the guards against reading', async () => {
       const upTo = (version: number) => migrateAt(url, { migrations: migrations.slice(0, version) });
-      const readAsOld = () => sql(`${url}?application_name=sutra`, 'SELECT id FROM instance');
+      const report = () => sql(`${url}?application_name=sutra`, 'SELECT id FROM instance');
       await sql(url, ...EMPTY);
       await upTo(10);
-      await upTo(23);
-      await sql(url, 'DELETE FROM old_release');
-      assert.deepEqual(await readAsOld(), []);
       await upTo(24);
-      await assert.rejects(readAsOld(), { message: /release 0\.1\.0 may no longer read/ });
-      assert.deepEqual(await sql(url, 'SELECT * FROM old_release'), []);
+      await sql(url, 'DELETE FROM old_release');
+      await assert.rejects(report(), { message: /release 0\.1\.0 may no longer read/ });
+      await migrateAt(url, {});
+      assert.deepEqual(await report(), []);
+      assert.deepEqual(await sql(url, 'SELECT stxname FROM pg_statistic_ext'), []);
+      assert.deepEqual(await sql(url, 'SELECT number FROM database_format'), [{ number: 2 }]);
       await withEngine(url, runOrder);
     });
 

@@ -17,6 +17,7 @@ import { join } from 'node:path';
 import pg from 'pg';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { openPgDatabase } from '../../engine/store/driver/pg-database.ts';
+import { NEWEST_FORMAT } from '../../engine/store/driver/session-settings.ts';
 import { embeddedDatabaseOver, openEmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { EmbeddedHost } from '../../engine/store/embedded/host.ts';
 import { migrate } from '../../engine/store/migrate.ts';
@@ -160,11 +161,12 @@ async function empty(database: Database): Promise<boolean> {
       text: `
 SELECT string_agg(quote_ident(tablename), ', ') AS names
   FROM pg_tables
- WHERE schemaname = 'public' AND tablename <> 'schema_migration'`,
+ WHERE schemaname = 'public' AND tablename NOT IN ('schema_migration', 'database_format')`,
     },
     [],
   );
   await database.knex.raw(`TRUNCATE ${tables[0]?.names ?? ''} RESTART IDENTITY`);
+  await database.knex('database_format').update({ number: NEWEST_FORMAT });
   return true;
 }
 

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { newId } from '../../../base/new-id.ts';
 import { covers, type Scope, type ScopeEntry } from '../../../engine/ports/scope.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { shutOutOldReplicas } from '../../../engine/store/old-replicas.ts';
+import { withFormat } from '../../../engine/store/format/format.ts';
 import {
   findReleases,
   insertRelease,
@@ -29,9 +29,10 @@ export async function admitRelease(
   if (!covers(scope, { tenant, module, channels: null })) {
     throw workerError('SUTRA.WORKER.FORBIDDEN', `You may not admit a release for ${describeArea(request)}.`);
   }
-  await shutOutOldReplicas(database, 'A release');
   const capabilities = request.capabilities.toSorted((one, other) => (one.channel < other.channel ? -1 : 1));
-  const admitted = await insertRelease(database, newId(), { ...request, capabilities });
+  const admitted = await withFormat(database, 2, 'a release', (connection) =>
+    insertRelease(connection, newId(), { ...request, capabilities }),
+  );
   if (admitted !== null) return { release: admitted, isNew: true };
   const earlier = (await findReleases(database, digest)).find(
     (release) => release.tenant === tenant && release.module === module,

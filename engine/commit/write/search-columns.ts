@@ -1,9 +1,8 @@
 /** The values by which operators find an instance. They are stored in clear beside its snapshot. */
-import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { MAX_ALIAS_LENGTH } from '../../core/data/aliases.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
-import type { InstanceWork } from '../../turns/instance-work.ts';
 import { COUNTED_ALIAS } from '../../turns/message-targets.ts';
 
 /**
@@ -11,14 +10,14 @@ import { COUNTED_ALIAS } from '../../turns/message-targets.ts';
  * the instance's aliases, so a package with sensitive data does not get one from an alias.
  */
 export function businessKeyOf(
-  { snapshot, origin, aliases }: InstanceWork,
-  models: ReadonlyMap<string, PackageModel>,
+  snapshot: Snapshot | null,
+  aliases: readonly { readonly name: string; readonly value: string }[],
+  process: ProcessDefinition | undefined,
 ): string | null {
   const given = snapshot?.scopes[0]?.variables['businessKey'];
   const isGiven = typeof given === 'string' && given !== '' && given.length <= MAX_ALIAS_LENGTH;
   const key = isGiven ? given : aliases.find(({ name }) => name !== COUNTED_ALIAS)?.value;
   if (key === undefined || key.includes('\u0000') || !key.isWellFormed()) return null;
-  const process = models.get(origin.deploymentId)?.processes.get(origin.processId);
   if (process === undefined) return null;
   const sensitive = process.sensitiveNames;
   if (sensitive === undefined) return key;

@@ -321,7 +321,13 @@ function instanceWriteOf(
     failureCode: failure?.code ?? null,
     failureMessage: failure?.message ?? null,
     failureElement: failure?.elementId ?? null,
-    businessKey: work.isNew ? businessKeyOf(work, models) : null,
+    businessKey: work.isNew
+      ? businessKeyOf(
+          work.snapshot,
+          work.aliases,
+          models.get(work.origin.deploymentId)?.processes.get(work.origin.processId),
+        )
+      : null,
     activeElements: activeElementsOf(snapshotOf(work)),
     reply: work.reply,
   };

@@ -90,8 +90,14 @@ export const storeCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'A replica of release 0.1.0 is connected to the database, and would ignore or misread the new package or the feature.',
-    remedy: 'Nothing was changed. Finish the upgrade of all replicas first, then try again.',
+      'A replica of an older release uses the database, and would ignore or misread the new package or the feature.',
+    remedy: 'Nothing was changed. Upgrade or stop the replicas that the message names, then try again.',
+  },
+  'SUTRA.STORE.FORMAT_UNKNOWN': {
+    httpStatus: 503,
+    retry: 'after-change',
+    meaning: 'The database uses a feature of a newer release, so this engine does not start, or stops.',
+    remedy: 'Nothing was changed. Run an engine at least as new as the newest that ever used this database.',
   },
   'SUTRA.STORE.MIGRATION_BUSY': {
     httpStatus: 503,

@@ -89,7 +89,7 @@ export class PgListener {
   async #listenOn(client: pg.Client, channel: string): Promise<void> {
     if (this.#listened.has(channel)) return;
     this.#listened.add(channel);
-    // The comment tells this connection from that of an old replica (../old-replicas.ts).
+    // Without the comment, a replica of release 0.2.0 would take this one for 0.1.0.
     await this.#send(client, `LISTEN ${quoteIdentifier(channel)} /* sutra */`);
   }
 

@@ -19,6 +19,7 @@ import type { PooledClient } from './pooled-client.ts';
 import {
   IDLE_SETTING,
   keepAliveSettings,
+  LISTENER_LOCK,
   plannerSettings,
   requiredSettings,
   SET_SETTINGS,
@@ -95,6 +96,7 @@ export class PgSessions {
     let isKept = false;
     try {
       const isListening = await this.#isKept(connected);
+      if (isListening) await client.query(`SELECT pg_advisory_lock_shared(${LISTENER_LOCK})`);
       if (isListening && facts.version >= 140_000) await client.query('SET idle_session_timeout = 0');
       if (isListening && !connected.hasPooler)
         await client.query(SET_SETTINGS.text, [

@@ -1,6 +1,12 @@
 /** What every session of either database is set to, so that the engine depends on no default of a server, database or role. */
 import type { Statement } from './database.ts';
 
+/** The newest format of the database that this build reads and writes (`../format/format.ts`). */
+export const NEWEST_FORMAT = 3;
+
+/** The key of a shared advisory lock. It tells the connection that listens from that of an old release (`../format/old-releases.ts`). */
+export const LISTENER_LOCK = '1937077345, 2';
+
 /** What statements mean and how results are written depends on these. Nothing overrides them. Names are in lower case. */
 export const requiredSettings: Readonly<Record<string, string>> = {
   // Claims and locks are written for it: a statement that waited for a row must see what was committed meanwhile.
@@ -15,7 +21,8 @@ export const requiredSettings: Readonly<Record<string, string>> = {
   transform_null_equals: 'off',
   // Only a warning tells that a commit has not reached the synchronous standby.
   client_min_messages: 'warning',
-  // Tells the session from one of release 0.1.0 (../old-replicas.ts).
+  // The database's triggers check the writes of replicas by these, and leave other sessions alone.
+  'sutra.format': String(NEWEST_FORMAT),
   'sutra.release': 'later',
 };
 

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { causeOf, codeOf } from '../driver/connection-errors.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
-import { shutOutOldReplicas } from '../old-replicas.ts';
+import { requireFormat } from '../format/format.ts';
 import { PAYLOAD_TABLES } from './payload-tables.ts';
 
 export interface KeyState {
@@ -73,14 +73,14 @@ const LOCK_NOT_AVAILABLE = '55P03';
 const MAX_LOCK_TRIES = 40;
 
 /** Gives each table with payloads its trigger. One table at a time, which cannot deadlock with running replicas. */
-export async function guardTables(database: Database, { needed, guardedTables }: KeyState): Promise<void> {
-  if (needed.length === 0) await shutOutOldReplicas(database, 'sutra.encryption.keys');
+export async function guardTables(database: Database, { guardedTables }: KeyState): Promise<void> {
   for (const { name } of PAYLOAD_TABLES) {
     for (let tries = 1; !guardedTables.includes(name); tries += 1) {
       try {
-        await database.transaction((transaction) =>
-          Promise.all([transaction.run(LIMIT_LOCK_WAIT, []), transaction.run(GUARD_TABLE, [name])]),
-        );
+        await database.transaction(async (transaction) => {
+          await requireFormat(transaction, 2, 'sutra.encryption.keys');
+          await Promise.all([transaction.run(LIMIT_LOCK_WAIT, []), transaction.run(GUARD_TABLE, [name])]);
+        });
         break;
       } catch (error) {
         if (codeOf(causeOf(error)) !== LOCK_NOT_AVAILABLE || tries === MAX_LOCK_TRIES) throw error;

@@ -1,6 +1,7 @@
 /** Policy blocks: the permanent entry, and the fence around the instance's tasks, written by one statement. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
+import { raiseFormat } from '../format/format.ts';
 
 export interface NewBlock {
   readonly instanceId: string;
@@ -23,9 +24,10 @@ SET state = 'blocked', held = true, lock_owner = NULL, lock_token_hash = NULL, l
 WHERE instance_id = $1::uuid`,
 };
 
-/** An entry that exists stays as it is. */
+/** An entry that exists stays as it is. Call it in a transaction, after `mustRaiseFormat`. */
 export function blockInstance(runner: StatementRunner, block: NewBlock): Promise<unknown> {
-  return runner.run(BLOCK_INSTANCE, [block.instanceId, block.reason, block.actor]);
+  const values = [block.instanceId, block.reason, block.actor];
+  return Promise.all([runner.run(BLOCK_INSTANCE, values), raiseFormat(runner, 2)]);
 }
 
 export interface Block extends NewBlock {

@@ -3,7 +3,7 @@ import { isLoopback } from '../../../base/http/loopback.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { Service } from '../../../engine/ports/service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { shutOutOldReplicas } from '../../../engine/store/old-replicas.ts';
+import { requireFormat } from '../../../engine/store/format/format.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { AuditLog } from './audit.ts';
 import { Authenticator } from './authenticator.ts';
@@ -44,7 +44,7 @@ export class Identity implements Service {
         log.warn('auth.off', { host: settings.http.host, notice: OPEN_NOTICE });
       return;
     }
-    await shutOutOldReplicas(database, 'sutra.auth.mode: required');
+    await database.transaction((transaction) => requireFormat(transaction, 2, 'sutra.auth.mode: required'));
     await directory.refresh();
     if (settings.admin.apiKey === null && this.#provider === null && !directory.hasKeys)
       log.warn('auth.locked-out', {

@@ -16,11 +16,11 @@ for (const target of postgresqlOnly()) {
         await Promise.all([engine.stop(), database.close()]);
         await stored.drop();
       });
-      const deploymentId = await engine.deploy(packageOf('old', { 'flows/old.yaml': ASK }));
+      await engine.deploy(packageOf('old', { 'flows/old.yaml': ASK }));
       const oldest = await open(engine, 'old', { assignee: 'ann' });
       await open(engine, 'old', { assignee: 'bob' });
       await engine.stop();
-      await storeAsReleased(database, 'old', deploymentId);
+      await storeAsReleased(database, 'old');
 
       await database.knex.transaction(async (transaction) => {
         await transaction.raw('SELECT FROM instance WHERE id = ? FOR UPDATE', [oldest.instanceId]);

@@ -35,13 +35,13 @@ export async function open(engine, processId, variables = {}, tenant = 'acme') {
 }
 
 /** Makes the module's tasks as release 0.1.0 left them: their waits have no settings, and they are in no list. */
-export async function storeAsReleased({ knex }, module, deploymentId) {
+export async function storeAsReleased({ knex }, module) {
   await knex.raw(
     `UPDATE instance SET snapshot = regexp_replace(snapshot, ',"task":\\{[^}]*\\}', '') WHERE module = ?`,
     [module],
   );
   await knex('user_task').where({ module }).delete();
-  await knex('user_task_catch_up').insert({ deployment_id: deploymentId });
+  await knex('backfill').insert({ name: 'instance-search', format: 2 });
 }
 
 export const act = (engine, { id }, action, body = {}) => engine.post(`${TASKS}/${id}/${action}`, body);

@@ -176,11 +176,11 @@ for (const target of testDatabases()) {
     });
 
     test('tasks whose waits have no settings are listed after a start, and work like others', async () => {
-      const deploymentId = await engine.deploy(packageOf('old', { 'flows/old.yaml': ASK }));
+      await engine.deploy(packageOf('old', { 'flows/old.yaml': ASK }));
       for (const assignee of ['ann', 'bob', 'cy']) await open(engine, 'old', { assignee });
       await engine.stop();
       const database = await stored.open();
-      await storeAsReleased(database, 'old', deploymentId);
+      await storeAsReleased(database, 'old');
       engine = await TestEngine.start({ database });
 
       await eventually(async () => (await list(engine, 'module=old')).length === 3, 'the tasks');

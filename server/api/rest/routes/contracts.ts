@@ -5,8 +5,8 @@ import { invalidField, storageViolation } from '../../../../channels/pull/task-l
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { TaskResolution } from '../../../../engine/ports/task-completion.ts';
+import { mustRaiseFormat } from '../../../../engine/store/format/format.ts';
 import { blockInstance, readBlock } from '../../../../engine/store/instances/blocks.ts';
-import { shutOutOldReplicas } from '../../../../engine/store/old-replicas.ts';
 import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tasks/attempts.ts';
 import { workerIdOf } from '../../../../engine/store/tasks/lock-owner.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -91,14 +91,16 @@ function blockRoute({ database, instances }: Deps): RestRoute {
     codes: [...COMMAND_CODES, 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
     handle: async ({ params: { id: instanceId }, body, caller }) => {
       const actor = caller.principal?.name ?? null;
-      await shutOutOldReplicas(database, 'a policy block');
+      await mustRaiseFormat(database, 2, 'a policy block');
       try {
         await instances.block(instanceId, body.reason, actor);
       } catch (error) {
         const code = error instanceof EngineError ? error.code : null;
         if (code !== 'SUTRA.CORE.INSTANCE_ENDED' && code !== 'SUTRA.CORE.BLOCKED') throw error;
         // No turn can change an instance that has ended, but its receipts and the tasks that it sent remain.
-        await blockInstance(database, { instanceId, reason: body.reason, actor });
+        await database.transaction((transaction) =>
+          blockInstance(transaction, { instanceId, reason: body.reason, actor }),
+        );
       }
       return jsonAnswer(200, await readBlock(database, instanceId));
     },

@@ -148,7 +148,8 @@ const instanceFields: Readonly<Record<string, Schema>> = {
   },
   elementIds: {
     ...orNull(listOf(text)),
-    description: 'Where its tokens are. Null: it has not moved since release 0.1.0 stored it.',
+    description:
+      'Where its tokens are. Null: release 0.1.0 wrote it last, and the engine has yet to read it.',
   },
   status: oneOf(INSTANCE_STATUSES),
   turn: count,

@@ -36,7 +36,11 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
   }),
   ElementStatistics: object({
     elements: listOf(object({ elementId: text, instances: count, incidents: count })),
-    uncounted: { ...count, description: 'Instances that have not moved since release 0.1.0 stored them.' },
+    uncounted: {
+      ...count,
+      description:
+        'Instances that release 0.1.0 wrote last, until the engine has read them in the background.',
+    },
     isCut,
   }),
   QueueList: object({

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 
-/** The version in `package.json`, which lies beside `cli/` in the sources and above `dist/` once built. */
+/** The version in `package.json`, which lies beside `base/` in the sources and above `dist/` once built. */
 export function packageVersion(): string {
   for (const relative of ['../package.json', '../../package.json']) {
     try {

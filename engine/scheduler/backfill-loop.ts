@@ -1,0 +1,49 @@
+/**
+ * Fills new columns and tables for the rows that were stored before their migration, a small batch at a time.
+ *
+ * B1 The position is stored after each batch, so any replica goes on where a killed one stopped.
+ * B2 Older replicas keep writing unfilled rows during an upgrade. So passes over the changed rows repeat until the format shuts them out.
+ * B3 With nothing to fill, a replica pays one statement at its start.
+ */
+import type { Service } from '../ports/service.ts';
+import type { Database } from '../store/driver/database.ts';
+import {
+  advanceBackfill,
+  listBackfills,
+  takeBackfill,
+  type BackfillPass,
+  type FilledBatch,
+} from '../store/format/backfills.ts';
+import type { Log } from '../telemetry/observe.ts';
+import { errorLabel } from './refusal.ts';
+import { WakeLoop } from './wake-loop.ts';
+
+/** Fills the next rows of the pass. It may be called twice for the same rows. */
+export type Backfill = (pass: BackfillPass) => Promise<FilledBatch>;
+
+/** Between two batches, to leave the database to other work. A guess. */
+const PAUSE_MS = 20;
+
+/** @param backfills by the names of their rows in the table `backfill` */
+export function createBackfillLoop(
+  database: Database,
+  backfills: ReadonlyMap<string, Backfill>,
+  log: Log,
+): Service {
+  const loop = new WakeLoop({
+    pass: async () => {
+      const pending = (await listBackfills(database)).filter(({ name }) => backfills.has(name));
+      if (pending.length === 0) return null;
+      const pass = await takeBackfill(database, [...backfills.keys()]);
+      const fill = backfills.get(pass?.name ?? '');
+      if (pass === null || fill === undefined)
+        return Math.max(PAUSE_MS, Math.min(...pending.map(({ dueInMs }) => dueInMs)));
+      await advanceBackfill(database, pass, await fill(pass));
+      return PAUSE_MS;
+    },
+    onFailure: (error, failures, delayMs) =>
+      log.warn('backfill.failed', { cause: errorLabel(error), failures, delayMs }),
+    random: Math.random,
+  });
+  return { start: () => loop.start().then(() => loop.wake()), stop: () => loop.stop() };
+}

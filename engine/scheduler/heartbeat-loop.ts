@@ -1,0 +1,47 @@
+/** Tells the database that this replica is alive and which formats it reads, and learns the database's format. */
+import { randomUUID } from 'node:crypto';
+import { hostname } from 'node:os';
+import { EngineError } from '../../base/engine-error.ts';
+import { packageVersion } from '../../base/package-version.ts';
+import type { Service } from '../ports/service.ts';
+import type { Database } from '../store/driver/database.ts';
+import { NEWEST_FORMAT } from '../store/driver/session-settings.ts';
+import { refreshFormat } from '../store/format/format.ts';
+import { forgetReplica, HEARTBEAT_MS, recordHeartbeat } from '../store/format/replicas.ts';
+import type { Log } from '../telemetry/observe.ts';
+import { errorLabel, isOutage } from './refusal.ts';
+import { WakeLoop } from './wake-loop.ts';
+
+/** @param onShutOut called if the format has risen past this replica's, as it may while the replica is frozen or cut off */
+export function createHeartbeatLoop(database: Database, onShutOut: () => void, log: Log): Service {
+  const release = packageVersion();
+  const self = { id: randomUUID(), host: hostname(), pid: process.pid, release, format: NEWEST_FORMAT };
+  let isRecorded = false;
+  const beat = async (): Promise<number> => {
+    isRecorded = false;
+    await refreshFormat(database);
+    // The embedded database has no other replica to tell.
+    if (database.kind === 'postgresql') isRecorded = await recordHeartbeat(database, self).then(() => true);
+    return HEARTBEAT_MS;
+  };
+  const onFailure = (error: unknown, failures = 1): void => {
+    if (error instanceof EngineError && error.code === 'SUTRA.STORE.FORMAT_UNKNOWN') {
+      log.error('database.format-unknown', { notice: error.message });
+      onShutOut();
+    } else if (failures === 1 && !isOutage(error)) log.warn('heartbeat.failed', { cause: errorLabel(error) });
+  };
+  const loop = new WakeLoop({ pass: beat, onFailure, random: Math.random });
+  return {
+    start: async () => {
+      // A replica also starts on a database that takes no writes for now.
+      await beat().catch(onFailure);
+      await loop.start();
+      loop.wakeIn(HEARTBEAT_MS);
+    },
+    stop: async () => {
+      await loop.stop();
+      if (isRecorded) await forgetReplica(database, self.id).catch(onFailure);
+      isRecorded = false;
+    },
+  };
+}

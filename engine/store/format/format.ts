@@ -1,0 +1,109 @@
+/**
+ * The database's format number. It says which replicas may write: those that know at least that format.
+ *
+ * F1 The number rises only in the commit of something that needs it, and never falls.
+ * F2 It does not rise while a replica that it would shut out is alive, so trying a feature takes no replica down.
+ * F3 The database refuses the writes of an older replica (migration 25). That covers one that F2 did not see.
+ */
+import { EngineError } from '../../../base/engine-error.ts';
+import type { StoreCode } from '../driver/codes.ts';
+import type { Connection, Database, Statement } from '../driver/database.ts';
+import { NEWEST_FORMAT } from '../driver/session-settings.ts';
+import { findOldReplicas } from './old-releases.ts';
+import { describeReplica, listReplicas, type Replica } from './replicas.ts';
+
+/**
+ * 1. Release 0.1.0.
+ * 2. Release 0.2.0: packages of edition 2, authentication, encryption, services, releases, runs and policy blocks.
+ * 3. Release 0.3.0: packages of edition 3.
+ */
+export type Format = 1 | 2 | typeof NEWEST_FORMAT;
+
+export const READ_FORMAT: Statement = {
+  name: 'read_format',
+  text: `
+SELECT number
+FROM database_format`,
+};
+
+export const RAISE_FORMAT: Statement = {
+  name: 'raise_format',
+  text: `
+UPDATE database_format
+SET number = $1::integer
+WHERE number < $1::integer`,
+};
+
+export async function readFormat(connection: Connection): Promise<number> {
+  const [row] = await connection.run<{ number: number }>(READ_FORMAT, []);
+  if (row === undefined) throw new TypeError('the table database_format has no row');
+  return row.number;
+}
+
+const known = new WeakMap<Database, number>();
+
+/** The number as this replica last read it. The database's may be higher. */
+export function knownFormat(database: Database): number {
+  return known.get(database) ?? 1;
+}
+
+/** Reads the number for `knownFormat`. @throws EngineError SUTRA.STORE.FORMAT_UNKNOWN */
+export async function refreshFormat(database: Database): Promise<number> {
+  const format = await readFormat(database);
+  known.set(database, Math.max(format, knownFormat(database)));
+  if (format <= NEWEST_FORMAT) return format;
+  const code: StoreCode = 'SUTRA.STORE.FORMAT_UNKNOWN';
+  const message = `the database has format ${format}; this engine knows none after ${NEWEST_FORMAT}`;
+  throw new EngineError(code, message, { attributes: { format } });
+}
+
+/**
+ * Call it in the transaction that stores something which replicas below `format` would mishandle.
+ * @param feature as the operator knows it: `sutra.auth.mode: required`
+ * @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING
+ */
+export async function requireFormat(transaction: Connection, format: Format, feature: string): Promise<void> {
+  if (await mustRaiseFormat(transaction, format, feature)) await raiseFormat(transaction, format);
+}
+
+/** For a write that is frequent and a single statement: it costs a transaction only until the database has the format. */
+export function withFormat<Result>(
+  database: Database,
+  format: Format,
+  feature: string,
+  work: (connection: Connection) => Promise<Result>,
+): Promise<Result> {
+  if (knownFormat(database) >= format) return work(database);
+  return database.transaction(async (transaction) => {
+    await requireFormat(transaction, format, feature);
+    return work(transaction);
+  });
+}
+
+/** The first half of `requireFormat`. A turn shares its commit, so its caller asks this beforehand. */
+export async function mustRaiseFormat(
+  connection: Connection,
+  format: Format,
+  feature: string,
+): Promise<boolean> {
+  const current = await readFormat(connection);
+  if (current >= format) return false;
+  const isInTheWay = (replica: Replica): boolean => replica.format >= current && replica.format < format;
+  const replicas = [
+    ...(await listReplicas(connection)).filter(isInTheWay),
+    ...(await findOldReplicas(connection, isInTheWay)),
+  ].map(describeReplica);
+  if (replicas.length === 0) return true;
+  const code: StoreCode = 'SUTRA.STORE.OLD_REPLICA_RUNNING';
+  throw new EngineError(
+    code,
+    `${feature} cannot be used yet: it needs format ${format}, and older replicas would ignore or misread it. ` +
+      `Upgrade or stop them first: ${replicas.join(', ')}`,
+    { attributes: { feature, format, replicaCount: replicas.length, replicas } },
+  );
+}
+
+/** The second half of `requireFormat`. */
+export function raiseFormat(transaction: Connection, format: Format): Promise<unknown> {
+  return transaction.run(RAISE_FORMAT, [format]);
+}

@@ -1,0 +1,68 @@
+/**
+ * Finds replicas of releases 0.1.0 and 0.2.0, which record no heartbeat. This file can go when no supported upgrade starts
+ * from either. They cannot start on today's schema, so only one that was running before the migration can exist.
+ *
+ * Such a replica shows itself by the connection that listens for notifications, which it keeps even when frozen. Behind a
+ * pooler in transaction mode it has none, and shows itself only by writing (migration 26).
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Connection, Statement } from '../driver/database.ts';
+import { LISTENER_LOCK } from '../driver/session-settings.ts';
+import type { Replica } from './replicas.ts';
+
+/** A guess: a replica that has work writes many times meanwhile. */
+const QUIET_MS = 3_000;
+const PROBE_INTERVAL_MS = 250;
+
+/** The server otherwise shows a transaction the sessions as they were when it first looked. */
+const FORGET_SESSIONS: Statement = { name: 'forget_sessions', text: 'SELECT pg_stat_clear_snapshot()::text' };
+
+/** A listener is known by its last statement or, where another role may not see that, by its name. */
+export const LIST_OLD_REPLICAS: Statement = {
+  name: 'list_old_replicas',
+  text: `
+WITH listener AS (
+  SELECT pid, client_addr, CASE
+    WHEN application_name = 'sutra-listen' OR query ~ '^LISTEN "sutra_[a-z_]+"$' THEN 1
+    WHEN query ~ '^LISTEN "sutra_[a-z_]+" /[*] sutra [*]/$' OR (application_name = 'sutra-listener' AND state IS NULL) THEN 2
+  END AS format
+  FROM pg_stat_activity
+  WHERE datname = current_database()
+    AND pid <> ALL (ARRAY(
+      SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND (classid, objid) = (${LISTENER_LOCK}) AND pid IS NOT NULL))
+),
+writer (format, at) AS (
+  SELECT 1, to_timestamp(last_value / 1000.0) FROM old_release_write
+  UNION ALL
+  SELECT 2, to_timestamp(last_value / 1000.0) FROM release_0_2_0_write
+)
+SELECT '0.' || format || '.0' AS release, format, host(client_addr) AS host, NULL::integer AS pid, pid AS "sessionPid",
+  clock_timestamp() AS "seenAt"
+FROM listener
+WHERE format IS NOT NULL
+UNION ALL
+SELECT '0.' || format || '.0', format, NULL, NULL, NULL, at
+FROM writer
+WHERE at > clock_timestamp() - interval '${QUIET_MS} milliseconds' AND NOT EXISTS (SELECT FROM listener WHERE format = writer.format)`,
+};
+
+export async function listOldReplicas(connection: Connection): Promise<Replica[]> {
+  await connection.run(FORGET_SESSIONS, []);
+  return connection.run<Replica>(LIST_OLD_REPLICAS, []);
+}
+
+/** Those that are wanted and alive. One that has only just stopped has also written lately, so this waits for its next write. */
+export async function findOldReplicas(
+  connection: Connection,
+  isWanted: (replica: Replica) => boolean,
+): Promise<Replica[]> {
+  let firstSeenMs: number | undefined;
+  for (;;) {
+    const found = (await listOldReplicas(connection)).filter(isWanted);
+    const seenMs = Math.max(...found.map(({ seenAt }) => seenAt.getTime()));
+    firstSeenMs ??= seenMs;
+    if (found.length === 0 || seenMs > firstSeenMs || found.some(({ sessionPid }) => sessionPid !== null))
+      return found;
+    await sleep(PROBE_INTERVAL_MS);
+  }
+}

@@ -1,0 +1,72 @@
+/** The replicas that use the database, by their heartbeats. */
+import type { Connection, Statement } from '../driver/database.ts';
+
+export const HEARTBEAT_MS = 5_000;
+/** A replica that has missed this many is taken for dead. If it is only frozen, the database refuses its writes. */
+const MISSED_BEATS = 4;
+const IS_ALIVE = `seen_at > clock_timestamp() - interval '${HEARTBEAT_MS * MISSED_BEATS} milliseconds'`;
+
+export interface Replica {
+  readonly release: string;
+  /** It reads every format up to this one. */
+  readonly format: number;
+  /** Null: it is not known, or it is a Unix socket. */
+  readonly host: string | null;
+  /** Its process on that host. Null: the release does not tell it. */
+  readonly pid: number | null;
+  /** For a release without heartbeats: its session in `pg_stat_activity`, if it keeps one. */
+  readonly sessionPid: number | null;
+  readonly seenAt: Date;
+}
+
+export interface Heartbeat extends Pick<Replica, 'release' | 'format' | 'host' | 'pid'> {
+  readonly id: string;
+}
+
+export const RECORD_HEARTBEAT: Statement = {
+  name: 'record_heartbeat',
+  text: `
+WITH forgotten AS (
+  DELETE FROM replica
+  WHERE id IN (SELECT id FROM replica WHERE id <> $1::uuid AND NOT ${IS_ALIVE} FOR UPDATE SKIP LOCKED)
+)
+INSERT INTO replica (id, host, pid, release, format)
+VALUES ($1::uuid, $2::text, $3::integer, $4::text, $5::integer)
+ON CONFLICT (id) DO UPDATE SET seen_at = now()`,
+};
+
+export async function recordHeartbeat(connection: Connection, beat: Heartbeat): Promise<void> {
+  await connection.run(RECORD_HEARTBEAT, [beat.id, beat.host, beat.pid, beat.release, beat.format]);
+}
+
+export const FORGET_REPLICA: Statement = {
+  name: 'forget_replica',
+  text: `
+DELETE FROM replica
+WHERE id = $1::uuid`,
+};
+
+export async function forgetReplica(connection: Connection, id: string): Promise<void> {
+  await connection.run(FORGET_REPLICA, [id]);
+}
+
+/** A scan: there is a row for each replica. */
+export const LIST_REPLICAS: Statement = {
+  name: 'list_replicas',
+  text: `
+SELECT release, format, host, pid, NULL::integer AS "sessionPid", seen_at AS "seenAt"
+FROM replica
+WHERE ${IS_ALIVE}
+ORDER BY host, pid`,
+};
+
+export function listReplicas(connection: Connection): Promise<Replica[]> {
+  return connection.run<Replica>(LIST_REPLICAS, []);
+}
+
+/** As in `0.3.0 on web-1 (pid 7)`. */
+export function describeReplica({ release, host, pid, sessionPid }: Replica): string {
+  const where = host === null ? release : `${release} on ${host}`;
+  if (pid !== null) return `${where} (pid ${pid})`;
+  return `${where} (${sessionPid === null ? 'it has just written' : `pid ${sessionPid} in pg_stat_activity`})`;
+}

@@ -1,0 +1,47 @@
+/** The statements of `server/instance-backfill.ts`. */
+import type { Connection, Statement } from '../driver/database.ts';
+import type { BackfillPass } from '../format/backfills.ts';
+
+export interface BackfillRow {
+  readonly id: string;
+  /** It has changed since the last pass, and may lack something. */
+  readonly isWanted: boolean;
+}
+
+/** Uses `instance_pkey`. Rows that need nothing count towards the limit, so that no statement reads much. */
+export const LIST_INSTANCES_TO_FILL: Statement = {
+  name: 'list_instances_to_fill',
+  text: `
+SELECT id, updated_at >= $2::timestamptz AND (ended_at IS NULL OR business_key IS NULL OR active_elements IS NULL) AS "isWanted"
+FROM instance
+WHERE id > $1::uuid
+ORDER BY id
+LIMIT $3::integer`,
+};
+
+export function listInstancesToFill(
+  connection: Connection,
+  { afterId, since }: BackfillPass,
+  limit: number,
+): Promise<BackfillRow[]> {
+  return connection.run<BackfillRow>(LIST_INSTANCES_TO_FILL, [afterId, since, limit]);
+}
+
+/** Uses `instance_pkey`. The elements are those of turn $2, so a later turn's stand. */
+export const FILL_SEARCH_COLUMNS: Statement = {
+  name: 'fill_search_columns',
+  text: `
+UPDATE instance
+SET business_key = COALESCE(business_key, $3::text),
+  active_elements = CASE WHEN turn = $2::integer THEN $4::text ELSE active_elements END
+WHERE id = $1::uuid`,
+};
+
+export async function fillSearchColumns(
+  connection: Connection,
+  { id, turn }: { readonly id: string; readonly turn: number },
+  businessKey: string | null,
+  activeElements: string,
+): Promise<void> {
+  await connection.run(FILL_SEARCH_COLUMNS, [id, turn, businessKey, activeElements]);
+}
