@@ -114,6 +114,9 @@ export interface Settings {
   };
 }
 
+/** A program may build its settings itself, and those of release 0.1.0 have no `buffer`. */
+export type GivenSettings = Omit<Settings, 'buffer'> & Partial<Pick<Settings, 'buffer'>>;
+
 export interface OidcSettings {
   readonly issuer: string;
   readonly audience: string;

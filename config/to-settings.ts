@@ -1,8 +1,9 @@
 /** From the table's flat keys to the nested, deeply frozen object that the parts of the engine take. */
 import { parseHandle } from './credential-handles.ts';
 import { parseGroupGrant } from './roles.ts';
+import { DAY_MS } from './rows/row.ts';
 import type { SettingValues } from './schema.ts';
-import type { OidcSettings, Settings } from './settings.ts';
+import type { GivenSettings, OidcSettings, Settings } from './settings.ts';
 
 export function toSettings(values: SettingValues, ownReferences: readonly string[]): Settings {
   return deepFreeze({
@@ -138,6 +139,12 @@ function oidcSettings(values: SettingValues): OidcSettings | null {
     clientId: values['sutra.auth.oidc.client-id'],
     scope: values['sutra.auth.oidc.scope'],
   };
+}
+
+/** Settings that have `buffer` stay the same object, by which `entriesOf` knows them. */
+export function withBuffer(settings: GivenSettings): Settings {
+  if (settings.buffer !== undefined) return settings as Settings;
+  return { ...settings, buffer: { maxDurationMs: 30 * DAY_MS, maxCount: 100_000, maxPerKey: 1000 } };
 }
 
 function bufferCeilings(values: SettingValues): Settings['buffer'] {

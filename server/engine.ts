@@ -4,7 +4,8 @@
  */
 import { processEnvironment } from '../config/load.ts';
 import type { SecretSource } from '../config/secrets.ts';
-import type { Settings } from '../config/settings.ts';
+import type { GivenSettings, Settings } from '../config/settings.ts';
+import { withBuffer } from '../config/to-settings.ts';
 import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
@@ -45,11 +46,14 @@ export interface RunningEngine {
   stop(reason?: string): Promise<ShutdownReport>;
 }
 
+type GivenOptions = Omit<EngineOptions, 'settings'> & { readonly settings: GivenSettings };
+
 /**
  * Opens the database, migrates it, deploys the watched folder and serves.
  * @throws EngineError when any part cannot start; what was started is stopped again.
  */
-export async function startEngine(options: EngineOptions): Promise<RunningEngine> {
+export async function startEngine(given: GivenOptions): Promise<RunningEngine> {
+  const options = { ...given, settings: withBuffer(given.settings) };
   const log = options.log ?? createLog();
   const { datasource, dataDir } = options.settings;
   const database = options.database ?? (await openDatabase({ dataDir, log, ...datasource }));

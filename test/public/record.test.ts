@@ -10,11 +10,11 @@ import {
   RECORD_DIR,
 } from '../../tools/docs/public-record.ts';
 
-test('the build has every recorded route, setting, command, export, code and metric, and no other', async () => {
+test('the build has every recorded route, code and metric, and no other', async () => {
   assert.deepEqual(compareWithRecord(RECORD_DIR, await currentEntries()), []);
 });
 
-test('canary: a lost entry and a new one are reported, and an update only adds', (t) => {
+test('canary: a lost entry and a new one are reported, and an update forgets nothing that was released', (t) => {
   const dir = mkdtempSync(join(tmpdir(), 'sutra-record-'));
   t.after(() => rmSync(dir, { recursive: true }));
   writeFileSync(join(dir, '0.1.0.txt'), 'code A 400\ncode B 404\n');
@@ -22,7 +22,7 @@ test('canary: a lost entry and a new one are reported, and an update only adds',
   const entries = ['code A 400', 'code B 410'];
   const lost = [
     '"code B 404" is gone, but test/public/0.1.0.txt promises it to users: restore it',
-    '"code C 409" is gone. No release had it: if that is intended, delete its line from test/public/unreleased.txt',
+    '"code C 409" is gone. No release had it: if that is intended, run `npm run docs`',
   ];
   assert.deepEqual(compareWithRecord(dir, entries), [
     ...lost,
@@ -30,6 +30,6 @@ test('canary: a lost entry and a new one are reported, and an update only adds',
   ]);
 
   addToRecord(dir, entries);
-  assert.deepEqual(compareWithRecord(dir, entries), lost);
-  assert.equal(readFileSync(join(dir, 'unreleased.txt'), 'utf8'), 'code B 410\ncode C 409\n');
+  assert.deepEqual(compareWithRecord(dir, entries), [lost[0]]);
+  assert.equal(readFileSync(join(dir, 'unreleased.txt'), 'utf8'), 'code B 410\n');
 });

@@ -10,7 +10,7 @@ import { readCodeTables, ROOT_DIR } from './code-tables.ts';
 /**
  * Writes the reference pages `docs/reference/config.md`, `docs/reference/errors.md`, `docs/reference/bpmn.md`, `docs/reference/models.md` and `docs/reference/lint.md`
  * from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
- * It also adds to the record of everything public: see public-record.ts.
+ * It also adds to the record of routes, codes and metrics: see public-record.ts.
  */
 import { editionsPage } from './editions-page.ts';
 import { flowSchemaText } from './flow-schema.ts';

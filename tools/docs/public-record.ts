@@ -1,21 +1,20 @@
 /**
- * The record of everything public, in `test/public/`: one file per release with the entries that it added, and
- * `unreleased.txt`. A test fails when the build lacks a recorded entry, or has one that is not recorded.
- * `npm run docs` adds to `unreleased.txt` and never removes a line. A release renames that file to its version.
+ * The record of routes, error codes and metrics, in `test/public/`: one file per release with the entries that it added,
+ * and `unreleased.txt`, which `npm run docs` writes. A release renames that file to its version.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { everyCommand } from '../../cli/command-loaders.ts';
 import { loadSettings } from '../../config/load.ts';
-import { environmentName, settingKeys } from '../../config/schema.ts';
 import { metricTable } from '../../engine/telemetry/metric-table.ts';
 import { routeTable } from '../../server/api/route-table.ts';
 import { readCodeTables, ROOT_DIR } from './code-tables.ts';
-import { publicEntries } from './public-entries.ts';
 
 export const RECORD_DIR = join(ROOT_DIR, 'test/public');
 const UNRELEASED = 'unreleased.txt';
+/** The record in the commit of 0.2.0 has other kinds too, which test/public/promises.test.ts reads from the build. */
+const ENTRY = /^(?:route|code|metric) /;
 
+/** Sorted. A fact that can grow, such as a metric's labels, has a line per item. */
 export async function currentEntries(): Promise<string[]> {
   const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true', SUTRA_COMPAT_WEAVE: 'true' };
   const { settings } = loadSettings({ env, cwd: RECORD_DIR });
@@ -27,14 +26,18 @@ export async function currentEntries(): Promise<string[]> {
     },
     apply: () => placeholder,
   });
-  return publicEntries({
-    rootDir: ROOT_DIR,
-    routes: routeTable(placeholder as Parameters<typeof routeTable>[0]),
-    settings: settingKeys.map((key) => [key, environmentName(key)]),
-    commands: await everyCommand(),
-    codes: (await readCodeTables()).flatMap(({ rows }) => rows),
-    metrics: metricTable,
-  });
+  const routes = routeTable(placeholder as Parameters<typeof routeTable>[0]);
+  const codes = (await readCodeTables()).flatMap(({ rows }) => rows);
+  const metrics = Object.entries<{ readonly kind: string; readonly labels?: readonly string[] }>(metricTable);
+  const entries = [
+    ...routes.map(({ method, path }) => `route ${path} ${method}`),
+    ...codes.map(([code, { httpStatus }]) => `code ${code} ${httpStatus}`),
+    ...metrics.flatMap(([name, { kind, labels = [] }]) => [
+      `metric ${name} ${kind}`,
+      ...labels.map((label) => `metric ${name} label ${label}`),
+    ]),
+  ];
+  return [...new Set(entries)].sort();
 }
 
 /** The file of each recorded entry. */
@@ -44,21 +47,25 @@ function readRecord(dir: string): ReadonlyMap<string, string> {
     files.flatMap((file) =>
       readFileSync(join(dir, file), 'utf8')
         .split(/\r?\n/)
-        .flatMap((entry) => (entry === '' ? [] : [[entry, file] as const])),
+        .flatMap((entry) => (ENTRY.test(entry) ? [[entry, file] as const] : [])),
     ),
   );
+}
+
+/** The recorded entries that `entries` lacks. */
+export function lostEntries(dir: string, entries: readonly string[]): string[] {
+  const current = new Set(entries);
+  return [...readRecord(dir).keys()].filter((entry) => !current.has(entry));
 }
 
 /** One sentence per difference between the record and `entries`. */
 export function compareWithRecord(dir: string, entries: readonly string[]): string[] {
   const record = readRecord(dir);
-  const current = new Set(entries);
-  const missing = [...record].filter(([entry]) => !current.has(entry));
   return [
-    ...missing.map(([entry, file]) =>
-      file === UNRELEASED
-        ? `"${entry}" is gone. No release had it: if that is intended, delete its line from test/public/${file}`
-        : `"${entry}" is gone, but test/public/${file} promises it to users: restore it`,
+    ...lostEntries(dir, entries).map((entry) =>
+      record.get(entry) === UNRELEASED
+        ? `"${entry}" is gone. No release had it: if that is intended, run \`npm run docs\``
+        : `"${entry}" is gone, but test/public/${String(record.get(entry))} promises it to users: restore it`,
     ),
     ...entries
       .filter((entry) => !record.has(entry))
@@ -68,8 +75,6 @@ export function compareWithRecord(dir: string, entries: readonly string[]): stri
 
 export function addToRecord(dir: string, entries: readonly string[]): void {
   const record = readRecord(dir);
-  const unreleased = [...new Set([...record.keys(), ...entries])].filter(
-    (entry) => (record.get(entry) ?? UNRELEASED) === UNRELEASED,
-  );
-  writeFileSync(join(dir, UNRELEASED), unreleased.sort().join('\n') + (unreleased.length > 0 ? '\n' : ''));
+  const unreleased = entries.filter((entry) => (record.get(entry) ?? UNRELEASED) === UNRELEASED);
+  writeFileSync(join(dir, UNRELEASED), unreleased.map((entry) => `${entry}\n`).join(''));
 }
