@@ -1,9 +1,10 @@
-/** The README and the tutorial work as written. Their commands need `curl`; `--require programs` fails without it. */
+/** The README and the pages of the guide work as written. Their commands need `curl`; `--require programs` fails without it. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { postgresqlOnly } from '../support/database.ts';
 import { projectDir } from './command.ts';
 import { PageSession, stepsOf, type PageStep } from './page-session.ts';
 
@@ -36,7 +37,21 @@ describe('the manual', () => {
     );
   });
 
+  for (const target of postgresqlOnly()) {
+    it('starts two replicas that require a key, as the page on production says', async (test) => {
+      const database = await target.create();
+      const session = await PageSession.open({ ...database.env, ADMIN_API_KEY: 'k'.repeat(64) });
+      test.after(() => session.close().finally(() => database.drop()));
+      for (const step of stepsOf(read('docs/production.md'))) await session.follow(step);
+      assert.equal((await fetch(`${session.url}/sutra/instances`)).status, 401);
+    });
+  }
+
   if (hasCurl) {
+    it('has one worker do the tasks of a process and of a job, as the page on concepts says', async () => {
+      assert.match(await follow(stepsOf(read('docs/concepts.md'))), /"end-accepted"/);
+    });
+
     it("runs an order through the README's flow, with the README's commands", async () => {
       const [flow, create, ...rest] = stepsOf(read('README.md'));
       assert.ok(flow?.kind === 'file' && create !== undefined);

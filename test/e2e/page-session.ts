@@ -7,7 +7,7 @@
  *   the width of white space does not count.
  * - A block after `<!-- file: path -->` is saved under that path.
  *
- * Only two things differ from a reader's run: the port is a free one, not 8080, and `npx sutra` is this checkout's command.
+ * Only two things differ from a reader's run: the ports are free ones, not 8080 and 8081, and `npx sutra` is this checkout's command.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -37,7 +37,7 @@ export function stepsOf(page: string): PageStep[] {
 }
 
 /** Commands that only look. A reader repeats them until the engine has caught up. */
-const LOOKS_ONLY = /^(?:npx sutra (?:instance|task|incident)(?:s| list| show)\b.*\n)+$/;
+const LOOKS_ONLY = /^(?:npx sutra (?:instance|task|incident|run)(?:s| list| show)\b.*\n)+$/;
 
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 const squeezed = (line: string): string => line.trim().replaceAll(/\s+/g, ' ');
@@ -56,15 +56,30 @@ function hasLines(output: string, expected: string): boolean {
 export class PageSession {
   readonly #folder: string;
   readonly #port: number;
+  readonly #secondPort: number;
+  readonly #env: Readonly<Record<string, string>>;
   readonly #stops: (() => Promise<void>)[] = [];
 
-  private constructor(folder: string, port: number) {
+  private constructor(
+    folder: string,
+    port: number,
+    secondPort: number,
+    env: Readonly<Record<string, string>>,
+  ) {
     this.#folder = folder;
     this.#port = port;
+    this.#secondPort = secondPort;
+    this.#env = env;
   }
 
-  static async open(): Promise<PageSession> {
-    return new PageSession(await mkdtemp(join(tmpdir(), 'sutra-page-')), await freePort());
+  /** @param env what the page has its reader export in each terminal */
+  static async open(env: Readonly<Record<string, string>> = {}): Promise<PageSession> {
+    return new PageSession(
+      await mkdtemp(join(tmpdir(), 'sutra-page-')),
+      await freePort(),
+      await freePort(),
+      env,
+    );
   }
 
   get url(): string {
@@ -101,7 +116,9 @@ export class PageSession {
   }
 
   #withPort(text: string): string {
-    return text.replaceAll(/(?:localhost|127\.0\.0\.1):8080/g, `127.0.0.1:${this.#port}`);
+    return text
+      .replaceAll(/(?:localhost|127\.0\.0\.1):8080/g, `127.0.0.1:${this.#port}`)
+      .replaceAll(/\b8081\b/g, String(this.#secondPort));
   }
 
   #start(script: string) {
@@ -111,7 +128,12 @@ export class PageSession {
     const npx = `npx() { [ "$1" = sutra ]; shift; [ "$1" != deploy ] || set -- "$@" --url ${this.url}; ${sutra} "$@"; }`;
     const child = spawn('sh', ['-ec', `${npx}\n${this.#withPort(script)}`], {
       cwd: this.#folder,
-      env: { PATH: process.env['PATH'], SUTRA_HTTP_PORT: String(this.#port), ENGINE_URL: this.url },
+      env: {
+        ...this.#env,
+        PATH: process.env['PATH'],
+        SUTRA_HTTP_PORT: String(this.#port),
+        ENGINE_URL: this.url,
+      },
       stdio: ['ignore', 'pipe', 'pipe'],
       detached: true,
     });
