@@ -11,7 +11,6 @@ import { CredentialLeases } from '../channels/pull/workers/credential-leases.ts'
 import { packageAccess, type PackageAccess } from '../config/package-access.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
-import { hasContracts } from '../definitions/model/package-model.ts';
 import type { DirectSinks } from '../engine/commit/write/outgoing.ts';
 import type { Written } from '../engine/commit/write/write.ts';
 import { bufferingOf } from '../engine/deployments/buffering.ts';
@@ -23,7 +22,6 @@ import { Intake } from '../engine/intake/intake.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
-import { hasGenerated } from '../engine/runs/run-channels.ts';
 import { createBackfillLoop } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
@@ -97,7 +95,7 @@ export function assemble(deps: EngineDeps): Components {
   const committed = (written: Written): void => wakeAfter(written, loops, pull.dispatcher);
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
   const intake = new Intake({ ...intakeParts, tracer: deps.tracer, sinks: () => sinks });
-  const pullParts = { completions: intake, serviceList: registry.services, replicaId: randomUUID() };
+  const pullParts = { calls: intake.tasks, serviceList: registry.services, replicaId: randomUUID() };
   const pull = createPullTransport({ ...intakeParts, ...pullParts });
   const access = packageAccess(settings, deps.secrets);
   const http = httpTransport(deps, access, meter);
@@ -140,7 +138,7 @@ export function assemble(deps: EngineDeps): Components {
     folderWatch: folderWatch(deps, deployer),
     registeredWorker: createRegisteredWorker(
       deps,
-      { tasks: pull.tasks, failures: intake, deployments: registry },
+      { tasks: pull.tasks, deployments: registry },
       pullParts.replicaId,
     ),
     transports,
@@ -182,10 +180,6 @@ function createLoops(
     stalledSessionLoop: createStalledSessionLoop(database, log),
     lostLockLoop: createLostLockLoop({
       settle: (taskId) => tasks.settleLostLock(taskId),
-      isInUse: () =>
-        hasGenerated(registry.live()) ||
-        registry.live().some(({ model }) => hasContracts(model)) ||
-        registry.services.mayHaveGivenTerms(),
       database,
       meter,
       log,
@@ -204,7 +198,7 @@ function wakeAfter(written: Written, loops: Loops, dispatcher: PullTransport['di
 
 function createRegisteredWorker(
   { functions, log }: EngineDeps,
-  engine: Pick<RegisteredWorkerOptions, 'tasks' | 'failures' | 'deployments'>,
+  engine: Pick<RegisteredWorkerOptions, 'tasks' | 'deployments'>,
   replicaId: string,
 ): RegisteredWorker {
   return new RegisteredWorker({

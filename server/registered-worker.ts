@@ -11,13 +11,11 @@
  */
 import { growingDelayMs } from '../base/backoff.ts';
 import { EngineError } from '../base/engine-error.ts';
-import { keepDiagnostic } from '../channels/pull/diagnostics.ts';
-import { MAX_MESSAGE_LENGTH, type TaskService } from '../channels/pull/task-service.ts';
+import type { TaskService } from '../channels/pull/task-service.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { TaskCompletion } from '../engine/ports/task-completion.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
-import type { CallFailurePort } from '../engine/turns/ports.ts';
 import { codeRegistry } from './api/errors/code-registry.ts';
 import { jsonResult } from './api/json-result.ts';
 import { encodeTask } from './api/rest/tasks/task-json.ts';
@@ -28,7 +26,6 @@ import { bpmnErrorOf, isBpmnError } from './thrown-bpmn-error.ts';
 export interface RegisteredWorkerOptions {
   readonly functions: Readonly<Record<string, RegisteredFunction>>;
   readonly tasks: TaskService;
-  readonly failures: CallFailurePort;
   readonly deployments: Pick<DeploymentRegistry, 'loadedModel'>;
   readonly workerId: string;
   readonly concurrency: number;
@@ -122,13 +119,13 @@ export class RegisteredWorker implements Service {
   }
 
   async #execute(task: FetchedTask): Promise<void> {
-    const { tasks, failures, deployments, workerId } = this.#options;
+    const { tasks, deployments, workerId } = this.#options;
     const fault = await this.#runAndComplete(task);
     if (fault === null) return;
     const { taskId, lockToken } = task;
     if (hasRetry(deployments.loadedModel(task.deploymentId), task)) {
-      const failure = { code: storable(codeOf(fault)), message: storable(messageOf(fault)) };
-      await failures.failTask({ taskId, workerId, lockToken }, failure);
+      const failure = { code: codeOf(fault), message: messageOf(fault) };
+      await tasks.failCall({ taskId, workerId, lockToken }, failure);
     } else {
       await tasks.fail({
         taskId,
@@ -210,10 +207,6 @@ function isPassing(error: unknown): boolean {
 function codeOf(error: unknown): string {
   const code = typeof error === 'object' && error !== null && 'code' in error ? error.code : null;
   return typeof code === 'string' && code !== '' ? code : FUNCTION_FAILED;
-}
-
-function storable(text: string): string {
-  return keepDiagnostic(text, MAX_MESSAGE_LENGTH).text;
 }
 
 function messageOf(error: unknown): string {

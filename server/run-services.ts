@@ -37,6 +37,6 @@ export function runServices(
       newBudget: () => new TurnBudget(Date.now(), settings.feel),
       ...shared,
     }),
-    replays: new Replays({ registry, turns: intake.contracts, published, ...shared }),
+    replays: new Replays({ registry, turns: intake.tasks, published, ...shared }),
   };
 }

@@ -13,7 +13,7 @@ import { openPgDatabase } from '../../engine/store/driver/pg-database.ts';
 import { confirmCalls, type KnownCall } from '../../engine/store/instances/confirm.ts';
 import { writeTurns, type InstanceWrite } from '../../engine/store/instances/writes.ts';
 import { migrate } from '../../engine/store/migrate.ts';
-import type { TaskForCompletion } from '../../engine/store/tasks/settle.ts';
+import type { TaskRecord } from '../../engine/store/tasks/settle.ts';
 import { insertTasks } from '../../engine/store/tasks/tasks.ts';
 import { answer, giveUp, serve } from './bare-server.ts';
 
@@ -119,7 +119,7 @@ function taskOf(
   instanceId: string,
   body: string,
   lockTokenHash: Uint8Array,
-): OutgoingRow & TaskForCompletion & { readonly lockTokenHash: Uint8Array } {
+): OutgoingRow & TaskRecord & { readonly lockTokenHash: Uint8Array } {
   return {
     id: newId(),
     transport: 'pull',
@@ -146,6 +146,8 @@ function taskOf(
     isLockCurrent: true,
     state: 'open',
     terms: null,
+    failures: 0,
+    lostLocks: 0,
     lastError: null,
     lockedAt: null,
     createdAt: new Date(),

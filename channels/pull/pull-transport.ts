@@ -3,7 +3,7 @@
  * parked as tasks by the relay; workers fetch, complete and fail them through the task service.
  */
 import type { Settings } from '../../config/settings.ts';
-import type { TaskCompletionPort } from '../../engine/ports/task-completion.ts';
+import type { TaskCallPort } from '../../engine/ports/task-completion.ts';
 import type { TransactionalSink, Transport } from '../../engine/ports/transport.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { parkTasks } from '../../engine/store/tasks/tasks.ts';
@@ -24,7 +24,7 @@ import { WorkerRegistry } from './workers/worker-registry.ts';
 export interface PullTransportOptions {
   readonly database: Database;
   readonly settings: Pick<Settings, 'externalTask' | 'matching'>;
-  readonly completions: TaskCompletionPort;
+  readonly calls: TaskCallPort;
   readonly meter: Meter;
   readonly log: Log;
   /** Default: always current. */
@@ -45,12 +45,13 @@ export interface PullTransport {
 }
 
 export function createPullTransport(options: PullTransportOptions): PullTransport {
-  const { database, settings, completions, meter, log, replicaId, serviceList } = options;
+  const { database, settings, calls, meter, log, replicaId, serviceList } = options;
   const { defaultLockDurationMs, maxAttempts } = settings.externalTask;
   const common = { database, defaultLockDurationMs, meter, log };
   const dispatcher = new TaskDispatcher({
     ...common,
     maxAttempts,
+    settleLostLock: (taskId): Promise<unknown> => tasks.settleLostLock(taskId),
     replicaId,
     gates: [capacityGate],
     serviceList,
@@ -63,22 +64,22 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
   const tasks = new TaskService({
     database,
     settings: settings.externalTask,
-    completions,
+    calls,
     dispatcher,
     services: new ServiceRules(database, dispatcher, circuits),
     presence,
     meter,
     log,
   });
-  const streams = new Streams({ ...common, dispatcher, completions, presence, matching: settings.matching });
+  const streams = new Streams({ ...common, dispatcher, calls, presence, matching: settings.matching });
   const sink = taskSink(handOff, streams.sticky, dispatcher);
   const drain = (): Promise<void> => dispatcher.stop().then(() => streams.stop());
   return {
-    sink,
+    ...{ sink, dispatcher, tasks, workers, presence, backlog, streams },
     transport: {
       name: 'pull',
       sink,
-      // Results come in through `completions`, so there is nothing to open. Draining answers the waiting fetches
+      // Results come in through `calls`, so there is nothing to open. Draining answers the waiting fetches
       // and moves the streams away.
       source: { open: () => {}, drain },
       bind: (endpoints) => {
@@ -96,12 +97,6 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
           ? { isUp: false, detail: 'it hands out no more tasks' }
           : { isUp: true, detail: null },
     },
-    dispatcher,
-    tasks,
-    workers,
-    presence,
-    backlog,
-    streams,
   };
 }
 

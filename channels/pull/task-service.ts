@@ -3,52 +3,42 @@
  * registered functions and the simulator all call it. They check ids, names and `limits` first (`task-limits.ts`).
  *
  * S1 A statement that changes no row is never a success: the caller is told why, with a code of docs/reference/external-tasks.md.
- * S2 A lock holder's call is one statement when it succeeds. Only a refusal reads, to say why.
+ * S2 A heartbeat is one statement when it succeeds. Only a refusal reads, to say why.
  * S3 Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
-import type {
-  FailureKind,
-  TaskBpmnError,
-  TaskCompleted,
-  TaskCompletion,
-  TaskCompletionPort,
-  TaskReceipt,
-  TaskResolution,
+import {
+  byNoWorker,
+  type FailureKind,
+  type LockProof,
+  type TaskAnswer,
+  type TaskBpmnError,
+  type TaskCall,
+  type TaskCallPort,
+  type TaskCompletion,
+  type TaskFacts,
+  type TaskReport,
+  type TaskResolution,
+  type TaskStanding,
 } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { adjustTask } from '../../engine/store/tasks/adjust.ts';
-import { TOKENLESS } from '../../engine/store/tasks/contract-rules.ts';
-import type { TaskFailed } from '../../engine/store/tasks/failure.ts';
-import {
-  extendLock,
-  lockTask,
-  noteProgress,
-  unlockTask,
-  type HeldLock,
-} from '../../engine/store/tasks/lock.ts';
-import {
-  discardTask,
-  explainRefusal,
-  explainTask,
-  rearmTask,
-  type Explanation,
-  type TaskClaimant,
-} from '../../engine/store/tasks/tasks.ts';
-import { notTerminal, taskRefusal } from '../../engine/store/tasks/verdict.ts';
+import { extendLock, lockTask, noteProgress, type HeldLock } from '../../engine/store/tasks/lock.ts';
+import { discardTask, type TaskPlace } from '../../engine/store/tasks/tasks.ts';
 import { readHeldTask, type HeldTask } from '../../engine/store/workers/held-task.ts';
+import { boundedText, MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engine/tasks/failure-text.ts';
+import { explainTask, underLock, type Explanation } from '../../engine/tasks/known-tasks.ts';
+import { claimantOf, taskRefusal } from '../../engine/tasks/refusals.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import type { PullCode } from './codes.ts';
-import { keepDiagnostic } from './diagnostics.ts';
 import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 import type { FetchDemand } from './dispatch/open-fetch.ts';
 import type { Presence } from './monitoring/presence.ts';
-import { failMany, failOne, type RoutedFailure } from './report-failures.ts';
-import type { ServiceRules } from './services/service-rules.ts';
+import type { AttemptResult, ServiceRules } from './services/service-rules.ts';
 import {
   checkField,
   lengthViolation,
@@ -58,22 +48,8 @@ import {
   type TaskLimits,
 } from './task-limits.ts';
 import { readTopics, type TopicsAnswer } from './topics.ts';
-import { underLock } from './under-lock.ts';
 import { withinCapacity } from './workers/capacity-gate.ts';
 import { checkPin } from './workers/check-pin.ts';
-
-/** Of a failure's message, which is cut there, and of a BPMN error's, which is process data and so refused. */
-export const MAX_MESSAGE_LENGTH = 4_000;
-export const MAX_DETAILS_LENGTH = 100_000;
-
-export interface LockProof {
-  readonly taskId: string;
-  readonly workerId: string;
-  /** Null: the worker's id alone decides, unless the channel declares an effect. */
-  readonly lockToken: string | null;
-  /** The worker's API has no lock tokens, so none is required on any channel. */
-  readonly isTokenless?: true;
-}
 
 export interface Fetched {
   readonly tasks: readonly LockedTask[];
@@ -82,7 +58,7 @@ export interface Fetched {
 }
 
 export interface Failure extends LockProof {
-  /** Any string: what is too long or cannot be stored is cut or replaced. The same holds for `details`. */
+  /** Any string: it is redacted, cut and cleaned before it is stored. The same holds for `details`. */
   readonly message: string;
   readonly details: string | null;
   /** The retries left from now on. Null: one less than before. */
@@ -91,7 +67,7 @@ export interface Failure extends LockProof {
   readonly retryTimeoutMs: number | null;
   /** False: the task has no retries left. */
   readonly retryable?: boolean | null;
-  /** The least delay. This field and those below make the failure a turn, which writes a receipt. */
+  /** The least delay. This field and those below give the failure a receipt on any channel. */
   readonly retryAfterMs?: number | null;
   readonly completionId?: string | null;
   readonly code?: string | null;
@@ -101,8 +77,7 @@ export interface Failure extends LockProof {
   readonly isStrict?: true;
 }
 
-export interface FailureOutcome extends TaskFailed {
-  readonly receipt?: TaskReceipt;
+export interface FailureOutcome extends TaskFacts, TaskStanding {
   /** The message or the details were cut. */
   readonly isTruncated: boolean;
 }
@@ -114,15 +89,10 @@ export interface TaskChange {
   readonly lockDurationMs: number | null;
 }
 
-export interface TaskPlace {
-  readonly channel: string;
-  readonly instanceId: string;
-}
-
 export interface TaskServiceOptions {
   readonly database: Database;
   readonly settings: Settings['externalTask'];
-  readonly completions: TaskCompletionPort;
+  readonly calls: TaskCallPort;
   readonly dispatcher: TaskDispatcher;
   readonly services: ServiceRules;
   /** Absent: nobody notes who fetches. */
@@ -142,66 +112,79 @@ export class TaskService {
 
   /** Waits for tasks and locks them. An abort ends the wait and locks nothing. @throws EngineError CAPACITY */
   async fetch(demand: FetchDemand, signal: AbortSignal): Promise<Fetched> {
-    const { dispatcher, completions, presence } = this.#options;
+    const { dispatcher, calls, presence } = this.#options;
     const contact = presence?.arrived(demand) ?? null;
     try {
       const tasks = await dispatcher.fetch(demand, signal);
-      completions.handedOut?.(demand.workerId, tasks);
+      calls.handedOut(demand.workerId, tasks);
+      // Without a contract, an expired lock ends in the claim that takes the task over.
+      for (const task of tasks)
+        if (task.lostLocks > 0 && task.terms === null) this.#warnOfLostLock(task.id, task);
       return { tasks, release: () => dispatcher.release(tasks) };
     } finally {
       presence?.left(contact);
     }
   }
 
-  complete(completion: TaskCompletion): Promise<TaskCompleted> {
-    return this.#options.services.answered(this.#options.completions.completeTask(completion));
+  complete(completion: TaskCompletion): Promise<TaskAnswer> {
+    return this.#options.services.answered(this.#options.calls.call(completionCall(completion)));
   }
 
   /** Each task once. The outcomes are in the same order; one refusal fails no other task. */
-  completeMany(
-    completions: readonly TaskCompletion[],
-  ): Promise<readonly PromiseSettledResult<TaskCompleted>[]> {
-    return this.#options.services.answeredEach(this.#options.completions.completeTasks(completions));
+  completeMany(completions: readonly TaskCompletion[]): Promise<readonly PromiseSettledResult<TaskAnswer>[]> {
+    return this.#options.services.answeredEach(this.#options.calls.callMany(completions.map(completionCall)));
   }
 
   /** Ends the work in a BPMN error of the call that waits for the task. */
-  async raiseError(error: TaskBpmnError): Promise<TaskCompleted> {
+  async raiseError(error: TaskBpmnError): Promise<TaskAnswer> {
     checkBpmnError(error);
-    return this.#options.services.answered(this.#options.completions.raiseBpmnError(error));
+    const { code, message, variables } = error;
+    const call = callOf(error, { kind: 'bpmnError', code, message, variables });
+    return this.#options.services.answered(this.#options.calls.call(call));
   }
 
   async fail(failure: Failure): Promise<FailureOutcome> {
-    const routed = this.#routed(failure);
-    const failed = needsTurn(failure) ? routed.byTurn() : failOne(this.#options.database, routed);
-    return this.#failed(await failed, failure);
+    return this.#failed(await this.#options.calls.call(failureCall(failure)), failure);
   }
 
   /** As `completeMany`. */
   async failMany(failures: readonly Failure[]): Promise<readonly PromiseSettledResult<FailureOutcome>[]> {
-    const plain = failures.filter((failure) => !needsTurn(failure));
-    const routed = plain.map((failure) => this.#routed(failure));
-    const outcomes = routed.length === 0 ? null : failMany(this.#options.database, routed);
-    const positions = new Map(plain.map((failure, index) => [failure, index]));
+    const answers = await this.#options.calls.callMany(failures.map(failureCall));
     return Promise.allSettled(
-      failures.map(async (failure) => {
-        const position = positions.get(failure);
-        const outcome = position === undefined ? undefined : (await outcomes)?.[position];
-        if (outcome === undefined) return this.fail(failure);
-        if (outcome.status === 'rejected') throw outcome.reason;
-        return this.#failed(outcome.value, failure);
+      failures.map(async (failure, index) => {
+        const answer = answers[index];
+        if (answer?.status !== 'fulfilled') throw answer?.reason;
+        return this.#failed(answer.value, failure);
       }),
     );
   }
 
-  /** Ends the attempt of a contract's task whose lock has expired. */
+  /**
+   * For a call with `q:retry`: the task goes, and the call has another attempt or its instance the failure.
+   * @throws EngineError as `complete`; COMPLETION_REJECTED for a call without `q:retry`
+   */
+  async failCall(
+    lock: LockProof,
+    { code, message }: { readonly code: string; readonly message: string },
+  ): Promise<void> {
+    await this.#options.calls.call(callOf(lock, { kind: 'callFailed', code: boundedText(code), message }));
+  }
+
+  /** Ends the attempt of a task whose lock has expired. */
   async settleLostLock(taskId: string): Promise<'done' | 'gone' | 'busy'> {
-    const { completions, dispatcher, meter } = this.#options;
-    const ended = await completions.contracts.settleLostLock(taskId);
+    const ended = await this.#options.calls.settleLostLock(taskId);
     if (typeof ended === 'string') return ended;
-    await this.#options.services.ended(ended, 'failure');
-    if (!ended.isTerminal) dispatcher.deferred(ended.channel, ended.delayMs);
-    meter.add('sutra_task_lost_locks_total', 1, { status: ended.isTerminal ? 'TERMINAL' : 'PENDING' });
+    const { isTerminal } = await this.#leftUnlocked(ended, 'failure');
+    this.#options.meter.add('sutra_task_lost_locks_total', 1, {
+      status: isTerminal ? 'TERMINAL' : 'PENDING',
+    });
+    this.#warnOfLostLock(taskId, ended);
     return 'done';
+  }
+
+  #warnOfLostLock(taskId: string, { channel, instanceId }: TaskPlace): void {
+    const warning = 'the attempt gave no outcome, and its side effects may have happened';
+    this.#options.log.warn('external-task.lock-lost', { taskId, channel, instanceId, warning });
   }
 
   /** Lets the lock last for `lockDurationMs` from now. */
@@ -233,20 +216,11 @@ export class TaskService {
 
   /** Gives the task back without using a retry. */
   async unlock(lock: LockProof): Promise<TaskPlace> {
-    const { database, dispatcher, meter } = this.#options;
-    const claimant = claimantOf(lock);
-    const unlocked = await underLock(database, claimant, async () => {
-      const place = await unlockTask(database, claimant);
-      if (place !== null || claimant.tokenHash !== TOKENLESS) return place;
-      const { verdict, terms } = await explainTask(database, claimant);
-      if (verdict !== 'HOLDS_LOCK' || terms?.effect !== 'once') return null;
-      const why =
-        'has effect: once, so only its lock token can unlock it; report a failure, or let the lock expire';
-      throw taskError('SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS', lock.taskId, why);
-    });
+    const { calls, dispatcher, meter } = this.#options;
+    const { channel, instanceId } = await calls.call(callOf(lock, { kind: 'unlocked' }));
     meter.add('sutra_task_unlocks_total', 1);
-    dispatcher.parked(new Map([[unlocked.channel, 1]]));
-    return unlocked;
+    dispatcher.parked(new Map([[channel, 1]]));
+    return { channel, instanceId };
   }
 
   /**
@@ -274,9 +248,13 @@ export class TaskService {
       const held = await withinCapacity(database, workerId, taskId, (connection) =>
         lockTask(connection, { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId }),
       );
-      if (held !== null) return { lockToken, ...held };
-      const verdict = await explainRefusal(database, taskId, workerId, null);
-      if (verdict !== 'HOLDS_LOCK' && verdict !== 'LOCK_LOST') throw taskRefusal(verdict, taskId);
+      if (held !== null) {
+        const { isTakenOver, ...lock } = held;
+        if (isTakenOver) this.#warnOfLostLock(taskId, lock);
+        return { lockToken, ...lock };
+      }
+      const { verdict, refusal } = await explainTask(database, { taskId, workerId });
+      if (refusal !== null && verdict !== 'LOCK_LOST') throw refusal;
       checkedDeploymentId ??= await checkPin(database, this.#options.dispatcher, taskId, release);
     }
     const why =
@@ -301,7 +279,8 @@ export class TaskService {
 
   /** The Camunda APIs re-arm a task by setting its retries. With `effect: once` a client must not do that in passing. */
   async #adjustUnderContract(taskId: string, change: TaskChange): Promise<TaskPlace> {
-    const { verdict, terms } = await this.#explain(taskId);
+    const { verdict, task } = await this.#explain(taskId);
+    const terms = task?.terms ?? null;
     const { retries } = change;
     if (terms === null || retries === null) throw taskRefusal('LOCK_LOST', taskId);
     if (
@@ -323,28 +302,23 @@ export class TaskService {
    * @throws EngineError NOT_FOUND, WITHDRAWN, NOT_TERMINAL
    */
   async rearm(taskId: string, asked: number | null): Promise<TaskPlace & { readonly retries: number }> {
-    const { database, dispatcher, settings, log } = this.#options;
+    const { calls, dispatcher, settings, log } = this.#options;
     const retries = asked ?? Math.max(settings.retries, 1);
-    const rearmed = (await rearmTask(database, taskId, retries)) ?? (await this.#resume(taskId, retries));
+    const { channel, instanceId } = await calls.call(byNoWorker(taskId, { kind: 'rearm', retries }));
     log.info('external-task.rearmed', { taskId, retries });
-    dispatcher.parked(new Map([[rearmed.channel, 1]]));
-    return { ...rearmed, retries };
-  }
-
-  /** Re-arms by a turn: a task that has suspended its instance, or that of a step. */
-  async #resume(taskId: string, retries: number): Promise<TaskPlace> {
-    if ((await this.#explain(taskId)).verdict !== 'TERMINAL') throw notTerminal(taskId);
-    const { channel, instanceId } = await this.#options.completions.contracts.rearm(taskId, retries);
-    return { channel, instanceId };
+    dispatcher.parked(new Map([[channel, 1]]));
+    return { channel, instanceId, retries };
   }
 
   /**
    * Ends a terminal task with the outcome that a person found at its target.
    * @throws EngineError NOT_FOUND, WITHDRAWN, BLOCKED, NOT_TERMINAL, COMPLETION_REJECTED
    */
-  async resolve(resolution: TaskResolution): Promise<TaskPlace> {
-    if ('bpmnError' in resolution.outcome) checkBpmnError(resolution.outcome.bpmnError);
-    const { taskId, channel, instanceId } = await this.#options.completions.contracts.resolve(resolution);
+  async resolve({ taskId, ...resolution }: TaskResolution): Promise<TaskPlace> {
+    if (resolution.outcome.kind === 'bpmnError') checkBpmnError(resolution.outcome);
+    const { channel, instanceId } = await this.#options.calls.call(
+      byNoWorker(taskId, { kind: 'resolve', ...resolution }),
+    );
     this.#options.log.info('external-task.resolved', { taskId });
     return { channel, instanceId };
   }
@@ -356,9 +330,9 @@ export class TaskService {
   async discard(taskId: string): Promise<TaskPlace> {
     const discarded = await discardTask(this.#options.database, taskId);
     if (discarded === null) {
-      const { terms } = await this.#explain(taskId);
+      const { task } = await this.#explain(taskId);
       const why =
-        terms?.isStep === true
+        task?.terms?.isStep === true
           ? 'is a step of a run; cancel the step instead'
           : 'has suspended its instance; re-arm or resolve it, or move or cancel the instance';
       throw taskError('SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS', taskId, why);
@@ -376,55 +350,53 @@ export class TaskService {
    * @throws EngineError NOT_FOUND, WITHDRAWN, BLOCKED
    */
   async #explain(taskId: string): Promise<Explanation> {
-    const explained = await explainTask(this.#options.database, { taskId, workerId: '', tokenHash: null });
-    const { verdict } = explained;
-    if (verdict === 'NOT_FOUND' || verdict === 'WITHDRAWN' || verdict === 'BLOCKED')
-      throw taskRefusal(verdict, taskId);
+    const explained = await explainTask(this.#options.database, { taskId });
+    if (explained.refusal !== null && (explained.task?.state ?? 'blocked') === 'blocked')
+      throw explained.refusal;
     return explained;
   }
 
-  #routed(failure: Failure): RoutedFailure {
-    const { settings, completions } = this.#options;
-    const { message, details, retryTimeoutMs, retryable, retryAfterMs, code, outcome, retries, ...lock } =
-      failure;
-    const report = {
-      code: code ?? null,
-      message: keepDiagnostic(message, MAX_MESSAGE_LENGTH).text,
-      details: details === null ? null : keepDiagnostic(details, MAX_DETAILS_LENGTH).text,
-      outcome: outcome ?? 'unknown',
-      retries: retryable === false ? 0 : retries,
-      retryTimeoutMs,
-      retryAfterMs: retryAfterMs ?? null,
-    };
-    return {
-      retries: report.retries,
-      retryTimeoutMs,
-      defaultRetryTimeoutMs: settings.retryTimeoutMs,
-      errorMessage: report.message,
-      errorDetails: report.details,
-      incidentId: newId(),
-      byTurn: () => completions.contracts.reportFailure({ completionId: null, ...lock }, report),
-      ...claimantOf(failure),
-    };
-  }
-
-  async #failed(failed: TaskFailed, { message, details, retryable }: Failure): Promise<FailureOutcome> {
-    const { dispatcher, meter, services } = this.#options;
-    if (services.isInUse) await services.ended(failed, retryable === false ? 'neutral' : 'failure');
-    if (!failed.isTerminal) dispatcher.deferred(failed.channel, failed.delayMs);
-    meter.add('sutra_task_failures_total', 1, { status: failed.isTerminal ? 'TERMINAL' : 'PENDING' });
+  async #failed(answer: TaskAnswer, { message, details, retryable }: Failure): Promise<FailureOutcome> {
+    const standing = await this.#leftUnlocked(answer, retryable === false ? 'neutral' : 'failure');
+    this.#options.meter.add('sutra_task_failures_total', 1, {
+      status: standing.isTerminal ? 'TERMINAL' : 'PENDING',
+    });
     const isTruncated = message.length > MAX_MESSAGE_LENGTH || (details ?? '').length > MAX_DETAILS_LENGTH;
-    return { isTruncated, ...failed };
+    return { isTruncated, ...standing, ...answer };
+  }
+
+  /** Tells the task's service and the waiting fetches of an attempt that brought no result. */
+  async #leftUnlocked(answer: TaskAnswer, result: AttemptResult): Promise<TaskStanding> {
+    const { dispatcher, services } = this.#options;
+    const { standing = { retries: 0, isTerminal: false, delayMs: 0 } } = answer;
+    if (services.isInUse) await services.ended(answer, result);
+    if (!standing.isTerminal) dispatcher.deferred(answer.channel, standing.delayMs);
+    return standing;
   }
 }
 
-function claimantOf({ taskId, workerId, lockToken, isTokenless }: LockProof): TaskClaimant {
-  const withoutToken = isTokenless === true ? TOKENLESS : null;
-  return { taskId, workerId, tokenHash: lockToken === null ? withoutToken : hashToken(lockToken) };
+function callOf(report: LockProof & Partial<TaskReport>, action: TaskCall['action']): TaskCall {
+  const { taskId, workerId, lockToken, isTokenless, completionId = null, isStrict } = report;
+  return { taskId, workerId, lockToken, isTokenless, completionId, isStrict, action };
 }
 
-function needsTurn({ retryAfterMs, completionId, code, outcome, isStrict }: Failure): boolean {
-  return (retryAfterMs ?? completionId ?? code ?? outcome ?? isStrict ?? null) !== null;
+function completionCall(completion: TaskCompletion): TaskCall {
+  return callOf(completion, { kind: 'completed', result: completion.result });
+}
+
+function failureCall(failure: Failure): TaskCall {
+  const { message, details, retryTimeoutMs, code = null, outcome = null, retryAfterMs = null } = failure;
+  const retries = failure.retryable === false ? 0 : failure.retries;
+  return callOf(failure, {
+    kind: 'failed',
+    code,
+    message,
+    details,
+    outcome,
+    retries,
+    retryTimeoutMs,
+    retryAfterMs,
+  });
 }
 
 function checkBpmnError({ code, message }: Pick<TaskBpmnError, 'code' | 'message'>): void {

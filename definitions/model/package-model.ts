@@ -127,12 +127,6 @@ export function channelsOfMessage(model: PackageModel | null, name: string): rea
   return [name, ANY_MESSAGE].flatMap((each) => model?.channels.get(each) ?? []);
 }
 
-export function hasContracts({ channels, services = [] }: PackageModel): boolean {
-  if (services.some(({ policy }) => (policy.backoff ?? policy.timeoutMs) !== null)) return true;
-  for (const { task } of channels.values()) if (task?.contract !== undefined) return true;
-  return false;
-}
-
 /** The file of a schema folder for a message: that of its type, else `default`, else the only one. */
 export function schemaFileOf(
   folder: ReadonlyMap<string, unknown>,

@@ -24,14 +24,14 @@ import type { Database, Transaction } from '../store/driver/database.ts';
 import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
 import { isWriteConflict } from '../store/instances/writes.ts';
 import { graceRejectedTasks } from '../store/tasks/settle.ts';
+import type { PlanCompletion } from '../tasks/end-attempt.ts';
+import type { RetryDefaults } from '../tasks/next-attempt.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 import { applyTurns, type Applied } from './apply/apply.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
 import { BatchSize, BatchTooLarge, turnTooLarge } from './batch-size.ts';
-import type { PlanCompletion } from './completion.ts';
-import type { RetryDefaults } from './contracts/failed-attempt.ts';
 import type { BufferLimits } from './read/buffer-state.ts';
 import type { LargeValues } from './read/large-values.ts';
 import { knownOf, readSetOf, type Known } from './read/read-set.ts';
@@ -281,12 +281,13 @@ async function carry(
   await state.loadModels(tasks.map((task) => task.deploymentId));
   if (locked.receipts.size > 0) await state.loadModels(revokedDeploymentIds(locked));
   const { planCompletion, retryDefaults } = options;
-  const sorting = new Triage(turns, locked, { planCompletion, retryDefaults, models: state.models });
   // Only what is never remembered is sorted by the time: start timers, and results that no call waits for.
-  const ready = sorting.ready(state.time.readMs ?? NaN);
+  const nowMs = state.time.readMs ?? NaN;
+  const sorting = new Triage(turns, locked, { nowMs, planCompletion, retryDefaults, models: state.models });
+  const ready = sorting.ready();
   const applied = await applyUnderLocks(ready, state);
   if (state.time.wasAsked) options.remembered.timeAsked();
-  const { answers, settled, rejectedTaskIds } = sorting.settle(applied, state.models);
+  const { answers, settled, rejectedTaskIds } = sorting.settle(applied);
   if (rejectedTaskIds.length > 0) await graceRejectedTasks(transaction, rejectedTaskIds, options.graceMs);
   const changed = [...applied.works.values()].filter((work) => work.hasChanged);
   const spans: OpenSpan[] = [];
@@ -313,7 +314,7 @@ async function carry(
 function revokedDeploymentIds({ receipts }: LockedSettlements): string[] {
   return [...receipts.values()]
     .flat()
-    .flatMap(({ revokedTokenHash, deploymentId }) => (revokedTokenHash === null ? [] : (deploymentId ?? [])));
+    .flatMap(({ tokenHash, deploymentId }) => (tokenHash === null ? [] : (deploymentId ?? [])));
 }
 
 /** Applies, looks up what turned out to be missing, and applies again until nothing is. */

@@ -6,36 +6,29 @@
  * G2 A row is settled only for a turn that was applied, or whose message was recorded before; a refused
  *    completion leaves its task where it is.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
+import type { EngineError } from '../../base/engine-error.ts';
+import { outcomeOf } from '../ports/task-completion.ts';
 import type { InboxKey, InboxRow } from '../store/instances/inbox.ts';
-import type { Receipt, TaskForCompletion } from '../store/tasks/settle.ts';
-import { taskRefusal } from '../store/tasks/verdict.ts';
+import type { Receipt } from '../store/tasks/receipts.ts';
+import type { TaskRecord } from '../store/tasks/settle.ts';
+import { endAttempt, type AttemptEnd, type EndRules } from '../tasks/end-attempt.ts';
+import { knownTask } from '../tasks/known-tasks.ts';
+import { reportHash } from '../tasks/receipts.ts';
+import { rejectedOutcome } from '../tasks/refusals.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
-import {
-  isResult,
-  type InstanceAfterTurn,
-  type Settlement,
-  type TaskFacts,
-  type TaskSettlement,
-  type TurnAnswer,
-  type TurnRequest,
+import type {
+  InstanceAfterTurn,
+  Settlement,
+  TaskSettlement,
+  TurnAnswer,
+  TurnRequest,
 } from '../turns/turn.ts';
 import type { Applied } from './apply/apply.ts';
 import { migrationTargetOf } from './apply/migration-target.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
-import {
-  completionHash,
-  judgeCompletion,
-  rejectedCompletion,
-  type CompletionPlan,
-  type PlanCompletion,
-} from './completion.ts';
-import { decideUnderContract, type ContractRules, type ContractStep } from './contracts/decide.ts';
 import { timerText, type LockedSettlements } from './read/read.ts';
-import { isUnderContract } from './read/task-settlements.ts';
 import { holdsTrigger, isTrigger, TriggerOutcomes, triggerText } from './read/trigger-settlements.ts';
-import { replayEntry, taskEntry } from './task-entry.ts';
+import { taskEntry } from './task-entry.ts';
 import type { SettledRows } from './write/write.ts';
 
 /** Refusals of a timer that say that its row has no meaning any more. */
@@ -49,10 +42,9 @@ const waitGoneCodes: ReadonlySet<string> = new Set([
 export class Triage {
   readonly #turns: readonly TurnRequest[];
   readonly #locked: LockedSettlements;
-  readonly #planCompletionOf: PlanCompletion;
-  readonly #rules: ContractRules;
-  /** By turn: those that follow the rules of contracts. */
-  readonly #steps = new Map<number, ContractStep>();
+  readonly #rules: EndRules;
+  /** By turn: what is written for its task if it is applied. */
+  readonly #ends = new Map<number, AttemptEnd>();
   readonly #answers = new Map<number, TurnAnswer>();
   readonly #rejected: string[] = [];
   /** Tasks already taken by an earlier turn of this batch: one completion each. */
@@ -61,12 +53,10 @@ export class Triage {
   readonly #migrated = new Set<string>();
   /** As for tasks: a dead letter is replayed once, and a buffered message tried once. */
   readonly #takenMessages = new Set<string>();
-  #nowMs = 0;
 
-  constructor(turns: readonly TurnRequest[], locked: LockedSettlements, rules: ContractRules) {
+  constructor(turns: readonly TurnRequest[], locked: LockedSettlements, rules: EndRules) {
     this.#turns = turns;
     this.#locked = locked;
-    this.#planCompletionOf = rules.planCompletion;
     this.#rules = rules;
   }
 
@@ -74,32 +64,27 @@ export class Triage {
     if (turn.settles?.kind !== 'task') return turn.dedup;
     const task = this.#locked.tasks.get(turn.settles.taskId);
     // What is no result is not recorded as one: a later attempt has a key of its own.
-    if (task === undefined || !isResult(turn.settles)) return null;
+    if (task === undefined || outcomeOf(turn.settles)?.kind !== 'completed') return null;
     // A step's result is no message, and its key is unique only within its run.
     if (task.terms?.isStep === true) return null;
     return { tenant: task.tenant, module: task.module, channel: task.channel, dedupKey: task.idempotencyKey };
   }
 
-  ready(nowMs: number): ReadyTurn[] {
-    this.#nowMs = nowMs;
+  ready(): ReadyTurn[] {
     const ready: ReadyTurn[] = [];
     this.#turns.forEach((turn, index) => {
-      const prepared = this.#prepare(turn, index, nowMs);
+      const prepared = this.#prepare(turn, index);
       if (prepared !== null) ready.push(prepared);
     });
     return ready;
   }
 
-  #prepare(turn: TurnRequest, index: number, nowMs: number): ReadyTurn | null {
+  #prepare(turn: TurnRequest, index: number): ReadyTurn | null {
     const { settles } = turn;
     const [target] = turn.targets;
     if (target?.kind === 'instance' && migrationTargetOf(target) !== null)
       this.#migrated.add(target.instanceId);
-    if (settles?.kind === 'task') {
-      return isUnderContract(settles, this.#locked)
-        ? this.#prepareUnderContract(turn, settles, index)
-        : this.#prepareCompletion(turn, settles, index, nowMs);
-    }
+    if (settles?.kind === 'task') return this.#prepareTask(turn, settles, index);
     const plain: ReadyTurn = {
       index,
       targets: turn.targets,
@@ -140,115 +125,72 @@ export class Triage {
     return { key, holds: this.#locked.timers.has(key) };
   }
 
-  #prepareCompletion(
-    turn: TurnRequest,
-    settles: TaskSettlement,
-    index: number,
-    nowMs: number,
-  ): ReadyTurn | null {
-    const verdict = judgeCompletion(
-      settles,
-      this.#locked.tasks.get(settles.taskId),
-      this.#locked.lockedElsewhere.has(settles.taskId),
-      this.#locked.receipts.get(settles.taskId) ?? [],
-    );
-    if (verdict.kind === 'busy') this.#answers.set(index, { kind: 'busy' });
-    else if (verdict.kind === 'refused') this.#answers.set(index, verdict);
-    else if (verdict.kind === 'replayed') this.#answers.set(index, verdict);
-    else if (verdict.kind === 'duplicate') {
-      this.#answers.set(index, {
-        kind: 'duplicate',
-        instanceId: verdict.task.instanceId,
-        key: null,
-        task: verdict.task,
-      });
-    } else if (this.#takenTasks.has(settles.taskId) || this.#migrated.has(verdict.task.instanceId)) {
-      // The first completion of this batch decides; this one is judged by its receipt afterwards, or by the new model.
-      this.#answers.set(index, { kind: 'busy' });
-    } else {
-      return this.#planCompletion(turn, settles, verdict.task, index, nowMs);
-    }
-    return null;
-  }
-
-  #planCompletion(
-    turn: TurnRequest,
-    settles: TaskSettlement,
-    task: TaskForCompletion,
-    index: number,
-    nowMs: number,
-  ): ReadyTurn | null {
-    this.#takenTasks.add(task.id);
-    try {
-      const plan = this.#planCompletionOf(task, settles, nowMs);
-      return readyOf(index, plan, this.#dedupOf(turn), taskEntry(task, settles));
-    } catch (error) {
-      if (!(error instanceof EngineError)) throw error;
-      this.#answers.set(index, this.#reject(settles, task, error));
-      return null;
-    }
-  }
-
-  #prepareUnderContract(turn: TurnRequest, settles: TaskSettlement, index: number): ReadyTurn | null {
-    const { taskId } = settles;
-    const task = this.#locked.tasks.get(taskId);
+  #prepareTask(turn: TurnRequest, call: TaskSettlement, index: number): ReadyTurn | null {
+    const { taskId } = call;
+    const known = knownTask(this.#locked, taskId);
+    // The first call of this batch decides. A later one is judged afterwards by its receipt, or by the new model.
     const isBusy =
       this.#locked.lockedElsewhere.has(taskId) ||
       this.#takenTasks.has(taskId) ||
-      this.#migrated.has(task?.instanceId ?? '');
-    const decision = isBusy ? BUSY : decideUnderContract(settles, this.#locked, this.#rules, this.#nowMs);
-    if (decision.kind === 'invalid') {
-      this.#answers.set(index, this.#reject(settles, decision.task, decision.error));
-    } else if (decision.kind !== 'step') {
-      this.#answers.set(index, decision);
-    } else {
-      this.#takenTasks.add(taskId);
-      const isOfRun = task?.terms?.isStep === true;
-      this.#steps.set(
-        index,
-        isOfRun ? { ofRun: { attempts: task.generation, result: settles.result }, ...decision } : decision,
-      );
-      return task !== undefined && decision.endsTask
-        ? readyOf(index, decision.plan, this.#dedupOf(turn), taskEntry(task, settles))
-        : readyOf(index, decision.plan, null, replayEntry(task, settles));
+      this.#migrated.has(known.task?.instanceId ?? '');
+    const decision = isBusy ? BUSY : endAttempt(known, call, this.#rules);
+    if (decision.kind !== 'end') {
+      this.#answers.set(index, decision.kind === 'invalid' ? this.#reject(call, decision.error) : decision);
+      return null;
     }
-    return null;
+    this.#takenTasks.add(taskId);
+    this.#ends.set(index, decision);
+    const { targets, isBroadcast, settlesOnly } = decision.plan;
+    return {
+      index,
+      targets,
+      isBroadcast,
+      dedup: decision.next === 'done' ? this.#dedupOf(turn) : null,
+      settlesOnly,
+      settlesDelivery: true,
+      partId: null,
+      cause: taskEntry(decision),
+      isDry: false,
+      buffer: null,
+    };
   }
 
-  #reject(settles: TaskSettlement, task: TaskForCompletion, error: EngineError): TurnAnswer {
-    this.#rejected.push(task.id);
-    return { kind: 'refused', error: rejectedCompletion(settles, error) };
+  #reject(call: TaskSettlement, cause: EngineError): TurnAnswer {
+    this.#rejected.push(call.taskId);
+    return {
+      kind: 'refused',
+      error: rejectedOutcome(call.taskId, outcomeOf(call)?.kind === 'bpmnError', cause),
+    };
   }
 
-  settle(
-    applied: Applied,
-    models: ReadonlyMap<string, PackageModel>,
-  ): { answers: TurnAnswer[]; settled: SettledRows; rejectedTaskIds: string[] } {
+  settle(applied: Applied): { answers: TurnAnswer[]; settled: SettledRows; rejectedTaskIds: string[] } {
     const taskIds: string[] = [];
     const receipts: Receipt[] = [];
-    const steps: ContractStep[] = [];
+    const ends: AttemptEnd[] = [];
     const timers: { instanceId: string; waitId: number }[] = [];
     const outboxIds: string[] = [];
     const deadLetterIds: string[] = [];
-    const triggers = new TriggerOutcomes(this.#locked, this.#nowMs, models);
+    const triggers = new TriggerOutcomes(this.#locked, this.#rules.nowMs, this.#rules.models);
     const inbox: InboxRow[] = applied.buffer === null ? [] : [...applied.buffer.inbox];
     const answers = this.#turns.map((turn, index): TurnAnswer => {
       const early = this.#answers.get(index);
       if (early !== undefined) return early;
       const { settles } = turn;
-      const task = settles?.kind === 'task' ? this.#locked.tasks.get(settles.taskId) : undefined;
-      const step = this.#steps.get(index);
-      const facts = task === undefined ? (step?.facts ?? null) : factsOf(task, step?.facts);
+      const end = this.#ends.get(index);
+      const [task, facts] = [end?.task, end?.facts ?? null];
       const result = applied.answers.get(index);
       if (result === undefined || result.kind === 'busy') return { kind: 'busy' };
       if (result.kind === 'previewed') return result;
       if (result.kind === 'refused') {
-        if (step !== undefined && isOvertaken(task, applied)) return BUSY;
+        if (settles?.kind === 'task')
+          return isOvertaken(task, applied) ? BUSY : this.#reject(settles, result.error);
         if (settles !== null && isTrigger(settles)) triggers.refuse(settles, result.error);
-        return this.#refusedAnswer(turn, result.error, applied, timers);
+        if (settles?.kind !== 'timer' || !waitGoneCodes.has(result.error.code)) return result;
+        timers.push(settles);
+        return { kind: 'gone' };
       }
-      if (step !== undefined) steps.push(step);
-      if (step?.endsTask === false) return { kind: 'applied', instances: [], task: facts };
+      if (end !== undefined) ends.push(end);
+      if (end !== undefined && end.next !== 'done') return { kind: 'applied', instances: [], task: facts };
       if (settles !== null && isTrigger(settles)) triggers.settle(settles);
       if (settles?.kind === 'timer') timers.push(settles);
       if (settles?.kind === 'outbox') outboxIds.push(settles.id);
@@ -267,60 +209,16 @@ export class Triage {
     });
     return {
       answers,
-      settled: { taskIds, receipts, steps, timers, outboxIds, deadLetterIds, triggers, inbox },
+      settled: { taskIds, receipts, ends, timers, outboxIds, deadLetterIds, triggers, inbox },
       rejectedTaskIds: this.#rejected,
     };
-  }
-
-  #refusedAnswer(
-    turn: TurnRequest,
-    error: EngineError,
-    applied: Applied,
-    timers: { instanceId: string; waitId: number }[],
-  ): TurnAnswer {
-    const isWaitGone = waitGoneCodes.has(error.code);
-    const settles = turn.settles?.kind === 'task' ? turn.settles : null;
-    const task = settles === null ? undefined : this.#locked.tasks.get(settles.taskId);
-    if (settles !== null && task !== undefined) {
-      const withdrawnKeys = applied.works.get(task.instanceId)?.withdrawnKeys ?? [];
-      // A turn before it in this batch has ended its wait, and takes the task along.
-      return isWaitGone && withdrawnKeys.includes(task.idempotencyKey)
-        ? { kind: 'refused', error: taskRefusal('WITHDRAWN', task.id) }
-        : this.#reject(settles, task, error);
-    }
-    if (turn.settles?.kind === 'timer' && isWaitGone) {
-      // Its wait is gone: the row has no meaning any more.
-      timers.push(turn.settles);
-      return { kind: 'gone' };
-    }
-    return { kind: 'refused', error };
   }
 }
 
 const BUSY = { kind: 'busy' } as const;
 
-function readyOf(
-  index: number,
-  { targets, isBroadcast, settlesOnly }: CompletionPlan,
-  dedup: ReadyTurn['dedup'],
-  cause: ReadyTurn['cause'],
-): ReadyTurn {
-  return {
-    index,
-    targets,
-    isBroadcast,
-    dedup,
-    settlesOnly,
-    settlesDelivery: true,
-    partId: null,
-    cause,
-    isDry: false,
-    buffer: null,
-  };
-}
-
 /** An earlier turn of the batch has withdrawn or blocked the task. Its report is judged again after that commit. */
-function isOvertaken(task: TaskForCompletion | undefined, { works }: Applied): boolean {
+function isOvertaken(task: TaskRecord | undefined, { works }: Applied): boolean {
   const work = task && works.get(task.instanceId);
   if (task === undefined || work === undefined) return false;
   return work.block !== null || work.withdrawnKeys.includes(task.idempotencyKey);
@@ -341,27 +239,15 @@ function instancesOf(ids: readonly string[], applied: Applied): InstanceAfterTur
     .map(afterTurn);
 }
 
-function factsOf(
-  { id, channel, instanceId, deploymentId }: TaskForCompletion,
-  ofStep?: TaskFacts,
-): TaskFacts {
-  return ofStep === undefined
-    ? { taskId: id, channel, instanceId, deploymentId }
-    : { deploymentId, ...ofStep };
-}
-
-function receiptOf(
-  settles: TaskSettlement,
-  task: TaskForCompletion,
-  outcome: 'completed' | 'ignored',
-): Receipt {
+function receiptOf(settles: TaskSettlement, task: TaskRecord, outcome: 'completed' | 'ignored'): Receipt {
+  const reported = outcomeOf(settles);
   return {
     taskId: task.id,
     generation: task.generation,
     completionId: settles.completionId,
     outcome,
     lockOwner: task.lockOwner,
-    bodyHash: completionHash(settles),
+    bodyHash: reported && reportHash(reported),
     channel: task.channel,
     instanceId: task.instanceId,
   };

@@ -47,13 +47,6 @@ export class ServiceCatalog {
     return this.#rows.size === 0 ? undefined : this.get({ tenant, module, name: serviceOf(channel) });
   }
 
-  /** Whether a task may have been parked with a service's backoff or timeout, under this policy or an earlier one. */
-  mayHaveGivenTerms(): boolean {
-    return [...this.#rows.values()].some(
-      ({ policyVersion, policy }) => policyVersion > 1 || (policy.backoff ?? policy.timeoutMs) !== null,
-    );
-  }
-
   /** The embedded database has no other replica that could change a service. */
   isCurrent(): boolean {
     return this.#database.kind === 'embedded' || performance.now() - this.#rightAt < MAX_LIST_AGE_MS;

@@ -10,20 +10,21 @@ import { decodeVariables, type DecodedChannel } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { withKey } from '../codec/dedup.ts';
 import type { PayloadValidator } from '../codec/validate.ts';
-import type { CompletionPlan, PlanCompletion } from '../commit/completion.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
-import type { TaskResult } from '../ports/task-completion.ts';
-import type { TaskForCompletion } from '../store/tasks/settle.ts';
+import type { Outcome, TaskResult } from '../ports/task-completion.ts';
+import type { TaskRecord } from '../store/tasks/settle.ts';
+import { NO_TARGETS, type CompletionPlan, type PlanCompletion } from '../tasks/end-attempt.ts';
+import { storedText } from '../tasks/failure-text.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
-import type { CallBpmnError, InstanceTarget } from '../turns/turn.ts';
+import type { InstanceTarget } from '../turns/turn.ts';
 
 export function planCompletion(
   deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel'>,
   validator: PayloadValidator,
   costLimits: CostLimits,
 ): PlanCompletion {
-  return (task, settlement, nowMs) => {
+  return (task, outcome, nowMs) => {
     const model = deployments.loadedModel(task.deploymentId);
     const channel =
       model?.channels.get(task.channel) ??
@@ -39,11 +40,10 @@ export function planCompletion(
         },
       );
     }
-    if (settlement.failure !== undefined) {
-      return toCall(task, { kind: 'callFailed', key: task.idempotencyKey, ...settlement.failure });
-    }
-    if (settlement.bpmnError !== undefined) return toCall(task, callErrorOf(task, settlement.bpmnError));
-    const content = settlement.result ?? task;
+    if (outcome.kind === 'callFailed')
+      return toCall(task, { key: task.idempotencyKey, ...outcome, message: storedText(outcome.message) });
+    if (outcome.kind === 'bpmnError') return toCall(task, callErrorOf(task, outcome));
+    const content = outcome.result ?? task;
     if (content.body === null) throw new InvariantError(`the body of task ${task.id} was not read`);
     const decoded = decodeMessage(channel, {
       tenant: task.tenant,
@@ -55,18 +55,16 @@ export function planCompletion(
     });
     const message = withKey(decoded, task.idempotencyKey);
     // Without a result the request itself comes back: it was never meant to meet the answer's schema.
-    if (settlement.result !== null) validator.validate(model, channel, message, content.body.length);
+    if (outcome.result !== null) validator.validate(model, channel, message, content.body.length);
     if (task.expectsAnswer) {
       const { channel: name, idempotencyKey: key } = task;
-      const answer = withScopes(message, settlement.result);
+      const answer = withScopes(message, outcome.result);
       return toCall(task, { kind: 'message', channel: name, key, aliases: [], message: answer });
     }
-    if (task.terms?.isStep === true) return { targets: [], isBroadcast: false, settlesOnly: true };
+    if (task.terms?.isStep === true) return NO_TARGETS;
     const route = deployments.route(task.tenant, task.module, task.channel);
     const starts = route === undefined ? [] : startsOf(route, message);
-    if (route === undefined || (starts.length === 0 && !route.hasMessageWaits)) {
-      return { targets: [], isBroadcast: false, settlesOnly: true };
-    }
+    if (route === undefined || (starts.length === 0 && !route.hasMessageWaits)) return NO_TARGETS;
     const replyTo = { channel: task.channel, dedupKey: task.idempotencyKey };
     const { targets, isBroadcast } = planMessage(
       route,
@@ -86,8 +84,8 @@ function withScopes(message: InboundMessage, result: TaskResult | null): Inbound
 }
 
 function callErrorOf(
-  task: TaskForCompletion,
-  { code, message, variables }: CallBpmnError,
+  task: TaskRecord,
+  { code, message, variables }: Extract<Outcome, { kind: 'bpmnError' }>,
 ): InstanceTarget['stimulus'] {
   if (!task.expectsAnswer) {
     const why = `it comes from a message that ${task.elementId} sent, and no call waits for what becomes of it`;
@@ -101,12 +99,12 @@ function callErrorOf(
     kind: 'callError',
     key: task.idempotencyKey,
     code,
-    message,
+    message: message && storedText(message),
     variables: variables === null ? {} : decodeVariables(variables),
   };
 }
 
-function toCall({ instanceId }: TaskForCompletion, stimulus: InstanceTarget['stimulus']): CompletionPlan {
+function toCall({ instanceId }: TaskRecord, stimulus: InstanceTarget['stimulus']): CompletionPlan {
   const targets = [{ kind: 'instance', instanceId, scope: null, stimulus }] as const;
   return { targets, isBroadcast: false, settlesOnly: false };
 }

@@ -27,13 +27,6 @@ import type { ChannelRoute } from '../deployments/routing.ts';
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type {
-  HandedTask,
-  TaskBpmnError,
-  TaskCompleted,
-  TaskCompletion,
-  TaskCompletionPort,
-} from '../ports/task-completion.ts';
-import type {
   AddressedInboundPort,
   BufferedOutcome,
   Delivery,
@@ -51,7 +44,7 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
-import type { CallFailurePort, LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
+import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
 import { TurnQueue } from '../turns/turn-queue.ts';
 import type {
@@ -60,7 +53,6 @@ import type {
   InstanceTarget,
   SubmitTurn,
   Target,
-  TaskSettlement,
   TurnAnswer,
   TurnRequest,
 } from '../turns/turn.ts';
@@ -72,7 +64,7 @@ import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watc
 import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
-import { completedOf, ContractTurns, taskTurn } from './task-turns.ts';
+import { TaskCalls } from './task-calls.ts';
 
 export interface IntakeOptions {
   readonly database: Database;
@@ -117,11 +109,9 @@ const notTakenOver: ReadonlySet<string> = new Set([
   'SUTRA.INBOUND.NOT_CORRELATED',
 ]);
 
-export class Intake
-  implements Service, AddressedInboundPort, TaskCompletionPort, CallFailurePort, TimerPort, LoopbackPort
-{
+export class Intake implements Service, AddressedInboundPort, TimerPort, LoopbackPort {
   readonly commands: InstanceCommands;
-  readonly contracts: ContractTurns;
+  readonly tasks: TaskCalls;
   readonly starts: ProcessStarts;
   readonly deadLetters: DeadLetters;
   readonly buffer: MessageBuffer;
@@ -130,7 +120,6 @@ export class Intake
   readonly #queue: TurnQueue;
   readonly #watch: InstanceWatch;
   readonly #validator = new PayloadValidator();
-  readonly #remembered = new RowCache();
   /** The relay brings a hundred bodies at once, which may not fit into the heap when they are decoded. */
   readonly #relayed = new MemoryGate(heapLimits.requestBytes);
 
@@ -149,7 +138,7 @@ export class Intake
       keepsHistory: options.settings.history.retentionMs > 0,
       maxAuditBytes: options.settings.history.maxPayloadBytes,
       largeValues: new LargeValues(),
-      remembered: this.#remembered,
+      remembered: new RowCache(),
       maxDeadLetters: options.settings.deadLetter.maxCount,
       bufferLimits: options.settings.buffer,
       costLimits: options.settings.feel,
@@ -176,7 +165,7 @@ export class Intake
     });
     const submit: SubmitTurn = (request) => this.#queue.submit(request);
     this.commands = new InstanceCommands(submit);
-    this.contracts = new ContractTurns(submit);
+    this.tasks = new TaskCalls({ submit, ...batchOptions });
     this.starts = new ProcessStarts(submit, options.settings.feel);
     const { database, deployments, settings, meter, log } = options;
     this.deadLetters = new DeadLetters({
@@ -300,55 +289,6 @@ export class Intake
       ],
     });
     return this.#outcome(answer, channel.ackMode);
-  }
-
-  handedOut(workerId: string, tasks: readonly HandedTask[]): void {
-    this.#remembered.handedOut(workerId, tasks);
-  }
-
-  completeTask(completion: TaskCompletion): Promise<TaskCompleted> {
-    return this.#complete(completion, this.#shardOf(completion.taskId));
-  }
-
-  /** Through one shard: they share commits, and never contend for an instance that several of them reach. */
-  completeTasks(
-    completions: readonly TaskCompletion[],
-  ): Promise<readonly PromiseSettledResult<TaskCompleted>[]> {
-    const shardKey = this.#shardOf(completions[0]?.taskId ?? '');
-    return Promise.allSettled(completions.map((completion) => this.#complete(completion, shardKey)));
-  }
-
-  raiseBpmnError({ code, message, variables, ...lock }: TaskBpmnError): Promise<TaskCompleted> {
-    const bpmnError = { code, message, variables };
-    return this.#settle({ kind: 'task', ...lock, result: null, bpmnError }, this.#shardOf(lock.taskId));
-  }
-
-  /** The task's instance, if it is known. In two batches, tasks of one instance would keep finding it locked. */
-  #shardOf(taskId: string): string {
-    return this.#remembered.instanceOf(taskId) ?? taskId;
-  }
-
-  #complete(completion: TaskCompletion, shardKey: string): Promise<TaskCompleted> {
-    return this.#settle({ kind: 'task', ...completion }, shardKey);
-  }
-
-  async #settle(settles: TaskSettlement, shardKey: string): Promise<TaskCompleted> {
-    return completedOf(settles.taskId, await this.#queue.submit(taskTurn(settles, shardKey)));
-  }
-
-  async failTask(
-    { taskId, workerId, lockToken }: Parameters<CallFailurePort['failTask']>[0],
-    failure: CallFailure,
-  ): Promise<void> {
-    const answer = await this.#queue.submit({
-      shardKey: taskId,
-      dedup: null,
-      settles: { kind: 'task', taskId, workerId, lockToken, completionId: null, result: null, failure },
-      targets: [],
-      isBroadcast: false,
-    });
-    if (answer.kind === 'refused') throw answer.error;
-    if (answer.kind === 'busy') throw busyError(taskId);
   }
 
   async failFromOutbox(

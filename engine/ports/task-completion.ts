@@ -1,4 +1,4 @@
-/** The port through which the pull transport hands a worker's result to the intake. */
+/** The port through which the pull transport ends the attempts of tasks. */
 import type { OutgoingRow } from './transport.ts';
 
 export interface TaskResult {
@@ -8,16 +8,20 @@ export interface TaskResult {
   readonly scoped?: { readonly variables: Uint8Array; readonly local: Uint8Array };
 }
 
-/** Who reports the outcome of which attempt. */
-export interface TaskReport {
+export interface LockProof {
   readonly taskId: string;
   readonly workerId: string;
+  /** Null: the worker's id alone decides, unless the channel declares an effect. */
   readonly lockToken: string | null;
   /** The worker's API has no lock tokens, so none is required on any channel. */
-  readonly isTokenless?: true;
+  readonly isTokenless?: true | undefined;
+}
+
+/** Who reports the outcome of which attempt. */
+export interface TaskReport extends LockProof {
   readonly completionId: string | null;
   /** Treats any task as if it had a contract with `bad-result: terminal`. */
-  readonly isStrict?: true;
+  readonly isStrict?: true | undefined;
 }
 
 export interface TaskCompletion extends TaskReport {
@@ -38,18 +42,51 @@ export interface TaskBpmnError extends TaskReport {
 export const FAILURE_KINDS = ['not_started', 'failed', 'unknown'] as const;
 export type FailureKind = (typeof FAILURE_KINDS)[number];
 
-/** A worker's failure, with its texts as they are stored. */
-export interface FailureReport {
+/** A worker's failure. Its texts may be any strings. */
+export interface Failed {
+  readonly kind: 'failed';
   readonly code: string | null;
   readonly message: string;
   readonly details: string | null;
-  readonly outcome: FailureKind;
+  /** Null counts as `unknown`. */
+  readonly outcome: FailureKind | null;
   /** The retries left from now on. Null: one less than before. */
   readonly retries: number | null;
   /** Replaces the channel's delay; a minimum where the channel has a backoff. */
   readonly retryTimeoutMs: number | null;
   /** The least delay. */
   readonly retryAfterMs: number | null;
+}
+
+/** What the instance or run gets. The task then goes. */
+export type Outcome =
+  | ({ readonly kind: 'completed' } & Pick<TaskCompletion, 'result'>)
+  | ({ readonly kind: 'bpmnError' } & Omit<TaskBpmnError, keyof TaskReport>)
+  /** For a call with `q:retry`, which makes a new task for its next attempt. */
+  | { readonly kind: 'callFailed'; readonly code: string; readonly message: string };
+
+export type Report = Outcome | Failed;
+export type Ending = Report | { readonly kind: 'unlocked' } | { readonly kind: 'lockLost' };
+
+/** What an operator does with a terminal task. */
+export type Repair =
+  | { readonly kind: 'rearm'; readonly retries: number; readonly replay?: TaskReplay | undefined }
+  | ({ readonly kind: 'resolve' } & Omit<TaskResolution, 'taskId'>);
+
+export interface TaskCall extends TaskReport {
+  readonly action: Ending | Repair;
+}
+
+export function byNoWorker(taskId: string, action: TaskCall['action']): TaskCall {
+  return { taskId, workerId: '', lockToken: null, completionId: null, action };
+}
+
+/** Null: the call leaves the task in place. */
+export function outcomeOf({ action }: TaskCall): Outcome | null {
+  if (action.kind === 'resolve') return action.outcome;
+  return action.kind === 'completed' || action.kind === 'bpmnError' || action.kind === 'callFailed'
+    ? action
+    : null;
 }
 
 export type ReceiptStatus = 'completed' | 'failed' | 'ignored' | 'rejected';
@@ -80,9 +117,7 @@ export interface TaskStanding {
 /** The outcome that a person found at the target of a terminal task. */
 export interface TaskResolution {
   readonly taskId: string;
-  readonly outcome:
-    | { readonly result: TaskResult }
-    | { readonly bpmnError: Pick<TaskBpmnError, 'code' | 'message' | 'variables'> };
+  readonly outcome: Outcome;
   /** Null: authentication is off. */
   readonly actor: string | null;
   readonly reason: string | null;
@@ -99,29 +134,21 @@ export interface TaskReplay {
   readonly upgrade: TaskUpgrade | null;
 }
 
-export interface TaskCompleted {
+export interface TaskFacts {
   readonly taskId: string;
   readonly channel: string;
   readonly instanceId: string;
-  /** Undefined: the report repeated an earlier one, or the task had gone. */
-  readonly deploymentId?: string | undefined;
-  /** `DUPLICATE`: the same outcome was recorded before, under another completion id or through another door. */
-  readonly outcome: 'ACCEPTED' | 'DUPLICATE';
+  /** Absent: the call repeated an earlier one, or the task had gone. */
+  readonly deploymentId?: string;
   /** Under a contract. The instance has received the outcome only if its status is `completed`. */
   readonly receipt?: TaskReceipt;
+  /** Of a task that the call has left without a lock. */
+  readonly standing?: TaskStanding;
 }
 
-export interface AttemptEnded extends TaskCompleted, TaskStanding {}
-
-/** Changes to a task that may concern its instance too, each in one commit. They throw as `completeTask` does. */
-export interface ContractPort {
-  reportFailure(lock: TaskReport, report: FailureReport): Promise<AttemptEnded>;
-  /** Ends an attempt whose lock has expired. `gone`: there is no such attempt now. */
-  settleLostLock(taskId: string): Promise<AttemptEnded | 'gone' | 'busy'>;
-  /** Opens a terminal task again, and resumes the instance that it has suspended. */
-  rearm(taskId: string, retries: number, replay?: TaskReplay): Promise<TaskCompleted>;
-  /** Gives the instance the outcome in the place of the terminal task's worker. */
-  resolve(resolution: TaskResolution): Promise<TaskCompleted>;
+export interface TaskAnswer extends TaskFacts {
+  /** `DUPLICATE`: the same outcome was recorded before, under another completion id or through another door. */
+  readonly outcome: 'ACCEPTED' | 'DUPLICATE';
 }
 
 /** A task as it was locked for a worker. Times are the database's. */
@@ -136,6 +163,8 @@ export interface HandedTask extends Pick<
   | 'elementId'
   | 'idempotencyKey'
   | 'contentType'
+  | 'retries'
+  | 'policy'
 > {
   readonly generation: number;
   readonly tokenHash: Uint8Array;
@@ -147,23 +176,16 @@ export interface HandedTask extends Pick<
   readonly terms: object | null;
 }
 
-export interface TaskCompletionPort {
-  readonly contracts: ContractPort;
-  /** A hint: these are likely to be completed soon. Nothing but speed depends on it. */
-  handedOut?(workerId: string, tasks: readonly HandedTask[]): void;
+export interface TaskCallPort {
+  /** A hint: these are likely to end soon. Nothing but speed depends on it. */
+  handedOut(workerId: string, tasks: readonly HandedTask[]): void;
   /**
-   * Feeds a worker's result through the inbound path and removes the task, in one commit.
-   * @throws EngineError with a verdict of protocol §3 (`SUTRA.EXTERNAL_TASK.*`).
+   * The task's change, its receipt and the effect on its instance or run are one commit.
+   * @throws EngineError SUTRA.EXTERNAL_TASK.*, SUTRA.INTAKE.*
    */
-  completeTask(completion: TaskCompletion): Promise<TaskCompleted>;
-  /** Each as by `completeTask`, in this order and in few commits; one that is refused fails no other. */
-  completeTasks(
-    completions: readonly TaskCompletion[],
-  ): Promise<readonly PromiseSettledResult<TaskCompleted>[]>;
-  /**
-   * Throws a worker's BPMN error at the call that waits for the task and removes the task, in one commit. Nobody
-   * catching it is no refusal: it is accepted, and the instance fails.
-   * @throws EngineError as `completeTask`; SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED when no call waits for the task.
-   */
-  raiseBpmnError(error: TaskBpmnError): Promise<TaskCompleted>;
+  call(call: TaskCall): Promise<TaskAnswer>;
+  /** Each task once, in this order and in few commits. One that is refused fails no other. */
+  callMany(calls: readonly TaskCall[]): Promise<readonly PromiseSettledResult<TaskAnswer>[]>;
+  /** Ends an attempt whose lock has expired. `gone`: there is no such attempt now. */
+  settleLostLock(taskId: string): Promise<TaskAnswer | 'gone' | 'busy'>;
 }

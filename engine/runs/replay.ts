@@ -15,13 +15,13 @@ import { inputViolation } from '../codec/contract-checks.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import { requirePlace } from '../deployments/scope-checks.ts';
 import type { Scope } from '../ports/scope.ts';
-import type { ContractPort, TaskUpgrade } from '../ports/task-completion.ts';
+import { byNoWorker, type TaskCallPort, type TaskUpgrade } from '../ports/task-completion.ts';
 import { reopenDeployments } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readReplayableTask, type ReplayableTask } from '../store/tasks/replay.ts';
-import { explainRefusal } from '../store/tasks/tasks.ts';
-import { replayRefusal, taskRefusal } from '../store/tasks/verdict.ts';
+import { explainTask } from '../tasks/known-tasks.ts';
+import { replayRefusal, taskRefusal } from '../tasks/refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
 import { stepTask, taskOn, type TaskMaking } from './step-task.ts';
 
@@ -59,7 +59,7 @@ export interface ReplaysOptions extends TaskMaking {
   readonly database: Database;
   readonly registry: Pick<DeploymentRegistry, 'model' | 'live'>;
   readonly channels: RunChannels;
-  readonly turns: Pick<ContractPort, 'rearm'>;
+  readonly turns: Pick<TaskCallPort, 'call'>;
   readonly published: () => Promise<void>;
   readonly released: (counts: ReadonlyMap<string, number>) => void;
 }
@@ -101,7 +101,8 @@ export class Replays {
     if (isUpgrade)
       requirePlace(scope, { tenant: task.tenant, module: task.module, channel: `${name}@${targetVersion}` });
     const upgrade = isUpgrade ? await this.#upgradeTo(task, targetVersion) : null;
-    await turns.rearm(taskId, maxAttempts, { actor, expectedChannel, upgrade });
+    const replay = { actor, expectedChannel, upgrade };
+    await turns.call(byNoWorker(taskId, { kind: 'rearm', retries: maxAttempts, replay }));
     const { channel, deploymentId } = upgrade ?? task;
     // A terminal task does not keep its deployment from retiring, and only a live one has workers.
     if (!registry.live().some(({ id }) => id === deploymentId))
@@ -114,7 +115,7 @@ export class Replays {
     const { database } = this.#options;
     const task = await readReplayableTask(database, taskId);
     if (task !== null) return task;
-    const verdict = await explainRefusal(database, taskId, '', null);
+    const { verdict } = await explainTask(database, { taskId });
     throw taskRefusal(verdict === 'WITHDRAWN' ? verdict : 'NOT_FOUND', taskId);
   }
 

@@ -69,8 +69,6 @@ export class RunChannels {
     const { transport } = served.channel;
     if (transport !== pull.name)
       throw channelInvalid(address, `has the transport ${transport}, and a step needs pull`);
-    const isUnnoticed = served.source === 'package' && served.channel.task?.contract === undefined;
-    if (isUnnoticed && !hasGenerated(this.#options.registry.live())) await this.#store(address, null);
     return served;
   }
 
@@ -144,10 +142,6 @@ export class RunChannels {
     const live = this.#options.registry.live();
     return getOrAdd(this.#indexes, live, () => indexOf(live));
   }
-}
-
-export function hasGenerated(live: readonly LiveDeployment[]): boolean {
-  return live.some(({ generatedFor = null }) => generatedFor !== null);
 }
 
 function indexOf(live: readonly LiveDeployment[]): ReadonlyMap<string, ServedChannel> {

@@ -9,9 +9,12 @@ import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
 import { withFormat } from '../store/format/format.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
-import { cancelStepTasks } from '../store/runs/cancel.ts';
+import { findCancellableSteps } from '../store/runs/cancel.ts';
 import { findRun, insertRun, lockRuns, readRunHead, updateRuns, type RunHead } from '../store/runs/runs.ts';
 import { endSteps, type StepDependency } from '../store/runs/steps.ts';
+import { endAttempts } from '../store/tasks/end-attempts.ts';
+import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
+import { cancelAttempt } from '../tasks/end-attempt.ts';
 import { canonicalJson } from './canonical-json.ts';
 import { runNotFound } from './refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
@@ -170,14 +173,19 @@ async function cancelUnlocked(
   runId: string,
   stepId: string | null,
 ): Promise<{ readonly counts: ReadonlyMap<string, number>; readonly isDone: boolean }> {
-  const [, steps] = await Promise.all([
+  const [, ids] = await Promise.all([
     lockRuns(transaction, [runId]),
-    cancelStepTasks(transaction, runId, stepId),
+    findCancellableSteps(transaction, runId, stepId),
   ]);
-  const ended = steps.flatMap(({ id, attempts }) =>
-    attempts === null ? [] : [{ id, runId, outcome: 'CANCELLED', attempts, result: null } as const],
+  const tasks = await lockTasksForCompletion(transaction, ids, []);
+  const nowMs = (await readTasks(transaction, ids.slice(0, 1)))[0]?.readMs ?? NaN;
+  const ends = tasks.map((task) => cancelAttempt(task, nowMs));
+  await endAttempts(transaction, ends);
+  const ended = tasks.map(
+    ({ id, generation }) =>
+      ({ id, runId, outcome: 'CANCELLED', attempts: generation, result: null }) as const,
   );
   const counts = await endSteps(transaction, ended);
   await updateRuns(transaction, [runId], stepId === null);
-  return { counts, isDone: ended.length === steps.length };
+  return { counts, isDone: ended.length === ids.length };
 }

@@ -12,8 +12,6 @@ import { errorLabel } from './refusal.ts';
 export interface LostLockLoopOptions {
   readonly database: StatementRunner;
   readonly settle: (taskId: string) => Promise<SettledTurn>;
-  /** Whether a task may have a contract. If not, the loop runs no statement. */
-  readonly isInUse: () => boolean;
   readonly meter: Meter;
   readonly log: Log;
 }
@@ -21,29 +19,27 @@ export interface LostLockLoopOptions {
 /** Nobody tells the loop of a lock. One that is shorter than this, or was revoked, is settled up to this much late. */
 const MAX_SLEEP_MS = 500;
 
-const NOTHING_DUE = { nowMs: 0, isOneDue: false, nextDueAtMs: null };
-
-export function createLostLockLoop({
-  database,
-  settle,
-  isInUse,
-  meter,
-  log,
-}: LostLockLoopOptions): DueLoop<string> {
+export function createLostLockLoop({ database, settle, meter, log }: LostLockLoopOptions): DueLoop<string> {
   const keyOf = (taskId: string): string => taskId;
+  // While no such lock is held, a pass is one look into an empty index.
+  let hasLocks = false;
   return new DueLoop<string>(
     {
       take: (away, count) =>
         takeBeside(
-          async (limit) => (isInUse() ? await dueLostLocks(database, limit) : []),
+          async (limit) => (hasLocks ? await dueLostLocks(database, limit) : []),
           keyOf,
           away,
           count,
         ),
-      next: async () => (isInUse() ? await nextLockExpiry(database) : NOTHING_DUE),
+      next: async () => {
+        const next = await nextLockExpiry(database);
+        hasLocks = next.isOneDue || next.nextDueAtMs !== null;
+        return next;
+      },
       keyOf,
       settle,
-      settled: (taskId) => log.warn('external-task.lock-lost', { taskId }),
+      settled: () => {},
       failed: (taskId, error) => log.error('lost-lock.settle-failed', { taskId, cause: errorLabel(error) }),
       passFailed: (error, failures, retryInMs) => {
         meter.add('sutra_clock_failures_total', 1, { of: 'locks' });

@@ -191,7 +191,7 @@ export const metricTable = {
   },
   sutra_task_lost_locks_total: {
     kind: 'counter',
-    help: 'Expired locks of tasks under a contract, by what became of the task: PENDING or TERMINAL.',
+    help: 'Expired locks under a contract or at max-attempts, by what became of the task: PENDING or TERMINAL.',
     labels: ['status'],
   },
   sutra_task_unlocks_total: { kind: 'counter', help: 'Tasks that workers unlocked.', labels: [] },

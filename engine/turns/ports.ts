@@ -41,18 +41,6 @@ export interface BufferPort {
   sweep(): Promise<BufferSweep>;
 }
 
-/** For calls with `q:retry`. */
-export interface CallFailurePort {
-  /**
-   * The task's attempt has failed: the task goes, and the call has another attempt or its instance the failure.
-   * @throws EngineError with a verdict of protocol §3; `SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED` for a call without `q:retry`.
-   */
-  failTask(
-    task: { readonly taskId: string; readonly workerId: string; readonly lockToken: string },
-    failure: CallFailure,
-  ): Promise<void>;
-}
-
 export interface LoopbackPort {
   /**
    * The delivery of a call's request is given up: if the call has `q:retry`, the row goes, and the call has another

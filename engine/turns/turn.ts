@@ -7,14 +7,7 @@
  */
 import type { EngineError } from '../../base/engine-error.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
-import type {
-  FailureReport,
-  TaskReceipt,
-  TaskReplay,
-  TaskReport,
-  TaskResult,
-  TaskStanding,
-} from '../ports/task-completion.ts';
+import type { TaskCall, TaskFacts } from '../ports/task-completion.ts';
 import type { BufferedMessage } from '../store/buffer/messages.ts';
 import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
@@ -55,37 +48,9 @@ export interface AliasTarget {
 
 export type Target = StartTarget | InstanceTarget | AliasTarget;
 
-/** A worker's completion: the target is known only when the task's row is locked. */
-export interface TaskSettlement extends TaskReport {
+/** A call on a task: the target is known only when the task's row is locked. */
+export interface TaskSettlement extends TaskCall {
   readonly kind: 'task';
-  readonly result: TaskResult | null;
-  /** The work could not be done, and the call that waits for it is to make another attempt. */
-  readonly failure?: CallFailure;
-  /** The work has ended in a BPMN error, which the call that waits for it is to throw. */
-  readonly bpmnError?: CallBpmnError;
-  /** The worker has failed, and the task stays. */
-  readonly report?: FailureReport;
-  /** No worker is behind the turn, and `workerId` means nothing. */
-  readonly command?: TaskCommand;
-}
-
-export type TaskCommand =
-  | { readonly kind: 'settleLock' }
-  | { readonly kind: 'rearm'; readonly retries: number; readonly replay?: TaskReplay | undefined }
-  /** With a result or a BPMN error. */
-  | { readonly kind: 'resolve'; readonly actor: string | null; readonly reason: string | null };
-
-/** As `TaskBpmnError`. */
-export interface CallBpmnError {
-  readonly code: string;
-  readonly message: string | null;
-  readonly variables: Uint8Array | null;
-}
-
-/** Only a result is recorded as the message that it is; what else ends an attempt has no dedup key. */
-export function isResult({ failure, bpmnError, report, command }: TaskSettlement): boolean {
-  if (command !== undefined && command.kind !== 'resolve') return false;
-  return failure === undefined && bpmnError === undefined && report === undefined;
 }
 
 /** Why an attempt of a call has failed. */
@@ -189,17 +154,6 @@ export interface InstanceAfterTurn {
   readonly isNew: boolean;
 }
 
-export interface TaskFacts {
-  readonly taskId: string;
-  readonly channel: string;
-  readonly instanceId: string;
-  /** Absent: the turn repeated an earlier one, or the task had gone. */
-  readonly deploymentId?: string;
-  readonly receipt?: TaskReceipt;
-  /** Of a task that the turn has left without a lock. */
-  readonly standing?: TaskStanding;
-}
-
 /** No instance has received the message yet; it is in the buffer. */
 export interface BufferedAnswer {
   readonly kind: 'buffered';
@@ -230,8 +184,3 @@ export type TurnAnswer =
   /** Locked elsewhere: try again later. */
   | { readonly kind: 'busy' }
   | { readonly kind: 'refused'; readonly error: EngineError };
-
-/** Whether the turn follows the rules of contracts even if its task has none. */
-export function asksForContract({ report, command, isStrict }: TaskSettlement): boolean {
-  return report !== undefined || command !== undefined || isStrict === true;
-}

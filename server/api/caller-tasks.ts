@@ -10,17 +10,18 @@
 import { EngineError } from '../../base/engine-error.ts';
 import type { FetchDemand } from '../../channels/pull/dispatch/open-fetch.ts';
 import type { QueueAccess } from '../../channels/pull/dispatch/queue.ts';
-import type { LockProof, TaskService } from '../../channels/pull/task-service.ts';
+import type { TaskService } from '../../channels/pull/task-service.ts';
 import type { CredentialLease } from '../../channels/pull/workers/credential-leases.ts';
 import { scopeWithin, type WorkerCaller } from '../../channels/pull/workers/worker-registry.ts';
 import { requireChannel } from '../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../engine/ports/scope.ts';
+import type { LockProof } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { readTaskPlaces } from '../../engine/store/queries/scope.ts';
 import { lockOwnerOf, principalIdOf } from '../../engine/store/tasks/lock-owner.ts';
-import { taskRefusal } from '../../engine/store/tasks/verdict.ts';
 import { isRegistrationId } from '../../engine/store/workers/registration-id.ts';
 import type { Registration } from '../../engine/store/workers/workers.ts';
+import { taskRefusal } from '../../engine/tasks/refusals.ts';
 import type { Call } from './http/route.ts';
 import type { Services } from './services.ts';
 
@@ -222,6 +223,7 @@ function tellsOfTask(error: unknown): boolean {
   if (!(error instanceof EngineError)) return false;
   // The Camunda APIs take the worker's id from the task.
   if (error.code === 'SUTRA.INTAKE.INSTANCE_BUSY' || /^SUTRA\.WORKER\./.test(error.code)) return true;
+  if (error.attributes['reason'] !== undefined) return true;
   return /^SUTRA\.EXTERNAL_TASK\.(?!NOT_FOUND$|REQUEST_INVALID$)/.test(error.code);
 }
 

@@ -71,7 +71,7 @@ export class ScenarioEngine {
     this.pull = createPullTransport({
       database,
       settings,
-      completions: this.intake,
+      calls: this.intake.tasks,
       replicaId: 'scenario',
       ...observed,
     });

@@ -99,7 +99,6 @@ export class ScenarioRun {
       database,
       tasks: pull.tasks,
       gates: pull.dispatcher.services,
-      failures: intake,
       book,
       model,
       report,

@@ -10,15 +10,13 @@ import { ANY_RELEASE } from '../../channels/pull/dispatch/queue.ts';
 import type { ServiceGates } from '../../channels/pull/dispatch/service-gates.ts';
 import { checkField, countViolation, durationViolation } from '../../channels/pull/task-limits.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
-import { type LockProof } from '../../channels/pull/task-service.ts';
-import { hasContracts, type PackageModel } from '../../definitions/model/package-model.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { REGISTERED } from '../../definitions/scenarios/check-names.ts';
 import type { Answer, AnswerOutcome, AnswerResult } from '../../definitions/scenarios/scenario.ts';
-import type { TaskCompletion } from '../../engine/ports/task-completion.ts';
+import type { LockProof, TaskCompletion } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { nextVisibleAt, type QueuePair } from '../../engine/store/tasks/fetch.ts';
 import { dueLostLocks, nextLockExpiry } from '../../engine/store/tasks/lost-locks.ts';
-import type { CallFailurePort } from '../../engine/turns/ports.ts';
 import { jsonResult } from '../api/json-result.ts';
 import { FUNCTION_FAILED, hasRetry } from '../call-retry.ts';
 import type { AnswerBook, AskedFor } from './answer-book.ts';
@@ -29,7 +27,6 @@ export interface ScriptedWorkersOptions {
   readonly tasks: TaskService;
   readonly gates: ServiceGates;
   readonly book: AnswerBook;
-  readonly failures: CallFailurePort;
   readonly model: PackageModel;
   readonly report: (mismatch: Mismatch) => void;
 }
@@ -61,8 +58,8 @@ export class ScriptedWorkers {
   }
 
   async #settleLostLocks(): Promise<boolean> {
-    const { database, tasks, model } = this.#options;
-    const ids = hasContracts(model) ? await dueLostLocks(database, LOST_LOCK_BATCH) : [];
+    const { database, tasks } = this.#options;
+    const ids = await dueLostLocks(database, LOST_LOCK_BATCH);
     for (const id of ids) await tasks.settleLostLock(id);
     return ids.length > 0;
   }
@@ -74,8 +71,8 @@ export class ScriptedWorkers {
     const delays = [...due.values()].filter((delayMs) => delayMs > 0);
     if (delays.length < due.size)
       delays.push(...(await this.#options.gates.opensInMs(this.#options.database)));
-    const expiry = hasContracts(this.#options.model) ? await nextLockExpiry(this.#options.database) : null;
-    if (expiry !== null && expiry.nextDueAtMs !== null) delays.push(expiry.nextDueAtMs - expiry.nowMs);
+    const expiry = await nextLockExpiry(this.#options.database);
+    if (expiry.nextDueAtMs !== null) delays.push(expiry.nextDueAtMs - expiry.nowMs);
     return delays.length === 0 ? null : Math.min(...delays);
   }
 
@@ -140,10 +137,10 @@ export class ScriptedWorkers {
     lock: LockProof & { readonly lockToken: string },
     failure: Failure,
   ): Promise<unknown> {
-    const { tasks, model, failures } = this.#options;
+    const { tasks, model } = this.#options;
     const { message, retries, retryAfterMs, code, outcome = null } = failure;
     if (task.channel.startsWith(REGISTERED) && hasRetry(model, task)) {
-      return failures.failTask(lock, { code: code ?? FUNCTION_FAILED, message });
+      return tasks.failCall(lock, { code: code ?? FUNCTION_FAILED, message });
     }
     if (retries !== null) checkField('retries', countViolation(retries, tasks.limits.retries));
     if (retryAfterMs !== null)

@@ -90,13 +90,21 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: [...foundation, 'engine/turns/ports.ts', 'engine/turns/codes.ts'],
     packages: ['node:'],
   },
+  'engine/tasks': { ours: [...foundation, 'engine/codec', 'engine/turns'], packages: ['node:crypto'] },
   'engine/commit': {
-    ours: [...foundation, 'engine/codec', 'engine/deployments', 'engine/turns'],
+    ours: [...foundation, 'engine/codec', 'engine/deployments', 'engine/turns', 'engine/tasks'],
     packages: ['node:'],
   },
   'engine/relay': { ours: [...foundation, 'engine/turns/ports.ts', 'engine/scheduler'], packages: ['node:'] },
   'engine/intake': {
-    ours: [...foundation, 'engine/codec', 'engine/deployments', 'engine/turns', 'engine/commit'],
+    ours: [
+      ...foundation,
+      'engine/codec',
+      'engine/deployments',
+      'engine/turns',
+      'engine/tasks',
+      'engine/commit',
+    ],
     packages: ['node:'],
   },
   // Steps are parked as a commit parks what a process sends, and their replays are turns behind a port.
@@ -105,6 +113,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       ...foundation,
       'engine/codec',
       'engine/deployments',
+      'engine/tasks',
       'engine/commit/write',
       'engine/core/data/fairness-key.ts',
       'engine/relay/batcher.ts',
@@ -119,7 +128,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   'channels/local': { ours: transport, packages: ['node:'] },
   'channels/pull': {
-    ours: [...transport, 'engine/store', 'definitions/model/vendor-model.ts'],
+    ours: [...transport, 'engine/store', 'engine/tasks', 'definitions/model/vendor-model.ts'],
     packages: ['node:'],
   },
   'server/api/errors': { ours: api, packages: ['node:'] },

@@ -16,7 +16,7 @@ const place = { deploymentId: 'dep', tenant: 'acme', module: 'orders' };
 
 const completion = (n: number): TaskSettlement => ({
   ...{ kind: 'task', taskId: `task-${n}`, workerId: 'w', lockToken: null, completionId: null },
-  result: { contentType: 'application/json', body: Buffer.from('{}') },
+  action: { kind: 'completed', result: { contentType: 'application/json', body: Buffer.from('{}') } },
 });
 
 describe('remembered rows', () => {
@@ -75,7 +75,7 @@ describe('remembered rows', () => {
 
   it('do not know the body that a completion without a result gives back', () => {
     hand(1);
-    assert.ok(!isKnown({ ...completion(1), result: null }));
+    assert.ok(!isKnown({ ...completion(1), action: { kind: 'completed', result: null } }));
   });
 
   for (const [what, count, snapshot] of [

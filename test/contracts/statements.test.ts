@@ -3,12 +3,11 @@ import { after, before, describe, it } from 'node:test';
 import { purgeAttempts, purgeInstances } from '../../engine/store/maintenance/purge.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
-import { eventually } from '../support/eventually.ts';
 import { Stage } from './stage.ts';
 
 const OF_TASKS = /external_task|receipt|task_attempt|policy_block|\bcontract\b/;
 /** What the engine runs of its own accord. */
-const IN_BACKGROUND = /^(?:next_visible_at|park_tasks|purge_|\w+_deployments$)/;
+const IN_BACKGROUND = /^(?:next_visible_at|next_lock_expiry|park_tasks|purge_|\w+_deployments$)/;
 
 /** Notes the name of every statement that concerns tasks. */
 function record(runner, names) {
@@ -32,7 +31,7 @@ for (const target of testDatabases()) {
     });
     after(() => engine.stop());
 
-    it('runs the statements of release 0.1.0, and no other, for a channel without a contract', async () => {
+    it('runs one statement for a heartbeat, a failure and an unlock on a channel without a contract', async () => {
       const stage = await Stage.deploy(engine, { a: { retries: 5, 'retry-timeout': 'PT0S' } });
       names.length = 0;
       await stage.start();
@@ -45,8 +44,8 @@ for (const target of testDatabases()) {
       await stage.complete(last);
       const read = ['lock_tasks_for_completion', 'find_inbox_rows', 'lock_instances_of_tasks'];
       assert.deepEqual(names.splice(0), [
-        ...['insert_task', 'fetch_and_lock', 'extend_lock', 'report_failure'],
-        ...['fetch_and_lock', 'unlock_task', 'fetch_and_lock'],
+        ...['insert_task', 'fetch_and_lock', 'extend_lock', 'end_attempts'],
+        ...['fetch_and_lock', 'end_attempts', 'fetch_and_lock'],
         ...[...read, 'write_completion'],
         ...[...read, 'task_exists', 'find_receipts'],
       ]);
@@ -58,12 +57,6 @@ for (const target of testDatabases()) {
         'confirm_call',
         'write_completion',
       ]);
-    });
-
-    it('looks for lost locks only once a contract is deployed', async () => {
-      assert.deepEqual(names, []);
-      await Stage.deploy(engine, { a: { effect: 'once' } });
-      await eventually(() => names.includes('due_lost_locks'));
     });
 
     it('keeps receipts as long as their task, and a block as long as its instance and its receipts', async () => {

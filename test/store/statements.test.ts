@@ -64,7 +64,7 @@ for (const target of testDatabases()) {
     it('can all be prepared, with the parameter types that the table says', async () => {
       const found = await prepareAll();
       assert.doesNotMatch(found, /unknown|not prepared/);
-      if (isUpdate && target.name === 'embedded') await writeFile(TABLE, found);
+      if (isUpdate) await writeFile(TABLE, found);
       assert.equal(found, await readFile(TABLE, 'utf8'));
     });
   });

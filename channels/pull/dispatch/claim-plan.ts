@@ -4,7 +4,6 @@
  * Fetches with the same queues and options form a group. The group's tasks are dealt round-robin, oldest fetch first,
  * up to each fetch's `maxTasks`: the first task goes to the fetch that has waited longest, the second to the next.
  */
-import { newId } from '../../../base/new-id.ts';
 import { drawRandom } from '../../../base/random-bytes.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type {
@@ -15,6 +14,7 @@ import type {
   FetchSlot,
   QueueLimit,
 } from '../../../engine/store/tasks/fetch.ts';
+import type { TaskRecord } from '../../../engine/store/tasks/settle.ts';
 import type { TermsByChannel } from './channel-terms.ts';
 import type { LiveQueues } from './live-queues.ts';
 import type { Queue } from './queue.ts';
@@ -36,6 +36,8 @@ const TOKEN_BYTES = 32;
 
 /** A task on its way to its worker. */
 export interface LockedTask extends Omit<FetchedTask, 'group' | 'position'> {
+  /** Null: its channel has no contract. */
+  readonly terms: TaskRecord['terms'];
   /** The secret proof of this lock. Never logged; the database has its hash only. */
   readonly lockToken: string;
   readonly tokenHash: Uint8Array;
@@ -47,7 +49,7 @@ export interface SlotOwner<Fetch> {
   readonly tokenHash: Uint8Array;
 }
 
-type OfLock = 'generation' | 'lockExpiresAt' | 'lockMs' | 'createdAt' | 'deadline' | 'terms';
+type OfLock = 'generation' | 'lockExpiresAt' | 'lockMs' | 'createdAt' | 'deadline' | 'lostLocks';
 
 /** Field by field: a spread would take along what no worker is told, and cost more. */
 export function lockedTask(
@@ -76,7 +78,9 @@ export function lockedTask(
     lockMs: lock.lockMs,
     createdAt: lock.createdAt,
     deadline: lock.deadline,
-    terms: lock.terms,
+    terms: row.policy.contract ?? null,
+    policy: row.policy,
+    lostLocks: lock.lostLocks,
     lockToken: token,
     tokenHash,
   };
@@ -153,8 +157,7 @@ export function planClaim<Fetch extends WaitingFetch>(
       pairs.push(limit === null ? pair : { limit, ...pair });
     }
   }
-  const incidentIds = options.maxAttempts === null ? [] : slots.map(() => newId());
-  return { request: { pairs, shares, slots, incidentIds, ...options }, owners };
+  return { request: { pairs, shares, slots, ...options }, owners };
 }
 
 /** Pairs each claimed task with the fetch whose slot it took. */

@@ -29,6 +29,7 @@ export interface ClaimOptions {
   readonly empty: EmptyQueues;
   readonly defaultLockDurationMs: number;
   readonly maxAttempts: number | null;
+  readonly settleLostLock: (taskId: string) => Promise<unknown>;
   readonly maxBodyBytes: number;
 }
 
@@ -87,6 +88,8 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     for (const [fetch, tasks] of shared) {
       hand(fetch, tasks);
     }
+    // One that fails is found again by a later claim.
+    if (result.spentIds.length > 0) await Promise.allSettled(result.spentIds.map(options.settleLostLock));
     unserved = unserved.filter((fetch) => !shared.has(fetch) && !stopped.has(fetch));
     taskCount += result.tasks.length;
     for (const { lockMs } of result.tasks) {

@@ -56,6 +56,8 @@ export interface TaskDispatcherOptions {
   readonly defaultLockDurationMs: number;
   /** Null: a task is handed out however often its lock runs out. */
   readonly maxAttempts: number | null;
+  /** Ends the attempt of a task whose lock ran out that often. */
+  readonly settleLostLock: ClaimOptions['settleLostLock'];
   readonly replicaId: string;
   /** Default: none. */
   readonly gates?: readonly Gate[];
@@ -101,7 +103,7 @@ export class TaskDispatcher implements Service {
 
   constructor(options: TaskDispatcherOptions) {
     this.#options = options;
-    const { database, meter, defaultLockDurationMs, maxAttempts, serviceList } = options;
+    const { database, meter, defaultLockDurationMs, maxAttempts, settleLostLock, serviceList } = options;
     const { gates = [], maxBodyBytes = MAX_BODY_BYTES } = options;
     const services = new ServiceGates({
       live: this.#live,
@@ -119,6 +121,7 @@ export class TaskDispatcher implements Service {
       empty: this.#empty,
       defaultLockDurationMs,
       maxAttempts,
+      settleLostLock,
       maxBodyBytes,
     };
     this.#wakeUps = new WakeUps({

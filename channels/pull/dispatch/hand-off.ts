@@ -155,8 +155,8 @@ function newLock({ channel }: OutgoingRow, deal: Deal | undefined): NewLock | nu
 function bornTask(
   row: OutgoingRow,
   deal: Deal,
-  { lockExpiresAt, createdAt, deadline, terms }: BornLocked,
+  { lockExpiresAt, createdAt, deadline }: BornLocked,
 ): LockedTask {
   const lockMs = lockExpiresAt.getTime() - createdAt.getTime();
-  return lockedTask(row, { generation: 1, lockExpiresAt, lockMs, createdAt, deadline, terms }, deal);
+  return lockedTask(row, { generation: 1, lockExpiresAt, lockMs, createdAt, deadline, lostLocks: 0 }, deal);
 }

@@ -6,8 +6,7 @@
 import { clearTimeout, setTimeout } from 'node:timers';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { findEndedLocks } from '../../../engine/store/streams/locks.ts';
-import { explainTasks } from '../../../engine/store/tasks/tasks.ts';
-import { taskRefusal } from '../../../engine/store/tasks/verdict.ts';
+import { explainTasks } from '../../../engine/tasks/known-tasks.ts';
 import type { Stream, StreamLock } from './stream.ts';
 
 /** Together they keep the promise that a handler is aborted within a second. */
@@ -74,12 +73,12 @@ export class LockWatch {
 
   async #cancel(ended: readonly Watched[]): Promise<void> {
     const explained = await explainTasks(this.#database, ended);
-    for (const lock of ended) {
-      const { stream, lockToken, taskId } = lock;
-      const verdict = explained.get(taskId)?.verdict ?? 'NOT_FOUND';
-      if (verdict === 'HOLDS_LOCK' || !stream.locks.has(lockToken)) continue;
+    for (const [index, lock] of ended.entries()) {
+      const { stream, lockToken } = lock;
+      const refusal = explained[index]?.refusal ?? null;
+      if (refusal === null || !stream.locks.has(lockToken)) continue;
       stream.forget(lockToken);
-      stream.peer.cancel(lock, taskRefusal(verdict, taskId));
+      stream.peer.cancel(lock, refusal);
     }
   }
 }

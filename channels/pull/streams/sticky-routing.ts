@@ -7,7 +7,7 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
-import type { TaskCompletionPort } from '../../../engine/ports/task-completion.ts';
+import type { TaskCallPort } from '../../../engine/ports/task-completion.ts';
 import type { OutgoingRow, Parking } from '../../../engine/ports/transport.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import * as store from '../../../engine/store/streams/sticky.ts';
@@ -25,7 +25,7 @@ import type { StreamHost } from './stream.ts';
 export interface StickyOptions {
   readonly database: Database;
   readonly dispatcher: TaskDispatcher;
-  readonly completions: TaskCompletionPort;
+  readonly calls: TaskCallPort;
   readonly defaultLockDurationMs: number;
   readonly meter: Meter;
 }
@@ -87,7 +87,7 @@ export class StickyRouting {
   }
 
   async claim(demand: FetchDemand): ReturnType<StreamHost['claimSticky']> {
-    const { database, dispatcher, completions, meter } = this.#options;
+    const { database, dispatcher, calls, meter } = this.#options;
     const waiting = await store.readStickyTasks(database, demand.workerId);
     const tasks: LockedTask[] = [];
     // In turn, because the capacity of a registered worker is counted under the lock of its row.
@@ -96,7 +96,7 @@ export class StickyRouting {
       if (locked === 'refused') break;
       if (locked !== null) tasks.push(locked);
     }
-    completions.handedOut?.(demand.workerId, tasks);
+    calls.handedOut(demand.workerId, tasks);
     meter.add('sutra_fetch_tasks_total', tasks.length);
     meter.add('sutra_sticky_tasks_total', tasks.length);
     return { tasks, hasMore: waiting.length > tasks.length };

@@ -10,11 +10,12 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { referenceOf, type CredentialHandle } from '../../../config/credential-handles.ts';
 import type { SecretSource } from '../../../config/secrets.ts';
 import { isInScope } from '../../../engine/ports/scope.ts';
+import type { LockProof } from '../../../engine/ports/task-completion.ts';
 import type { HeldTask } from '../../../engine/store/workers/held-task.ts';
 import type { Registration } from '../../../engine/store/workers/workers.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import type { TaskDispatcher } from '../dispatch/dispatcher.ts';
-import type { LockProof, TaskService } from '../task-service.ts';
+import type { TaskService } from '../task-service.ts';
 import { workerError } from './codes.ts';
 import type { WorkerCaller } from './worker-registry.ts';
 

@@ -1,8 +1,9 @@
 /** The read set of a batch: the rows that its turns are known to need before they run. */
+import { outcomeOf } from '../../ports/task-completion.ts';
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { PartKey } from '../../store/instances/parts.ts';
-import { isResult, type Settlement, type TurnRequest, type BufferPlan } from '../../turns/turn.ts';
+import type { Settlement, TurnRequest, BufferPlan } from '../../turns/turn.ts';
 import { migrationTargetOf } from '../apply/migration-target.ts';
 import type { ReadyTurn } from '../apply/ready-turn.ts';
 import { partOfStimulus } from '../apply/turn-parts.ts';
@@ -24,7 +25,7 @@ export function knownOf(turns: readonly TurnRequest[]): Known {
     if (settles !== null) known.settlements.push(settles);
     if (settles?.kind === 'task') {
       known.taskIds.push(settles.taskId);
-      if (isResult(settles)) known.resultIds.push(settles.taskId);
+      if (outcomeOf(settles)?.kind === 'completed') known.resultIds.push(settles.taskId);
     } else if (dedup !== null) known.keys.push(dedup);
     if (buffer?.inboxKeys) known.keys.push(...buffer.inboxKeys);
     for (const target of targets) if (target.kind === 'instance') known.instanceIds.push(target.instanceId);

@@ -25,8 +25,9 @@ import {
 import { findMigrationTargets } from '../../store/instances/migrated-instances.ts';
 import { readAllParts, readParts, type PartKey, type PartRow } from '../../store/instances/parts.ts';
 import { lockOutboxRows, outboxRowsExist } from '../../store/outbox/outbox.ts';
-import type { TaskForCompletion } from '../../store/tasks/settle.ts';
+import type { TaskRecord } from '../../store/tasks/settle.ts';
 import { lockTimers, timersExist, type TimerKey } from '../../store/triggers/timers.ts';
+import type { KnownTasks } from '../../tasks/known-tasks.ts';
 import type { PartsRead, StoredPart } from '../../turns/instance-parts.ts';
 import type { Settlement, BufferPlan } from '../../turns/turn.ts';
 import type { LockedState } from '../apply/apply.ts';
@@ -39,7 +40,7 @@ import type { BatchSize } from '../batch-size.ts';
 import { BufferState, type BufferLimits } from './buffer-state.ts';
 import { lockLetters } from './dead-letter-settlements.ts';
 import type { LargeValues } from './large-values.ts';
-import { lockTasks, NO_TASKS, type LockedTasks } from './task-settlements.ts';
+import { lockTasks, NO_TASKS } from './task-settlements.ts';
 import { lockTriggers, type LockedTriggers } from './trigger-settlements.ts';
 
 /** Bounds the snapshot text that one statement brings. Only messages that reach many instances need a second one. */
@@ -48,7 +49,7 @@ const INSTANCES_PER_LOCK = 1_024;
 /** Over the batch's own connection: there may be no other one, and to wait for it would never end. */
 export type LoadModel = (deploymentId: string, runner: StatementRunner) => Promise<PackageModel | null>;
 
-export interface LockedSettlements extends LockedTriggers, LockedTasks {
+export interface LockedSettlements extends LockedTriggers, KnownTasks {
   /** By `timerText`: the part of the snapshot that holds the wait, or null. */
   readonly timers: ReadonlyMap<string, number | null>;
   readonly outboxIds: ReadonlySet<string>;
@@ -85,9 +86,9 @@ export async function lockSettlements(
 }
 
 /** Of a batch that settles these tasks and nothing else. */
-export function onlyTasks(tasks: readonly TaskForCompletion[]): LockedSettlements {
+export function onlyTasks(tasks: readonly TaskRecord[]): LockedSettlements {
   if (tasks.length === 0) return NOTHING_LOCKED;
-  const byId = new Map<string, TaskForCompletion>();
+  const byId = new Map<string, TaskRecord>();
   for (const task of tasks) byId.set(task.id, task);
   return { ...NOTHING_LOCKED, tasks: byId };
 }

@@ -9,11 +9,12 @@
  * M3 Memory is bounded: the oldest rows are evicted first.
  * M4 A stale row makes the batch run twice and writes a line to the database's log. The cache is then unused for `PAUSE_MS`.
  */
-import type { HandedTask } from '../../ports/task-completion.ts';
+import { outcomeOf, type HandedTask } from '../../ports/task-completion.ts';
 import type { KnownCall, WrittenInstance } from '../../store/instances/confirm.ts';
-import type { TaskForCompletion } from '../../store/tasks/settle.ts';
-import { asksForContract, isResult, type Settlement } from '../../turns/turn.ts';
+import type { TaskRecord } from '../../store/tasks/settle.ts';
+import type { Settlement } from '../../turns/turn.ts';
 import type { Known } from './read-set.ts';
+import { needsBody } from './task-settlements.ts';
 
 /** Guesses: a few seconds of a replica at full load. For work that takes longer, a round trip is nothing. */
 export const MAX_TASKS = 8_192;
@@ -27,7 +28,7 @@ export interface CachedInstance extends WrittenInstance {
   readonly callKeys: readonly string[];
 }
 
-interface CachedTask extends TaskForCompletion {
+interface CachedTask extends TaskRecord {
   /** When its lock ends, unless it is extended. */
   readonly untilMs: number;
 }
@@ -74,12 +75,11 @@ export class RowCache {
     }
   }
 
-  /** Of a later attempt the history tells the last error, which its fetch does not know: that one is read. So is a task under a contract. */
+  /** A task under a contract is always read: its fetch does not know all that its end depends on. */
   handedOut(workerId: string, tasks: readonly HandedTask[]): void {
     const nowMs = this.#nowMs();
     for (const task of tasks) {
-      if (task.generation === 1 && task.terms === null)
-        this.#tasks.set(task.id, cachedTask(task, workerId, nowMs));
+      if (task.terms === null) this.#tasks.set(task.id, cachedTask(task, workerId, nowMs));
       else this.#tasks.delete(task.id);
     }
     if (this.#tasks.size <= MAX_TASKS) return;
@@ -92,6 +92,13 @@ export class RowCache {
   /** Undefined: the task is not cached. */
   instanceOf(taskId: string): string | undefined {
     return this.#tasks.get(taskId)?.instanceId;
+  }
+
+  /** For a write that confirms the row by itself (`store/tasks/end-attempts.ts`). */
+  takeTask(taskId: string): TaskRecord | undefined {
+    const task = this.#tasks.get(taskId);
+    this.#tasks.delete(taskId);
+    return task;
   }
 
   /** One for each settlement of the batch; null: it must read. */
@@ -113,8 +120,10 @@ export class RowCache {
     this.#tasks.delete(task.id);
     const instance = this.#instances.get(task.instanceId);
     if (instance?.callKeys.includes(task.idempotencyKey) !== true) return null;
-    const needsBody = isResult(settles) && settles.result === null;
-    return needsBody || asksForContract(settles) || nowMs >= task.untilMs ? null : { task, instance };
+    // Of a later attempt the history tells the last error, which its fetch does not know.
+    if (task.generation > 1 || nowMs >= task.untilMs || needsBody(settles)) return null;
+    const isPlain = outcomeOf(settles) === settles.action && settles.isStrict !== true;
+    return isPlain ? { task, instance } : null;
   }
 
   #forget(instanceId: string): void {
@@ -142,6 +151,11 @@ function cachedTask(task: HandedTask, workerId: string, nowMs: number): CachedTa
     isLockCurrent: true,
     state: 'open',
     terms: null,
+    policy: task.policy,
+    retries: task.retries,
+    // Only a backoff and a lost lock depend on these two.
+    failures: 0,
+    lostLocks: 0,
     contentType: task.contentType,
     body: null,
     lastError: null,

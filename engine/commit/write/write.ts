@@ -27,27 +27,26 @@ import {
   type TurnWrites,
 } from '../../store/instances/writes.ts';
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/outbox/outbox.ts';
-import type { Receipt } from '../../store/tasks/settle.ts';
+import type { Receipt } from '../../store/tasks/receipts.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
+import type { AttemptEnd } from '../../tasks/end-attempt.ts';
 import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts';
 import type { Applied } from '../apply/apply.ts';
 import { inboxText } from '../apply/key-texts.ts';
-import type { ContractStep } from '../contracts/decide.ts';
 import { writeLetters, type LetterCounts } from '../read/dead-letter-settlements.ts';
 import type { LargeValues, WrittenSnapshot } from '../read/large-values.ts';
 import { timerText } from '../read/read.ts';
 import type { CachedInstance } from '../read/row-cache.ts';
 import type { SettledTriggers } from '../read/trigger-settlements.ts';
 import { writeBuffer } from './buffer-writes.ts';
-import { writeContractSteps } from './contract-writes.ts';
 import { writeBlocks, writeFailures } from './failure-writes.ts';
 import { journalText } from './journal-text.ts';
 import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';
-import { writeRuns } from './run-writes.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
 import { writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
+import { writeEnds, writeRuns } from './task-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
 import { writeUserTasks } from './user-task-writes.ts';
 import { expectCount } from './write-conflict.ts';
@@ -55,7 +54,7 @@ import { expectCount } from './write-conflict.ts';
 export interface SettledRows {
   readonly taskIds: readonly string[];
   readonly receipts: readonly Receipt[];
-  readonly steps: readonly ContractStep[];
+  readonly ends: readonly AttemptEnd[];
   readonly timers: readonly TimerKey[];
   readonly outboxIds: readonly string[];
   readonly deadLetterIds: readonly string[];
@@ -125,7 +124,7 @@ export function writeBatch(
   const others = [
     ...park(transaction, changed, sent.direct, options.parkings),
     ...writeDeliveries(transaction, sent.outbox, settled),
-    ...writeContractSteps(transaction, settled.steps),
+    ...writeEnds(transaction, settled.ends),
     ...writeBlocks(transaction, changed),
     ...writeUserTasks(transaction, changed, options.models),
   ];
@@ -138,13 +137,12 @@ export function writeBatch(
   const { deadLetterIds, triggers: settledTriggers } = settled;
   const letters = writeLetters(transaction, deadLetterIds, settledTriggers.letters, options.maxDeadLetters);
   const buffer = writeBuffer(transaction, changed, applied.buffer, options.buffering);
-  const ofRuns = writeRuns(transaction, settled.steps);
+  const ofRuns = writeRuns(transaction, settled.ends);
   const awaited = parts.concat(aliases, records, withdrawals, triggers.writes, letters.writes);
   if (awaited.length === 0) transaction.commitBehind();
   const transports = new Set(sent.outbox.map((row) => row.transport));
   // Timers that a repair lets go, and that of a boundary event for a terminal task, may be due at once.
-  const isDueNow =
-    released !== null || settled.steps.some(({ failed }) => failed?.isTerminal && failed.isCaught);
+  const isDueNow = released !== null || settled.ends.some(({ next }) => next !== 'done' && next?.isCaught);
   const dueTimes = isDueNow ? [0] : timers.inserts.map((timer) => timer.dueAtMs);
   const earliestTimerMs = dueTimes.length === 0 ? null : Math.min(...dueTimes);
   return allAnswered(

@@ -11,7 +11,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
-import type { TaskForCompletion } from '../tasks/settle.ts';
+import type { TaskRecord } from '../tasks/settle.ts';
 import { INBOX_KEYS, type InboxKey } from './inbox.ts';
 import type { LockedInstance } from './instances.ts';
 import { guard } from './writes.ts';
@@ -24,7 +24,7 @@ export interface WrittenInstance extends LockedInstance {
 
 /** The task of a call, in its first attempt, with the instance that waits for it. */
 export interface KnownCall {
-  readonly task: TaskForCompletion;
+  readonly task: TaskRecord;
   readonly instance: WrittenInstance;
 }
 

@@ -13,7 +13,7 @@ import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { RowParameters, type Columns, type Form, type GivenText } from '../driver/row-parameters.ts';
-import type { Receipt } from '../tasks/settle.ts';
+import type { Receipt } from '../tasks/receipts.ts';
 import { INBOX_KEY_COLUMNS, sealReply, type InboxRow, type StoredReply } from './inbox.ts';
 
 export interface InstanceWrite {

@@ -1,7 +1,7 @@
 /** Who holds an external task: for facades whose clients report on a job without saying who they are. */
 import type { Database, Statement } from '../driver/database.ts';
 import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
-import { findReceipts } from '../tasks/settle.ts';
+import { findReceipts } from '../tasks/receipts.ts';
 
 export interface TaskHolder {
   /** The owner of the unexpired lock, or of the attempt that completed the task when it has gone; null: nobody. */
@@ -38,8 +38,7 @@ export async function readTaskHolder(database: Database, taskId: string): Promis
     READ_TASK_HOLDER,
     [taskId],
   );
-  const held =
-    task ?? (await findReceipts(database, [taskId])).find(({ outcome }) => outcome === 'completed');
+  const held = task ?? (await findReceipts(database, [taskId])).find(({ status }) => status === 'completed');
   const owner = held?.lockOwner ?? null;
   return {
     workerId: owner === null ? null : workerIdOf(owner),

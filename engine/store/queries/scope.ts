@@ -58,7 +58,7 @@ export async function isRowInScope(
 }
 
 /**
- * Uses the primary keys. A task that has ended is placed by the instance that its receipts name. If that is gone too,
+ * Uses the primary keys. A task that has ended is placed by the instance or run that its receipts name. If that is gone too,
  * tenant and module are empty, and only the owner of the receipt may know of it.
  */
 export const READ_TASK_PLACES: Statement = {
@@ -70,8 +70,17 @@ WHERE t.id = ANY ($1::uuid[])
 UNION ALL
 SELECT r.task_id, COALESCE(i.tenant, ''), COALESCE(i.module, ''), r.channel, r.lock_owner
 FROM receipt AS r
-LEFT JOIN LATERAL (SELECT tenant, module FROM instance WHERE id = r.instance_id LIMIT 1) AS i ON true
-WHERE r.task_id = ANY ($1::uuid[])`,
+LEFT JOIN LATERAL (
+  SELECT tenant, module FROM instance WHERE id = r.instance_id
+  UNION ALL
+  SELECT tenant, module FROM run WHERE id = r.instance_id
+  LIMIT 1
+) AS i ON true
+WHERE r.task_id = ANY ($1::uuid[])
+UNION ALL
+SELECT task_id, tenant, module, channel, lock_owner
+FROM task_attempt
+WHERE task_id = ANY ($1::uuid[])`,
 };
 
 export interface TaskPlaceRow extends Place {

@@ -118,7 +118,7 @@ RETURNING t.id, t.channel, t.tenant, t.module, t.version, t.deployment_id AS "de
   t.element_id AS "elementId", t.instance_id AS "instanceId", t.idempotency_key AS "idempotencyKey", t.headers,
   t.content_type AS "contentType", t.body, t.generation, t.retries, t.priority, t.visible_at AS "lockExpiresAt",
   date_part('epoch', t.visible_at - now()) * 1000 AS "lockMs", t.created_at AS "createdAt", t.deadline,
-  t.policy -> 'contract' AS terms, 0 AS "group", 0 AS position`,
+  t.policy, 0 AS "lostLocks", 0 AS "group", 0 AS position`,
 };
 
 export async function lockStickyTask(

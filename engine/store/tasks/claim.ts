@@ -3,7 +3,6 @@
  */
 import { IS_SETTLED, lockEnd } from './contract-rules.ts';
 import { fairCandidates, withinAllowance } from './fair-claim.ts';
-import { terminalTasks } from './terminal.ts';
 
 /**
  * The priorities in use, highest first, for each (channel, deployment): a walk over the distinct prefixes
@@ -192,45 +191,34 @@ granted AS (
     AND l.is_spent IS NOT TRUE
   RETURNING t.id, t.channel, t.tenant, t.module, t.version, t.deployment_id, t.process_id, t.element_id,
     t.instance_id, t.idempotency_key, t.headers, t.content_type, t.body, t.generation, t.retries, t.priority,
-    t.visible_at, t.created_at, t.deadline, t.policy -> 'contract' AS terms, l.group_no, l.position
+    t.visible_at, t.created_at, t.deadline, t.policy, t.lost_locks, l.group_no, l.position
 )`;
 
+/** Taking it over would be one lost lock too many. */
 const IS_SPENT = 't.lock_owner IS NOT NULL AND t.lost_locks + 1 >= $19::integer';
 
-/** Those whose lock ran out too often turn terminal. */
-const SPENT = `
-spent AS (
-  UPDATE external_task AS t
-  SET state = 'failed', failed_at = now(), lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL,
-    lost_locks = t.lost_locks + 1,
-    last_error = 'its lock ran out ' || t.lost_locks + 1 || ' times in a row without an outcome'
-  WHERE t.id = ANY (ARRAY(SELECT l.id FROM locked AS l WHERE l.is_spent))
-  RETURNING t.id, t.tenant, t.module, t.process_id, t.instance_id, t.element_id, t.policy, t.last_error
-),${terminalTasks(
-  'spent',
-  `
-  SELECT s.id, s.tenant, s.module, s.process_id, s.instance_id, s.element_id, s.policy, s.last_error,
-    ($20::uuid[])[row_number() OVER (ORDER BY s.id)] AS incident_id
-  FROM spent AS s`,
-)}`;
-
 /** The tasks; then a row for each that was picked in vain, and one for what is left of each queue. */
-const answer = (moreColumns: string, left: string): string => `
-SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::integer AS "leftoverQueue", g.channel,
-  g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
+const answer = (
+  moreColumns: string,
+  left: string,
+  isSpent = 'bool_or(w.id IN (SELECT id FROM locked WHERE is_spent))',
+): string => `
+SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::integer AS "leftoverQueue",
+  false AS "isSpent", g.channel, g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
   g.deployment_id AS "deploymentId", g.process_id AS "processId", g.element_id AS "elementId",
   g.instance_id AS "instanceId", g.idempotency_key AS "idempotencyKey", g.headers,
   g.content_type AS "contentType", g.body, g.generation, g.retries, g.priority,
   g.visible_at AS "lockExpiresAt", round(date_part('epoch', g.visible_at - now()) * 1e6) / 1000 AS "lockMs",
-  g.created_at AS "createdAt", g.deadline, g.terms${moreColumns}
+  g.created_at AS "createdAt", g.deadline, g.policy, g.lost_locks AS "lostLocks"${moreColumns}
 FROM granted AS g
 UNION ALL
-SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.queue, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
-  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL${left}
+SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.queue, ${isSpent},
+  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
+  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL${left}
 WHERE w.id NOT IN (SELECT g.id FROM granted AS g)
 GROUP BY 1, w.queue`;
 
-const ANSWER = answer('', `\nFROM weighed AS w`);
+const WEIGHED_ROWS = '\nFROM weighed AS w';
 
 /** The rows `found`, with those that an allowance has kept out. */
 const allFound = (moreColumns: string): string => `
@@ -249,13 +237,13 @@ FROM (
  * usual one has no steps for shared queues, their terms, and a ceiling on attempts.
  */
 export const CLAIM = `
-WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_WHOLE},${WEIGHED},${granted('false')}${ANSWER}`;
+WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_WHOLE},${WEIGHED},${granted('false')}${answer('', WEIGHED_ROWS, 'false')}`;
 
-/** With all of these: six parameters more. Uses `external_task_pkey` for what turns terminal. */
+/** With all of these: five parameters more. */
 export const CLAIM_IN_FULL = `
-WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)},${SPENT}${ANSWER}`;
+WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)}${answer('', WEIGHED_ROWS)}`;
 
-const LIMITED = `${withinAllowance('$21', '$22')},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)},${SPENT}`;
+const LIMITED = `${withinAllowance('$20', '$21')},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)}`;
 
 /** The full claim within the allowances of services: two parameters more. */
 export const CLAIM_WITHIN_LIMITS = `
@@ -265,7 +253,7 @@ const NEXT_KEY = `(array_agg(w.key ORDER BY w.priority DESC, w.visible_at) FILTE
 
 /** That with fairness keys: one parameter more. Uses `external_task_fair`. The first key that is left has the next turn. */
 export const FAIR_CLAIM = `
-WITH RECURSIVE${ASKED},${fairCandidates({ isReady, readyTasks, maxLevels, nextKeys: '$23' })},${LIMITED}${answer(
+WITH RECURSIVE${ASKED},${fairCandidates({ isReady, readyTasks, maxLevels, nextKeys: '$22' })},${LIMITED}${answer(
   ', NULL::text AS "nextKey"',
   `,\n  ${NEXT_KEY}${allFound(', f.key')}`,
 )}`;

@@ -15,9 +15,6 @@ export const IS_SUSPENDING = `(t.state = 'failed' AND t.policy -> 'contract' ->>
 /** Of a task `t`: it is a step's, so its run must hear of what becomes of it. */
 export const IS_STEP = `(t.policy -> 'contract' -> 'isStep' IS NOT NULL)`;
 
-/** Of a task `t`. */
-export const IS_REPLAY_FORBIDDEN = `(t.policy -> 'contract' -> 'isReplayForbidden' IS NOT NULL)`;
-
 /** When the attempt that began at `lockedAt` times out. Null without `task: timeout`. */
 export function attemptEnd(lockedAt: string, policy = 't.policy'): string {
   return `${lockedAt} + (${policy} -> 'contract' ->> 'timeoutMs')::double precision * interval '1 millisecond'`;

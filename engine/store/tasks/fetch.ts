@@ -11,15 +11,14 @@
  *    task whose lock has expired is not, until a turn has settled that lock.
  * F4 The bodies of one claim are bounded: no task is picked once those before it exceed `maxBodyBytes`.
  * F5 What was not picked is counted in the answer, per queue: no fetchable task is forgotten.
- * F6 A task whose lock ran out for the `maxAttempts`th time in a row turns terminal here, with its incident, and is
- *    handed to nobody. It is answered as `contended`: another task may take its place.
+ * F6 A task without a contract is taken over from an expired lock. If that lock ran out for the `maxAttempts`th time in a
+ *    row, the task is handed to nobody. It is answered as spent, for a turn to end, and as `contended`.
  * F7 A lock never outlives the task's deadline, and a new one begins without a progress note.
  * F8 The usual claim has a cheaper statement, which gives what the full one would.
  * F9 The queues of one limit get no more tasks together than it allows. Fairness keys take turns (`fair-claim.ts`).
  *
  * Within a group: priority first, then turn by turn across deployments, then the longest waiting.
  */
-import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import {
@@ -31,6 +30,7 @@ import {
   LEVELS,
   maxLevels,
 } from './claim.ts';
+import type { StoredPolicy } from './settle.ts';
 
 export interface LivePair {
   readonly channel: string;
@@ -100,8 +100,6 @@ export interface FetchRequest {
   readonly defaultLockDurationMs: number;
   /** Null: a task is handed out however often its lock runs out. */
   readonly maxAttempts: number | null;
-  /** For what turns terminal: as many as there are slots; none are needed without `maxAttempts`. */
-  readonly incidentIds: readonly string[];
 }
 
 /** A task with everything that its worker is told. */
@@ -130,14 +128,17 @@ export interface FetchedTask {
   readonly lockMs: number;
   readonly createdAt: Date;
   readonly deadline: Date | null;
-  /** Null: its channel has no contract. */
-  readonly terms: TaskTerms | null;
+  readonly policy: StoredPolicy;
+  /** How many locks in a row have expired before this one. */
+  readonly lostLocks: number;
 }
 
 export interface FetchResult {
   readonly tasks: readonly FetchedTask[];
   /** Picked, but locked or taken by someone else. */
   readonly contendedIds: readonly string[];
+  /** Those of them whose lock ran out too often. */
+  readonly spentIds: readonly string[];
   /** Queues that have more than was picked. A count of at least 1; not the size of the backlog. */
   readonly leftover: ReadonlyMap<string, number>;
   /** Of those among them that have fairness keys. */
@@ -166,6 +167,7 @@ type FetchRow =
   | {
       readonly id: null;
       readonly contendedId: string | null;
+      readonly isSpent: boolean;
       /** The index of the first pair of the queue. */
       readonly leftoverQueue: number;
       readonly leftoverCount: number;
@@ -196,6 +198,7 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
   ]);
   const tasks: FetchedTask[] = [];
   const contendedIds: string[] = [];
+  const spentIds: string[] = [];
   const leftover = new Map<string, number>();
   const nextKeys = statement === FETCH_AND_LOCK_FAIRLY ? new Map<string, string>() : null;
   for (const row of rows) {
@@ -203,13 +206,14 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
       tasks.push(row);
     } else if (row.contendedId !== null) {
       contendedIds.push(row.contendedId);
+      if (row.isSpent) spentIds.push(row.contendedId);
     } else {
       const queue = pairs[row.leftoverQueue]?.queue ?? '';
       leftover.set(queue, row.leftoverCount);
       if (typeof row.nextKey === 'string') nextKeys?.set(queue, row.nextKey);
     }
   }
-  const result = { tasks: openFetched(connection, tasks), contendedIds, leftover };
+  const result = { tasks: openFetched(connection, tasks), contendedIds, spentIds, leftover };
   return nextKeys === null ? result : { nextKeys, ...result };
 }
 
@@ -250,14 +254,13 @@ function queueNumbers(pairs: readonly QueuePair[]): ReadonlyMap<string, number> 
   return numbers;
 }
 
-function furtherValues({ shares, maxAttempts, incidentIds }: FetchRequest): readonly unknown[] {
+function furtherValues({ shares, maxAttempts }: FetchRequest): readonly unknown[] {
   return [
     shares.map((share) => share.shareIndex),
     shares.map((share) => share.shareCount),
     shares.map(({ terms }) => terms?.lockDurationMs ?? null),
     shares.map(({ terms }) => terms?.maxTasks ?? null),
     maxAttempts,
-    incidentIds,
   ];
 }
 

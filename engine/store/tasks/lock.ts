@@ -1,17 +1,25 @@
 /**
- * What the holder of a lock does with it: extends it, gives it back, says how far the work is. And how one task is locked
+ * What the holder of a lock does with it: extends it, and says how far the work is. And how one task is locked
  * by its id, for clients that know which one they want.
  *
  * K1 Every guard is in the WHERE clause and by the database's clock: the row has this owner, the lock has not expired, and
  *    where a token is given it is this lock's. A terminal task has no owner (a CHECK), so its state needs no asking.
- * K2 One statement each, of one row; no row: nothing was changed, ask `explainRefusal` why.
+ * K2 One statement each, of one row; no row: nothing was changed, ask `explainTask` why.
  * K3 A lock never outlives the task's deadline, nor the timeout of its attempt.
  * K4 A statement that waits for a turn that has the row holds no other row meanwhile.
  */
 import type { Connection, Statement } from '../driver/database.ts';
 import { IS_SETTLED, lockEnd, provesLock } from './contract-rules.ts';
 import type { LivePair } from './fetch.ts';
-import type { TaskClaimant, TaskPlace } from './tasks.ts';
+import type { TaskPlace } from './tasks.ts';
+
+/** Who asks for a task, with what proof. */
+export interface TaskClaimant {
+  readonly taskId: string;
+  readonly workerId: string;
+  /** Null: the caller gave no token. `TOKENLESS`: its API has none. */
+  readonly tokenHash: Uint8Array | null;
+}
 
 /** $1 to $3 are the claimant. */
 export const HELD = `t.id = $1::uuid
@@ -45,29 +53,6 @@ export async function extendLock(
   lockDurationMs: number,
 ): Promise<HeldLock | null> {
   const [row] = await connection.run<HeldLock>(EXTEND_LOCK, [taskId, workerId, tokenHash, lockDurationMs]);
-  return row ?? null;
-}
-
-/**
- * Uses `external_task_pkey`. As `RELEASE_LOCKS`: the task goes back to where it was in its queue. With
- * `effect: once` that takes the token: only the holder knows that the work has not begun.
- */
-export const UNLOCK_TASK: Statement = {
-  name: 'unlock_task',
-  text: `
-UPDATE external_task AS t
-SET lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL, lost_locks = 0, visible_at = t.created_at
-WHERE ${HELD}
-  AND ($3::bytea <> '' OR t.policy -> 'contract' ->> 'effect' IS DISTINCT FROM 'once')
-RETURNING t.channel, t.instance_id AS "instanceId"`,
-};
-
-/** The budget and the generation stay. */
-export async function unlockTask(
-  connection: Connection,
-  { taskId, workerId, tokenHash }: TaskClaimant,
-): Promise<TaskPlace | null> {
-  const [row] = await connection.run<TaskPlace>(UNLOCK_TASK, [taskId, workerId, tokenHash]);
   return row ?? null;
 }
 
@@ -117,7 +102,8 @@ WHERE t.id = $1::uuid
   AND ${IS_SETTLED}
   AND (t.visible_at <= now() OR t.policy -> 'contract' IS NULL)
   AND (t.deployment_id = $5::text OR t.policy -> 'contract' IS NULL)
-RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
+RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt",
+  t.lost_locks > (SELECT lost_locks FROM external_task WHERE id = $1::uuid) AS "isTakenOver"`,
 };
 
 /** Uses `external_task_pkey`. */
@@ -134,7 +120,7 @@ export async function readTaskPair(connection: Connection, taskId: string): Prom
   return row ?? null;
 }
 
-/** Null: another worker holds it, or it is not to be had: gone, terminal, held, past its deadline. */
+/** Null: another worker holds it, or it is not to be had: gone, terminal, held, past its deadline. `isTakenOver`: from an expired lock. */
 export async function lockTask(
   connection: Connection,
   lock: {
@@ -145,9 +131,9 @@ export async function lockTask(
     /** A contract may pin a release, so its task is locked only in the deployment for which the caller has checked that. */
     readonly checkedDeploymentId?: string | null;
   },
-): Promise<HeldLock | null> {
+): Promise<(HeldLock & { readonly isTakenOver: boolean }) | null> {
   const { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId = null } = lock;
-  const [row] = await connection.run<HeldLock>(LOCK_TASK, [
+  const [row] = await connection.run<HeldLock & { isTakenOver: boolean }>(LOCK_TASK, [
     taskId,
     workerId,
     tokenHash,

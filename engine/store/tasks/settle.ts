@@ -12,8 +12,17 @@ import type { Connection, Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { lockEnd } from './contract-rules.ts';
 
-/** A task as a completion must judge it. Times are the database's. */
-export interface TaskForCompletion {
+/** What decisions read of the column `policy`. */
+export interface StoredPolicy {
+  readonly contract?: TaskTerms;
+  /** Null: the operator's default. */
+  readonly retryTimeoutMs?: number | null;
+  /** The call has a boundary event that catches the task turning terminal. */
+  readonly terminalWaitId?: number;
+}
+
+/** A task as the end of an attempt must judge it. Times are the database's. */
+export interface TaskRecord {
   readonly id: string;
   readonly deploymentId: string;
   readonly tenant: string;
@@ -31,6 +40,12 @@ export interface TaskForCompletion {
   readonly state: 'open' | 'failed' | 'blocked';
   /** Null: its channel has no contract. */
   readonly terms: TaskTerms | null;
+  readonly policy: StoredPolicy;
+  readonly retries: number;
+  /** How many attempts have failed. */
+  readonly failures: number;
+  /** How many locks in a row have expired before the current one. */
+  readonly lostLocks: number;
   readonly contentType: string;
   /** Null: it was not asked for. */
   readonly body: Uint8Array | null;
@@ -40,45 +55,50 @@ export interface TaskForCompletion {
   readonly createdAt: Date;
 }
 
+const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
+  element_id AS "elementId", idempotency_key AS "idempotencyKey", expects_answer AS "expectsAnswer", generation,
+  lock_owner AS "lockOwner", lock_token_hash AS "lockTokenHash",
+  (lock_owner IS NOT NULL AND visible_at > now()) AS "isLockCurrent", state, policy -> 'contract' AS terms, policy,
+  retries, failures, lost_locks AS "lostLocks", content_type AS "contentType", locked_at AS "lockedAt",
+  created_at AS "createdAt"`;
+
+/** Index: external_task_pkey. */
+export const READ_TASKS: Statement = {
+  name: 'read_tasks',
+  text: `
+SELECT ${COLUMNS}, NULL AS body, NULL AS "lastError",
+  (extract(epoch FROM now()) * 1000)::double precision AS "readMs"
+FROM external_task
+WHERE id = ANY ($1::uuid[])`,
+};
+
+/** Locks nothing, and leaves out the body and the last error. `readMs` is the database's time. */
+export function readTasks(
+  connection: Connection,
+  ids: readonly string[],
+): Promise<readonly (TaskRecord & { readonly readMs: number })[]> {
+  return connection.run(READ_TASKS, [ids]);
+}
+
 /** Index: external_task_pkey. */
 export const LOCK_TASKS_FOR_COMPLETION: Statement = {
   name: 'lock_tasks_for_completion',
   text: `
-SELECT
-  id,
-  deployment_id AS "deploymentId",
-  tenant,
-  module,
-  channel,
-  instance_id AS "instanceId",
-  element_id AS "elementId",
-  idempotency_key AS "idempotencyKey",
-  expects_answer AS "expectsAnswer",
-  generation,
-  lock_owner AS "lockOwner",
-  lock_token_hash AS "lockTokenHash",
-  (lock_owner IS NOT NULL AND visible_at > now()) AS "isLockCurrent",
-  state,
-  policy -> 'contract' AS terms,
-  content_type AS "contentType",
-  CASE WHEN id = ANY ($2::uuid[]) THEN body END AS body,
-  last_error AS "lastError",
-  locked_at AS "lockedAt",
-  created_at AS "createdAt"
+SELECT ${COLUMNS}, CASE WHEN id = ANY ($2::uuid[]) THEN body END AS body, last_error AS "lastError"
 FROM external_task
 WHERE id = ANY ($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
 };
 
-const openTasks = opening<TaskForCompletion>((task) => task.id, ['body', 'lastError']);
+const openTasks = opening<TaskRecord>((task) => task.id, ['body', 'lastError']);
 
 /** Locks those of `ids` that exist and that nobody else is working on; the others are left out. */
 export async function lockTasksForCompletion(
   connection: Connection,
   ids: readonly string[],
   idsWithBody = ids,
-): Promise<TaskForCompletion[]> {
-  const rows = await connection.run<TaskForCompletion>(LOCK_TASKS_FOR_COMPLETION, [ids, idsWithBody]);
+): Promise<TaskRecord[]> {
+  const rows = await connection.run<TaskRecord>(LOCK_TASKS_FOR_COMPLETION, [ids, idsWithBody]);
   return openTasks(connection.cipher, rows);
 }
 
@@ -95,66 +115,6 @@ WHERE id = ANY ($1::uuid[])`,
 export async function taskExists(connection: Connection, ids: readonly string[]): Promise<Set<string>> {
   const rows = await connection.run<{ readonly id: string }>(TASK_EXISTS, [ids]);
   return new Set(rows.map((row) => row.id));
-}
-
-export type ReceiptOutcome = 'completed' | 'failed' | 'withdrawn' | 'ignored' | 'rejected';
-
-/** What was answered to one attempt of one task. */
-export interface Receipt {
-  readonly taskId: string;
-  readonly generation: number;
-  readonly completionId: string | null;
-  readonly outcome: ReceiptOutcome;
-  readonly lockOwner: string | null;
-  /** SHA-256 of the completion's content type and body; null for a withdrawal. */
-  readonly bodyHash: Uint8Array | null;
-  readonly channel: string;
-  readonly instanceId: string;
-}
-
-/** How a task ended. */
-export interface FoundReceipt extends Receipt {
-  /** Of the lock that a withdrawal revoked, until it would have expired. Null after that, and after a timeout. */
-  readonly revokedTokenHash: Uint8Array | null;
-  /** Of a withdrawal. */
-  readonly deploymentId: string | null;
-  /** It was withdrawn under a contract, or has rows in `task_attempt`. */
-  readonly hasContract: boolean;
-  readonly isBlocked: boolean;
-  readonly createdAt: Date;
-}
-
-/** Indexes: receipt_pkey, task_attempt_pkey, policy_block_pkey. */
-export const FIND_RECEIPTS: Statement = {
-  name: 'find_receipts',
-  text: `
-SELECT
-  task_id AS "taskId",
-  generation,
-  completion_id AS "completionId",
-  outcome,
-  lock_owner AS "lockOwner",
-  body_hash AS "bodyHash",
-  channel,
-  instance_id AS "instanceId",
-  CASE WHEN lock_expires_at > now() THEN token_hash END AS "revokedTokenHash",
-  deployment_id AS "deploymentId",
-  created_at AS "createdAt",
-  has_contract OR EXISTS (SELECT FROM task_attempt AS a WHERE a.task_id = r.task_id OFFSET 0) AS "hasContract",
-  EXISTS (SELECT FROM policy_block AS b WHERE b.instance_id = r.instance_id OFFSET 0) AS "isBlocked"
-FROM receipt AS r
-WHERE task_id = ANY ($1::uuid[])
-ORDER BY task_id, generation DESC`,
-};
-
-const openReceipts = opening<Receipt>((receipt) => receipt.taskId, ['bodyHash']);
-
-/** All receipts of those tasks, the latest attempt of each task first. */
-export async function findReceipts(
-  connection: Connection,
-  taskIds: readonly string[],
-): Promise<FoundReceipt[]> {
-  return openReceipts(connection.cipher, await connection.run<FoundReceipt>(FIND_RECEIPTS, [taskIds]));
 }
 
 /** Index: external_task_pkey. */

@@ -1,8 +1,6 @@
 /**
- * The life of a parked task outside a turn: parked by the relay, given back, failed by its worker,
- * repaired by an operator. Fetching is in `fetch.ts`, what a holder does with its lock in
- * `lock.ts`, failure in `failure.ts`, completion in `settle.ts`, what an
- * operator changes in `adjust.ts`.
+ * Parks tasks, gives back locks that reached no worker, and discards tasks. Fetching is in `fetch.ts`, what a holder does
+ * with its lock in `lock.ts`, the end of an attempt in `end-attempts.ts`, and what an operator changes in `adjust.ts`.
  *
  *            park                fetch                    complete, withdraw, discard
  *   outbox ───────► open, free ─────────► open, locked ─────────────────────────────► gone (+ receipt)
@@ -18,15 +16,11 @@
  * T3 Every guard is in the WHERE clause and by the database's clock; zero rows is never success.
  * T4 A task that becomes terminal and its incident are one statement.
  */
-import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
-import { attemptEnd, HAS_CONTRACT, IS_REPLAY_FORBIDDEN, IS_STEP, IS_SUSPENDING } from './contract-rules.ts';
-import type { ReceiptOutcome } from './settle.ts';
-import { judgeAbsence, judgeLock } from './verdict.ts';
-import type { LockFacts, TaskVerdict } from './verdict.ts';
+import { attemptEnd, IS_STEP, IS_SUSPENDING } from './contract-rules.ts';
 
 /**
  * Uses `outbox_due` to find, `outbox_pkey` to delete. A row past its deadline is parked as well: it is not
@@ -135,9 +129,9 @@ WITH parked AS (
     SELECT r.lock_owner IS NOT NULL
       AND (r.deadline_ms IS NULL OR to_timestamp(r.deadline_ms / 1000) > now()) AS is_locked
   ) AS born
-  RETURNING id, lock_owner, visible_at, created_at, deadline, policy -> 'contract' AS terms
+  RETURNING id, lock_owner, visible_at, created_at, deadline
 )
-SELECT p.id, p.visible_at AS "lockExpiresAt", p.created_at AS "createdAt", p.deadline, p.terms
+SELECT p.id, p.visible_at AS "lockExpiresAt", p.created_at AS "createdAt", p.deadline
 FROM parked AS p
 WHERE p.lock_owner IS NOT NULL`;
 
@@ -157,7 +151,6 @@ export interface BornLocked {
   readonly lockExpiresAt: Date;
   readonly createdAt: Date;
   readonly deadline: Date | null;
-  readonly terms: TaskTerms | null;
 }
 
 /**
@@ -218,131 +211,9 @@ export async function releaseLocks(
   return counts;
 }
 
-/** Uses `external_task_pkey`, `receipt_pkey`. */
-export const EXPLAIN_REFUSALS: Statement = {
-  name: 'explain_refusals',
-  text: `
-SELECT asked.id AS "taskId", t.state, t.lock_owner AS "lockOwner", t.lock_token_hash AS "lockTokenHash",
-  COALESCE(t.lock_owner IS NOT NULL AND t.visible_at > now(), false) AS "isLockCurrent",
-  t.policy -> 'contract' AS terms, latest.outcome AS "latestReceipt",
-  ${HAS_CONTRACT} OR latest.has_contract IS TRUE AS "hasContract"
-FROM unnest($1::uuid[]) AS asked (id)
-LEFT JOIN external_task AS t ON t.id = asked.id AND t.id = ANY ($1::uuid[])
-LEFT JOIN LATERAL (
-  SELECT r.outcome, r.has_contract
-  FROM receipt AS r
-  WHERE r.task_id = asked.id
-  ORDER BY r.generation DESC
-  LIMIT 1
-) AS latest ON true`,
-};
-
-type ExplainRow = {
-  readonly taskId: string;
-  readonly latestReceipt: ReceiptOutcome | null;
-  readonly hasContract: boolean;
-} & (LockFacts | { readonly state: null });
-
-/** Who asks for a task, with what proof. */
-export interface TaskClaimant {
-  readonly taskId: string;
-  readonly workerId: string;
-  readonly tokenHash: Uint8Array | null;
-}
-
-export interface Explanation {
-  readonly verdict: TaskVerdict;
-  /** The task is under a contract, or was until it was withdrawn. */
-  readonly hasContract: boolean;
-  /** Null also for a task that is gone. */
-  readonly terms: TaskTerms | null;
-}
-
-/**
- * By task: why a guarded statement changed nothing. `HOLDS_LOCK`: the lock was taken since, or a turn had the row;
- * try again.
- */
-export async function explainTasks(
-  connection: Connection,
-  claimants: readonly TaskClaimant[],
-): Promise<Map<string, Explanation>> {
-  const rows = await connection.run<ExplainRow>(EXPLAIN_REFUSALS, [claimants.map(({ taskId }) => taskId)]);
-  const byTask = new Map(rows.map((row) => [row.taskId, row]));
-  return new Map(
-    claimants.map(({ taskId, workerId, tokenHash }) => {
-      const row = byTask.get(taskId);
-      const terms = row === undefined || row.state === null ? null : row.terms;
-      return [
-        taskId,
-        { verdict: verdictOf(row, workerId, tokenHash), hasContract: row?.hasContract === true, terms },
-      ];
-    }),
-  );
-}
-
-/** As `explainTasks`, of one. */
-export async function explainTask(connection: Connection, claimant: TaskClaimant): Promise<Explanation> {
-  const explained = await explainTasks(connection, [claimant]);
-  return explained.get(claimant.taskId) ?? { verdict: 'NOT_FOUND', hasContract: false, terms: null };
-}
-
-function verdictOf(row: ExplainRow | undefined, workerId: string, tokenHash: Uint8Array | null): TaskVerdict {
-  if (row === undefined) return 'NOT_FOUND';
-  return row.state === null ? judgeAbsence(row.latestReceipt) : judgeLock(row, workerId, tokenHash);
-}
-
-export async function explainRefusal(
-  connection: Connection,
-  taskId: string,
-  workerId: string,
-  tokenHash: Uint8Array | null,
-): Promise<TaskVerdict> {
-  return (await explainTask(connection, { taskId, workerId, tokenHash })).verdict;
-}
-
 export interface TaskPlace {
   readonly channel: string;
   readonly instanceId: string;
-}
-
-const rearming = (guard: string): string => `
-WITH rearmed AS (
-  UPDATE external_task AS t
-  SET state = 'open', retries = $2::integer, visible_at = now(), failed_at = NULL, lost_locks = 0
-  WHERE id = $1::uuid
-    AND state = 'failed'
-    AND ${guard}
-  RETURNING id, channel, instance_id
-),
-resolved AS (
-  UPDATE incident AS i
-  SET resolved_at = now()
-  FROM rearmed AS r
-  WHERE i.instance_id = r.instance_id
-    AND i.subject_id = r.id
-    AND i.kind = 'task-terminal'
-    AND i.resolved_at IS NULL
-)
-SELECT r.channel, r.instance_id AS "instanceId"
-FROM rearmed AS r`;
-
-/** Uses `external_task_failed`, `incident_instance`. */
-export const REARM_TASK: Statement = {
-  name: 'rearm_task',
-  text: rearming(`NOT (${IS_SUSPENDING} OR ${IS_STEP} OR ${IS_REPLAY_FORBIDDEN})`),
-};
-
-/** In the turn that resumes the task's instance, or replays the task. */
-export const REARM_SUSPENDING_TASK: Statement = { name: 'rearm_suspending_task', text: rearming('true') };
-
-/** Opens a terminal task again with `retries` and closes its incident. Null: it is not terminal, or only a turn may decide. */
-export async function rearmTask(
-  connection: Connection,
-  taskId: string,
-  retries: number,
-): Promise<TaskPlace | null> {
-  const [row] = await connection.run<TaskPlace>(REARM_TASK, [taskId, retries]);
-  return row ?? null;
 }
 
 /** Uses `external_task_pkey`, `incident_instance`. */

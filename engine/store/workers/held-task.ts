@@ -1,8 +1,7 @@
 /** Reads a task for the holder of its lock. */
 import type { Connection, Statement } from '../driver/database.ts';
 import { attemptEnd } from '../tasks/contract-rules.ts';
-import { HELD } from '../tasks/lock.ts';
-import type { TaskClaimant } from '../tasks/tasks.ts';
+import { HELD, type TaskClaimant } from '../tasks/lock.ts';
 
 export interface HeldTask {
   readonly tenant: string;

@@ -1,9 +1,9 @@
 /** Claims and heartbeats of the Weave worker protocol. Both answer with whole leases. */
 import { attemptDeadlineOf, type LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { keyOfAttempt } from '../../../engine/core/semantics/call-attempts.ts';
-import { taskRefusal } from '../../../engine/store/tasks/verdict.ts';
 import type { HeldTask } from '../../../engine/store/workers/held-task.ts';
 import type { Registration } from '../../../engine/store/workers/workers.ts';
+import { taskRefusal } from '../../../engine/tasks/refusals.ts';
 import { tasksFor, type CallerTasks } from '../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../http/answer.ts';
 import type { Route } from '../http/route.ts';

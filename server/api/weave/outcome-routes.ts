@@ -1,7 +1,7 @@
 /** Completions and failures of the Weave worker protocol. Every outcome that is taken answers with a receipt. */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { TaskReceipt } from '../../../engine/ports/task-completion.ts';
-import { taskRefusal } from '../../../engine/store/tasks/verdict.ts';
+import { taskRefusal } from '../../../engine/tasks/refusals.ts';
 import { tasksFor } from '../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../http/answer.ts';
 import type { Route } from '../http/route.ts';

@@ -1,8 +1,8 @@
 /** A lease proof, and the worker that it names. */
-import type { LockProof } from '../../../channels/pull/task-service.ts';
 import { workerError } from '../../../channels/pull/workers/codes.ts';
-import { taskRefusal } from '../../../engine/store/tasks/verdict.ts';
+import type { LockProof } from '../../../engine/ports/task-completion.ts';
 import type { Registration } from '../../../engine/store/workers/workers.ts';
+import { taskRefusal } from '../../../engine/tasks/refusals.ts';
 import { callerOf } from '../caller-tasks.ts';
 import type { Services } from '../services.ts';
 import type { WeaveCall } from './protocol.ts';

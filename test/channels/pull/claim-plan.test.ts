@@ -87,7 +87,7 @@ test('every claimed task has one owner, with the token whose hash was stored', (
             .map(({ shareIndex }) => shareIndex);
           assert.deepEqual(indexes, [...indexes.keys()], 'shares of a channel are numbered without gaps');
         }
-        const tasks = slots.map(({ group, position }) => ({ group, position }) as FetchedTask);
+        const tasks = slots.map(({ group, position }) => ({ group, position, policy: {} }) as FetchedTask);
         const shared = shareOut(plan, tasks);
         for (const fetch of fetches) assert.equal(shared.get(fetch)?.length, fetch.maxTasks);
         const hashes = new Set(

@@ -7,10 +7,10 @@ import type { LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
 import type { FetchDemand } from '../../../channels/pull/dispatch/open-fetch.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { reportFailure } from '../../../engine/store/tasks/failure.ts';
 import { parkTasks } from '../../../engine/store/tasks/tasks.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
+import { reportFailure } from '../../support/task-calls.ts';
 import { clearTasks, counted, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 import type { CountedDatabase } from './parked-tasks.ts';
 
@@ -343,17 +343,7 @@ for (const target of testDatabases()) {
       await seedTasks(real);
       const [task] = await fetch();
       assert.ok(task);
-      await reportFailure(real, {
-        taskId: task.id,
-        workerId: 'w',
-        tokenHash: task.tokenHash,
-        retries: null,
-        retryTimeoutMs: 200,
-        defaultRetryTimeoutMs: 1,
-        errorMessage: 'x',
-        errorDetails: null,
-        incidentId: task.id,
-      });
+      await reportFailure(real, task.id, { retryTimeoutMs: 200 });
       const startedAt = performance.now();
       const [again] = await fetch();
       assert.equal(again?.retries, 2);

@@ -6,11 +6,11 @@ import { pullCodes } from '../../../channels/pull/codes.ts';
 import { hashToken } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { createPullTransport } from '../../../channels/pull/pull-transport.ts';
 import type { PullTransport } from '../../../channels/pull/pull-transport.ts';
-import type { TaskCompleted, TaskCompletion } from '../../../engine/ports/task-completion.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
 import { nativeCalls } from '../../support/native-calls.ts';
+import { taskCalls } from '../../support/task-calls.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 
 const MINUTE_MS = 60_000;
@@ -47,15 +47,11 @@ for (const target of testDatabases()) {
     let database: Database;
     let pull: PullTransport;
     let calls: ReturnType<typeof nativeCalls>;
-    const completions: TaskCompletion[] = [];
-    const completeTask = (completion: TaskCompletion): Promise<TaskCompleted> => {
-      completions.push(completion);
-      return Promise.resolve({
-        taskId: completion.taskId,
-        channel: 'score',
-        instanceId: 'i',
-        outcome: 'ACCEPTED',
-      });
+    const completions = [];
+    /** The intake's side: here it only keeps what it was asked. */
+    const submit = ({ settles: { taskId, workerId, lockToken, completionId, action } }) => {
+      completions.push({ taskId, workerId, lockToken, completionId, result: action.result });
+      return Promise.resolve({ kind: 'applied', task: { taskId, channel: 'score', instanceId: 'i' } });
     };
 
     before(async () => {
@@ -63,12 +59,7 @@ for (const target of testDatabases()) {
       pull = createPullTransport({
         database,
         settings: { externalTask: limits },
-        // The intake's side of the port: here it only keeps what it was asked.
-        completions: {
-          completeTask,
-          completeTasks: (many) => Promise.allSettled(many.map(completeTask)),
-          raiseBpmnError: () => Promise.reject(new Error('is not asked here')),
-        },
+        calls: taskCalls(database, submit),
         meter: silentMeter,
         log: silentLog,
         replicaId: 'here',

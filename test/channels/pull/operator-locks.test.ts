@@ -10,11 +10,11 @@ import { Circuits } from '../../../channels/pull/services/circuits.ts';
 import { ServiceRules } from '../../../channels/pull/services/service-rules.ts';
 import { TaskService, type TaskChange } from '../../../channels/pull/task-service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { reportFailure } from '../../../engine/store/tasks/failure.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testSettings } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
 import { nativeCalls } from '../../support/native-calls.ts';
+import { reportFailure, taskCalls } from '../../support/task-calls.ts';
 import { clearTasks, query, seedTasks, type Seed } from './parked-tasks.ts';
 
 const { externalTask: settings } = testSettings;
@@ -60,13 +60,11 @@ for (const target of testDatabases()) {
         tickMs: 60_000,
       });
       dispatcher.bind([{ name: 'score', deploymentId: 'dep-1' }]);
-      const notAsked = () => Promise.reject(new Error('is not asked here'));
-      const completions = { completeTask: notAsked, completeTasks: notAsked, raiseBpmnError: notAsked };
       locks = new TaskService({
         database,
         settings,
         dispatcher,
-        completions,
+        calls: taskCalls(database),
         services: new ServiceRules(
           database,
           dispatcher,
@@ -195,17 +193,7 @@ for (const target of testDatabases()) {
       test('to more retries opens a terminal task, closes its incident and wakes a fetch', async () => {
         const id = await seedOne({ retries: 1 });
         await lock(id);
-        await reportFailure(database, {
-          taskId: id,
-          workerId: 'w',
-          tokenHash: null,
-          retries: null,
-          retryTimeoutMs: null,
-          defaultRetryTimeoutMs: 60_000,
-          errorMessage: 'no',
-          errorDetails: null,
-          incidentId: randomUUID(),
-        });
+        await reportFailure(database, id, { message: 'no' });
         const demand = {
           channels: ['score'],
           access: { scope: null },

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { keepDiagnostic } from '../../../channels/pull/diagnostics.ts';
 import type { LockedTask } from '../../../channels/pull/dispatch/claim-plan.ts';
+import { boundedText } from '../../../engine/tasks/failure-text.ts';
 import { encodeFetchAnswer } from '../../../server/api/rest/tasks/task-json.ts';
 
 function taskOf(contentType: string, body: Uint8Array): LockedTask {
@@ -103,17 +103,17 @@ test('a diagnostic is never longer than its bound, well-formed, and says when it
   fc.assert(
     fc.property(fc.string({ unit: 'binary', maxLength: 400 }), fc.boolean(), (text, hasNul) => {
       const given = hasNul ? `\u0000${text}\ud83d` : text;
-      const kept = keepDiagnostic(given, 200);
-      assert.ok(kept.text.length <= 200);
-      assert.ok(kept.text.isWellFormed() && !kept.text.includes('\u0000'));
-      assert.equal(kept.isTruncated, given.length > 200);
-      const cut = /\[(\d+) more characters were cut\]$/.exec(kept.text)?.[1];
-      if (kept.isTruncated) assert.equal(kept.text.lastIndexOf(' [') + Number(cut), given.length);
+      const kept = boundedText(given, 200);
+      assert.ok(kept.length <= 200);
+      assert.ok(kept.isWellFormed() && !kept.includes('\u0000'));
+      assert.equal(kept.endsWith('more characters were cut]'), given.length > 200);
+      const cut = /\[(\d+) more characters were cut\]$/.exec(kept)?.[1];
+      if (kept.isTruncated) assert.equal(kept.lastIndexOf(' [') + Number(cut), given.length);
     }),
   );
 });
 
 test('a cut never splits a pair', () => {
-  const kept = keepDiagnostic('😀'.repeat(100), 141);
-  assert.doesNotMatch(kept.text, /\ufffd/);
+  const kept = boundedText('😀'.repeat(100), 141);
+  assert.doesNotMatch(kept, /\ufffd/);
 });

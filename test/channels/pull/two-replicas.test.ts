@@ -14,6 +14,7 @@ import { testSettings } from '../../server/fixture.ts';
 import { testDatabases } from '../../support/database.ts';
 import type { TestDatabase } from '../../support/database.ts';
 import { nativeCalls } from '../../support/native-calls.ts';
+import { taskCalls } from '../../support/task-calls.ts';
 import { noWrites } from '../../support/turn-writes.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 
@@ -105,12 +106,11 @@ for (const target of testDatabases()) {
       const waiting = fetch(target.name === 'postgresql' ? 1 : 0, { workerId: 'two' });
       // Its first look has found nothing, or it looks while the task is given back; in both cases it gets the task.
       await new Promise((resolve) => setTimeout(resolve, 200));
-      const notAsked = () => Promise.reject(new Error('is not asked here'));
       const tasks = new TaskService({
         database: first(),
         settings: testSettings.externalTask,
         dispatcher,
-        completions: { completeTask: notAsked, completeTasks: notAsked, raiseBpmnError: notAsked },
+        calls: taskCalls(first()),
         meter: silentMeter,
         log: silentLog,
       });

@@ -5,12 +5,12 @@ import { after, afterEach, before, describe, test } from 'node:test';
 import type { Connection, Database } from '../../../engine/store/driver/database.ts';
 import { withdrawDeliveries, withdrawInstances } from '../../../engine/store/instances/withdrawals.ts';
 import { poisonDeliveries } from '../../../engine/store/outbox/delivery.ts';
-import { reportFailure } from '../../../engine/store/tasks/failure.ts';
 import { fetchAndLock } from '../../../engine/store/tasks/fetch.ts';
-import { findReceipts } from '../../../engine/store/tasks/settle.ts';
-import { explainRefusal, parkTasks } from '../../../engine/store/tasks/tasks.ts';
+import { findReceipts } from '../../../engine/store/tasks/receipts.ts';
+import { parkTasks } from '../../../engine/store/tasks/tasks.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from '../../channels/pull/parked-tasks.ts';
 import { testDatabases } from '../../support/database.ts';
+import { reportFailure, verdictOf } from '../../support/task-calls.ts';
 
 async function lockOne(database: Database): Promise<void> {
   await fetchAndLock(database, {
@@ -21,7 +21,6 @@ async function lockOne(database: Database): Promise<void> {
     maxBodyBytes: 1e6,
     defaultLockDurationMs: 60_000,
     maxAttempts: null,
-    incidentIds: [],
   });
 }
 
@@ -68,7 +67,7 @@ for (const target of testDatabases()) {
         [kept, other].sort(),
       );
       assert.deepEqual(await query(database, 'SELECT id FROM incident WHERE resolved_at IS NULL'), []);
-      assert.equal(await explainRefusal(database, task, 'w', null), 'WITHDRAWN');
+      assert.equal(await verdictOf(database, task, 'w', null), 'WITHDRAWN');
     });
 
     test('withdrawing a poisoned delivery closes its incident, and no other', async () => {
@@ -104,7 +103,7 @@ for (const target of testDatabases()) {
       await withdrawDeliveries(database, [{ instanceId, idempotencyKey: 'a' }]);
       const [found] = await findReceipts(database, [id]);
       assert.deepEqual(
-        [found?.generation, found?.lockOwner, found?.outcome, found?.bodyHash],
+        [found?.generation, found?.lockOwner, found?.status, found?.bodyHash],
         [1, 'w', 'withdrawn', null],
       );
     });
@@ -125,7 +124,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(await rows('external_task'), [keptTask]);
       assert.deepEqual(await rows('outbox'), [keptRow]);
       assert.deepEqual(await openIncidents(), [{ kind: 'delivery-poisoned' }]);
-      assert.equal(await explainRefusal(database, locked, 'w', null), 'WITHDRAWN');
+      assert.equal(await verdictOf(database, locked, 'w', null), 'WITHDRAWN');
       assert.deepEqual(await withdrawInstances(database, [one, two]), []);
     });
 
@@ -162,7 +161,7 @@ for (const target of testDatabases()) {
           const [id = ''] = await seedOutbox(database, { instanceId, idempotencyKey: 'a' });
           assert.deepEqual(await during((relay) => parkTasks(relay, 1), withdraw(instanceId)), [id]);
           assert.deepEqual(await rows('external_task'), []);
-          assert.equal(await explainRefusal(database, id, 'w', null), 'WITHDRAWN');
+          assert.equal(await verdictOf(database, id, 'w', null), 'WITHDRAWN');
         });
 
         test(`withdrawing ${way} closes the incident of a row that is being poisoned (W2)`, async () => {
@@ -179,11 +178,7 @@ for (const target of testDatabases()) {
           const instanceId = randomUUID();
           const [taskId = ''] = await seedTasks(database, { instanceId, idempotencyKey: 'a' });
           await lockOne(database);
-          const failure = {
-            ...{ taskId, workerId: 'w', tokenHash: null, retries: 0, retryTimeoutMs: null },
-            ...{ defaultRetryTimeoutMs: 1, errorMessage: 'no', errorDetails: null, incidentId: randomUUID() },
-          };
-          await during((worker) => reportFailure(worker, failure), withdraw(instanceId));
+          await during((worker) => reportFailure(worker, taskId, { retries: 0 }), withdraw(instanceId));
           assert.deepEqual(await rows('external_task'), []);
           assert.deepEqual(await openIncidents(), []);
           assert.equal((await rows('incident')).length, 1);

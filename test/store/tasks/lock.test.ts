@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Connection, Database } from '../../../engine/store/driver/database.ts';
-import { extendLock, lockTask, noteProgress, unlockTask } from '../../../engine/store/tasks/lock.ts';
+import { extendLock, lockTask, noteProgress } from '../../../engine/store/tasks/lock.ts';
 import { clearTasks, query, seedTasks } from '../../channels/pull/parked-tasks.ts';
 import { testDatabases } from '../../support/database.ts';
 
@@ -58,7 +58,6 @@ for (const target of testDatabases()) {
       for (const stranger of strangers) {
         assert.equal(await extendLock(database, stranger, 1_000), null);
         assert.equal(await noteProgress(database, stranger, '1'), null);
-        assert.equal(await unlockTask(database, stranger), null);
       }
       assert.deepEqual(await query(database, 'SELECT xmin::text AS version FROM external_task'), before);
       await clearTasks(database);

@@ -14,8 +14,7 @@ import {
 } from '../../../engine/store/instances/withdrawals.ts';
 import { FIND_LOCKED_TASKS } from '../../../engine/store/services/gates.ts';
 import { ADJUST_TASK } from '../../../engine/store/tasks/adjust.ts';
-import { FIND_ATTEMPTS } from '../../../engine/store/tasks/attempts.ts';
-import { REPORT_FAILURE, REPORT_FAILURES } from '../../../engine/store/tasks/failure.ts';
+import { END_ATTEMPTS } from '../../../engine/store/tasks/end-attempts.ts';
 import {
   FETCH_AND_LOCK,
   FETCH_AND_LOCK_FAIRLY,
@@ -23,22 +22,17 @@ import {
   FETCH_AND_LOCK_WITHIN_LIMITS,
   NEXT_VISIBLE_AT,
 } from '../../../engine/store/tasks/fetch.ts';
-import { EXTEND_LOCK, LOCK_TASK, NOTE_PROGRESS, UNLOCK_TASK } from '../../../engine/store/tasks/lock.ts';
+import { EXTEND_LOCK, LOCK_TASK, NOTE_PROGRESS } from '../../../engine/store/tasks/lock.ts';
 import { DUE_LOST_LOCKS, NEXT_LOCK_EXPIRY } from '../../../engine/store/tasks/lost-locks.ts';
+import { FIND_RECEIPTS } from '../../../engine/store/tasks/receipts.ts';
 import {
-  FIND_RECEIPTS,
   GRACE_REJECTED_TASKS,
   HOLD_INSTANCES,
   LOCK_TASKS_FOR_COMPLETION,
+  READ_TASKS,
   TASK_EXISTS,
 } from '../../../engine/store/tasks/settle.ts';
-import {
-  DISCARD_TASK,
-  EXPLAIN_REFUSALS,
-  PARK_TASKS,
-  REARM_TASK,
-  RELEASE_LOCKS,
-} from '../../../engine/store/tasks/tasks.ts';
+import { DISCARD_TASK, PARK_TASKS, RELEASE_LOCKS } from '../../../engine/store/tasks/tasks.ts';
 import { COUNT_OPEN_TASKS, COUNT_TERMINAL_TASKS } from '../../../engine/store/tasks/topics.ts';
 import { testDatabases } from '../../support/database.ts';
 import { planOf, seededRows } from '../plan-of.ts';
@@ -70,12 +64,12 @@ const seedsOf = (rows: number): readonly string[] => [
 
 const ID = 'gen_random_uuid()';
 const IDS = `ARRAY[${ID}, ${ID}]`;
-const FAILURES = `(${IDS}, '{w,w}', '{NULL,NULL}', '{NULL,1}', '{NULL,5}', '{1000,1000}', '{e,e}', '{NULL,NULL}', ${IDS})`;
+const ENDS = `(${IDS}${", '{NULL,NULL}'".repeat(35)})`;
 const MIGRATED = `(${IDS}, '{a,b}', '{d,d}', '{1,1}', '{p,p}', '{e,e}', '{"{}","{}"}')`;
 const CLAIM_VALUES = `'{}', 1000000, 30000, '{c0,c1}', '{dep-0,dep-1}', '{5,5}', '{0,0}', '{1,2}', '{w,w}',
   '{"\\\\x01","\\\\x02"}', '{NULL,NULL}', '{0,1}', '{0,0}', '{0,1}'`;
 const CLAIM = `(${CLAIM_VALUES})`;
-const CLAIM_IN_FULL = `(${CLAIM_VALUES}, '{0,0}', '{1,1}', '{1000,NULL}', '{NULL,1}', 3, ${IDS})`;
+const CLAIM_IN_FULL = `(${CLAIM_VALUES}, '{0,0}', '{1,1}', '{1000,NULL}', '{NULL,1}', 3)`;
 
 const LIMITED = `${CLAIM_IN_FULL.slice(0, -1)}, '{0,1}', '{3,NULL}'`;
 
@@ -83,12 +77,11 @@ const LIMITED = `${CLAIM_IN_FULL.slice(0, -1)}, '{0,1}', '{3,NULL}'`;
 const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [PARK_TASKS, '(100)', ['outbox_due', 'outbox_pkey']],
   [FETCH_AND_LOCK, CLAIM, ['external_task_fetch', 'Tid Scan']],
-  [FETCH_AND_LOCK_IN_FULL, CLAIM_IN_FULL, ['external_task_fetch', 'external_task_pkey']],
+  [FETCH_AND_LOCK_IN_FULL, CLAIM_IN_FULL, ['external_task_fetch', 'Tid Scan']],
   [FETCH_AND_LOCK_WITHIN_LIMITS, `${LIMITED})`, ['external_task_fetch']],
   [FETCH_AND_LOCK_FAIRLY, `${LIMITED}, '{k,""}')`, ['external_task_fetch', 'external_task_fair']],
   [FIND_LOCKED_TASKS, `('{c0,c1}', '{dep-0,dep-1}')`, ['external_task_fetch']],
   [EXTEND_LOCK, `(${ID}, 'w', '\\x01', 1000)`, ['external_task_pkey']],
-  [UNLOCK_TASK, `(${ID}, 'w', NULL)`, ['external_task_pkey']],
   [NOTE_PROGRESS, `(${ID}, 'w', '\\x01', '1')`, ['external_task_pkey']],
   [LOCK_TASK, `(${ID}, 'w', '\\x01', 1000, NULL)`, ['external_task_pkey']],
   [ADJUST_TASK, `(${ID}, 0, 1, NULL, ${ID})`, ['external_task_pkey', 'incident_instance']],
@@ -96,15 +89,12 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [COUNT_TERMINAL_TASKS, '(100)', ['external_task_terminal']],
   [NEXT_VISIBLE_AT, `('{c0,c1}', '{dep-0,dep-1}', '{0,1}')`, ['external_task_fetch']],
   [RELEASE_LOCKS, `(${IDS}, '{"\\\\x01","\\\\x02"}')`, ['external_task_pkey']],
-  [REPORT_FAILURE, FAILURES, ['external_task_pkey']],
-  [REPORT_FAILURES, FAILURES, ['external_task_pkey']],
-  [EXPLAIN_REFUSALS, `(${IDS})`, ['external_task_pkey', 'receipt_pkey']],
-  [REARM_TASK, `(${ID}, 3)`, ['external_task_failed', 'incident_instance']],
+  [END_ATTEMPTS, ENDS, ['external_task_pkey', 'incident_instance']],
+  [READ_TASKS, `(${IDS})`, ['external_task_pkey']],
   [DISCARD_TASK, `(${ID})`, ['external_task_pkey', 'incident_instance']],
   [LOCK_TASKS_FOR_COMPLETION, `(${IDS}, ${IDS})`, ['external_task_pkey']],
   [TASK_EXISTS, `(${IDS})`, ['external_task_pkey']],
   [FIND_RECEIPTS, `(${IDS})`, ['receipt_pkey', 'task_attempt_pkey', 'policy_block_pkey']],
-  [FIND_ATTEMPTS, `(${IDS})`, ['task_attempt_pkey', 'policy_block_pkey']],
   [DUE_LOST_LOCKS, '(200)', ['external_task_expiry']],
   [NEXT_LOCK_EXPIRY, '', ['external_task_expiry']],
   [GRACE_REJECTED_TASKS, `(${IDS}, 1000)`, ['external_task_pkey']],

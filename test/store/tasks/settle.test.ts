@@ -5,17 +5,16 @@ import type { Database } from '../../../engine/store/driver/database.ts';
 import { writeTurns } from '../../../engine/store/instances/writes.ts';
 import { fetchAndLock } from '../../../engine/store/tasks/fetch.ts';
 import type { FetchResult } from '../../../engine/store/tasks/fetch.ts';
+import { findReceipts, type Receipt } from '../../../engine/store/tasks/receipts.ts';
 import {
-  findReceipts,
   graceRejectedTasks,
   holdInstances,
   lockTasksForCompletion,
   taskExists,
 } from '../../../engine/store/tasks/settle.ts';
-import type { Receipt } from '../../../engine/store/tasks/settle.ts';
-import { explainRefusal } from '../../../engine/store/tasks/tasks.ts';
 import { clearTasks, query, seedTasks } from '../../channels/pull/parked-tasks.ts';
 import { testDatabases } from '../../support/database.ts';
+import { verdictOf } from '../../support/task-calls.ts';
 import { noWrites } from '../../support/turn-writes.ts';
 
 function fetchOne(database: Database, exceptIds: readonly string[] = []): Promise<FetchResult> {
@@ -27,7 +26,6 @@ function fetchOne(database: Database, exceptIds: readonly string[] = []): Promis
     maxBodyBytes: 1e6,
     defaultLockDurationMs: 60_000,
     maxAttempts: null,
-    incidentIds: [],
   });
 }
 
@@ -69,7 +67,7 @@ for (const target of testDatabases()) {
         await writeTurns(connection, { ...noWrites, taskIds: [id], receipts: [receipt(id)] });
       });
       assert.deepEqual(await taskExists(database, [id]), new Set());
-      assert.equal((await findReceipts(database, [id]))[0]?.outcome, 'completed');
+      assert.equal((await findReceipts(database, [id]))[0]?.status, 'completed');
     });
 
     test('a lock that expired is not current, nor is one that was never taken', async () => {
@@ -106,7 +104,7 @@ for (const target of testDatabases()) {
       await writeTurns(database, { ...noWrites, receipts: [later] });
       const found = await findReceipts(database, [id, randomUUID()]);
       assert.deepEqual(
-        found.map(({ generation, outcome }) => [generation, outcome]),
+        found.map(({ generation, status }) => [generation, status]),
         [
           [2, 'rejected'],
           [1, 'completed'],
@@ -131,7 +129,7 @@ for (const target of testDatabases()) {
       assert.ok((await left()) > 50_000);
       assert.equal(await graceRejectedTasks(database, [id], 120_000), 1);
       assert.ok((await left()) > 110_000);
-      assert.equal(await explainRefusal(database, id, 'w', Buffer.alloc(32, 1)), 'HOLDS_LOCK');
+      assert.equal(await verdictOf(database, id, 'w', Buffer.alloc(32, 1)), 'HOLDS_LOCK');
     });
 
     test('a held instance is not fetched from, and what was let go is counted per channel', async () => {

@@ -2,20 +2,14 @@ import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, test } from 'node:test';
 import fc from 'fast-check';
+import { byNoWorker } from '../../../engine/ports/task-completion.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { reportFailure } from '../../../engine/store/tasks/failure.ts';
-import type { TaskFailure } from '../../../engine/store/tasks/failure.ts';
 import { fetchAndLock, nextVisibleAt } from '../../../engine/store/tasks/fetch.ts';
 import type { FetchRequest, FetchResult } from '../../../engine/store/tasks/fetch.ts';
-import {
-  discardTask,
-  explainRefusal,
-  parkTasks,
-  rearmTask,
-  releaseLocks,
-} from '../../../engine/store/tasks/tasks.ts';
+import { discardTask, parkTasks, releaseLocks } from '../../../engine/store/tasks/tasks.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from '../../channels/pull/parked-tasks.ts';
 import { testDatabases } from '../../support/database.ts';
+import { reportFailure, taskCalls, verdictOf } from '../../support/task-calls.ts';
 
 const hash = (fill: number): Buffer => Buffer.alloc(32, fill);
 
@@ -68,7 +62,6 @@ for (const target of testDatabases()) {
         maxBodyBytes: 1e6,
         defaultLockDurationMs: 1_000,
         maxAttempts: null,
-        incidentIds: [],
         ...options,
       });
     }
@@ -102,20 +95,7 @@ for (const target of testDatabases()) {
       await fc.assert(property, { numRuns: 30 });
     });
 
-    function failure(taskId: string, changes: Partial<TaskFailure> = {}): TaskFailure {
-      return {
-        taskId,
-        workerId: 'w0',
-        tokenHash: null,
-        retries: null,
-        retryTimeoutMs: null,
-        defaultRetryTimeoutMs: 10_000,
-        errorMessage: 'downstream 500',
-        errorDetails: null,
-        incidentId: randomUUID(),
-        ...changes,
-      };
-    }
+    const fail = (id, changes) => reportFailure(database, id, { workerId: 'w0', ...changes });
 
     const row = async (id: string): Promise<Record<string, unknown> | undefined> =>
       (
@@ -320,19 +300,7 @@ for (const target of testDatabases()) {
     test('a failure spends one retry and defers the next fetch', async () => {
       const [id = ''] = await seedTasks(database);
       await fetchOne();
-      const failed = await reportFailure(database, failure(id));
-      assert.deepEqual(
-        { ...failed, instanceId: null },
-        {
-          taskId: id,
-          channel: 'score',
-          deploymentId: 'dep-1',
-          instanceId: null,
-          retries: 2,
-          isTerminal: false,
-          delayMs: 10_000,
-        },
-      );
+      assert.deepEqual(await fail(id), { retries: 2, isTerminal: false, delayMs: 10_000 });
       assert.deepEqual(await row(id), {
         state: 'open',
         retries: 2,
@@ -341,14 +309,14 @@ for (const target of testDatabases()) {
         last_error: 'downstream 500',
         later: true,
       });
-      assert.equal(await reportFailure(database, failure(id)), null, 'the lock is gone');
+      await assert.rejects(fail(id), { code: 'SUTRA.EXTERNAL_TASK.LOCK_LOST' });
     });
 
     test('a failure takes its delay from the call, then from the policy of the task', async () => {
       const ids = await seedTasks(database, { count: 2, policy: { retryTimeoutMs: 7_000 } });
       await claim([{ channels: ['score'], count: 2 }]);
-      assert.equal((await reportFailure(database, failure(ids[0] ?? '')))?.delayMs, 7_000);
-      assert.equal((await reportFailure(database, failure(ids[1] ?? '', { retryTimeoutMs: 0 })))?.delayMs, 0);
+      assert.equal((await fail(ids[0] ?? ''))?.delayMs, 7_000);
+      assert.equal((await fail(ids[1] ?? '', { retryTimeoutMs: 0 }))?.delayMs, 0);
     });
 
     for (const [title, budget, retries] of [
@@ -359,7 +327,7 @@ for (const target of testDatabases()) {
       test(`${title} makes the task terminal, with an incident, until it is re-armed`, async () => {
         const [id = ''] = await seedTasks(database, { retries: budget });
         await fetchOne();
-        const failed = await reportFailure(database, failure(id, { retries, retryTimeoutMs: 0 }));
+        const failed = await fail(id, { retries, retryTimeoutMs: 0 });
         assert.equal(failed?.isTerminal, true);
         assert.deepEqual((await fetchOne()).tasks, []);
         const open = `SELECT kind, subject_id AS subject, code, message FROM incident WHERE resolved_at IS NULL`;
@@ -371,10 +339,11 @@ for (const target of testDatabases()) {
             message: 'downstream 500',
           },
         ]);
-        assert.equal(await explainRefusal(database, id, 'w0', null), 'TERMINAL');
-        assert.equal((await rearmTask(database, id, 2))?.channel, 'score');
+        assert.equal(await verdictOf(database, id, 'w0', null), 'TERMINAL');
+        const rearm = () => taskCalls(database).call(byNoWorker(id, { kind: 'rearm', retries: 2 }));
+        assert.equal((await rearm()).channel, 'score');
         assert.deepEqual(await query(database, open), []);
-        assert.equal(await rearmTask(database, id, 2), null);
+        await assert.rejects(rearm(), { code: 'SUTRA.EXTERNAL_TASK.NOT_TERMINAL' });
         const { tasks } = await fetchOne();
         assert.deepEqual(
           tasks.map((task) => [task.generation, task.retries]),
@@ -386,10 +355,10 @@ for (const target of testDatabases()) {
     test('a discarded task leaves a withdrawal receipt and no incident', async () => {
       const [id = ''] = await seedTasks(database, { retries: 1 });
       await fetchOne();
-      await reportFailure(database, failure(id));
+      await fail(id);
       assert.equal((await discardTask(database, id))?.channel, 'score');
       assert.equal(await discardTask(database, id), null);
-      assert.equal(await explainRefusal(database, id, 'w0', null), 'WITHDRAWN');
+      assert.equal(await verdictOf(database, id, 'w0', null), 'WITHDRAWN');
       assert.deepEqual(await query(database, 'SELECT id FROM incident WHERE resolved_at IS NULL'), []);
     });
 
@@ -412,14 +381,12 @@ for (const target of testDatabases()) {
           const [id = ''] = await seedTasks(database);
           await fetchOne();
           if (change !== null) await query(database, change);
-          assert.equal(await explainRefusal(database, id, workerId, tokenHash), verdict);
-          const failed = await reportFailure(database, failure(id, { workerId, tokenHash }));
-          assert.equal(failed !== null, verdict === 'HOLDS_LOCK');
+          assert.equal(await verdictOf(database, id, workerId, tokenHash), verdict);
         });
       }
 
       test('a task that never was: NOT_FOUND', async () => {
-        assert.equal(await explainRefusal(database, randomUUID(), 'w0', null), 'NOT_FOUND');
+        assert.equal(await verdictOf(database, randomUUID(), 'w0', null), 'NOT_FOUND');
       });
     });
   });

@@ -7,10 +7,10 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { PullCode } from '../../../../channels/pull/codes.ts';
 import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
-import type { Failure, LockProof } from '../../../../channels/pull/task-service.ts';
+import type { Failure } from '../../../../channels/pull/task-service.ts';
 import { mergeContext, type Context } from '../../../../definitions/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
-import type { TaskBpmnError, TaskCompletion } from '../../../../engine/ports/task-completion.ts';
+import type { LockProof, TaskBpmnError, TaskCompletion } from '../../../../engine/ports/task-completion.ts';
 import { readTaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
 import { readTaskErrors } from '../../../../engine/store/queries/compat-tasks.ts';
 import { authorizeRepair, requireTask, tasksFor, type CallerTasks } from '../../caller-tasks.ts';

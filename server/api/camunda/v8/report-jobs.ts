@@ -13,10 +13,10 @@ import {
   durationViolation,
   nameViolation,
 } from '../../../../channels/pull/task-limits.ts';
-import type { LockProof } from '../../../../channels/pull/task-service.ts';
+import type { LockProof } from '../../../../engine/ports/task-completion.ts';
 import { readTaskHolder, type TaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
-import { taskRefusal } from '../../../../engine/store/tasks/verdict.ts';
 import { isRegistrationId } from '../../../../engine/store/workers/registration-id.ts';
+import { taskRefusal } from '../../../../engine/tasks/refusals.ts';
 import { authorizeRepair, callerOf, requireTask, tasksFor } from '../../caller-tasks.ts';
 import { noContent } from '../../http/answer.ts';
 import type { BodyReader, Method, Route } from '../../http/route.ts';

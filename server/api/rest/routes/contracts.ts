@@ -7,8 +7,8 @@ import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { TaskResolution } from '../../../../engine/ports/task-completion.ts';
 import { mustRaiseFormat } from '../../../../engine/store/format/format.ts';
 import { blockInstance, readBlock } from '../../../../engine/store/instances/blocks.ts';
-import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tasks/attempts.ts';
 import { workerIdOf } from '../../../../engine/store/tasks/lock-owner.ts';
+import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tasks/receipts.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { instanceParams } from '../path-parameters.ts';
@@ -68,13 +68,16 @@ function outcomeOf(body: z.output<typeof resolveRequest>): TaskResolution['outco
   if (code !== null) {
     if (result !== null) throw invalidField('errorCode', 'and a result exclude each other; send one of them');
     return {
-      bpmnError: { code, message, variables: given === null ? null : Buffer.from(toPlainJson(given)) },
+      kind: 'bpmnError',
+      code,
+      message,
+      variables: given === null ? null : Buffer.from(toPlainJson(given)),
     };
   }
   if (message !== null || given !== null)
     throw invalidField(message === null ? 'variables' : 'errorMessage', 'is given without errorCode');
   if (result === null) throw invalidField('result', 'is required, unless resultBase64 or errorCode is given');
-  return { result };
+  return { kind: 'completed', result };
 }
 
 function blockRoute({ database, instances }: Deps): RestRoute {

@@ -232,7 +232,8 @@ export class StreamSocket implements Movable {
     { taskId, lockToken }: { readonly taskId: string; readonly lockToken: string },
     refusal: EngineError,
   ): void {
-    this.#send({ type: 'cancel', taskId, lockToken, code: refusal.code });
+    const attributes = { reason: refusal.attributes['reason'] };
+    this.#send({ type: 'cancel', taskId, lockToken, code: refusal.code, attributes });
   }
 
   #reject(error: unknown): void {

@@ -1,19 +1,16 @@
 /** A worker reports how its work ended: completed, failed, or in a BPMN error; for one task or for many. */
 import { z } from 'zod';
 import { invalidField } from '../../../../channels/pull/task-limits.ts';
-import {
-  MAX_MESSAGE_LENGTH,
-  type Failure,
-  type FailureOutcome,
-} from '../../../../channels/pull/task-service.ts';
+import type { Failure, FailureOutcome } from '../../../../channels/pull/task-service.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import {
   FAILURE_KINDS,
   type FailureKind,
-  type TaskCompleted,
+  type TaskAnswer,
   type TaskCompletion,
   type TaskReceipt,
 } from '../../../../engine/ports/task-completion.ts';
+import { MAX_MESSAGE_LENGTH } from '../../../../engine/tasks/failure-text.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
@@ -67,7 +64,7 @@ function completionRoutes(deps: Deps): readonly RestRoute[] {
     completionId: given.completionId,
     result: resultOf(given),
   });
-  const viewOf = (completed: TaskCompleted): unknown => outcomeView(completed, 'COMPLETED');
+  const viewOf = (completed: TaskAnswer): unknown => outcomeView(completed, 'COMPLETED');
   return [
     defineRoute({
       ...workerCall('{id}/complete', 'completeTask'),
@@ -107,7 +104,7 @@ function completionRoutes(deps: Deps): readonly RestRoute[] {
 
 /** @param usual the status when the instance has received the outcome */
 function outcomeView(
-  { taskId: id, channel, instanceId, outcome, receipt }: TaskCompleted,
+  { taskId: id, channel, instanceId, outcome, receipt }: TaskAnswer,
   usual: string,
 ): unknown {
   if (receipt === undefined) return { taskId: id, channel, instanceId, status: usual, outcome };

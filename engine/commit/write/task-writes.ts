@@ -1,0 +1,58 @@
+/** What a batch writes for the attempts that it has ended, and to the runs whose steps they are. */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { outcomeOf } from '../../ports/task-completion.ts';
+import { RESOLVE_WITHDRAWN_INCIDENTS } from '../../store/instances/withdrawals.ts';
+import { lockRuns, updateRuns } from '../../store/runs/runs.ts';
+import { endSteps, reopenStep, type EndedStep } from '../../store/runs/steps.ts';
+import { endAttempts } from '../../store/tasks/end-attempts.ts';
+import { upgradeTask } from '../../store/tasks/replay.ts';
+import type { AttemptEnd } from '../../tasks/end-attempt.ts';
+
+/** To be sent before the withdrawals, holds and blocks of the batch, which have the last word on a task. */
+export function writeEnds(runner: StatementRunner, ends: readonly AttemptEnd[]): Promise<unknown>[] {
+  const writes: Promise<unknown>[] = [];
+  if (ends.some(({ next, attempt }) => next !== 'done' || attempt !== null))
+    writes.push(endAttempts(runner, ends));
+  // A person is behind each of these, so they come singly.
+  for (const { call, facts } of ends) {
+    const { action, taskId } = call;
+    if (action.kind === 'rearm' && action.replay?.upgrade)
+      writes.push(upgradeTask(runner, taskId, action.replay.upgrade));
+    if (action.kind === 'resolve')
+      writes.push(runner.run(RESOLVE_WITHDRAWN_INCIDENTS, [[facts.instanceId], [taskId]]));
+  }
+  return writes;
+}
+
+/**
+ * To be sent behind the writes of the tasks. Resolves to the number of tasks that became fetchable, by channel.
+ * Null: no turn concerns a run.
+ */
+export function writeRuns(
+  runner: StatementRunner,
+  ends: readonly AttemptEnd[],
+): Promise<ReadonlyMap<string, number>> | null {
+  const ofRuns = ends.filter(({ task }) => task?.terms?.isStep === true);
+  const ended = ofRuns.flatMap(endedStepOf);
+  const reopened = ofRuns.filter(({ call }) => call.action.kind === 'rearm').map(({ facts }) => facts);
+  if (ended.length + reopened.length === 0) return null;
+  const runIds = [
+    ...new Set([...ended.map(({ runId }) => runId), ...reopened.map(({ instanceId }) => instanceId)]),
+  ];
+  const writes = Promise.all([
+    lockRuns(runner, runIds),
+    Promise.all(reopened.map(({ taskId }) => reopenStep(runner, taskId))),
+    endSteps(runner, ended),
+    updateRuns(runner, runIds),
+  ]);
+  return writes.then(([, , released]) => released);
+}
+
+function endedStepOf({ task, next, call }: AttemptEnd): EndedStep | [] {
+  if (task === undefined || (next !== 'done' && next?.isTerminal !== true)) return [];
+  const step = { id: task.id, runId: task.instanceId, attempts: task.generation };
+  // A result that exhausts its step was refused, and may hold a secret.
+  if (next !== 'done') return { outcome: 'EXHAUSTED', result: null, ...step };
+  const outcome = outcomeOf(call);
+  return { outcome: 'SUCCEEDED', result: outcome?.kind === 'completed' ? outcome.result : null, ...step };
+}

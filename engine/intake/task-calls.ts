@@ -1,0 +1,158 @@
+/**
+ * Carries calls on tasks to `endAttempt`, and its decisions to the database, by the cheapest way that can commit them.
+ *
+ * C1 A decision that concerns only the task is one statement, which holds only if the row is still as it was judged. The
+ *    row is the one that this replica handed out, if it remembers it, and is read otherwise.
+ * C2 Every other call is a turn, which locks the row and decides again. So is one whose statement did not hold.
+ * C3 A call that is refused fails no other.
+ */
+import { EngineError } from '../../base/engine-error.ts';
+import { InvariantError } from '../../base/invariant-error.ts';
+import type { RowCache } from '../commit/read/row-cache.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import {
+  byNoWorker,
+  type HandedTask,
+  type TaskAnswer,
+  type TaskCall,
+  type TaskCallPort,
+} from '../ports/task-completion.ts';
+import { endAttempts } from '../store/tasks/end-attempts.ts';
+import { readTasks } from '../store/tasks/settle.ts';
+import { endAttempt, type AttemptEnd, type Decision, type EndRules } from '../tasks/end-attempt.ts';
+import { knownTask, mayRepeat, withReceipts } from '../tasks/known-tasks.ts';
+import type { RetryDefaults } from '../tasks/next-attempt.ts';
+import { keepsAttempt } from '../tasks/receipts.ts';
+import { busyError } from '../turns/turn-answers.ts';
+import type { SubmitTurn, TurnAnswer } from '../turns/turn.ts';
+
+export interface TaskCallsOptions {
+  readonly database: StatementRunner;
+  readonly remembered: RowCache;
+  readonly retryDefaults: RetryDefaults;
+  readonly submit: SubmitTurn;
+}
+
+type Answers = Map<TaskCall, TurnAnswer>;
+
+export class TaskCalls implements TaskCallPort {
+  readonly #options: TaskCallsOptions;
+
+  constructor(options: TaskCallsOptions) {
+    this.#options = options;
+  }
+
+  handedOut(workerId: string, tasks: readonly HandedTask[]): void {
+    this.#options.remembered.handedOut(workerId, tasks);
+  }
+
+  call(call: TaskCall): Promise<TaskAnswer> {
+    return this.#answer(call, mayNeedNoTurn(call) ? this.#withoutTurn([call]) : null, this.#shardOf(call));
+  }
+
+  /** Through one shard: they share commits, and never contend for an instance that several of them reach. */
+  callMany(calls: readonly TaskCall[]): Promise<readonly PromiseSettledResult<TaskAnswer>[]> {
+    const answers = calls.every(mayNeedNoTurn) ? this.#withoutTurn(calls) : null;
+    const shardKey = calls[0] === undefined ? '' : this.#shardOf(calls[0]);
+    return Promise.allSettled(calls.map((call) => this.#answer(call, answers, shardKey)));
+  }
+
+  async settleLostLock(taskId: string): Promise<TaskAnswer | 'gone' | 'busy'> {
+    const answer = await this.#turn(byNoWorker(taskId, { kind: 'lockLost' }), taskId);
+    return answer.kind === 'gone' || answer.kind === 'busy' ? answer.kind : taskAnswerOf(taskId, answer);
+  }
+
+  /** The task's instance, if it is known. In two batches, tasks of one instance would keep finding it locked. */
+  #shardOf({ taskId }: TaskCall): string {
+    return this.#options.remembered.instanceOf(taskId) ?? taskId;
+  }
+
+  async #answer(call: TaskCall, answers: Promise<Answers> | null, shardKey: string): Promise<TaskAnswer> {
+    const answer = answers === null ? undefined : (await answers).get(call);
+    return taskAnswerOf(call.taskId, answer ?? (await this.#turn(call, shardKey)));
+  }
+
+  #turn(call: TaskCall, shardKey: string): Promise<TurnAnswer> {
+    const settles = { kind: 'task', ...call } as const;
+    return this.#options.submit({ shardKey, dedup: null, settles, targets: [], isBroadcast: false });
+  }
+
+  /** Never rejects. A call that has no answer needs a turn. */
+  async #withoutTurn(calls: readonly TaskCall[]): Promise<Answers> {
+    const { database, remembered } = this.#options;
+    const answers: Answers = new Map();
+    try {
+      const guesses = calls.flatMap((call) => {
+        const task = remembered.takeTask(call.taskId);
+        // An attempt's row needs the database's time.
+        if (task === undefined || keepsAttempt(task, call)) return [];
+        return endAttempt({ task, receipts: [] }, call, this.#rules(NaN));
+      });
+      await this.#write(guesses, answers);
+      const left = calls.filter((call) => !answers.has(call));
+      if (left.length === 0) return answers;
+      const rows = await readTasks(
+        database,
+        left.map(({ taskId }) => taskId),
+      );
+      const known = await withReceipts(database, rows, left, mayRepeat);
+      const rules = this.#rules(rows[0]?.readMs ?? NaN);
+      const decisions = left.map((call) => {
+        const decision = endAttempt(knownTask(known, call.taskId), call, rules);
+        if (decision.kind !== 'end' && decision.kind !== 'invalid') answers.set(call, decision);
+        return decision;
+      });
+      await this.#write(decisions, answers);
+    } catch (error) {
+      // Any other error is the database's refusal of a statement, perhaps for one call. Turns find out which.
+      if (error instanceof EngineError)
+        for (const call of calls) if (!answers.has(call)) answers.set(call, { kind: 'refused', error });
+    }
+    return answers;
+  }
+
+  async #write(decisions: readonly Decision[], answers: Answers): Promise<void> {
+    const ends = decisions.filter(concernsOnlyTask);
+    if (ends.length === 0) return;
+    const written = await endAttempts(this.#options.database, ends);
+    for (const { call, facts } of ends)
+      if (written.has(call.taskId)) answers.set(call, { kind: 'applied', instances: [], task: facts });
+  }
+
+  #rules(nowMs: number): EndRules {
+    return {
+      nowMs,
+      retryDefaults: this.#options.retryDefaults,
+      planCompletion: noOutcome,
+      models: NO_MODELS,
+    };
+  }
+}
+
+const NO_MODELS: EndRules['models'] = new Map();
+
+function noOutcome(): never {
+  throw new InvariantError('an outcome was decided without a turn');
+}
+
+function mayNeedNoTurn({ action }: TaskCall): boolean {
+  if (action.kind === 'rearm') return action.replay === undefined;
+  return action.kind === 'failed' || action.kind === 'unlocked';
+}
+
+/** A run must hear that its step turns terminal or opens again, and the timer loop of a boundary event that is due. */
+function concernsOnlyTask(decision: Decision): decision is AttemptEnd {
+  if (decision.kind !== 'end' || decision.next === 'done' || decision.next === null) return false;
+  const { task, isTerminal, isCaught } = decision.next;
+  if (task.terms?.isStep === true && (isTerminal || task.state === 'failed')) return false;
+  return decision.plan.settlesOnly && !isCaught;
+}
+
+/** @throws EngineError of a call that was refused, or whose rows stayed locked */
+function taskAnswerOf(taskId: string, answer: TurnAnswer): TaskAnswer {
+  if (answer.kind === 'refused') throw answer.error;
+  if (answer.kind === 'busy') throw busyError(taskId);
+  if (!('task' in answer) || answer.task === null)
+    throw new InvariantError(`the end of task ${taskId} was answered ${answer.kind} without its task`);
+  return { outcome: answer.kind === 'duplicate' ? 'DUPLICATE' : 'ACCEPTED', ...answer.task };
+}

@@ -1,0 +1,157 @@
+/**
+ * Writes what `engine/tasks/end-attempt.ts` has decided. It has no rule of its own. Only a task that is done is deleted
+ * elsewhere, in the statement that writes its instance.
+ *
+ * E1 A task changes only if its row is still as it was judged, by the database's clock. Its attempt, its incident and the
+ *    timer of its boundary event are written in the same statement, or not at all.
+ * E2 It waits for no task. A turn locks tasks in an order of its own, so waiting could deadlock with it.
+ * E3 An attempt has one row, which never changes. A second one for it is a write conflict, and its turn is judged again.
+ */
+import { newId } from '../../../base/new-id.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
+import { RowParameters } from '../driver/row-parameters.ts';
+import type { Attempt } from './receipts.ts';
+import type { TaskRecord } from './settle.ts';
+import { terminalTasks } from './terminal.ts';
+
+/** A task that stays, and has no lock any more. */
+export interface TaskChange {
+  /** As it was judged. */
+  readonly task: TaskRecord;
+  readonly isTerminal: boolean;
+  readonly retries: number;
+  /** The attempt counts for the backoff. */
+  readonly isFailure: boolean;
+  readonly lostLocks: number;
+  /** Until the next attempt, counted from the expiry if the lock was lost. Null: the task returns to its old place. */
+  readonly delayMs: number | null;
+  /** Null: the last error and its details stay. */
+  readonly message: string | null;
+  readonly details: string | null;
+  /** Null: nobody is alerted. */
+  readonly incidentCode: string | null;
+  /** The call's boundary event takes the place of the incident. */
+  readonly isCaught: boolean;
+}
+
+const CHANGES = new RowParameters<TaskChange & { readonly endedAt: Date | undefined }>({
+  id: ['uuid', ({ task }) => task.id],
+  was_generation: ['integer', ({ task }) => task.generation],
+  was_owner: ['text', ({ task }) => task.lockOwner],
+  was_token_hash: ['bytea', ({ task }) => task.lockTokenHash],
+  was_lock_current: ['boolean', ({ task }) => task.isLockCurrent],
+  was_state: ['text', ({ task }) => task.state],
+  was_retries: ['integer', ({ task }) => task.retries],
+  was_policy: ['jsonb', ({ task }) => JSON.stringify(task.policy)],
+  is_terminal: ['boolean', (row) => row.isTerminal],
+  retries: ['integer', (row) => row.retries],
+  is_failure: ['boolean', (row) => row.isFailure],
+  lost_locks: ['integer', (row) => row.lostLocks],
+  // The delay counts from the time that the worker's receipt has.
+  ended_at: ['timestamptz', (row) => row.endedAt?.toISOString() ?? null],
+  delay_ms: ['double precision', (row) => row.delayMs],
+  message: ['text', (row, cipher) => cipher.seal(row.message, row.task.id)],
+  details: ['text', (row, cipher) => cipher.seal(row.details, row.task.id)],
+  incident_id: ['uuid', (row) => (row.incidentCode === null ? null : newId())],
+  incident_code: ['text', (row) => row.incidentCode],
+  is_caught: ['boolean', (row) => row.isCaught],
+});
+
+const ATTEMPTS = new RowParameters<Attempt>({
+  task_id: ['uuid', (row) => row.taskId],
+  generation: ['integer', (row) => row.generation],
+  status: ['text', (row) => row.status],
+  tenant: ['text', (row) => row.tenant],
+  module: ['text', (row) => row.module],
+  channel: ['text', (row) => row.channel],
+  instance_id: ['uuid', (row) => row.instanceId],
+  lock_owner: ['text', (row) => row.lockOwner],
+  token_hash: ['bytea', (row) => row.tokenHash],
+  completion_id: ['text', (row) => row.completionId],
+  body_hash: ['bytea', (row, cipher) => cipher.seal(row.bodyHash, row.taskId)],
+  reason_code: ['text', (row) => row.reasonCode],
+  error_code: ['text', (row) => row.errorCode],
+  outcome: ['text', (row) => row.outcome],
+  error: ['text', (row, cipher) => cipher.seal(row.error, row.taskId)],
+  retries: ['integer', (row) => row.retries],
+  ended_at: ['timestamptz', (row) => row.endedAt.toISOString()],
+});
+
+const COLUMNS = `task_id, generation, status, tenant, module, channel, instance_id, lock_owner, token_hash, completion_id,
+  body_hash, reason_code, error_code, outcome, error, retries, ended_at`;
+
+const inserting = (before: number): string => `
+INSERT INTO task_attempt (${COLUMNS})
+SELECT ${COLUMNS}
+FROM ${ATTEMPTS.text('many', before).rows} AS a`;
+
+/** For attempts whose tasks have all gone. */
+export const INSERT_ATTEMPTS: Statement = { name: 'insert_attempts', text: inserting(0) };
+
+/** Uses `external_task_pkey`, `incident_instance`. */
+export const END_ATTEMPTS: Statement = {
+  name: 'end_attempts',
+  text: `
+WITH ended AS (
+  UPDATE external_task AS t
+  SET retries = c.retries, failures = t.failures + c.is_failure::integer, lost_locks = c.lost_locks,
+    state = CASE WHEN c.is_terminal THEN 'failed' ELSE 'open' END,
+    failed_at = CASE WHEN c.is_terminal THEN COALESCE(t.failed_at, now()) END,
+    lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL,
+    visible_at = COALESCE(
+      LEAST(CASE WHEN t.lock_owner IS NOT NULL THEN t.visible_at END, c.ended_at, now())
+        + c.delay_ms * interval '1 millisecond',
+      t.created_at),
+    last_error = COALESCE(c.message, t.last_error),
+    last_error_details = CASE WHEN c.message IS NULL THEN t.last_error_details ELSE c.details END
+  FROM ${CHANGES.text('many').rows} AS c
+  WHERE t.id = ANY (ARRAY(SELECT id FROM external_task WHERE id = ANY ($1::uuid[]) FOR UPDATE SKIP LOCKED))
+    AND t.id = c.id
+    AND (t.generation, t.lock_owner, t.lock_token_hash, t.state, t.retries, t.policy)
+      IS NOT DISTINCT FROM (c.was_generation, c.was_owner, c.was_token_hash, c.was_state, c.was_retries, c.was_policy)
+    AND (t.lock_owner IS NOT NULL AND t.visible_at > now()) = c.was_lock_current
+  RETURNING t.id, t.tenant, t.module, t.process_id, t.instance_id, t.element_id, t.held, t.last_error, c.was_state,
+    CASE WHEN c.is_caught THEN t.policy END AS policy, c.incident_id, c.incident_code
+),
+attempted AS (${inserting(CHANGES.parameterCount)}
+WHERE a.task_id <> ALL ($1::uuid[]) OR a.task_id IN (SELECT id FROM ended)
+),
+resolved AS (
+  UPDATE incident
+  SET resolved_at = now()
+  WHERE instance_id = ANY (ARRAY(SELECT instance_id FROM ended WHERE was_state = 'failed'))
+    AND subject_id = ANY (ARRAY(SELECT id FROM ended WHERE was_state = 'failed'))
+    AND kind = 'task-terminal'
+    AND resolved_at IS NULL
+),${terminalTasks(
+    'ended',
+    `
+  SELECT e.id, e.tenant, e.module, e.process_id, e.instance_id, e.element_id, e.policy, e.last_error, e.incident_id,
+    e.incident_code, e.held
+  FROM ended AS e
+  WHERE e.incident_code IS NOT NULL`,
+    { code: 'r.incident_code', isHeld: 'r.held' },
+  )}
+SELECT id
+FROM ended`,
+};
+
+/** Each task once. Answers the ids of those that changed: all, if the caller has locked their rows. */
+export async function endAttempts(
+  runner: StatementRunner,
+  ends: readonly { readonly next: TaskChange | 'done' | null; readonly attempt: Attempt | null }[],
+): Promise<ReadonlySet<string>> {
+  const changes = ends.flatMap(({ next, attempt }) =>
+    next === null || next === 'done' ? [] : { endedAt: attempt?.endedAt, ...next },
+  );
+  const kept = ends.flatMap(({ attempt }) => attempt ?? []);
+  const attempts = ATTEMPTS.values('many', kept, runner.cipher);
+  const rows = await (changes.length === 0
+    ? runner.run<{ id: string }>(INSERT_ATTEMPTS, attempts)
+    : runner.run<{ id: string }>(
+        END_ATTEMPTS,
+        CHANGES.values('many', changes, runner.cipher).concat(attempts),
+      ));
+  return new Set(rows.map(({ id }) => id));
+}

@@ -1,0 +1,118 @@
+/**
+ * What was answered to workers. `receipt` has one row for each task that has gone, and `task_attempt` one for each attempt
+ * whose worker gets a receipt. Running replicas of earlier releases read both, so a completion can have a row in each.
+ */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { FailureKind, ReceiptStatus } from '../../ports/task-completion.ts';
+import type { Statement } from '../driver/database.ts';
+import { opening } from '../encryption/open-rows.ts';
+
+export interface Attempt {
+  readonly taskId: string;
+  readonly generation: number;
+  readonly status: ReceiptStatus | 'lost';
+  readonly tenant: string;
+  readonly module: string;
+  readonly channel: string;
+  readonly instanceId: string;
+  readonly lockOwner: string;
+  readonly tokenHash: Uint8Array;
+  readonly completionId: string | null;
+  /** Of the report. Null: it was rejected, or there was none. */
+  readonly bodyHash: Uint8Array | null;
+  /** Why the engine did not accept the output. */
+  readonly reasonCode: string | null;
+  readonly errorCode: string | null;
+  readonly outcome: FailureKind | null;
+  readonly error: string | null;
+  /** What the task had left. Null: the task went. */
+  readonly retries: number | null;
+  readonly endedAt: Date;
+}
+
+/** How a task ended. `ignored`: its instance had the result from elsewhere. */
+export interface Receipt extends Pick<
+  Attempt,
+  'taskId' | 'generation' | 'completionId' | 'bodyHash' | 'channel' | 'instanceId'
+> {
+  readonly outcome: 'completed' | 'ignored';
+  readonly lockOwner: string | null;
+}
+
+export interface FoundReceipt
+  extends Omit<Receipt, 'outcome'>, Pick<Attempt, 'reasonCode' | 'retries' | 'endedAt'> {
+  /** `step`: it only says that the task is that of a cancelled step. */
+  readonly of: 'task' | 'step' | 'attempt';
+  readonly status: Attempt['status'] | 'withdrawn' | 'cancelled';
+  /** Of an attempt, or of the lock that a withdrawal revoked, until it would have expired. A timeout revokes none. */
+  readonly tokenHash: Uint8Array | null;
+  /** This field and the next three are those of a withdrawal. */
+  readonly deploymentId: string | null;
+  readonly tenant: string | null;
+  readonly module: string | null;
+  readonly hasContract: boolean;
+  readonly isBlocked: boolean;
+}
+
+/** Uses the primary keys. */
+export const FIND_RECEIPTS: Statement = {
+  name: 'find_receipts',
+  text: `
+SELECT r.of, task_id AS "taskId", generation, status, channel, instance_id AS "instanceId", lock_owner AS "lockOwner",
+  token_hash AS "tokenHash", completion_id AS "completionId", body_hash AS "bodyHash", reason_code AS "reasonCode",
+  retries, ended_at AS "endedAt", deployment_id AS "deploymentId", d.tenant, d.module, has_contract AS "hasContract",
+  EXISTS (SELECT FROM policy_block AS b WHERE b.instance_id = r.instance_id OFFSET 0) AS "isBlocked"
+FROM (
+  SELECT 'task' AS of, task_id, generation, outcome AS status, channel, instance_id, lock_owner,
+    CASE WHEN lock_expires_at > now() THEN token_hash END AS token_hash, completion_id, body_hash, NULL AS reason_code,
+    NULL::integer AS retries, created_at AS ended_at, deployment_id, has_contract
+  FROM receipt
+  WHERE task_id = ANY ($1::uuid[])
+  UNION ALL
+  SELECT 'attempt', task_id, generation, status, channel, instance_id, lock_owner, token_hash, completion_id, body_hash,
+    reason_code, retries, ended_at, NULL, false
+  FROM task_attempt
+  WHERE task_id = ANY ($1::uuid[])
+  UNION ALL
+  SELECT 'step', id, attempts, 'cancelled', channel, run_id, NULL, NULL, NULL, NULL, NULL, NULL, ended_at, NULL, false
+  FROM run_step
+  WHERE id = ANY ($1::uuid[]) AND outcome = 'CANCELLED'
+) AS r
+LEFT JOIN LATERAL (SELECT tenant, module FROM deployment WHERE id = r.deployment_id OFFSET 0) AS d ON true
+ORDER BY task_id, r.of DESC, generation DESC`,
+};
+
+const openReceipts = opening<FoundReceipt>((receipt) => receipt.taskId, ['bodyHash']);
+
+/** For each task: how it ended or that it was cancelled, and then its attempts, the latest first. */
+export async function findReceipts(
+  runner: StatementRunner,
+  taskIds: readonly string[],
+): Promise<FoundReceipt[]> {
+  return openReceipts(runner.cipher, await runner.run<FoundReceipt>(FIND_RECEIPTS, [taskIds]));
+}
+
+const openAttempts = opening<Attempt>((attempt) => attempt.taskId, ['bodyHash', 'error']);
+
+/** Uses `task_attempt_instance`. */
+export const LIST_INSTANCE_ATTEMPTS: Statement = {
+  name: 'list_instance_attempts',
+  text: `
+SELECT task_id AS "taskId", generation, status, tenant, module, channel, instance_id AS "instanceId",
+  lock_owner AS "lockOwner", token_hash AS "tokenHash", completion_id AS "completionId", body_hash AS "bodyHash",
+  reason_code AS "reasonCode", error_code AS "errorCode", outcome, error, retries, ended_at AS "endedAt"
+FROM task_attempt
+WHERE instance_id = $1::uuid
+ORDER BY ended_at DESC, task_id, generation DESC
+LIMIT $2::integer`,
+};
+
+/** The latest `limit` attempts, the latest first. */
+export async function listInstanceAttempts(
+  runner: StatementRunner,
+  instanceId: string,
+  limit: number,
+): Promise<readonly Attempt[]> {
+  const rows = await runner.run<Attempt>(LIST_INSTANCE_ATTEMPTS, [instanceId, limit]);
+  return openAttempts(runner.cipher, rows);
+}

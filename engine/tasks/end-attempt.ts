@@ -1,0 +1,332 @@
+/**
+ * Decides how an attempt ends, for every API and every kind of task. It has no database, clock or randomness of its own.
+ * A task without a contract has the default terms. See docs/architecture.md.
+ *
+ * D1 An attempt ends once, and a worker with a stale lock never gets a response that looks like success.
+ * D2 Output is searched for secrets before it is hashed, validated or given to the instance.
+ * D3 The task's own row decides. A deployment only says what its output must look like, and where that goes.
+ */
+import { EngineError } from '../../base/engine-error.ts';
+import { InvariantError } from '../../base/invariant-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { sha256 } from '../../base/sha256.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { findSecret } from '../codec/contract-checks.ts';
+import {
+  byNoWorker,
+  type Ending,
+  type Outcome,
+  type Repair,
+  type Report,
+  type TaskCall,
+  type TaskFacts,
+} from '../ports/task-completion.ts';
+import type { TaskChange } from '../store/tasks/end-attempts.ts';
+import type { Attempt } from '../store/tasks/receipts.ts';
+import type { TaskRecord } from '../store/tasks/settle.ts';
+import { instanceTarget } from '../turns/turn-answers.ts';
+import type { Target, TurnAnswer } from '../turns/turn.ts';
+import { storedText } from './failure-text.ts';
+import {
+  afterBadResult,
+  afterFailure,
+  afterLostLock,
+  reopened,
+  terminal,
+  type RetryDefaults,
+} from './next-attempt.ts';
+import { factsOf, keepsAttempt, repetitionOf, reportHash } from './receipts.ts';
+import {
+  claimantOf,
+  goneReason,
+  isSameHash,
+  judgeLock,
+  replayRefusal,
+  taskRefusal,
+  type KnownTask,
+  type TaskRefusal,
+} from './refusals.ts';
+
+/** The stimuli for instances. */
+export interface CompletionPlan {
+  readonly targets: readonly Target[];
+  readonly isBroadcast: boolean;
+  /** No instance is concerned. */
+  readonly settlesOnly: boolean;
+}
+
+export const NO_TARGETS: CompletionPlan = { targets: [], isBroadcast: false, settlesOnly: true };
+
+/** @throws EngineError when the inbound path refuses the outcome. */
+export type PlanCompletion = (task: TaskRecord, outcome: Outcome, nowMs: number) => CompletionPlan;
+
+export interface EndRules {
+  /** The database's time. */
+  readonly nowMs: number;
+  readonly retryDefaults: RetryDefaults;
+  /** Like `models`, it is asked only about outcomes. */
+  readonly planCompletion: PlanCompletion;
+  readonly models: ReadonlyMap<string, PackageModel>;
+}
+
+/** What one commit is to write. */
+export interface AttemptEnd {
+  readonly kind: 'end';
+  readonly call: TaskCall;
+  /** Undefined: it had gone, and the report came late. */
+  readonly task: TaskRecord | undefined;
+  /** The task's next state. `done`: its outcome is delivered, and it goes. Null: it had gone. */
+  readonly next: TaskChange | 'done' | null;
+  /** Null: none is kept. */
+  readonly attempt: Attempt | null;
+  readonly plan: CompletionPlan;
+  /** What the caller is told. */
+  readonly facts: TaskFacts;
+}
+
+/** `invalid`: the outcome is refused, and the worker keeps its lock to correct it. */
+export type Decision = AttemptEnd | TurnAnswer | { readonly kind: 'invalid'; readonly error: EngineError };
+
+interface Case {
+  readonly task: TaskRecord;
+  readonly call: TaskCall;
+  readonly rules: EndRules;
+}
+
+const REJECTIONS = {
+  none: null,
+  found: {
+    code: 'SUTRA.EXTERNAL_TASK.SECRET_OUTPUT',
+    message: 'its output has a value in a field that is marked x-secret or writeOnly',
+  },
+  unchecked: {
+    code: 'SUTRA.EXTERNAL_TASK.OUTPUT_UNCHECKED',
+    message: 'its output could not be searched for secret fields in time',
+  },
+} as const;
+
+export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): Decision {
+  const { task } = known;
+  const { action, taskId } = call;
+  const verdict = judgeLock(known, claimantOf(call));
+  const refused = (refusal: TaskRefusal): Decision => ({
+    kind: 'refused',
+    error: taskRefusal(refusal, taskId, verdict === 'HOLDS_LOCK' ? undefined : goneReason(known)),
+  });
+  if (isReport(action)) {
+    const repeated = repetitionOf(known, call, action, verdict === 'HOLDS_LOCK');
+    if (repeated !== null) return typeof repeated === 'string' ? refused(repeated) : repeated;
+    if (task === undefined && known.receipts[0]?.isBlocked === true) return refused('BLOCKED');
+    const late = task === undefined ? lateReport(known, call, action, rules) : null;
+    if (late !== null) return late;
+  }
+  if (action.kind === 'lockLost' && ((task?.lockOwner ?? null) === null || task?.isLockCurrent === true))
+    return { kind: 'gone' };
+  if (task === undefined) return refused(verdict === 'WITHDRAWN' ? verdict : 'NOT_FOUND');
+  const held = { task, call, rules };
+  if (action.kind === 'rearm' || action.kind === 'resolve') return repair(held, action);
+  if (action.kind === 'lockLost') return ended(held, afterLostLock(task, rules.retryDefaults), LOST);
+  if (verdict !== 'HOLDS_LOCK') return refused(verdict);
+  if (action.kind === 'unlocked') {
+    // Only the holder of the token knows that the work has not begun.
+    const isUnproven = task.terms?.effect === 'once' && call.lockToken === null;
+    return isUnproven ? refused('TOKEN_UNLOCKS') : ended(held, reopened(task), null);
+  }
+  if (action.kind !== 'failed') return endWithOutcome(held, action);
+  const change = afterFailure(task, action, rules.retryDefaults);
+  if (change instanceof EngineError) return { kind: 'refused', error: change };
+  return ended(held, change, keepsAttempt(task, call) ? reported('failed', action) : null);
+}
+
+function isReport(action: Ending | Repair): action is Report {
+  const { kind } = action;
+  return kind === 'completed' || kind === 'failed' || kind === 'bpmnError' || kind === 'callFailed';
+}
+
+function endWithOutcome(held: Case, outcome: Outcome): Decision {
+  const { task, call, rules } = held;
+  const isKept = keepsAttempt(task, call);
+  const rejection = isKept ? rejectionOf(rules.models.get(task.deploymentId), task.channel, outcome) : null;
+  if (rejection !== null) {
+    const { code, message } = rejection;
+    return ended(held, terminal(task, code, message), { status: 'rejected', reasonCode: code });
+  }
+  const plan = planOf(held, outcome, isKept);
+  if (!(plan instanceof EngineError))
+    return ended(held, 'done', isKept ? reported('completed', outcome) : null, plan);
+  const isInvalid = plan.code === 'SUTRA.INBOUND.VALIDATION_FAILED';
+  const isBad = isInvalid || plan.code.split('.')[1] === 'CODEC';
+  if (!isBad || (task.terms?.badResult !== 'terminal' && call.isStrict !== true))
+    return { kind: 'invalid', error: plan };
+  // A decoder's message may quote the body.
+  const change = afterBadResult(task, isInvalid ? plan.message : plan.code);
+  return ended(held, change, { reasonCode: plan.code, ...reported('failed', outcome) });
+}
+
+/** A cancelled step is terminal without an incident, and keeps its input for a replay. */
+export function cancelAttempt(task: TaskRecord, nowMs: number): AttemptEnd {
+  const held = { task, call: byNoWorker(task.id, { kind: 'lockLost' }), rules: { nowMs } };
+  const message = task.lastError === null ? 'it was cancelled' : null;
+  const error = 'it was cancelled while it ran, so its effect may or may not have happened';
+  const change = { ...reopened(task), isTerminal: true, retries: 0, message };
+  return ended(held, change, task.lockOwner === null ? null : { error, ...LOST });
+}
+
+/** What an operator does with a terminal task. */
+function repair(held: Case, action: Repair): Decision {
+  const { task, rules } = held;
+  if (action.kind === 'rearm') {
+    const { retries, replay } = action;
+    const error = replayRefusal(task) ?? versionRefusal(task, replay?.expectedChannel ?? task.channel);
+    if (error !== null) return { kind: 'refused', error };
+    const isHeard = replay !== undefined || task.terms?.onTerminal === 'suspend';
+    const plan = isHeard ? toCall(task, 'callResumed', replay?.upgrade?.channel) : NO_TARGETS;
+    return ended(held, { ...reopened(task), retries, delayMs: 0 }, null, plan);
+  }
+  if (task.state !== 'failed')
+    return {
+      kind: 'refused',
+      error: taskRefusal(task.state === 'open' ? 'NOT_TERMINAL' : 'BLOCKED', task.id),
+    };
+  const rejection = rejectionOf(rules.models.get(task.deploymentId), task.channel, action.outcome);
+  const plan =
+    rejection === null
+      ? planOf(held, action.outcome, true)
+      : new EngineError(rejection.code, rejection.message);
+  return plan instanceof EngineError ? { kind: 'invalid', error: plan } : ended(held, 'done', null, plan);
+}
+
+function versionRefusal({ id, channel }: TaskRecord, expected: string): EngineError | null {
+  if (expected === channel) return null;
+  const message = `task ${id} is on ${quoteText(channel)}, not on ${quoteText(expected)}`;
+  return new EngineError('SUTRA.REPLAY.VERSION_CHANGED', message, { attributes: { channel } });
+}
+
+/** The one report that the holder of a revoked lock may still make. Null: the worker is not that holder. */
+function lateReport(
+  { receipts }: KnownTask,
+  call: TaskCall,
+  report: Report,
+  { models, nowMs }: EndRules,
+): AttemptEnd | null {
+  const [withdrawal, latest] = receipts;
+  if (withdrawal?.status !== 'withdrawn' || latest?.generation === withdrawal.generation) return null;
+  const { taskId: id, lockOwner, tokenHash: lockTokenHash, tenant, module } = withdrawal;
+  if (call.lockToken === null || !(withdrawal.hasContract || call.isStrict === true)) return null;
+  if (lockOwner !== call.workerId || !isSameHash(sha256(call.lockToken), lockTokenHash)) return null;
+  if (tenant === null || module === null) return null;
+  const rejection = rejectionOf(models.get(withdrawal.deploymentId ?? ''), withdrawal.channel, report);
+  const attempt = attemptOf({ ...withdrawal, id, lockTokenHash, tenant, module }, call, nowMs, {
+    error: report.kind === 'failed' ? storedText(report.message) : null,
+    ...(rejection === null
+      ? reported('ignored', report)
+      : { status: 'rejected', reasonCode: rejection.code }),
+  });
+  return {
+    kind: 'end',
+    call,
+    task: undefined,
+    next: null,
+    attempt,
+    plan: NO_TARGETS,
+    facts: factsOf(attempt),
+  };
+}
+
+/** The variables of a BPMN error are searched as if they were a result. */
+function rejectionOf(
+  model: PackageModel | undefined,
+  channel: string,
+  report: Report,
+): (typeof REJECTIONS)[keyof typeof REJECTIONS] {
+  const body = report.kind === 'bpmnError' ? report.variables : null;
+  const result = report.kind === 'completed' ? report.result : null;
+  const output = body === null ? result : { contentType: 'application/json', body };
+  return model === undefined || output === null ? null : REJECTIONS[findSecret(model, channel, output)];
+}
+
+/** Where the outcome goes, or why it cannot. @param isKept a failed instance keeps it until its repair */
+function planOf({ task, rules }: Case, outcome: Outcome, isKept: boolean): CompletionPlan | EngineError {
+  try {
+    const plan = rules.planCompletion(task, outcome, rules.nowMs);
+    return isKept && task.expectsAnswer ? { ...plan, targets: plan.targets.map(kept) } : plan;
+  } catch (error) {
+    if (error instanceof EngineError) return error;
+    throw error;
+  }
+}
+
+function kept(target: Target): Target {
+  if (target.kind !== 'instance') return target;
+  const { stimulus } = target;
+  const isOutcome = stimulus.kind === 'message' || stimulus.kind === 'callError';
+  return isOutcome ? { ...target, stimulus: { ...stimulus, isKept: true } } : target;
+}
+
+function toCall(task: TaskRecord, kind: 'callSuspended' | 'callResumed', channel?: string): CompletionPlan {
+  if (!task.expectsAnswer) return NO_TARGETS;
+  const targets = [instanceTarget(task.instanceId, { kind, key: task.idempotencyKey, channel })];
+  return { targets, isBroadcast: false, settlesOnly: false };
+}
+
+/** What an attempt's row says beyond whose it was. */
+type Noted = Pick<Attempt, 'status'> & Partial<Attempt>;
+
+const LOST: Noted = { status: 'lost' };
+
+function reported(status: Attempt['status'], report: Report): Noted {
+  const bodyHash = reportHash(report);
+  if (report.kind !== 'failed') return { status, bodyHash };
+  return { status, bodyHash, errorCode: report.code, outcome: report.outcome ?? 'unknown' };
+}
+
+function ended(
+  { task, call, rules }: Omit<Case, 'rules'> & { readonly rules: Pick<EndRules, 'nowMs'> },
+  next: TaskChange | 'done',
+  noted: Noted | null,
+  plan = NO_TARGETS,
+): AttemptEnd {
+  const { id: taskId, channel, instanceId, deploymentId } = task;
+  const left = next === 'done' ? null : { error: next.message, retries: next.retries };
+  const attempt =
+    noted === null || !keepsAttempt(task, call)
+      ? null
+      : attemptOf(task, call, rules.nowMs, { ...left, ...noted });
+  const facts = { taskId, channel, instanceId, deploymentId, ...(attempt && factsOf(attempt)) };
+  if (next === 'done') return { kind: 'end', call, task, next, attempt, plan, facts };
+  const standing = { retries: next.retries, isTerminal: next.isTerminal, delayMs: next.delayMs ?? 0 };
+  const suspends = next.incidentCode !== null && !next.isCaught && task.terms?.onTerminal === 'suspend';
+  const told = suspends ? toCall(task, 'callSuspended') : plan;
+  return { kind: 'end', call, task, next, attempt, plan: told, facts: { ...facts, standing } };
+}
+
+type Locked = 'id' | 'generation' | 'tenant' | 'module' | 'channel' | 'instanceId' | 'lockOwner';
+
+function attemptOf(
+  task: Pick<TaskRecord, Locked | 'lockTokenHash'>,
+  { completionId }: TaskCall,
+  nowMs: number,
+  noted: Noted,
+): Attempt {
+  const { id: taskId, generation, tenant, module, channel, instanceId, lockOwner, lockTokenHash } = task;
+  if (lockOwner === null || lockTokenHash === null) throw new InvariantError(`task ${taskId} has no lock`);
+  return {
+    taskId,
+    generation,
+    tenant,
+    module,
+    channel,
+    instanceId,
+    lockOwner,
+    tokenHash: lockTokenHash,
+    completionId,
+    bodyHash: null,
+    reasonCode: null,
+    errorCode: null,
+    outcome: null,
+    error: null,
+    retries: null,
+    endedAt: new Date(nowMs),
+    ...noted,
+  };
+}

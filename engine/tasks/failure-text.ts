@@ -1,0 +1,33 @@
+/**
+ * The texts of a failure as they are stored. They are the one input that is changed rather than refused: a failure that
+ * cannot be reported is worse than a long one that loses its end.
+ */
+import { redactSecrets } from '../../base/redact-secrets.ts';
+
+/** Of a failure's message, which is cut there, and of a BPMN error's, which is process data and so refused. */
+export const MAX_MESSAGE_LENGTH = 4_000;
+export const MAX_DETAILS_LENGTH = 100_000;
+
+/** Room for the mark itself, whatever the number in it. */
+const MARK_LENGTH = 60;
+
+/** Redacts before it cuts, because half of a secret may no longer look like one. */
+export function storedText(text: string, maxLength = MAX_MESSAGE_LENGTH): string {
+  return boundedText(redactSecrets(text), maxLength);
+}
+
+/**
+ * At most `maxLength` characters of `text`, the mark of how much was cut included. What PostgreSQL cannot
+ * store (NUL, half surrogate pairs) becomes U+FFFD.
+ */
+export function boundedText(text: string, maxLength = MAX_MESSAGE_LENGTH): string {
+  if (text.length <= maxLength) return clean(text);
+  let end = maxLength - MARK_LENGTH;
+  // A pair that is cut in two would become a replacement character.
+  if (/[\ud800-\udbff]/.test(text.charAt(end - 1))) end -= 1;
+  return `${clean(text.slice(0, end))} [${text.length - end} more characters were cut]`;
+}
+
+function clean(text: string): string {
+  return text.toWellFormed().replaceAll('\u0000', '\uFFFD');
+}

@@ -1,0 +1,108 @@
+/** Reads what a decision about a task needs: its row, and its receipts where the answer can depend on them. */
+import type { EngineError } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { TaskCall } from '../ports/task-completion.ts';
+import type { TaskClaimant } from '../store/tasks/lock.ts';
+import { findReceipts, type FoundReceipt } from '../store/tasks/receipts.ts';
+import { readTasks, type TaskRecord } from '../store/tasks/settle.ts';
+import { keepsAttempt } from './receipts.ts';
+import {
+  claimantOf,
+  goneReason,
+  judgeLock,
+  taskRefusal,
+  type KnownTask,
+  type TaskVerdict,
+} from './refusals.ts';
+
+/** By task id. */
+export interface KnownTasks {
+  readonly tasks: ReadonlyMap<string, TaskRecord>;
+  readonly receipts: ReadonlyMap<string, readonly FoundReceipt[]>;
+}
+
+const NONE: readonly FoundReceipt[] = [];
+
+export function knownTask({ tasks, receipts }: KnownTasks, taskId: string): KnownTask {
+  return { task: tasks.get(taskId), receipts: receipts.get(taskId) ?? NONE };
+}
+
+/** Reads the receipts after the rows. A task and its receipt change in one commit, so one of them is always seen. */
+export async function withReceipts<Asked extends { readonly taskId: string }>(
+  runner: StatementRunner,
+  rows: readonly TaskRecord[],
+  asked: readonly Asked[],
+  needsReceipts: (task: TaskRecord, asked: Asked) => boolean,
+): Promise<KnownTasks> {
+  const tasks = new Map<string, TaskRecord>();
+  for (const task of rows) tasks.set(task.id, task);
+  const ids = asked.flatMap((each) => {
+    const task = tasks.get(each.taskId);
+    return task === undefined || needsReceipts(task, each) ? each.taskId : [];
+  });
+  const receipts = new Map<string, FoundReceipt[]>();
+  for (const receipt of ids.length === 0 ? NONE : await findReceipts(runner, ids))
+    getOrAdd(receipts, receipt.taskId, () => []).push(receipt);
+  return { tasks, receipts };
+}
+
+/** The token of the current lock is in no earlier report. */
+export function mayRepeat(task: TaskRecord, call: TaskCall): boolean {
+  if (call.workerId === '' || !keepsAttempt(task, call)) return false;
+  return call.lockToken === null || judgeLock({ task, receipts: NONE }, claimantOf(call)) !== 'HOLDS_LOCK';
+}
+
+export interface Explanation extends KnownTask {
+  readonly verdict: TaskVerdict;
+  /** Null: the claimant holds the lock. */
+  readonly refusal: EngineError | null;
+}
+
+/** Why guarded statements changed nothing, in the order of `claimants`. */
+export async function explainTasks(
+  runner: StatementRunner,
+  claimants: readonly TaskClaimant[],
+): Promise<readonly Explanation[]> {
+  const rows = await readTasks(
+    runner,
+    claimants.map(({ taskId }) => taskId),
+  );
+  const all = await withReceipts(runner, rows, claimants, ({ state }) => state === 'failed');
+  return claimants.map((claimant) => {
+    const known = knownTask(all, claimant.taskId);
+    const verdict = judgeLock(known, claimant);
+    const refusal =
+      verdict === 'HOLDS_LOCK' ? null : taskRefusal(verdict, claimant.taskId, goneReason(known));
+    return { verdict, refusal, ...known };
+  });
+}
+
+/** Without a worker, the claimant is an operator, who holds no lock. */
+export async function explainTask(
+  runner: StatementRunner,
+  { taskId, workerId = '', tokenHash = null }: Partial<TaskClaimant> & { readonly taskId: string },
+): Promise<Explanation> {
+  const [explained] = await explainTasks(runner, [{ taskId, workerId, tokenHash }]);
+  if (explained === undefined) throw new Error(`task ${taskId} was not explained`);
+  return explained;
+}
+
+/**
+ * Runs a statement that is guarded by the claimant's lock. Twice, because between the statement and the question why it
+ * changed nothing, the same worker may have locked the task anew: without a token that lock is as good as the one it meant.
+ * @param act null: it changed nothing
+ */
+export async function underLock<Done>(
+  runner: StatementRunner,
+  claimant: TaskClaimant,
+  act: () => Promise<Done | null>,
+): Promise<Done> {
+  for (let attempt = 1; attempt <= 2; attempt += 1) {
+    const done = await act();
+    if (done !== null) return done;
+    const { refusal } = await explainTask(runner, claimant);
+    if (refusal !== null) throw refusal;
+  }
+  throw taskRefusal('LOCK_LOST', claimant.taskId, 'lost');
+}

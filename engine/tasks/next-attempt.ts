@@ -1,0 +1,125 @@
+/**
+ * What becomes of a task after an attempt that brought no result: another attempt at some time, or none.
+ *
+ * F1 With `effect: once` there is another attempt only if the worker has said that this one had no effect.
+ * F2 The delay follows the number of failed attempts. Unlocks and lost locks that are free do not count.
+ */
+import { EngineError } from '../../base/engine-error.ts';
+import { backoffMs } from '../../definitions/model/backoff.ts';
+import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
+import type { Failed } from '../ports/task-completion.ts';
+import type { TaskChange } from '../store/tasks/end-attempts.ts';
+import type { TaskRecord } from '../store/tasks/settle.ts';
+import { MAX_DETAILS_LENGTH, storedText } from './failure-text.ts';
+
+/** The operator's settings `sutra.external-task.*`. */
+export interface RetryDefaults {
+  readonly retryTimeoutMs: number;
+  /** How many locks in a row may expire. Null: any number. */
+  readonly maxAttempts: number | null;
+  /** From 0 to 1, for the jitter. */
+  readonly random: () => number;
+}
+
+const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
+const OUTCOME_UNKNOWN = 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN';
+
+/** The error: the worker raises retries that a backoff has fixed. */
+export function afterFailure(
+  task: TaskRecord,
+  failure: Failed,
+  defaults: RetryDefaults,
+): TaskChange | EngineError {
+  const { effect, backoff } = task.terms ?? DEFAULT_TERMS;
+  const { message, details, retries, retryTimeoutMs, retryAfterMs } = failure;
+  if (effect === 'once' && (failure.outcome ?? 'unknown') === 'unknown')
+    return terminal(task, OUTCOME_UNKNOWN, message, details);
+  const left = Math.max(task.retries - 1, 0);
+  if (backoff !== null && (retries ?? 0) > left) {
+    return new EngineError(
+      'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
+      `retries ${retries ?? 0} exceeds the ${left} that the channel's backoff leaves the task`,
+      { attributes: { field: 'retries', value: retries, limit: left } },
+    );
+  }
+  const scheduledMs = delayOf(task, defaults);
+  const askedMs =
+    backoff === null ? (retryTimeoutMs ?? scheduledMs) : Math.max(retryTimeoutMs ?? 0, scheduledMs);
+  return spend(task, retries ?? left, Math.max(askedMs, retryAfterMs ?? 0), message, details);
+}
+
+/** The worker has done its work, so with `effect: once` the model must not go on as if it had not. */
+export function afterBadResult(task: TaskRecord, why: string): TaskChange {
+  const code = task.terms?.effect === 'once' ? OUTCOME_UNKNOWN : TERMINAL;
+  return terminal(task, code, `its result was refused: ${why}`);
+}
+
+export function afterLostLock(task: TaskRecord, defaults: RetryDefaults): TaskChange {
+  const { effect, lostLock } = task.terms ?? DEFAULT_TERMS;
+  const lostLocks = task.lostLocks + 1;
+  const message = 'its lock ran out without an outcome';
+  if (effect === 'once')
+    return terminal(task, OUTCOME_UNKNOWN, `${message}, so its effect may or may not have happened`);
+  if (lostLocks >= (defaults.maxAttempts ?? Infinity))
+    return terminal(task, TERMINAL, `its lock ran out ${lostLocks} times in a row without an outcome`);
+  if (lostLock === 'free') return { ...reopened(task), lostLocks, delayMs: 0, message };
+  return { ...spend(task, Math.max(task.retries - 1, 0), delayOf(task, defaults), message), lostLocks };
+}
+
+/** Open and without a lock, at its old place in the queue, and otherwise as it was. */
+export function reopened(task: TaskRecord): TaskChange {
+  return {
+    task,
+    isTerminal: false,
+    retries: task.retries,
+    isFailure: false,
+    lostLocks: 0,
+    delayMs: null,
+    message: null,
+    details: null,
+    incidentCode: null,
+    isCaught: false,
+  };
+}
+
+/**
+ * A boundary event can catch only `TERMINAL`. The model would take an unknown outcome or a rejected result for work that
+ * was not done, so these always raise their incident.
+ */
+export function terminal(
+  task: TaskRecord,
+  incidentCode: string,
+  message: string,
+  details: string | null = null,
+): TaskChange {
+  const spent = spend(task, 0, 0, message, details);
+  return { ...spent, incidentCode, isCaught: spent.isCaught && incidentCode === TERMINAL };
+}
+
+function spend(
+  task: TaskRecord,
+  retries: number,
+  delayMs: number,
+  message: string,
+  details: string | null = null,
+): TaskChange {
+  const isTerminal = retries === 0;
+  return {
+    task,
+    isTerminal,
+    retries,
+    isFailure: true,
+    lostLocks: 0,
+    delayMs,
+    message: storedText(message),
+    details: details === null ? null : storedText(details, MAX_DETAILS_LENGTH),
+    incidentCode: isTerminal ? TERMINAL : null,
+    isCaught: isTerminal && task.policy.terminalWaitId !== undefined,
+  };
+}
+
+function delayOf({ terms, failures, policy }: TaskRecord, defaults: RetryDefaults): number {
+  const backoff = terms?.backoff ?? null;
+  if (backoff !== null) return backoffMs(backoff, failures + 1, defaults.random());
+  return policy.retryTimeoutMs ?? defaults.retryTimeoutMs;
+}

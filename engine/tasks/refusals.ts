@@ -1,0 +1,154 @@
+/**
+ * Who may act on a task, and what the others are told.
+ *
+ * Order of the verdicts: gone, blocked, terminal, lock lost, lock held, token missing. A lock that has expired is *lost*
+ * whoever held it: the task can be fetched again, which is what its reader must know.
+ */
+import { timingSafeEqual } from 'node:crypto';
+import { EngineError } from '../../base/engine-error.ts';
+import { sha256 } from '../../base/sha256.ts';
+import type { LockProof } from '../ports/task-completion.ts';
+import { TOKENLESS } from '../store/tasks/contract-rules.ts';
+import type { TaskClaimant } from '../store/tasks/lock.ts';
+import type { FoundReceipt } from '../store/tasks/receipts.ts';
+import type { TaskRecord } from '../store/tasks/settle.ts';
+
+/** What is stored of a task. */
+export interface KnownTask {
+  /** Undefined: it has gone, or never was. */
+  readonly task: TaskRecord | undefined;
+  /** In the order of `findReceipts`. Empty where no answer depends on them. */
+  readonly receipts: readonly FoundReceipt[];
+}
+
+export type TaskRefusal = keyof typeof REFUSALS;
+export type TaskVerdict = TaskRefusal | 'HOLDS_LOCK';
+
+/** Why a worker no longer has its task. */
+export type GoneReason = 'cancelled' | 'lost' | 'exhausted' | 'done';
+
+export function claimantOf({ taskId, workerId, lockToken, isTokenless }: LockProof): TaskClaimant {
+  const withoutToken = isTokenless === true ? TOKENLESS : null;
+  return { taskId, workerId, tokenHash: lockToken === null ? withoutToken : sha256(lockToken) };
+}
+
+export function judgeLock({ task, receipts }: KnownTask, { workerId, tokenHash }: TaskClaimant): TaskVerdict {
+  if (task === undefined) return receipts[0]?.status === 'withdrawn' ? 'WITHDRAWN' : 'NOT_FOUND';
+  if (task.state === 'blocked') return 'BLOCKED';
+  if (task.state === 'failed') return 'TERMINAL';
+  if (!task.isLockCurrent) return 'LOCK_LOST';
+  if (task.lockOwner !== workerId) return 'LOCK_HELD';
+  if (tokenHash === null) return (task.terms?.effect ?? null) === null ? 'HOLDS_LOCK' : 'TOKEN_MISSING';
+  return tokenHash.length === 0 || isSameHash(tokenHash, task.lockTokenHash) ? 'HOLDS_LOCK' : 'LOCK_HELD';
+}
+
+/** By the first receipt of a task that has gone. Only a step that went with its run has no other than an attempt's. */
+const REASONS: Readonly<Record<FoundReceipt['status'], GoneReason>> = {
+  completed: 'done',
+  ignored: 'done',
+  withdrawn: 'cancelled',
+  cancelled: 'cancelled',
+  lost: 'cancelled',
+  failed: 'exhausted',
+  rejected: 'exhausted',
+};
+
+/** For a worker that does not hold the task. Undefined: nothing is known of it. */
+export function goneReason({ task, receipts: [first] }: KnownTask): GoneReason | undefined {
+  if (task === undefined) return first && REASONS[first.status];
+  if (task.state === 'open') return 'lost';
+  return task.state === 'blocked' || first?.status === 'cancelled' ? 'cancelled' : 'exhausted';
+}
+
+const REFUSALS = {
+  NOT_FOUND: {
+    code: 'SUTRA.EXTERNAL_TASK.NOT_FOUND',
+    sentence: (taskId: string) => `There is no external task ${taskId}; it was completed, or never existed.`,
+  },
+  WITHDRAWN: {
+    code: 'SUTRA.EXTERNAL_TASK.WITHDRAWN',
+    sentence: (taskId: string) =>
+      `External task ${taskId} was withdrawn: its process instance no longer waits for it. Drop the work.`,
+  },
+  LOCK_LOST: {
+    code: 'SUTRA.EXTERNAL_TASK.LOCK_LOST',
+    sentence: (taskId: string) =>
+      `Your lock on external task ${taskId} expired or was released; the task can be fetched again.`,
+  },
+  LOCK_HELD: {
+    code: 'SUTRA.EXTERNAL_TASK.LOCK_HELD',
+    sentence: (taskId: string) =>
+      `External task ${taskId} is locked by another worker, or by a later fetch of your own; drop this attempt.`,
+  },
+  TERMINAL: {
+    code: 'SUTRA.EXTERNAL_TASK.TERMINAL',
+    sentence: (taskId: string) =>
+      `External task ${taskId} spent its retries and waits for an operator; it accepts no result.`,
+  },
+  BLOCKED: {
+    code: 'SUTRA.EXTERNAL_TASK.BLOCKED',
+    sentence: (taskId: string) =>
+      `An administrator has blocked the instance of external task ${taskId}. Drop the work.`,
+  },
+  CONFLICT: {
+    code: 'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT',
+    sentence: (taskId: string) =>
+      `You ended external task ${taskId} before with another result or BPMN error. The earlier outcome stands.`,
+  },
+  TOKEN_MISSING: {
+    code: 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
+    sentence: (taskId: string) =>
+      `lockToken is required, because the channel of external task ${taskId} declares an effect`,
+  },
+  TOKEN_UNLOCKS: {
+    code: 'SUTRA.EXTERNAL_TASK.CONTRACT_FORBIDS',
+    sentence: (taskId: string) =>
+      `External task ${taskId} has effect: once, so only its lock token can unlock it; report a failure, or let the lock expire.`,
+  },
+  NOT_TERMINAL: {
+    code: 'SUTRA.EXTERNAL_TASK.NOT_TERMINAL',
+    sentence: (taskId: string) =>
+      `External task ${taskId} is not terminal; it needs no new budget and no resolution.`,
+  },
+  REPLAY_FORBIDDEN: {
+    code: 'SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN',
+    sentence: (taskId: string) =>
+      `The contract of external task ${taskId} forbids replays; resolve it, or cancel its step or instance.`,
+  },
+} as const;
+
+/**
+ * The coded error of a refusal. Names the task, never a token or another worker. `cancelRequested` is the stop signal of
+ * a heartbeat: the work itself is no longer wanted, while the other refusals only end an attempt.
+ */
+export function taskRefusal(refusal: TaskRefusal, taskId: string, reason?: GoneReason): EngineError {
+  const { code, sentence } = REFUSALS[refusal];
+  const attributes: Record<string, unknown> = { taskId };
+  if (refusal === 'WITHDRAWN') attributes['cancelRequested'] = true;
+  if (reason !== undefined && refusal !== 'TOKEN_MISSING') attributes['reason'] = reason;
+  return new EngineError(code, sentence(taskId), { attributes });
+}
+
+/** A refusal of the inbound path, as the worker sees it. The task stays. */
+export function rejectedOutcome(taskId: string, isBpmnError: boolean, cause: EngineError): EngineError {
+  const attributes = { taskId, causeCode: cause.code, retryable: cause.attributes['retryable'] === true };
+  return new EngineError(
+    'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
+    `The engine refused the ${isBpmnError ? 'BPMN error' : 'result'}: ${cause.message}`,
+    { attributes, cause },
+  );
+}
+
+/** Why a task cannot get new retries. Null: it can. */
+export function replayRefusal({
+  id,
+  state,
+  terms,
+}: Pick<TaskRecord, 'id' | 'state' | 'terms'>): EngineError | null {
+  if (state !== 'failed') return taskRefusal(state === 'blocked' ? 'BLOCKED' : 'NOT_TERMINAL', id);
+  return terms?.isReplayForbidden === true ? taskRefusal('REPLAY_FORBIDDEN', id) : null;
+}
+
+export function isSameHash(left: Uint8Array, right: Uint8Array | null): boolean {
+  return left.length === right?.length && timingSafeEqual(left, right);
+}

@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { findStatements } from '../store/store-statements.ts';
+
+/** A new way for an attempt to end belongs in `engine/tasks/end-attempt.ts`, and needs no new writer. */
+const WRITERS = {
+  external_task: {
+    'tasks/tasks.ts': 'creates and discards a task, and gives back a lock that reached no worker',
+    'tasks/fetch.ts': 'locks tasks for a fetch',
+    'tasks/lock.ts': 'locks a task by its id, extends a lock, notes progress',
+    'streams/sticky.ts': 'keeps a task for a worker, and locks it for that worker',
+    'tasks/end-attempts.ts': 'writes every decided end of an attempt that leaves the task in place',
+    'instances/writes.ts': 'deletes a task that is done',
+    'instances/withdrawals.ts': 'deletes the tasks that an instance no longer waits for',
+    'instances/blocks.ts': 'blocks the tasks of an instance',
+    'instances/migrated-instances.ts': 'moves tasks to another deployment',
+    'tasks/settle.ts': 'lengthens the lock of a refused result, and holds the tasks of a failed instance',
+    'tasks/adjust.ts': 'sets retries, priority or lock duration for the Camunda APIs',
+    'tasks/replay.ts': 'moves a task to another version of its contract',
+    'tasks/lower-policies.ts': "applies the operator's ceilings",
+    'streams/locks.ts': 'lets the lock of a broken stream expire',
+    'workers/revoke.ts': 'lets the locks of a revoked worker expire',
+    'runs/steps.ts': 'holds, releases and skips the tasks of waiting steps',
+    'runs/purge.ts': 'deletes the tasks of an expired run',
+  },
+  task_attempt: { 'tasks/end-attempts.ts': 'keeps an attempt', 'maintenance/purge.ts': 'applies retention' },
+};
+
+for (const [table, writers] of Object.entries(WRITERS)) {
+  it(`only the listed files write ${table}`, async () => {
+    const writes = new RegExp(`\\b(?:INSERT INTO|UPDATE|DELETE FROM)\\s+${table}\\b`);
+    const found = (await findStatements()).filter(({ statement }) => writes.test(statement.text));
+    const files = new Set(
+      found.map(({ file }) => file.split('/').slice(-2).join('/').replace(/\.js$/, '.ts')),
+    );
+    assert.deepEqual([...files].sort(), Object.keys(writers).sort());
+  });
+}

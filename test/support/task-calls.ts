@@ -1,0 +1,31 @@
+/** Calls on seeded tasks, which have no instance and so can have no turn. */
+import { RowCache } from '../../engine/commit/read/row-cache.ts';
+import { TaskCalls } from '../../engine/intake/task-calls.ts';
+import { explainTask } from '../../engine/tasks/known-tasks.ts';
+
+export function taskCalls(database, submit = () => Promise.reject(new Error('no turn is expected here'))) {
+  const retryDefaults = { retryTimeoutMs: 10_000, maxAttempts: null, random: Math.random };
+  return new TaskCalls({ database, remembered: new RowCache(), retryDefaults, submit });
+}
+
+export function failureCall(taskId, { workerId = 'w', ...changes } = {}) {
+  const unsaid = {
+    code: null,
+    details: null,
+    outcome: null,
+    retries: null,
+    retryTimeoutMs: null,
+    retryAfterMs: null,
+  };
+  const action = { kind: 'failed', message: 'downstream 500', ...unsaid, ...changes };
+  return { taskId, workerId, lockToken: null, completionId: null, action };
+}
+
+/** Answers what is left of the task. */
+export async function reportFailure(database, taskId, changes) {
+  return (await taskCalls(database).call(failureCall(taskId, changes))).standing;
+}
+
+export async function verdictOf(database, taskId, workerId, tokenHash = null) {
+  return (await explainTask(database, { taskId, workerId, tokenHash })).verdict;
+}

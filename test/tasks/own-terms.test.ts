@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { stages } from '../contracts/stage.ts';
+import { anyDatabase } from '../support/database.ts';
+import { eventually } from '../support/eventually.ts';
+
+for (const target of anyDatabase()) {
+  describe(`a task on ${target.name}`, () => {
+    const deploy = stages(target, { SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.1S' });
+
+    it('keeps its own terms when no live deployment has a contract', async () => {
+      const stage = await deploy({ a: { timeout: 'PT10M', 'lost-lock': 'spends', 'retry-timeout': 'PT0S' } });
+      const { engine } = stage;
+      const id = await stage.start();
+      const deploymentId = await engine.deploy(
+        stage.files({ a: null }, [{ call: '$a', output: 'a' }], {}, '2'),
+      );
+      assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
+      const isRetired = async () =>
+        /retired/i.test((await engine.get(`/sutra/deployments/${stage.deploymentId}`)).body.state);
+      await eventually(isRetired, 'the old deployment retires', 60_000);
+      const first = await stage.take('a', { lockDuration: 'PT0.001S' });
+      const second = await stage.take();
+      assert.deepEqual([second.id, second.retries], [first.id, first.retries - 1]);
+      assert.equal((await stage.complete(second)).body.receipt.status, 'completed');
+    });
+  });
+}
