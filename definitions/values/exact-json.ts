@@ -14,7 +14,13 @@
 import { decodeFileText } from '../../base/file-text.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { replaceStandIns, withStandIns } from './json-decimals.ts';
-import { findJsonFault, type JsonFault, type JsonLimits } from './json-faults.ts';
+import {
+  findInexactMembers,
+  findJsonFault,
+  type JsonFault,
+  type JsonLimits,
+  type JsonPath,
+} from './json-faults.ts';
 import { mayBeDecimal, readDoubleLiteral } from './number-literal.ts';
 
 export const defaultJsonLimits: JsonLimits = { maxDepth: 200, numbers: 'all' };
@@ -56,6 +62,38 @@ export function parseExactJson(bytes: Uint8Array, limits: JsonLimits = defaultJs
     return NOT_UTF8;
   }
   return parseExactJsonText(text, limits);
+}
+
+/** In the place of a value that is JSON, but cannot be kept exactly. */
+export class InexactJson {
+  /** As it was written. */
+  readonly text: string;
+
+  constructor(text: string) {
+    this.text = text;
+  }
+}
+
+/** As `parseExactJson`, but a value that `isMember` names is no reason to refuse the rest: it becomes an `InexactJson`. */
+export function parseExactJsonAround(
+  bytes: Uint8Array,
+  isMember: (path: JsonPath) => boolean,
+): ExactJsonResult {
+  const whole = parseExactJson(bytes);
+  if (whole.ok || whole === NOT_UTF8 || whole.code === 'SUTRA.CODEC.TOO_MANY_VALUES') return whole;
+  const text = decoder.decode(bytes);
+  const members = findInexactMembers(text, defaultJsonLimits, isMember);
+  if (members === null) return whole;
+  const before = members.map(({ start }, index) => text.slice(members[index - 1]?.end ?? 0, start));
+  const rest = parseExactJsonText([...before, text.slice(members.at(-1)?.end)].join('null'));
+  if (!rest.ok) return whole;
+  for (const { path, start, end } of members) {
+    const parent = path
+      .slice(0, -1)
+      .reduce<unknown>((node, key) => Reflect.get(Object(node), key), rest.value);
+    Reflect.set(Object(parent), path.at(-1) ?? '', new InexactJson(text.slice(start, end)));
+  }
+  return rest;
 }
 
 /** As `parseExactJson`, for a file, which an editor may also have saved as UTF-16. */

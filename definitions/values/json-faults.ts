@@ -42,6 +42,34 @@ export function findJsonFault(text: string, limits: JsonLimits): JsonFault | nul
   }
 }
 
+export type JsonPath = readonly (string | number)[];
+
+/** A value within a text, from its first character to behind its last. */
+export interface JsonMember {
+  readonly path: JsonPath;
+  readonly start: number;
+  readonly end: number;
+}
+
+/**
+ * Those of the values that `isMember` names which are JSON, but cannot be kept exactly.
+ * Null: the text has another fault, or one outside these values.
+ */
+export function findInexactMembers(
+  text: string,
+  limits: JsonLimits,
+  isMember: (path: JsonPath) => boolean,
+): readonly JsonMember[] | null {
+  const reader = new Reader(text, limits, isMember);
+  try {
+    reader.readDocument();
+    return reader.inexact;
+  } catch (error) {
+    if (error instanceof Found) return null;
+    throw error;
+  }
+}
+
 class Found extends Error {
   readonly fault: JsonFault;
 
@@ -60,12 +88,16 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 const SHOWN_KEY_LENGTH = 60;
 
 class Reader {
+  readonly inexact: JsonMember[] = [];
+  readonly #isMember: ((path: JsonPath) => boolean) | undefined;
+  #member: { isExact: boolean } | null = null;
   readonly #text: string;
   readonly #limits: JsonLimits;
   readonly #path: (string | number)[] = [];
   #at = 0;
 
-  constructor(text: string, limits: JsonLimits) {
+  constructor(text: string, limits: JsonLimits, isMember?: (path: JsonPath) => boolean) {
+    this.#isMember = isMember;
     this.#text = text;
     this.#limits = limits;
   }
@@ -78,11 +110,27 @@ class Reader {
 
   #readValue(): void {
     this.#skipWhitespace();
+    if (this.#member === null && this.#isMember?.(this.#path) === true) return this.#readMember();
     const char = this.#text[this.#at];
     if (char === '{') this.#readObject();
     else if (char === '[') this.#readList();
     else if (char === '"') this.#readString('value');
     else if (!this.#take(LITERAL)) this.#readNumber();
+  }
+
+  #readMember(): void {
+    const start = this.#at;
+    const member = { isExact: true };
+    this.#member = member;
+    this.#readValue();
+    this.#member = null;
+    if (!member.isExact) this.inexact.push({ path: [...this.#path], start, end: this.#at });
+  }
+
+  /** Of a value that cannot be kept exactly. Within a member that is only noted. */
+  #isRefused(): boolean {
+    if (this.#member !== null) this.#member.isExact = false;
+    return this.#member === null;
   }
 
   #readObject(): void {
@@ -93,7 +141,7 @@ class Reader {
       const keyAt = this.#at;
       const key = this.#readString('key');
       this.#path.push(key);
-      if (keys.has(key))
+      if (keys.has(key) && this.#isRefused())
         throw this.#fault('SUTRA.CODEC.KEY_DUPLICATE', `the key ${this.#shownPath()} occurs twice`, keyAt);
       keys.add(key);
       this.#skipWhitespace();
@@ -146,10 +194,10 @@ class Reader {
         start,
       );
     }
-    if (value.includes('\u0000')) {
+    if (value.includes('\u0000') && this.#isRefused()) {
       throw this.#fault('SUTRA.CODEC.TEXT_INVALID', `${this.#described(role)} holds a NUL character`, start);
     }
-    if (LONE_SURROGATE.test(value)) {
+    if (LONE_SURROGATE.test(value) && this.#isRefused()) {
       throw this.#fault(
         'SUTRA.CODEC.TEXT_INVALID',
         `${this.#described(role)} holds half of a surrogate pair`,
@@ -182,7 +230,7 @@ class Reader {
     const start = this.#at;
     const literal = this.#take(NUMBER);
     if (literal === null) throw this.#unexpected('a value');
-    if (numberReaders[this.#limits.numbers](literal) === null) {
+    if (numberReaders[this.#limits.numbers](literal) === null && this.#isRefused()) {
       const message = `the number at ${this.#shownPath()} cannot be kept exactly; send it as a string`;
       throw this.#fault('SUTRA.CODEC.NUMBER_INEXACT', message, start);
     }

@@ -1,7 +1,12 @@
 /** JSON bodies: the content type, and a parse that keeps numbers exact. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../../base/engine-error.ts';
-import { parseExactJson } from '../../../definitions/values/exact-json.ts';
+import {
+  parseExactJson,
+  parseExactJsonAround,
+  type ExactJsonResult,
+} from '../../../definitions/values/exact-json.ts';
+import type { JsonPath } from '../../../definitions/values/json-faults.ts';
 import type { Exchange } from './exchange.ts';
 import { hasBody } from './read-body.ts';
 
@@ -34,12 +39,17 @@ function checkJsonType(headers: IncomingHttpHeaders): void {
   }
 }
 
-/** `undefined` for an empty body that is optional. @throws EngineError SUTRA.HTTP.*, SUTRA.CODEC.* */
+/**
+ * `undefined` for an empty body that is optional.
+ * @param isJudgedApart the values that may come as `InexactJson`
+ * @throws EngineError SUTRA.HTTP.*, SUTRA.CODEC.*
+ */
 export async function readJsonBody(
   exchange: Exchange,
   maxBytes: number,
   need: 'required' | 'optional',
   isFailureReport: boolean,
+  isJudgedApart?: (path: JsonPath) => boolean,
 ): Promise<unknown> {
   const { headers } = exchange.request;
   const isAbsent = headers['content-type'] === undefined && !hasBody(exchange.request);
@@ -49,7 +59,14 @@ export async function readJsonBody(
     if (need === 'required') throw bodyRequired();
     return undefined;
   }
-  const parsed = parseExactJson(isFailureReport ? mendText(bytes) : bytes);
+  const json = isFailureReport ? mendText(bytes) : bytes;
+  return requireJson(
+    isJudgedApart === undefined ? parseExactJson(json) : parseExactJsonAround(json, isJudgedApart),
+  );
+}
+
+/** @throws EngineError SUTRA.CODEC.* */
+export function requireJson(parsed: ExactJsonResult): unknown {
   if (!parsed.ok) throw new EngineError(parsed.code, `the body cannot be taken as JSON: ${parsed.message}`);
   return parsed.value;
 }

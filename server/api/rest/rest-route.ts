@@ -62,6 +62,7 @@ export interface BodyOptions {
   readonly whenEmpty?: unknown;
   /** Characters that cannot be stored are replaced, not refused. */
   readonly isFailureReport?: boolean;
+  readonly isJudgedApart?: Parameters<typeof readJsonBody>[4];
   /** Default: SUTRA.HTTP.FIELD_UNKNOWN and SUTRA.HTTP.FIELD_INVALID. */
   readonly refuse?: (error: FieldError) => EngineError;
 }
@@ -69,7 +70,7 @@ export interface BodyOptions {
 export function jsonBody<Body>(
   name: string,
   schema: z.ZodType<Body>,
-  { whenEmpty, isFailureReport = false, refuse = fieldRefusal }: BodyOptions = {},
+  { whenEmpty, isFailureReport = false, isJudgedApart, refuse = fieldRefusal }: BodyOptions = {},
 ): RestBody<Body> {
   const isRequired = whenEmpty === undefined;
   return {
@@ -77,7 +78,7 @@ export function jsonBody<Body>(
     schema,
     isRequired,
     read: (exchange, maxBytes) =>
-      readJsonBody(exchange, maxBytes, isRequired ? 'required' : 'optional', isFailureReport),
+      readJsonBody(exchange, maxBytes, isRequired ? 'required' : 'optional', isFailureReport, isJudgedApart),
     parse: (decoded) => parseWith(schema, decoded === undefined ? whenEmpty : decoded, refuse),
   };
 }

@@ -1,5 +1,6 @@
 /** Completions and failures of the Weave worker protocol. Every outcome that is taken answers with a receipt. */
 import { InvariantError } from '../../../base/invariant-error.ts';
+import { InexactJson } from '../../../definitions/values/exact-json.ts';
 import type { TaskReceipt } from '../../../engine/ports/task-completion.ts';
 import { taskRefusal } from '../../../engine/tasks/refusals.ts';
 import { tasksFor } from '../caller-tasks.ts';
@@ -19,7 +20,9 @@ export function outcomeRoutes(services: Services, environment: string): readonly
     handle: async (call) => {
       const { lease, completion_id: completionId, output } = call.body;
       const { lock } = await readProof(services, call, lease);
-      const result = { contentType: 'application/json', body: Buffer.from(canonicalJson(output)) };
+      // Output that cannot be kept exactly goes to the codec as it came, and gets the receipt of a bad result.
+      const json = output instanceof InexactJson ? output.text : canonicalJson(output);
+      const result = { contentType: 'application/json', body: Buffer.from(json) };
       const { receipt } = await tasksFor(services, call).complete({
         completionId,
         result,

@@ -90,7 +90,8 @@ export function weaveRoute<Body>(
     params,
     query: null,
     body: {
-      read: (exchange, maxBytes) => readJsonBody(exchange, maxBytes, 'required', false),
+      read: (exchange, maxBytes) =>
+        readJsonBody(exchange, maxBytes, 'required', false, (path) => path[0] === 'output'),
       parse: (decoded) => parseWith(body, decoded, fieldInvalid),
     },
     handle: (call) => {

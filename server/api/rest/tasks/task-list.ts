@@ -6,9 +6,11 @@ import { z } from 'zod';
 import { InvariantError } from '../../../../base/invariant-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import type { Limit, Violation } from '../../../../channels/pull/task-limits.ts';
+import { InexactJson, parseExactJsonText } from '../../../../definitions/values/exact-json.ts';
 import type { Log } from '../../../../engine/telemetry/observe.ts';
 import { problemOf } from '../../errors/problem.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import { requireJson } from '../../http/json-body.ts';
 import { isJsonObject, parseWith } from '../../http/parse-request.ts';
 import { jsonSchemaOf } from '../openapi.ts';
 import { list, object, rule } from '../request-fields.ts';
@@ -28,7 +30,10 @@ export function taskListBody(
   options: BodyOptions = {},
 ): RestBody<TaskList> {
   const tasks = list(z.unknown().meta(jsonSchemaOf(entry)), max, maxKey).check(rule(repetitionIn));
-  return taskBody(name, object({ workerId, tasks }), options);
+  return taskBody(name, object({ workerId, tasks }), {
+    isJudgedApart: (path) => path.length === 3 && path[0] === 'tasks',
+    ...options,
+  });
 }
 
 function repetitionIn(entries: readonly unknown[]): Violation | null {
@@ -70,6 +75,8 @@ export async function answerEach<Entry, Request, Done>(
   const requests: Request[] = [];
   const refusals = entries.map((entry): PromiseRejectedResult | null => {
     try {
+      for (const field of isJsonObject(entry) ? Object.values(entry) : [])
+        if (field instanceof InexactJson) requireJson(parseExactJsonText(field.text));
       requests.push(call.requestOf(parseWith(call.entry, entry, (error) => taskRefusal(error, 'task'))));
       return null;
     } catch (reason) {
