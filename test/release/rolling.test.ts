@@ -230,7 +230,7 @@ function hiddenReplica(target, release) {
       );
     const earlier = await rows();
     process.kill(old.process.pid, 'SIGCONT');
-    await eventually(async () => (await old.get('/sutra/health/ready')).status === 200);
+    await eventually(async () => (await old.get('/sutra/instances')).status === 200);
 
     const fetch = { workerId: 'old', channels: ['work'], asyncResponseTimeout: 'PT0S' };
     for (const answer of [
