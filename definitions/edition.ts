@@ -12,6 +12,8 @@
 /** `format` is the database format that replicas must know before a deployment of the edition is stored. */
 export const editions = {
   1: { release: '0.1.0', format: 1 },
+  // Stored as 1. Where programs of the two releases contradict each other, a deployment keeps what it did last.
+  1.5: { release: '0.1.0, in a database that release 0.2.0 has run on', format: 1 },
   2: { release: '0.2.0', format: 2 },
   3: { release: '0.3.0', format: 3 },
 } as const;
@@ -126,17 +128,17 @@ export const behaviours = {
     before: 'They become variables of the process, and such a poll gets all variables.',
   },
   'camunda7-loop-counter': {
-    since: 2,
+    since: 1.5,
     now: 'Clients of the Camunda 7 API, and mappings into a called process, get `loopCounter` from 0.',
     before: 'They get it from 1.',
   },
   'camunda7-deserialised-values': {
-    since: 2,
+    since: 1.5,
     now: 'In the Camunda 7 API, `deserializeValues` gives the content of an `Object` that is serialised as JSON.',
     before: 'The value is always the serialised string.',
   },
   'camunda7-version-tag': {
-    since: 2,
+    since: 1.5,
     now: 'The Camunda 7 API shows the model’s own version tag, if it has one.',
     before: 'It shows the version label of the package. Filters take either.',
   },
@@ -151,7 +153,7 @@ export const behaviours = {
     before: 'It has the retries of its channel, and line breaks become spaces.',
   },
   'camunda8-message-starts': {
-    since: 2,
+    since: 1.5,
     now: 'A Camunda 8 message goes to waiting instances first, and starts no process while an instance runs that the same correlation key started.',
     before: 'A message start event takes every message, and the waits in its module then get none.',
   },
@@ -189,6 +191,6 @@ export function formatOf(edition: Edition): (typeof editions)[Edition]['format']
 
 /** The newest edition that a database of that format may hold. */
 export function editionOfFormat(format: number): Edition {
-  const known = Object.keys(editions).map(Number).filter(isEdition);
+  const known = Object.keys(editions).map(Number).filter(isEdition).filter(Number.isInteger);
   return known.findLast((edition) => formatOf(edition) <= format) ?? 1;
 }

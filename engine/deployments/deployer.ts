@@ -95,7 +95,12 @@ export class Deployer {
     checkAccess(model, this.#options.access);
     this.#checkBinds(model, scope);
     const triggersAt = startTriggersOf(model);
-    const stored = { ...model.identity, id: model.deploymentId, files: model.files, edition };
+    const stored = {
+      ...model.identity,
+      id: model.deploymentId,
+      files: model.files,
+      edition: Math.trunc(edition),
+    };
     const warnings = [...findings];
     const alongside: Alongside = async (connection) => {
       // An older replica would read the package by its own rules, or not at all.

@@ -275,10 +275,12 @@ export async function isDeploymentKnown(database: Database, id: string): Promise
   return found.length === 1;
 }
 
+/** Migrations that ran in one transaction have the same time. If 24 and 25 did not, release 0.2.0 has run on this database. */
 export const READ_DEPLOYMENT_EDITION: Statement = {
   name: 'read_deployment_edition',
   text: `
-SELECT edition
+SELECT CASE WHEN edition = 1 AND (SELECT count(DISTINCT applied_at) FROM schema_migration WHERE version IN (24, 25)) = 2
+  THEN 1.5 ELSE edition END::double precision AS edition
 FROM deployment
 WHERE id = $1::text`,
 };

@@ -17,19 +17,21 @@ work with \`SUTRA.DEPLOYMENT.EDITION_UNKNOWN\`. An instance or value in a later 
 changes anything, and everything else keeps running.`;
 
 export function editionsPage(): string {
-  const sections = Object.entries(editions).flatMap(([edition, { release }]) => {
-    const rows = Object.entries<BehaviourRow>(behaviours).filter(
-      ([, { since }]) => String(since) === edition,
-    );
-    const table = [
-      line('behaviour', 'from this edition on', 'in earlier editions'),
-      line('---', '---', '---'),
-      ...rows.map(([name, { now, before }]) => line(`\`${name}\``, now, before)),
-    ];
-    return [
-      `## Edition ${edition}: release ${release}`,
-      rows.length === 0 ? 'The first edition.' : table.join('\n'),
-    ];
-  });
+  const sections = Object.entries(editions)
+    .toSorted(([one], [other]) => Number(one) - Number(other))
+    .flatMap(([edition, { release }]) => {
+      const rows = Object.entries<BehaviourRow>(behaviours).filter(
+        ([, { since }]) => String(since) === edition,
+      );
+      const table = [
+        line('behaviour', 'from this edition on', 'in earlier editions'),
+        line('---', '---', '---'),
+        ...rows.map(([name, { now, before }]) => line(`\`${name}\``, now, before)),
+      ];
+      return [
+        `## Edition ${edition}: release ${release}`,
+        rows.length === 0 ? 'The first edition.' : table.join('\n'),
+      ];
+    });
   return ['# Editions', GENERATED, INTRODUCTION, ...sections].join('\n\n') + '\n';
 }
