@@ -25,6 +25,9 @@ const formats = {
 
 type Format = keyof typeof formats;
 
+/** Packages that passed under release 0.2.0 can get this warning, and their builds must not begin to fail. */
+const ADVICE = 'SUTRA.LINT.FAILURE_NOT_RETRIED';
+
 export function lintCommand(): Command {
   return new Command('lint')
     .description(
@@ -40,7 +43,7 @@ export function lintCommand(): Command {
 async function lint(targets: readonly string[], options: LintOptions): Promise<void> {
   const findings = await lintTargets(targets, operatorOf(options));
   process.stdout.write(`${formats[options.format](findings)}\n`);
-  const { errorCount, warningCount } = countFindings(findings);
+  const { errorCount, warningCount } = countFindings(findings.filter(({ code }) => code !== ADVICE));
   if (errorCount > 0 || warningCount > options.maxWarnings) process.exitCode = 1;
 }
 

@@ -216,7 +216,8 @@ export const definitionsCodes = {
   'SUTRA.PACKAGE.RETRY_UNUSED': {
     ...refused,
     meaning: 'A call has q:retry, and no attempt of it can fail in a way that is retried.',
-    remedy: 'Give the call a q:timeout, or take its q:retry out.',
+    remedy:
+      'Retry a worker with `attempts` or a preset. Repeat a whole call with `maxAttempts`, which needs a q:timeout on a pull channel.',
   },
   'SUTRA.PACKAGE.CONTRACT_CONTRADICTED': {
     ...refused,

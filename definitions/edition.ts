@@ -162,6 +162,11 @@ export const behaviours = {
     now: 'In `parallel` with `any`, a branch that finishes at an `end` step cancels the other branches.',
     before: 'They go on, unless the `end` has `terminate: true`.',
   },
+  'worker-retry': {
+    since: 3,
+    now: '`retry` on a channel, on a service, or without `max-attempts` on a call says how a worker’s failures are retried.',
+    before: 'It is refused.',
+  },
 } as const satisfies Record<string, BehaviourRow>;
 
 export type Behaviour = keyof typeof behaviours;

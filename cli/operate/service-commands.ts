@@ -1,5 +1,8 @@
 /** The verbs of `sutra service`. */
-import { InvalidArgumentError, type Command } from 'commander';
+import { InvalidArgumentError, Option, type Command } from 'commander';
+import { formatDuration } from '../../base/iso8601.ts';
+import { PRESET_NAMES } from '../../definitions/model/backoff.ts';
+import { completed, parseRetry, RETRY_KEYS } from '../../definitions/model/retry.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import {
@@ -27,6 +30,7 @@ interface PolicyOptions extends ServiceOptions {
   readonly maxConcurrent?: number | typeof NONE;
   readonly perMinute?: number | typeof NONE;
   readonly circuit?: Row | typeof NONE;
+  readonly retry?: Row;
   readonly backoff?: Row;
   readonly defaultTimeout?: string;
 }
@@ -120,11 +124,15 @@ function policyCommand(): Command {
       'stop after so many failures in a row, such as 5,PT1M',
       circuitOf,
     )
-    .option(
-      '--backoff <preset>',
-      'standard, aggressive, relaxed, or max-attempts,initial,multiplier,max,jitter',
-      backoffOf,
+    .addOption(
+      new Option(
+        '--retry <policy>',
+        'a number of attempts, standard, aggressive, relaxed, or settings such as attempts=20,delay=PT1S',
+      )
+        .argParser(retryOf)
+        .conflicts('backoff'),
     )
+    .addOption(new Option('--backoff <preset>', 'the former form of --retry').argParser(backoffOf).hideHelp())
     .option('--default-timeout <duration>', 'the longest that an attempt may take, such as PT30S')
     .action((name: string, options: PolicyOptions) =>
       runAgainstEngine(options, async (client) => {
@@ -148,9 +156,43 @@ function circuitOf(text: string): Row | typeof NONE {
   throw new InvalidArgumentError('It must be a number and a duration, such as 5,PT1M, or none.');
 }
 
-function backoffOf(text: string): Row {
+/** The fields of a request for a preset's name or `none`; else null. */
+function presetOf(text: string): Row | null {
   if (text === NONE) return { preset: null };
-  if (['standard', 'aggressive', 'relaxed'].includes(text)) return { preset: text.toUpperCase() };
+  return PRESET_NAMES.some((name) => name === text) ? { preset: text.toUpperCase() } : null;
+}
+
+function retryOf(text: string): Row {
+  const preset = presetOf(text);
+  if (preset !== null) return preset;
+  const whole = text.includes('=') ? text : `${/^[\d.-]+$/.test(text) ? 'attempts' : 'preset'}=${text}`;
+  const pairs = whole.split(',').map((pair) => pair.split('='));
+  const given = new Map(pairs.map(([key, value]) => [key, value]));
+  if (
+    given.size < pairs.length ||
+    pairs.some((pair) => pair.length !== 2 || !RETRY_KEYS.some((key) => key === pair[0]))
+  )
+    throw new InvalidArgumentError(
+      `Each setting must be key=value, with one of the keys ${RETRY_KEYS.join(', ')}, once.`,
+    );
+  const settings = parseRetry(
+    (key) => given.get(key) ?? null,
+    (key, fault) => {
+      throw new InvalidArgumentError(`Its ${key} ${fault}.`);
+    },
+  );
+  const { initialMs, maxMs, ...numbers } = completed(settings ?? {});
+  return {
+    preset: 'CUSTOM',
+    initialDelay: formatDuration(initialMs),
+    maxDelay: formatDuration(maxMs),
+    ...numbers,
+  };
+}
+
+function backoffOf(text: string): Row {
+  const preset = presetOf(text);
+  if (preset !== null) return preset;
   const [, attempts, initialDelay, multiplier, maxDelay, jitter] =
     /^(\d+),([^,]+),([\d.]+),([^,]+),([\d.]+)$/.exec(text) ?? [];
   const numbers = {
@@ -165,18 +207,26 @@ function backoffOf(text: string): Row {
   );
 }
 
-function changesOf({ maxConcurrent, perMinute, circuit, defaultTimeout, backoff }: PolicyOptions): Row {
+function changesOf({
+  maxConcurrent,
+  perMinute,
+  circuit,
+  defaultTimeout,
+  backoff,
+  retry,
+}: PolicyOptions): Row {
   const given = Object.entries({ maxConcurrent, rateLimitPerMinute: perMinute, circuit, defaultTimeout });
   const rules = given
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => [name, value === NONE ? null : value] as const);
-  return { ...Object.fromEntries(rules), ...backoff };
+  return { ...Object.fromEntries(rules), ...backoff, ...retry };
 }
 
 /** The request that would leave the policy as it was read. */
-function requestOf(read: Row, { backoff }: PolicyOptions): Row {
+function requestOf(read: Row, { backoff, retry }: PolicyOptions): Row {
   const { policyVersion, policyPreset, defaultTimeout, maxConcurrent, rateLimitPerMinute, circuit } = read;
-  const kept = backoff === undefined ? { preset: policyPreset, ...rowOf(read, 'retryPolicy') } : {};
+  const kept =
+    (retry ?? backoff) === undefined ? { preset: policyPreset, ...rowOf(read, 'retryPolicy') } : {};
   return {
     expectedVersion: policyVersion,
     defaultTimeout,

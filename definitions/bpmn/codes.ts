@@ -322,7 +322,7 @@ export const bpmnCodes = {
   ),
   'SUTRA.Q.NAME_DUPLICATE': row('Two q elements of one element have the same name.', CORRECT),
   'SUTRA.Q.RETRY_CONTRADICTORY': row(
-    'A q:retry contradicts itself: it allows one attempt, or its longest delay is shorter than its first.',
+    'A q:retry contradicts itself: it allows one attempt, its longest delay is shorter than its first, or it mixes the settings of a task with those of a whole call.',
     CORRECT,
   ),
   'SUTRA.Q.HEADER_RESERVED': row(

@@ -239,7 +239,13 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     ...ROW,
     owners: CALLS,
     attributes: {
-      maxAttempts: required('positive-integer'),
+      // The task's policy, whose values are checked where they are read. It shares `maxDelay` with the call's.
+      preset: optional('text'),
+      attempts: optional('text'),
+      delay: optional('text'),
+      multiplier: optional('text'),
+      jitter: optional('text'),
+      maxAttempts: optional('positive-integer'),
       initialDelay: optional('duration'),
       backoffCoefficient: optional('coefficient'),
       maxDelay: optional('duration'),

@@ -9,6 +9,7 @@
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { nearest } from '../../base/nearest.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import type { Edition } from '../edition.ts';
 import type { ChannelExpression } from '../expression-check/expression-use.ts';
 import { messageNames } from '../expression-check/payload-types.ts';
 import type { CompiledExpression } from '../feel.ts';
@@ -85,6 +86,7 @@ export function readChannels(
   file: PackageFile,
   identity: PackageIdentity,
   ceilings: TaskCeilings | null = null,
+  edition?: Edition,
 ): ChannelsReading {
   const yaml = new YamlFile(file, yamlCodes);
   const channels = new Map<string, ChannelDefinition>();
@@ -105,7 +107,7 @@ export function readChannels(
   }
   const expressions: ChannelExpression[] = [];
   for (const entry of entries) {
-    const channel = new ChannelReader(entry, identity, ceilings).read();
+    const channel = new ChannelReader(entry, identity, ceilings, edition).read();
     if (channel === null) {
       isComplete = false;
       continue;
@@ -119,7 +121,7 @@ export function readChannels(
     channels.set(channel.name, channel);
     expressions.push(...expressionsOf(entry, channel));
   }
-  const services = readServices(root, isComplete ? channels : null, ceilings?.maxRetries);
+  const services = readServices(root, isComplete ? channels : null, ceilings?.maxRetries, edition);
   return { channels, services, findings: yaml.findings, isComplete, expressions };
 }
 
@@ -171,11 +173,18 @@ class ChannelReader {
   readonly #entry: YamlEntry;
   readonly #identity: PackageIdentity;
   readonly #ceilings: TaskCeilings | null;
+  readonly #edition: Edition | undefined;
 
-  constructor(entry: YamlEntry, identity: PackageIdentity, ceilings: TaskCeilings | null) {
+  constructor(
+    entry: YamlEntry,
+    identity: PackageIdentity,
+    ceilings: TaskCeilings | null,
+    edition: Edition | undefined,
+  ) {
     this.#entry = entry;
     this.#identity = identity;
     this.#ceilings = ceilings;
+    this.#edition = edition;
   }
 
   /** Null when the name or the transport is wrong; the rest of its keys is checked all the same. */
@@ -204,7 +213,7 @@ class ChannelReader {
       auth: readAuth(entry),
       keepsDeadLetters:
         entry.boolean('dead-letters') ?? (transport?.broker !== undefined && bound.direction !== 'outbound'),
-      task: readTaskPolicy(entry, this.#ceilings),
+      task: readTaskPolicy(entry, this.#ceilings, this.#edition),
       place: entry.place,
       ...(connector === null ? {} : { connector }),
       ...(csv && { csv }),

@@ -2,8 +2,10 @@
 import { formatDuration } from '../../base/iso8601.ts';
 import { nearest } from '../../base/nearest.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import type { Edition } from '../edition.ts';
 import { BACKOFF_PRESETS } from '../model/backoff.ts';
 import type { ChannelDefinition, ServiceSeed } from '../model/package-model.ts';
+import { completed, type RetrySettings } from '../model/retry.ts';
 import {
   MAX_CIRCUIT_FAILURES,
   MAX_CIRCUIT_OPEN_MS,
@@ -13,9 +15,9 @@ import {
   type Circuit,
   type ServicePolicy,
 } from '../model/service-policy.ts';
-import type { Backoff } from '../model/task-contract.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
+import { readRetry, retryKeyIn } from './read-retry.ts';
 import { readBackoff } from './task-contract.ts';
 import { transportKindOf } from './transports.ts';
 
@@ -27,6 +29,7 @@ export function readServices(
   root: YamlEntry,
   channels: ReadonlyMap<string, ChannelDefinition> | null,
   maxRetries: number | undefined,
+  edition: Edition | undefined,
 ): readonly ServiceSeed[] {
   const services = root.entry('services', 'services');
   if (services === undefined) return [];
@@ -40,19 +43,20 @@ export function readServices(
       services.error('SUTRA.CHANNELS.VALUE_INVALID', message, name);
     }
     const entry = services.entry(name, `service ${quoteText(name)}`);
+    entry?.refuseUnknownKeys([...retryKeyIn(edition), ...SERVICE_KEYS]);
     return entry === undefined ? [] : [{ name, policy: readPolicy(entry, maxRetries), place: entry.place }];
   });
 }
 
 function readPolicy(entry: YamlEntry, maxRetries: number | undefined): ServicePolicy {
-  entry.refuseUnknownKeys(SERVICE_KEYS);
-  const backoff = readBackoff(entry);
-  if (backoff !== null && backoff.maxAttempts > (maxRetries ?? Infinity)) {
+  const retry = readRetry(entry, maxRetries);
+  const backoff = retry === null ? readBackoff(entry) : completed(retry);
+  if (retry === null && backoff !== null && backoff.maxAttempts > (maxRetries ?? Infinity)) {
     const message = `backoff has ${backoff.maxAttempts} attempts; the operator's ceiling is ${String(maxRetries)}`;
     entry.error('SUTRA.CHANNELS.CEILING_EXCEEDED', message, 'backoff');
   }
   return {
-    preset: backoff === null ? null : presetOf(backoff),
+    preset: backoff === null ? null : presetOf(retry ?? backoff),
     backoff,
     timeoutMs: readDuration(entry, 'timeout', ' of the service', 1, undefined),
     maxConcurrent: entry.integer('max-concurrent', 1, MAX_CONCURRENT) ?? null,
@@ -61,7 +65,7 @@ function readPolicy(entry: YamlEntry, maxRetries: number | undefined): ServicePo
   };
 }
 
-function presetOf(backoff: Backoff): ServicePolicy['preset'] {
+function presetOf(backoff: RetrySettings): ServicePolicy['preset'] {
   if (backoff === BACKOFF_PRESETS.standard) return 'STANDARD';
   if (backoff === BACKOFF_PRESETS.aggressive) return 'AGGRESSIVE';
   return backoff === BACKOFF_PRESETS.relaxed ? 'RELAXED' : 'CUSTOM';

@@ -1,7 +1,14 @@
 /** Reads the keys of `task:` that make a channel a contract, and reports those that contradict each other. */
 import { formatDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { BACKOFF_PRESETS, MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS, MAX_MULTIPLIER } from '../model/backoff.ts';
+import {
+  BACKOFF_PRESETS,
+  MAX_BACKOFF_ATTEMPTS,
+  MAX_BACKOFF_MS,
+  MAX_MULTIPLIER,
+  PRESET_NAMES,
+} from '../model/backoff.ts';
+import { completed, type RetrySettings } from '../model/retry.ts';
 import { DEFAULT_TERMS, TASK_EFFECTS, type Backoff, type TaskContract } from '../model/task-contract.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
@@ -21,18 +28,21 @@ export const CONTRACT_KEYS = [
 ] as const;
 
 const BACKOFF_KEYS = ['max-attempts', 'initial', 'multiplier', 'max', 'jitter'] as const;
-const PRESET_NAMES = ['standard', 'aggressive', 'relaxed'] as const;
 
 /** Null: `task` has none of the keys. Errors are noted in the entry's file. */
-export function readContract(task: YamlEntry, maxRetries: number | undefined): TaskContract | null {
-  if (!CONTRACT_KEYS.some((key) => task.has(key))) return null;
+export function readContract(
+  task: YamlEntry,
+  retry: RetrySettings | null,
+  maxRetries: number | undefined,
+): TaskContract | null {
+  if (retry === null && !CONTRACT_KEYS.some((key) => task.has(key))) return null;
   const terms = {
     effect: task.choice('effect', TASK_EFFECTS) ?? null,
     timeoutMs: readDuration(task, 'timeout', ' of task', 1, undefined),
     lostLock: task.choice('lost-lock', ['free', 'spends'] as const) ?? DEFAULT_TERMS.lostLock,
     badResult: task.choice('bad-result', ['refuse', 'terminal'] as const) ?? DEFAULT_TERMS.badResult,
     onTerminal: task.choice('on-terminal', ['wait', 'suspend'] as const) ?? DEFAULT_TERMS.onTerminal,
-    backoff: readBackoff(task),
+    backoff: retry === null ? readBackoff(task) : completed(retry),
     ...(task.choice('replay', ['allowed', 'forbidden']) === 'forbidden' && {
       isReplayForbidden: true as const,
     }),
@@ -44,7 +54,7 @@ export function readContract(task: YamlEntry, maxRetries: number | undefined): T
     contradicts('lost-lock', 'cannot be chosen with effect: once, where a lost lock makes the task terminal');
   if (task.has('backoff')) contradicts('retry-timeout', 'and backoff both set the delay between attempts');
   if (task.isMapping('backoff')) contradicts('retries', 'and max-attempts of backoff both set the attempts');
-  const attempts = task.has('retries') ? 0 : (terms.backoff?.maxAttempts ?? 0);
+  const attempts = task.has('retries') || retry !== null ? 0 : (terms.backoff?.maxAttempts ?? 0);
   if (maxRetries !== undefined && attempts > maxRetries) {
     const message = `backoff of task has ${attempts} attempts; the operator's ceiling is ${maxRetries}`;
     task.error('SUTRA.CHANNELS.CEILING_EXCEEDED', message, 'backoff');

@@ -4,12 +4,15 @@
  */
 import { formatDuration } from '../../base/iso8601.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
+import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { constantOf } from '../lint-checks/constant-values.ts';
 import type { TaskPolicy } from '../model/package-model.ts';
+import { MAX_ATTEMPTS } from '../model/retry.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityFault } from '../model/task-priority.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
+import { readRetry, retryKeyIn } from './read-retry.ts';
 import { CONTRACT_KEYS, readContract } from './task-contract.ts';
 import { readWorkerRules } from './worker-rules.ts';
 
@@ -32,21 +35,25 @@ const taskKeys = [
   'sticky',
   ...CONTRACT_KEYS,
 ] as const;
-/** The largest failure budget that the operator's own key takes. */
-const MAX_RETRIES = 1_000_000;
 export const MAX_STICKY_MS = 60_000;
 
 /** Null when there is none, or when it is no mapping, which is noted. */
-export function readTaskPolicy(channel: YamlEntry, ceilings: TaskCeilings | null): TaskPolicy | null {
+export function readTaskPolicy(
+  channel: YamlEntry,
+  ceilings: TaskCeilings | null,
+  edition: Edition | undefined,
+): TaskPolicy | null {
   const entry = channel.entry('task', 'task');
   if (entry === undefined) return null;
-  entry.refuseUnknownKeys(taskKeys);
-  const contract = readContract(entry, ceilings?.maxRetries);
+  entry.refuseUnknownKeys([...retryKeyIn(edition), ...taskKeys]);
+  const retry = readRetry(entry, ceilings?.maxRetries);
+  const contract = readContract(entry, retry, ceilings?.maxRetries);
   return {
     lockDurationMs: readDuration(entry, 'lock-duration', ' of task', 1, ceilings?.maxLockDurationMs),
-    retries: readRetries(entry, ceilings?.maxRetries),
+    retries: retry?.maxAttempts ?? readRetries(entry, ceilings?.maxRetries),
     retryTimeoutMs: readDuration(entry, 'retry-timeout', ' of task', 0, ceilings?.maxRetryTimeoutMs),
     priority: readPriority(entry),
+    ...(retry === null ? {} : { retry }),
     ...readSharing(entry),
     ...readSticky(entry),
     ...readWorkerRules(entry),
@@ -91,7 +98,7 @@ function readSticky(entry: YamlEntry): Pick<TaskPolicy, 'stickyMs'> {
 }
 
 function readRetries(entry: YamlEntry, ceiling: number | undefined): number | null {
-  const retries = entry.integer('retries', 1, MAX_RETRIES);
+  const retries = entry.integer('retries', 1, MAX_ATTEMPTS);
   if (retries === undefined) return null;
   if (ceiling !== undefined && retries > ceiling) {
     const message = `retries of task is ${retries}; the operator's ceiling is ${ceiling}`;

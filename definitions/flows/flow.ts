@@ -7,6 +7,7 @@
  *    (step-ids.ts).
  * F3 Expressions are FEEL texts here, with or without `=`; they are compiled as those of BPMN files are.
  */
+import type { RetryKey } from '../model/retry.ts';
 import type { Written } from '../xml/source-text.ts';
 import type { PlaceSource } from '../xml/translated-document.ts';
 
@@ -108,14 +109,20 @@ export interface CallStep extends StepBase {
   readonly output: Written | null;
   readonly headers: readonly Pair[];
   readonly timeout: Written | null;
-  readonly retry: FlowRetry | null;
+  readonly retry: FlowRetry | FlowTaskRetry | null;
   readonly aliases: readonly FlowAlias[];
   /** Where the answer comes, when it is another channel. */
   readonly response: FlowSource | null;
   readonly throws: readonly { readonly code: Written; readonly when: Written }[];
 }
 
-/** BPMN: `q:retry`. */
+/** The retry policy of a call's task. BPMN: `q:retry` without `maxAttempts`. */
+export interface FlowTaskRetry {
+  readonly place: PlaceSource;
+  readonly settings: Readonly<Record<RetryKey, Written | null>>;
+}
+
+/** Repeats the whole call. BPMN: `q:retry` with `maxAttempts`. */
 export interface FlowRetry {
   readonly place: PlaceSource;
   readonly maxAttempts: Written;

@@ -8,12 +8,21 @@ import type { Finding } from '../../base/engine-error.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { transportKindOf } from '../channels/transports.ts';
+import { backoffMs } from '../model/backoff.ts';
 import type { FlowNode, ServiceTask } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
+import { backoffOfTask } from '../model/retry.ts';
+import { serviceOf } from '../model/service-policy.ts';
+import type { Backoff } from '../model/task-contract.ts';
 import { labelOf, warning, type LintCheck, type OperatorLimits } from './lint-check.ts';
 
 export const checkBudgets: LintCheck = (model, { operator }) => [
-  ...callsOf(model).flatMap(({ node, channel }) => shortTimeout(node, channel, operator) ?? []),
+  ...callsOf(model).flatMap(({ node, channel }) => {
+    const service = model.services?.find(({ name }) => name === serviceOf(channel))?.policy.backoff ?? null;
+    const own = node.taskRetry && backoffOfTask(node.taskRetry, channel.task, service);
+    const timeout = own ? cutRetries(node, own) : shortTimeout(node, channel, operator);
+    return [timeout, callOnlyRetry(node, channel)].filter((finding) => finding !== null);
+  }),
   ...[...model.channels.values()].flatMap((channel) => largeCap(channel, operator) ?? []),
 ];
 
@@ -33,6 +42,27 @@ function callsOf({ processes, channels }: PackageModel): readonly PullCall[] {
     });
 }
 
+/** An author who has given the channel a `retry` too knows the difference. */
+function callOnlyRetry(node: ServiceTask, { name, task }: ChannelDefinition): Finding | null {
+  if (node.retry === null || task?.retry !== undefined) return null;
+  const message = `q:retry of ${labelOf(node)} has maxAttempts, so it repeats the call only after a timeout, and does not retry a worker's failure; for that, write attempts in its place, or set task.retry of channel ${quoteText(name)}`;
+  return warning('SUTRA.LINT.FAILURE_NOT_RETRIED', node.place, message);
+}
+
+/** The timeout of a call runs through all attempts of its task, and is easily taken for that of one. */
+function cutRetries(node: ServiceTask, backoff: Backoff): Finding | null {
+  const { timeoutMs } = node;
+  if (timeoutMs === null) return null;
+  let waitedMs = 0;
+  for (let attempt = 1; attempt < backoff.maxAttempts; attempt += 1) {
+    waitedMs += backoffMs(backoff, attempt, 0.5);
+    if (waitedMs < timeoutMs) continue;
+    const message = `q:timeout of ${labelOf(node)} is ${formatDuration(timeoutMs)} for all attempts together, and the delays of its q:retry leave time for only ${attempt} of ${backoff.maxAttempts}; make q:timeout longer, or limit one attempt with task.timeout of its channel`;
+    return warning('SUTRA.LINT.TIMEOUT_TOO_SHORT', node.place, message);
+  }
+  return null;
+}
+
 /** A second attempt begins when the lock of a worker that died expires, or the time after a failure has passed. */
 function shortTimeout(
   node: ServiceTask,
@@ -47,7 +77,7 @@ function shortTimeout(
     waitOf('lock-duration', task?.lockDurationMs, operator?.defaultLockDurationMs),
     backoff === null
       ? waitOf('retry-timeout', task?.retryTimeoutMs, operator?.retryTimeoutMs)
-      : waitOf('backoff', backoff.initialMs, undefined),
+      : waitOf(task?.retry === undefined ? 'backoff' : 'delay', backoff.initialMs, undefined),
   ];
   const wait = waits.find((each) => each !== null && timeoutMs <= each.ms);
   if (wait === undefined || wait === null) return null;

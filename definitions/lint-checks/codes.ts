@@ -80,8 +80,12 @@ export const lintCodes = {
     'Read it or remove it.',
   ),
   'SUTRA.LINT.TIMEOUT_TOO_SHORT': row(
-    'A call is given up before a task of its channel can be tried a second time, so its retries are never used.',
-    'Make `q:timeout` longer, or `lock-duration` and `retry-timeout` of the channel shorter.',
+    'A call is given up before its task can use its retries.',
+    "Make `q:timeout` longer, or the channel's `lock-duration` and the delays between attempts shorter.",
+  ),
+  'SUTRA.LINT.FAILURE_NOT_RETRIED': row(
+    "A call to a worker has a `q:retry` with `maxAttempts`, which repeats the call after a timeout and does nothing about a worker's failure. This warning does not change the exit code of `sutra lint`.",
+    "Write `attempts` in place of `maxAttempts`. To have both, give the channel's `task` a `retry`.",
   ),
   'SUTRA.LINT.PAYLOAD_CAP_OVER_CEILING': row(
     'A channel allows payloads that are larger than the operator allows.',

@@ -1,9 +1,10 @@
-/** The presets and the formula of `task: backoff`. See docs/reference/policies.md. */
+/** The presets of retry policies, and the delays that a policy gives. */
 import { growingDelayMs } from '../../base/backoff.ts';
 import type { Backoff } from './task-contract.ts';
 
 /** No delay between two attempts is longer. */
 export const MAX_BACKOFF_MS = 86_400_000;
+/** Of the key `backoff`, and of a request for a job. `retry` has only the operator's ceiling. */
 export const MAX_BACKOFF_ATTEMPTS = 10;
 export const MAX_MULTIPLIER = 10;
 
@@ -14,6 +15,8 @@ const preset = (maxAttempts: number, initialMs: number): Backoff => ({
   maxMs: 900_000,
   jitterPercent: 20,
 });
+
+export const PRESET_NAMES = ['standard', 'aggressive', 'relaxed'] as const;
 
 export const BACKOFF_PRESETS = {
   standard: preset(5, 30_000),

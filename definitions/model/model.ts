@@ -14,6 +14,7 @@ import type { CompiledExpression } from '../feel.ts';
 import type { CallBinding, DecisionCall } from './call-binding.ts';
 import type { CompensationCatch, CompensationThrow } from './compensation.ts';
 import type { LoopDefinition } from './loop-definition.ts';
+import type { RetrySettings } from './retry.ts';
 import type { TimerDefinition } from './timer-definition.ts';
 import type { TaskListenerEvent, UserTaskDetails } from './user-task.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
@@ -349,7 +350,10 @@ export interface ServiceTask extends ActivityBase {
   readonly responseSource: SourceDefinition | null;
   readonly aliases: readonly AliasDefinition[];
   readonly timeoutMs: number | null;
+  /** Repeats the whole call, as a new request. */
   readonly retry: RetryDefinition | null;
+  /** Repeats the call's task when its worker fails. */
+  readonly taskRetry?: RetrySettings;
   /** Asked when the work is done, over the variables that it has given; the first that holds throws its error. */
   readonly throws: readonly ErrorCondition[];
   readonly job?: JobDefinition;

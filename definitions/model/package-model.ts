@@ -10,6 +10,7 @@ import type { CsvOptions } from '../formats/read-csv.ts';
 import type { PackageFile } from '../package-file.ts';
 import type { Computed, Connector } from './connector.ts';
 import type { ProcessDefinition } from './model.ts';
+import type { RetrySettings } from './retry.ts';
 import type { ServicePolicy } from './service-policy.ts';
 import type { TaskContract } from './task-contract.ts';
 import type { Forms } from './user-task.ts';
@@ -40,6 +41,8 @@ export interface TaskPolicy {
   readonly lockDurationMs: number | null;
   readonly retries: number | null;
   readonly retryTimeoutMs: number | null;
+  /** As it was written, so that the service can give the rest. Its attempts are in `retries` too. */
+  readonly retry?: RetrySettings;
   readonly priority: CompiledExpression | null;
   /** Absent: the channel's name says its service. */
   readonly service?: string;

@@ -57,6 +57,7 @@ export function crossCheck(
       if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask') {
         checkAnswer(node, channels, findings);
         checkRetry(node, process, channels, findings);
+        checkTaskRetry(node, channels, maxRetries, findings);
         checkConnectorInput(node, channels, findings);
         checkJob(node, channels, maxRetries, findings);
       }
@@ -252,8 +253,32 @@ function checkRetry(
           ? `${TIMEOUT} is among its nonRetryableCodes`
           : null;
   if (reason === null) return;
-  const message = `The q:retry of ${quoteText(id)} is never used: of a call on a pull channel only the timeout can fail, and ${reason}; a worker's failures have a budget of their own`;
+  const message = `The q:retry of ${quoteText(id)} is never used: of a call on a pull channel only the timeout can fail, and ${reason}; to retry a worker's failures, write attempts in place of maxAttempts`;
   report(findings, 'SUTRA.PACKAGE.RETRY_UNUSED', message, place);
+}
+
+function checkTaskRetry(
+  { id, implementation, taskRetry, place }: ServiceTask,
+  channels: Channels,
+  maxRetries: number,
+  findings: Finding[],
+): void {
+  if (taskRetry === undefined) return;
+  const channel = implementation.kind === 'channel' ? channels.get(implementation.channel) : undefined;
+  if (channel !== undefined && transportKindOf(channel)?.hasWorkers !== true) {
+    const message = `The q:retry of ${quoteText(id)} is for a worker's failures, but channel ${quoteText(channel.name)} has no workers. The engine retries its deliveries by itself; to repeat the whole call after a refusal or a timeout, write maxAttempts`;
+    report(findings, 'SUTRA.PACKAGE.RETRY_UNUSED', message, place);
+  }
+  const { maxAttempts = 0 } = taskRetry;
+  if (maxAttempts > maxRetries) {
+    const message = `The q:retry of ${quoteText(id)} has ${maxAttempts} attempts; the operator's ceiling is ${maxRetries}`;
+    findings.push({
+      code: 'SUTRA.CHANNELS.CEILING_EXCEEDED',
+      severity: 'error',
+      message: `${message}.`,
+      place,
+    });
+  }
 }
 
 function checkStarts(

@@ -82,7 +82,9 @@ export function* packageSteps(
 
   const assumed = labels.identity ?? unknownIdentity;
   const { channels: declared, ...reading } =
-    layout.channels === null ? noChannels : readChannels(layout.channels, assumed, options.ceilings ?? null);
+    layout.channels === null
+      ? noChannels
+      : readChannels(layout.channels, assumed, options.ceilings ?? null, edition);
   // Without the labels every written address would seem wrong.
   const isBindKnown = labels.identity !== null;
   const isTold = ({ code }: Finding): boolean => isBindKnown || code !== 'SUTRA.CHANNELS.BIND_INVALID';

@@ -135,7 +135,7 @@ const values: Record<string, string> = {
   'Channels of a release': count(releases.MAX_CAPABILITIES),
   'Metadata of a release': size(releases.MAX_METADATA_BYTES),
   'Capacity of a registered': count(MAX_CAPACITY),
-  'Attempts of a backoff': count(MAX_BACKOFF_ATTEMPTS),
+  'Attempts of `backoff`': count(MAX_BACKOFF_ATTEMPTS),
   'Wait of a backoff': formatDuration(MAX_BACKOFF_MS),
   'Listed attempts': count(MAX_LISTED_ATTEMPTS),
   'Credential slots': count(MAX_CREDENTIAL_SLOTS),

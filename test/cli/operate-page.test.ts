@@ -14,7 +14,7 @@ const otherOptions: ReadonlySet<string> = new Set([
   ...['--url', '--api-key-env', '--header', '--json'],
   ...['--token-url', '--client-id', '--client-secret-env', '--token-scope', '--token-audience'],
   ...['--grant', '--group', '--no-groups', '--subject', '--no-subject', '--name', '--disable', '--enable'],
-  ...['--expires', '--actor', '--target', '--after', '--before'],
+  ...['--backoff', '--expires', '--actor', '--target', '--after', '--before'],
   ...['--all', '--limit', '--cursor', '--dry-run', '--concurrency', '--reason', '--retries'],
   ...['--result', '--error-code', '--error-message', '--include-once'],
   ...['--from', '--to', '--token', '--variables', '--summary', '--map', '--newest', '--user'],

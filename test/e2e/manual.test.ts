@@ -47,6 +47,14 @@ describe('the manual', () => {
     });
   }
 
+  it('retries a call as the page about failures says', async (t) => {
+    const session = await PageSession.open();
+    t.after(() => session.close());
+    const steps = stepsOf(read('docs/failures.md'));
+    assert.match(steps.at(-1).output, /the fourth attempt succeeds/);
+    for (const step of steps) await session.follow(step);
+  });
+
   if (hasCurl) {
     it('has one worker do the tasks of a process and of a job, as the page on concepts says', async () => {
       assert.match(await follow(stepsOf(read('docs/concepts.md'))), /"end-accepted"/);

@@ -32,6 +32,8 @@ for (const target of anyDatabase()) {
       sheet,
       /max-concurrent +2\nper-minute +none\ncircuit +5,PT1M\nbackoff +6,PT10S,1.5,PT10M,20\n/,
     );
+    await run('service policy pay --retry attempts=20,delay=PT1H');
+    assert.match(await run('service policy pay --per-minute 5'), /^backoff +20,PT1H,2,PT1H,20$/m);
     assert.equal(JSON.parse(await run('resume pay --json')).status, 'open');
     const { code, stderr } = await sutra(['pause', 'mail', '--url', engine.url]);
     assert.deepEqual([code, stderr.includes('SUTRA.SERVICE.NOT_FOUND')], [1, true]);

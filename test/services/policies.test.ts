@@ -80,7 +80,8 @@ for (const target of anyDatabase()) {
         ['preset', { preset: 'standard' }],
         ['multiplier', { preset: 'STANDARD', multiplier: 2 }],
         ['jitterPercent', { ...CUSTOM, jitterPercent: undefined }],
-        ['maxAttempts', { ...CUSTOM, maxAttempts: 11 }],
+        ['maxAttempts', { ...CUSTOM, maxAttempts: 0 }],
+        ['preset', { ...CUSTOM, maxAttempts: 1_001 }],
         ['multiplier', { ...CUSTOM, multiplier: 0.5 }],
         ['maxDelay', { ...CUSTOM, maxDelay: 'PT1S' }],
       ]) {

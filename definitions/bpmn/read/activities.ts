@@ -72,7 +72,7 @@ export function readServiceTask(
     responseSource: readSource(context, element),
     aliases: readAliases(context, element),
     timeoutMs: readTimeoutMs(element),
-    retry: readRetry(context, element),
+    ...readRetry(context, element),
     throws: readThrows(context, element),
     reply: readReply(context, element),
     ...readJob(context, element),

@@ -10,6 +10,7 @@ import type {
   FlowReply,
   FlowRetry,
   FlowSource,
+  FlowTaskRetry,
   FlowVariable,
   Pair,
 } from '../flow.ts';
@@ -83,8 +84,12 @@ export function outputOf(make: ElementMaker, variable: Written | null): readonly
   return variable === null ? [] : [make.q('output', variable, { variable })];
 }
 
-export function retryOf(make: ElementMaker, retry: FlowRetry | null): readonly XmlElement[] {
+export function retryOf(make: ElementMaker, retry: FlowRetry | FlowTaskRetry | null): readonly XmlElement[] {
   if (retry === null) return [];
+  if ('settings' in retry) {
+    const { 'max-delay': maxDelay, ...others } = retry.settings;
+    return [make.q('retry', made(retry.place), { ...others, maxDelay })];
+  }
   const { place, maxAttempts, initialDelay, backoffCoefficient, maxDelay, nonRetryableCodes } = retry;
   const own = { maxAttempts, initialDelay, backoffCoefficient, maxDelay, nonRetryableCodes };
   return [make.q('retry', made(place), own)];

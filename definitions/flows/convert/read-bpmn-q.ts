@@ -1,9 +1,18 @@
 /** Elements of the q: vocabulary to the options of steps. Their form was checked with the file. */
+import type { Place } from '../../../base/engine-error.ts';
 import { Q_NAMESPACE } from '../../bpmn/namespaces.ts';
 import { qChildren } from '../../bpmn/read/context.ts';
 import { attributeOf, type XmlElement } from '../../xml/document.ts';
 import type { Written } from '../../xml/source-text.ts';
-import type { FlowAlias, FlowMessage, FlowReply, FlowRetry, FlowSource, Pair } from '../flow.ts';
+import type {
+  FlowAlias,
+  FlowMessage,
+  FlowReply,
+  FlowRetry,
+  FlowSource,
+  FlowTaskRetry,
+  Pair,
+} from '../flow.ts';
 import { attribute, type BpmnSource, required } from './read-bpmn-source.ts';
 
 /** The attributes that options exist for, by element: what `checkSayable` takes. */
@@ -20,7 +29,10 @@ export const SAID = {
   signal: ['body'],
   throw: ['code', 'when'],
   timeout: ['duration'],
-  retry: ['maxAttempts', 'initialDelay', 'backoffCoefficient', 'maxDelay', 'nonRetryableCodes'],
+  retry: [
+    ...['preset', 'attempts', 'delay', 'multiplier', 'jitter'],
+    ...['maxAttempts', 'initialDelay', 'backoffCoefficient', 'maxDelay', 'nonRetryableCodes'],
+  ],
   loop: ['collection', 'item', 'output', 'outputItem'],
   caught: ['code', 'message'],
   variables: [],
@@ -68,14 +80,28 @@ export function readFlowReply(source: BpmnSource, reply: XmlElement): FlowReply 
   };
 }
 
-export function readFlowRetry(source: BpmnSource, retry: XmlElement): FlowRetry {
+export function readFlowRetry(source: BpmnSource, retry: XmlElement): FlowRetry | FlowTaskRetry {
+  const place = (): Place => source.context.document.placeOf(retry);
+  const read = (name: string): Written | null => attribute(source, retry, name);
+  const maxAttempts = read('maxAttempts');
+  if (maxAttempts === null) {
+    const settings = {
+      preset: read('preset'),
+      attempts: read('attempts'),
+      delay: read('delay'),
+      multiplier: read('multiplier'),
+      'max-delay': read('maxDelay'),
+      jitter: read('jitter'),
+    };
+    return { place, settings };
+  }
   return {
-    place: () => source.context.document.placeOf(retry),
-    maxAttempts: required(source, retry, 'maxAttempts'),
-    initialDelay: attribute(source, retry, 'initialDelay'),
-    backoffCoefficient: attribute(source, retry, 'backoffCoefficient'),
-    maxDelay: attribute(source, retry, 'maxDelay'),
-    nonRetryableCodes: attribute(source, retry, 'nonRetryableCodes'),
+    place,
+    maxAttempts,
+    initialDelay: read('initialDelay'),
+    backoffCoefficient: read('backoffCoefficient'),
+    maxDelay: read('maxDelay'),
+    nonRetryableCodes: read('nonRetryableCodes'),
   };
 }
 

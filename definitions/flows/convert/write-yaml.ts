@@ -18,6 +18,7 @@ import type {
   FlowRetry,
   FlowSource,
   FlowTimer,
+  FlowTaskRetry,
   FlowVariable,
   Handler,
   Pair,
@@ -110,7 +111,14 @@ class FlowWriter {
       ['output', text(step.output)],
       ['headers', pairs(step.headers)],
       ['timeout', text(step.timeout)],
-      ['retry', step.retry === null ? undefined : retry(step.retry)],
+      [
+        'retry',
+        step.retry === null
+          ? undefined
+          : 'settings' in step.retry
+            ? taskRetry(step.retry)
+            : retry(step.retry),
+      ],
       ['alias', aliases(step.aliases)],
       ['response', step.response === null ? undefined : shortIfOne('channel', sourceEntries(step.response))],
       ['throws', step.throws.length === 0 ? undefined : step.throws.map(thrown)],
@@ -351,6 +359,17 @@ function aliases(all: readonly FlowAlias[]): Yaml | undefined {
       ]),
     ]),
   );
+}
+
+function taskRetry({ settings }: FlowTaskRetry): Yaml {
+  return shortIfOne(settings.preset === null ? 'attempts' : 'preset', [
+    ['preset', text(settings.preset)],
+    ['attempts', number(settings.attempts)],
+    ['delay', text(settings.delay)],
+    ['multiplier', number(settings.multiplier)],
+    ['max-delay', text(settings['max-delay'])],
+    ['jitter', number(settings.jitter)],
+  ]);
 }
 
 function retry({

@@ -1,30 +1,16 @@
 /** Messages in a flow: where they come from, under which keys, what is sent and what is answered. */
-import { joined, type Written } from '../../xml/source-text.ts';
-import type { FlowAlias, FlowMessage, FlowReply, FlowRetry, FlowSource } from '../flow.ts';
-import {
-  entriesOf,
-  form,
-  list,
-  mapped,
-  optional,
-  pairs,
-  required,
-  shortOr,
-  type FieldValues,
-} from './forms.ts';
+import type { Written } from '../../xml/source-text.ts';
+import type { FlowAlias, FlowMessage, FlowReply, FlowSource } from '../flow.ts';
+import { entriesOf, form, mapped, optional, pairs, required, shortOr, type FieldValues } from './forms.ts';
 import {
   channel,
   choice,
-  code,
-  coefficient,
-  duration,
   expression,
   flag,
   headerName,
   mediaType,
   name,
   named,
-  positiveInteger,
   variable,
   type Kind,
 } from './kinds.ts';
@@ -182,42 +168,3 @@ export const callFields = {
 } as const;
 
 export const requestFields = { headers: optional(headers, 'Headers of the request.') } as const;
-
-const codes: Kind<readonly Written[]> = list(
-  mapped(code, (written, value) =>
-    /\s/.test(written.text) ? value.invalid(`${value.what} must be a code without spaces`) : written,
-  ),
-  'code',
-);
-
-export const retry: Kind<FlowRetry> = named(
-  'retry',
-  mapped(
-    form({
-      'max-attempts': required(positiveInteger, 'How often it is tried in all.'),
-      'initial-delay': optional(duration, 'The time before it is tried again.'),
-      'backoff-coefficient': optional(coefficient, 'By how much each delay is longer than the one before.'),
-      'max-delay': optional(duration, 'The longest delay.'),
-      'non-retryable-codes': optional(codes, 'Codes of failures that are final.'),
-    }),
-    (values, value) => ({
-      place: value.place,
-      maxAttempts: values['max-attempts'],
-      initialDelay: values['initial-delay'],
-      backoffCoefficient: values['backoff-coefficient'],
-      maxDelay: values['max-delay'],
-      nonRetryableCodes: spaced(values['non-retryable-codes'] ?? []),
-    }),
-  ),
-);
-
-/** As `q:retry` has them. */
-function spaced(texts: readonly Written[]): Written | null {
-  const [first] = texts;
-  return first === undefined
-    ? null
-    : joined(
-        first,
-        texts.flatMap((text, index) => (index === 0 ? [text] : [' ', text])),
-      );
-}

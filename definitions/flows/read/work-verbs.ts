@@ -15,9 +15,9 @@ import {
   replyFields,
   replyOf,
   requestFields,
-  retry,
   source,
 } from './messages.ts';
+import { retry } from './retry.ts';
 import { undoable, undoField } from './try-verb.ts';
 import { formVerb, verb } from './verb.ts';
 
@@ -51,7 +51,7 @@ export const call = verb({
     ...callFields,
     ...requestFields,
     timeout: optional(duration, 'When the call is given up: the error SUTRA.CALL.TIMEOUT.'),
-    retry: optional(retry, 'How failures are repeated.'),
+    retry: optional(retry, 'How often, and after which delays, the task is tried when its worker fails.'),
     alias: optional(aliases, 'Keys under which the answer finds the instance, besides that of the request.'),
     response: optional(source, 'The channel on which the answer comes, when it is another.'),
     throws: optional(throws, 'Answers that are BPMN errors.'),

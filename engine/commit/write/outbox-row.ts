@@ -11,6 +11,7 @@ import {
   type PackageModel,
   type TaskPolicy,
 } from '../../../definitions/model/package-model.ts';
+import { backoffOfTask } from '../../../definitions/model/retry.ts';
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
 import { encodeBody } from '../../codec/codec.ts';
@@ -42,7 +43,7 @@ export function outboxRows(
     const encoded = encodeBody(send.contentType, send.body);
     const task = channel?.task ?? null;
     const service = channel && transport === pull.name ? services.ofChannel(model, channel) : undefined;
-    const terms = termsOf(task, service?.policy);
+    const terms = termsOf(send, task, service?.policy);
     const delays = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
       retryTimeoutMs: atMost(task?.retryTimeoutMs, externalTask.maxRetryTimeoutMs),
@@ -67,7 +68,7 @@ export function outboxRows(
       body: encoded.body,
       expectsAnswer: send.expectsAnswer,
       retries:
-        atMost(task?.retries, externalTask.maxRetries) ??
+        atMost(send.retry?.maxAttempts ?? task?.retries, externalTask.maxRetries) ??
         send.retries ??
         atMost(terms?.backoff?.maxAttempts, externalTask.maxRetries) ??
         externalTask.retries,
@@ -78,12 +79,16 @@ export function outboxRows(
   };
 }
 
-/** The channel's own terms go before its service's. Undefined: there are none, and the task has no contract. */
-function termsOf(task: TaskPolicy | null, service: ServicePolicy | undefined): TaskTerms | undefined {
+/** A call's terms go before its channel's, and those before the service's. Undefined: there are none, and the task has no contract. */
+function termsOf(
+  { retry }: SendEffect,
+  task: TaskPolicy | null,
+  service: ServicePolicy | undefined,
+): TaskTerms | undefined {
   const own = task?.contract?.terms;
-  if (service === undefined) return own;
-  const backoff = own?.backoff ?? ((task?.retryTimeoutMs ?? null) === null ? service.backoff : null);
-  const timeoutMs = own?.timeoutMs ?? service.timeoutMs;
+  if (service === undefined && retry === undefined) return own;
+  const backoff = backoffOfTask(retry, task, service?.backoff ?? null);
+  const timeoutMs = own?.timeoutMs ?? service?.timeoutMs ?? null;
   return (backoff ?? timeoutMs) === null ? own : { ...(own ?? DEFAULT_TERMS), backoff, timeoutMs };
 }
 

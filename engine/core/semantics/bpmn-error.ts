@@ -34,9 +34,7 @@ export function throwBpmnError(
   error: BpmnError,
   payload: Context | null = null,
 ): void {
-  const catcher = findCatcher(thrower, (trigger) =>
-    trigger.kind === 'error' ? fit(trigger.errorCode, error.code) : null,
-  );
+  const catcher = errorCatcher(thrower, error.code);
   const said = shownMessage(step, thrower, error, catcher);
   const reported = error.reported === undefined || said === null ? {} : { message: cut(said) };
   step.history('errorThrown', thrower.elementId, { code: error.code, ...reported });
@@ -51,6 +49,10 @@ export function throwBpmnError(
   const { codeVariable, messageVariable } = catcher.trigger;
   if (codeVariable !== null) assign(caught.scope, codeVariable, error.code);
   if (messageVariable !== null) assign(caught.scope, messageVariable, error.message);
+}
+
+export function errorCatcher(thrower: LiveToken, code: string): Catcher | null {
+  return findCatcher(thrower, (trigger) => (trigger.kind === 'error' ? fit(trigger.errorCode, code) : null));
 }
 
 /** What may be said of the message beside the variable that it goes to; null: nothing. */

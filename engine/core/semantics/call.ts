@@ -21,7 +21,7 @@ import type { SendEffect } from '../state/effect.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { CallAttempt } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { throwBpmnError } from './bpmn-error.ts';
+import { errorCatcher, throwBpmnError } from './bpmn-error.ts';
 import { catchesExactly, failAttempt } from './call-attempts.ts';
 import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
 
@@ -115,7 +115,8 @@ function sendRequest(
   };
   const audited = auditRequest(step, token.scope, node, request.input, node.params);
   const keyed = fairnessKey === null ? effect : { fairnessKey, ...effect };
-  emitSend(step, retries === null ? keyed : { retries, ...keyed }, audited);
+  const retried = node.taskRetry === undefined ? keyed : { retry: node.taskRetry, ...keyed };
+  emitSend(step, retries === null ? retried : { retries, ...retried }, audited);
 }
 
 interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'contentType' | 'body' | 'priority'> {
@@ -178,9 +179,17 @@ export function takeAnswer({ scope }: LiveToken, node: ServiceTask, answer: Valu
   else assign(scope, node.responseSource?.variable ?? 'payload', answer);
 }
 
-/** Only who names the code catches it: a spent budget waits for a person, unless the author has said otherwise. */
+/**
+ * A terminal task waits for a person, unless a handler names its code. The handler must be on the call itself. For a call with
+ * a retry policy of its own it may also enclose the call, as a flow's `try` does; for older models that would be a change.
+ */
 export function terminalWaitOf(token: LiveToken, waitId: number): SendEffect['terminalWait'] {
-  return catchesExactly(token, TASK_TERMINAL) ? { waitId, partId: token.scope.partId } : null;
+  const node = token.scope.graph.process.nodes.get(token.elementId);
+  const outer =
+    node !== undefined && 'taskRetry' in node ? errorCatcher(token, TASK_TERMINAL)?.trigger : null;
+  const isCaught =
+    catchesExactly(token, TASK_TERMINAL) || (outer?.kind === 'error' && outer.errorCode !== null);
+  return isCaught ? { waitId, partId: token.scope.partId } : null;
 }
 
 /** The task of the call is terminal: its worker budget is spent, and nobody works on it any more. */

@@ -1,4 +1,5 @@
 /** What `advance` returns beside the next snapshot: everything the commit must also do. */
+import type { RetrySettings } from '../../../definitions/model/retry.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import type { Failure, InstanceStatus, Snapshot } from './snapshot.ts';
 
@@ -69,6 +70,8 @@ export interface SendEffect {
   readonly fairnessKey?: string;
   /** The attempts that the model gives the task. */
   readonly retries?: number;
+  /** The call's own retry policy for the task. */
+  readonly retry?: RetrySettings;
   /** The name when the task is a `registered:` function, else null. */
   readonly registeredName: string | null;
   /** The instant after which no attempt may start (`q:timeout`), or null. */

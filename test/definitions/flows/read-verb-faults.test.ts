@@ -43,8 +43,7 @@ table(
       ['FLOWS.VALUE_INVALID', 'timeout of call: "PT0S" must be longer than PT0S.'],
     ],
     [
-      '- call: a\n  retry: ▮{ max-delay: ▮5m, non-retryable-codes: [ ▮"A B" ] }',
-      ['FLOWS.KEY_MISSING', 'retry of call needs the key max-attempts: a whole number.'],
+      '- call: a\n  retry: { max-attempts: 2, max-delay: ▮5m, non-retryable-codes: [ ▮"A B" ] }',
       [
         'FLOWS.VALUE_INVALID',
         'max-delay of retry of call: "5m" is not ISO-8601: write a duration as PT30S, PT5M, PT1H30M or P7D.',
@@ -60,10 +59,10 @@ table(
       ['FLOWS.VALUE_INVALID', 'backoff-coefficient of retry of call must be a number of at least 1.'],
     ],
     [
-      '- call: a\n  retry: ▮3',
+      '- call: a\n  retry: ▮true',
       [
         'FLOWS.VALUE_INVALID',
-        'retry of call must be a mapping of max-attempts, initial-delay, backoff-coefficient, max-delay, non-retryable-codes.',
+        'retry of call must be a number of attempts, the name of a preset, or a mapping of preset, attempts, delay, multiplier, max-delay, jitter.',
       ],
     ],
     [

@@ -2,11 +2,8 @@
 import { z } from 'zod';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limits.ts';
-import {
-  MAX_BACKOFF_ATTEMPTS,
-  MAX_BACKOFF_MS,
-  MAX_MULTIPLIER,
-} from '../../../../definitions/model/backoff.ts';
+import { MAX_BACKOFF_MS, MAX_MULTIPLIER } from '../../../../definitions/model/backoff.ts';
+import { MAX_ATTEMPTS } from '../../../../definitions/model/retry.ts';
 import {
   MAX_CIRCUIT_FAILURES,
   MAX_CIRCUIT_OPEN_MS,
@@ -41,7 +38,7 @@ function between(minimum: number, maximum: number): z.ZodType<number> {
 }
 
 const customFields = {
-  maxAttempts: optional(count(upTo(MAX_BACKOFF_ATTEMPTS))),
+  maxAttempts: optional(count(upTo(MAX_ATTEMPTS))),
   initialDelay: optional(duration(upTo(MAX_BACKOFF_MS))),
   multiplier: optional(between(1, MAX_MULTIPLIER)),
   maxDelay: optional(duration(upTo(MAX_BACKOFF_MS))),
