@@ -4,8 +4,8 @@
  */
 import type { Database } from '../driver/database.ts';
 
-/** The migrations stay applied. */
-const KEPT_TABLE = 'schema_migration';
+/** The migrations stay applied, and the database keeps its format. */
+const KEPT_TABLES = ['schema_migration', 'database_format'];
 
 export async function emptyDatabase(database: Database): Promise<void> {
   // A utility statement cannot be prepared, so it is no named one.
@@ -13,7 +13,7 @@ export async function emptyDatabase(database: Database): Promise<void> {
     .knex('pg_tables')
     .select('tablename as name')
     .where('schemaname', database.knex.raw('current_schema()'))
-    .whereNot('tablename', KEPT_TABLE);
+    .whereNotIn('tablename', KEPT_TABLES);
   const names = (found as readonly { readonly name: string }[]).map(({ name }) => name);
   await database.knex.raw(`TRUNCATE ${names.map(() => '??').join(', ')} RESTART IDENTITY`, names);
 }
