@@ -82,9 +82,7 @@ export function* packageSteps(
 
   const assumed = labels.identity ?? unknownIdentity;
   const { channels: declared, ...reading } =
-    layout.channels === null
-      ? noChannels
-      : readChannels(layout.channels, assumed, options.ceilings ?? null, edition);
+    layout.channels === null ? noChannels : readChannels(layout.channels, assumed, options.ceilings, edition);
   // Without the labels every written address would seem wrong.
   const isBindKnown = labels.identity !== null;
   const isTold = ({ code }: Finding): boolean => isBindKnown || code !== 'SUTRA.CHANNELS.BIND_INVALID';
