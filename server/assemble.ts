@@ -94,8 +94,10 @@ export function assemble(deps: EngineDeps): Components {
   const registry = createRegistry(deps, () => transports);
   const committed = (written: Written): void => wakeAfter(written, loops, pull.dispatcher);
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
-  const intake = new Intake({ ...intakeParts, tracer: deps.tracer, sinks: () => sinks });
-  const pullParts = { calls: intake.tasks, serviceList: registry.services, replicaId: randomUUID() };
+  const timerDue = (): void => loops.timerLoop.noticeTimer(0);
+  const intake = new Intake({ ...intakeParts, timerDue, tracer: deps.tracer, sinks: () => sinks });
+  const replicaId = randomUUID();
+  const pullParts = { calls: intake.tasks, serviceList: registry.services, replicaId };
   const pull = createPullTransport({ ...intakeParts, ...pullParts });
   const access = packageAccess(settings, deps.secrets);
   const http = httpTransport(deps, access, meter);
@@ -136,11 +138,7 @@ export function assemble(deps: EngineDeps): Components {
     backfills: createBackfillLoop(database, new Map([['instance-search', instanceBackfill(services)]]), log),
     vacuum: createVacuumLoop({ database, log }),
     folderWatch: folderWatch(deps, deployer),
-    registeredWorker: createRegisteredWorker(
-      deps,
-      { tasks: pull.tasks, deployments: registry },
-      pullParts.replicaId,
-    ),
+    registeredWorker: createRegisteredWorker(deps, { tasks: pull.tasks, deployments: registry }, replicaId),
     transports,
     server: createHttpServer(services),
   };

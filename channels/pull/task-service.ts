@@ -7,12 +7,11 @@
  * S3 Only the task's deadline makes a lock shorter than was asked for, and the result says until when it lasts.
  */
 import { EngineError } from '../../base/engine-error.ts';
-import { newId } from '../../base/new-id.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
 import {
   byNoWorker,
-  type FailureKind,
+  type Failed,
   type LockProof,
   type TaskAnswer,
   type TaskBpmnError,
@@ -25,9 +24,10 @@ import {
   type TaskStanding,
 } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
-import { adjustTask } from '../../engine/store/tasks/adjust.ts';
+import { discardTask } from '../../engine/store/instances/withdrawals.ts';
+import { adjustTask, type TaskAdjustment } from '../../engine/store/tasks/adjust.ts';
 import { extendLock, lockTask, noteProgress, type HeldLock } from '../../engine/store/tasks/lock.ts';
-import { discardTask, type TaskPlace } from '../../engine/store/tasks/tasks.ts';
+import type { TaskPlace } from '../../engine/store/tasks/tasks.ts';
 import { readHeldTask, type HeldTask } from '../../engine/store/workers/held-task.ts';
 import { boundedText, MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engine/tasks/failure-text.ts';
 import { explainTask, underLock, type Explanation } from '../../engine/tasks/known-tasks.ts';
@@ -57,36 +57,21 @@ export interface Fetched {
   readonly release: () => Promise<void>;
 }
 
-export interface Failure extends LockProof {
-  /** Any string: it is redacted, cut and cleaned before it is stored. The same holds for `details`. */
-  readonly message: string;
-  readonly details: string | null;
-  /** The retries left from now on. Null: one less than before. */
-  readonly retries: number | null;
-  /** Null: the task's own policy, else the default. */
-  readonly retryTimeoutMs: number | null;
+/** A completion id, or one of these three fields, gives the failure a receipt on any channel. */
+type Coded = 'code' | 'outcome' | 'retryAfterMs';
+
+export interface Failure
+  extends
+    LockProof,
+    Omit<Failed, 'kind' | Coded>,
+    Partial<Pick<Failed & TaskReport, Coded | 'completionId' | 'isStrict'>> {
   /** False: the task has no retries left. */
   readonly retryable?: boolean | null;
-  /** The least delay. This field and those below give the failure a receipt on any channel. */
-  readonly retryAfterMs?: number | null;
-  readonly completionId?: string | null;
-  readonly code?: string | null;
-  /** Default: `unknown`. */
-  readonly outcome?: FailureKind | null;
-  /** As of a completion. */
-  readonly isStrict?: true;
 }
 
 export interface FailureOutcome extends TaskFacts, TaskStanding {
   /** The message or the details were cut. */
   readonly isTruncated: boolean;
-}
-
-/** Null: stays as it is. */
-export interface TaskChange {
-  readonly retries: number | null;
-  readonly priority: number | null;
-  readonly lockDurationMs: number | null;
 }
 
 export interface TaskServiceOptions {
@@ -266,19 +251,21 @@ export class TaskService {
    * An operator's change. No retries end the lock and make the task terminal; some open a terminal task again.
    * @throws EngineError NOT_FOUND, WITHDRAWN; LOCK_LOST when there is no lock to extend
    */
-  async adjust(taskId: string, change: TaskChange): Promise<TaskPlace> {
-    const { database, dispatcher, log } = this.#options;
-    const adjusted = await adjustTask(database, { taskId, ...change, incidentId: newId() });
+  async adjust(taskId: string, change: TaskAdjustment): Promise<TaskPlace> {
+    const { database, calls, dispatcher, log } = this.#options;
+    const adjusted = await adjustTask(database, taskId, change);
     if (adjusted === null) return this.#adjustUnderContract(taskId, change);
-    const { isReopened, ...place } = adjusted;
+    const { isTerminal, ...place } = adjusted;
+    const { retries, lockDurationMs } = change;
+    if (retries === 0) await calls.call(byNoWorker(taskId, { kind: 'exhaust' }));
+    else if (retries !== null && isTerminal) await this.rearm(taskId, retries).catch(ignoreReopened);
     log.info('external-task.adjusted', { taskId, ...change });
-    if (isReopened) dispatcher.parked(new Map([[place.channel, 1]]));
-    else if (change.lockDurationMs !== null) dispatcher.deferred(place.channel, change.lockDurationMs);
+    if (lockDurationMs !== null) dispatcher.deferred(place.channel, lockDurationMs);
     return place;
   }
 
   /** The Camunda APIs re-arm a task by setting its retries. With `effect: once` a client must not do that in passing. */
-  async #adjustUnderContract(taskId: string, change: TaskChange): Promise<TaskPlace> {
+  async #adjustUnderContract(taskId: string, change: TaskAdjustment): Promise<TaskPlace> {
     const { verdict, task } = await this.#explain(taskId);
     const terms = task?.terms ?? null;
     const { retries } = change;
@@ -328,7 +315,9 @@ export class TaskService {
    * @throws EngineError NOT_FOUND, WITHDRAWN; CONTRACT_FORBIDS for a task that has suspended its instance
    */
   async discard(taskId: string): Promise<TaskPlace> {
-    const discarded = await discardTask(this.#options.database, taskId);
+    const discarded = await this.#options.database.transaction((connection) =>
+      discardTask(connection, taskId),
+    );
     if (discarded === null) {
       const { task } = await this.#explain(taskId);
       const why =
@@ -397,6 +386,11 @@ function failureCall(failure: Failure): TaskCall {
     retryTimeoutMs,
     retryAfterMs,
   });
+}
+
+/** Another request has opened the task meanwhile. */
+function ignoreReopened(error: unknown): void {
+  if (!(error instanceof EngineError) || error.code !== 'SUTRA.EXTERNAL_TASK.NOT_TERMINAL') throw error;
 }
 
 function checkBpmnError({ code, message }: Pick<TaskBpmnError, 'code' | 'message'>): void {

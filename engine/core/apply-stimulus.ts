@@ -155,7 +155,7 @@ export function fireTimer(step: Step, { waitId }: StimulusOf<'timer'>): AdvanceR
   return run(step);
 }
 
-/** What became terminal is known by the timer that was set for the call's own wait (store/tasks/terminal.ts). */
+/** What became terminal is known by the timer that was set for the call's own wait (store/tasks/end-attempts.ts). */
 function endTerminalCall(step: Step, wait: Wait): AdvanceResult {
   const { before } = step;
   if (before.status === 'failed') return failedRefusal(before);

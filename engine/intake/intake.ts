@@ -77,6 +77,8 @@ export interface IntakeOptions {
   readonly sinks?: () => DirectSinks;
   /** Called after each commit: wake the relay and the clock. */
   readonly committed: (written: Written) => void;
+  /** Called when a timer that is due at once was written outside a batch. */
+  readonly timerDue?: () => void;
   readonly tracer?: Tracer | null;
   readonly meter: Meter;
   readonly log: Log;
@@ -165,7 +167,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     });
     const submit: SubmitTurn = (request) => this.#queue.submit(request);
     this.commands = new InstanceCommands(submit);
-    this.tasks = new TaskCalls({ submit, ...batchOptions });
+    this.tasks = new TaskCalls({ submit, timerDue: () => options.timerDue?.(), ...batchOptions });
     this.starts = new ProcessStarts(submit, options.settings.feel);
     const { database, deployments, settings, meter, log } = options;
     this.deadLetters = new DeadLetters({

@@ -19,7 +19,7 @@ import {
 } from '../ports/task-completion.ts';
 import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { readTasks } from '../store/tasks/settle.ts';
-import { endAttempt, type AttemptEnd, type Decision, type EndRules } from '../tasks/end-attempt.ts';
+import { endAttempt, isCaught, type AttemptEnd, type Decision, type EndRules } from '../tasks/end-attempt.ts';
 import { knownTask, mayRepeat, withReceipts } from '../tasks/known-tasks.ts';
 import type { RetryDefaults } from '../tasks/next-attempt.ts';
 import { keepsAttempt } from '../tasks/receipts.ts';
@@ -31,6 +31,8 @@ export interface TaskCallsOptions {
   readonly remembered: RowCache;
   readonly retryDefaults: RetryDefaults;
   readonly submit: SubmitTurn;
+  /** Called after a timer was written that is due at once. */
+  readonly timerDue: () => void;
 }
 
 type Answers = Map<TaskCall, TurnAnswer>;
@@ -115,6 +117,7 @@ export class TaskCalls implements TaskCallPort {
     const ends = decisions.filter(concernsOnlyTask);
     if (ends.length === 0) return;
     const written = await endAttempts(this.#options.database, ends);
+    if (ends.some(isCaught)) this.#options.timerDue();
     for (const { call, facts } of ends)
       if (written.has(call.taskId)) answers.set(call, { kind: 'applied', instances: [], task: facts });
   }
@@ -137,15 +140,15 @@ function noOutcome(): never {
 
 function mayNeedNoTurn({ action }: TaskCall): boolean {
   if (action.kind === 'rearm') return action.replay === undefined;
-  return action.kind === 'failed' || action.kind === 'unlocked';
+  return action.kind === 'failed' || action.kind === 'unlocked' || action.kind === 'exhaust';
 }
 
-/** A run must hear that its step turns terminal or opens again, and the timer loop of a boundary event that is due. */
+/** A run must hear that its step turns terminal or opens again. */
 function concernsOnlyTask(decision: Decision): decision is AttemptEnd {
   if (decision.kind !== 'end' || decision.next === 'done' || decision.next === null) return false;
-  const { task, isTerminal, isCaught } = decision.next;
+  const { task, isTerminal } = decision.next;
   if (task.terms?.isStep === true && (isTerminal || task.state === 'failed')) return false;
-  return decision.plan.settlesOnly && !isCaught;
+  return decision.plan.settlesOnly;
 }
 
 /** @throws EngineError of a call that was refused, or whose rows stayed locked */

@@ -68,8 +68,9 @@ export type Outcome =
 export type Report = Outcome | Failed;
 export type Ending = Report | { readonly kind: 'unlocked' } | { readonly kind: 'lockLost' };
 
-/** What an operator does with a terminal task. */
+/** What an operator does with a terminal task, or to make one. */
 export type Repair =
+  | { readonly kind: 'exhaust' }
   | { readonly kind: 'rearm'; readonly retries: number; readonly replay?: TaskReplay | undefined }
   | ({ readonly kind: 'resolve' } & Omit<TaskResolution, 'taskId'>);
 

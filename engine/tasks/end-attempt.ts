@@ -33,6 +33,7 @@ import {
   afterLostLock,
   reopened,
   terminal,
+  TERMINAL,
   type RetryDefaults,
 } from './next-attempt.ts';
 import { factsOf, keepsAttempt, repetitionOf, reportHash } from './receipts.ts';
@@ -84,6 +85,11 @@ export interface AttemptEnd {
   readonly facts: TaskFacts;
 }
 
+/** The task turns terminal, and a boundary event of its call is due. */
+export function isCaught({ next }: AttemptEnd): boolean {
+  return next !== 'done' && next?.isCaught === true;
+}
+
 /** `invalid`: the outcome is refused, and the worker keeps its lock to correct it. */
 export type Decision = AttemptEnd | TurnAnswer | { readonly kind: 'invalid'; readonly error: EngineError };
 
@@ -124,7 +130,8 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
     return { kind: 'gone' };
   if (task === undefined) return refused(verdict === 'WITHDRAWN' ? verdict : 'NOT_FOUND');
   const held = { task, call, rules };
-  if (action.kind === 'rearm' || action.kind === 'resolve') return repair(held, action);
+  if (action.kind === 'rearm' || action.kind === 'resolve' || action.kind === 'exhaust')
+    return repair(held, action);
   if (action.kind === 'lockLost') return ended(held, afterLostLock(task, rules.retryDefaults), LOST);
   if (verdict !== 'HOLDS_LOCK') return refused(verdict);
   if (action.kind === 'unlocked') {
@@ -172,7 +179,6 @@ export function cancelAttempt(task: TaskRecord, nowMs: number): AttemptEnd {
   return ended(held, change, task.lockOwner === null ? null : { error, ...LOST });
 }
 
-/** What an operator does with a terminal task. */
 function repair(held: Case, action: Repair): Decision {
   const { task, rules } = held;
   if (action.kind === 'rearm') {
@@ -183,11 +189,13 @@ function repair(held: Case, action: Repair): Decision {
     const plan = isHeard ? toCall(task, 'callResumed', replay?.upgrade?.channel) : NO_TARGETS;
     return ended(held, { ...reopened(task), retries, delayMs: 0 }, null, plan);
   }
-  if (task.state !== 'failed')
-    return {
-      kind: 'refused',
-      error: taskRefusal(task.state === 'open' ? 'NOT_TERMINAL' : 'BLOCKED', task.id),
-    };
+  const { id: taskId, channel, instanceId, state } = task;
+  if (state === 'blocked') return { kind: 'refused', error: taskRefusal('BLOCKED', taskId) };
+  if (action.kind === 'exhaust') {
+    if (state === 'failed') return { kind: 'replayed', task: { taskId, channel, instanceId } };
+    return ended(held, { ...terminal(task, TERMINAL, ''), isFailure: false, message: null }, null);
+  }
+  if (state === 'open') return { kind: 'refused', error: taskRefusal('NOT_TERMINAL', taskId) };
   const rejection = rejectionOf(rules.models.get(task.deploymentId), task.channel, action.outcome);
   const plan =
     rejection === null

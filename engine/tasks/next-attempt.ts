@@ -21,7 +21,7 @@ export interface RetryDefaults {
   readonly random: () => number;
 }
 
-const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
+export const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
 const OUTCOME_UNKNOWN = 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN';
 
 /** The error: the worker raises retries that a backoff has fixed. */

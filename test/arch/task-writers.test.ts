@@ -5,13 +5,14 @@ import { findStatements } from '../store/store-statements.ts';
 /** A new way for an attempt to end belongs in `engine/tasks/end-attempt.ts`, and needs no new writer. */
 const WRITERS = {
   external_task: {
-    'tasks/tasks.ts': 'creates and discards a task, and gives back a lock that reached no worker',
+    'tasks/tasks.ts': 'creates a task, and gives back a lock that reached no worker',
     'tasks/fetch.ts': 'locks tasks for a fetch',
     'tasks/lock.ts': 'locks a task by its id, extends a lock, notes progress',
     'streams/sticky.ts': 'keeps a task for a worker, and locks it for that worker',
     'tasks/end-attempts.ts': 'writes every decided end of an attempt that leaves the task in place',
     'instances/writes.ts': 'deletes a task that is done',
-    'instances/withdrawals.ts': 'deletes the tasks that an instance no longer waits for',
+    'instances/withdrawals.ts':
+      'deletes the tasks that nobody waits for, and those that an operator discards',
     'instances/blocks.ts': 'blocks the tasks of an instance',
     'instances/migrated-instances.ts': 'moves tasks to another deployment',
     'tasks/settle.ts': 'lengthens the lock of a refused result, and holds the tasks of a failed instance',

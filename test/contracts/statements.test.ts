@@ -47,7 +47,7 @@ for (const target of testDatabases()) {
         ...['insert_task', 'fetch_and_lock', 'extend_lock', 'end_attempts'],
         ...['fetch_and_lock', 'end_attempts', 'fetch_and_lock'],
         ...[...read, 'write_completion'],
-        ...[...read, 'task_exists', 'find_receipts'],
+        ...[...read, 'read_tasks', 'find_receipts'],
       ]);
       await stage.start();
       await stage.complete((await stage.poll())[0]);

@@ -5,7 +5,7 @@ import { explainTask } from '../../engine/tasks/known-tasks.ts';
 
 export function taskCalls(database, submit = () => Promise.reject(new Error('no turn is expected here'))) {
   const retryDefaults = { retryTimeoutMs: 10_000, maxAttempts: null, random: Math.random };
-  return new TaskCalls({ database, remembered: new RowCache(), retryDefaults, submit });
+  return new TaskCalls({ database, remembered: new RowCache(), retryDefaults, submit, timerDue: () => {} });
 }
 
 export function failureCall(taskId, { workerId = 'w', ...changes } = {}) {

@@ -89,7 +89,7 @@ for (const target of testDatabases()) {
       ['visible_at = now()', 'LOCK_LOST'],
       [`state = 'blocked', lock_owner = NULL, lock_token_hash = NULL`, 'BLOCKED'],
       ['retries = 8', 7],
-      [`retries = 1, policy = '{"terminalWaitId": 1}'`, 'a turn'],
+      [`retries = 1, policy = '{"terminalWaitId": 1}'`, 0],
     ]) {
       test(`are judged by the row, not by what is remembered, after ${change}`, async () => {
         const [changed, same] = await lockedTasks(2, true);

@@ -1,7 +1,7 @@
 /** What the gates of services need of the task service: to hear how attempts end, and to refuse locks by id. */
 import { clearTimeout, setTimeout } from 'node:timers';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { readTaskPair } from '../../../engine/store/tasks/lock.ts';
+import { readTasks } from '../../../engine/store/tasks/settle.ts';
 import type { TaskDispatcher } from '../dispatch/dispatcher.ts';
 import { gateOf } from '../dispatch/queue.ts';
 import type { Circuits } from './circuits.ts';
@@ -80,7 +80,7 @@ export class ServiceRules {
   async gatedBy(taskId: string): Promise<string | null> {
     const { services } = this.#dispatcher;
     if (!services.list.isCurrent()) await services.list.catchUp();
-    const pair = services.isInUse ? await readTaskPair(this.#database, taskId) : null;
-    return pair === null ? null : (gateOf(this.#dispatcher.queueOf(pair))?.name ?? null);
+    const [pair] = services.isInUse ? await readTasks(this.#database, [taskId]) : [];
+    return pair === undefined ? null : (gateOf(this.#dispatcher.queueOf(pair))?.name ?? null);
   }
 }

@@ -1,5 +1,5 @@
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { readTaskPair } from '../../../engine/store/tasks/lock.ts';
+import { readTasks } from '../../../engine/store/tasks/settle.ts';
 import type { TaskDispatcher } from '../dispatch/dispatcher.ts';
 import { isOpenTo } from '../dispatch/queue.ts';
 import { workerError } from './codes.ts';
@@ -15,9 +15,9 @@ export async function checkPin(
   taskId: string,
   release: string | undefined,
 ): Promise<string | null> {
-  const pair = await readTaskPair(database, taskId);
-  const queue = pair === null ? undefined : dispatcher.queueOf(pair);
-  if (pair === null || queue === undefined) return null;
+  const [pair] = await readTasks(database, [taskId]);
+  const queue = pair && dispatcher.queueOf(pair);
+  if (pair === undefined || queue === undefined) return null;
   if (isOpenTo(queue, release)) return pair.deploymentId;
   const message = `External task ${taskId} is only for workers of the release that its channel pins.`;
   throw workerError('SUTRA.WORKER.RELEASE_REQUIRED', message, { taskId });

@@ -1,7 +1,7 @@
 /** Locks the tasks that a batch settles. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { outcomeOf, type TaskCall } from '../../ports/task-completion.ts';
-import { lockTasksForCompletion, taskExists } from '../../store/tasks/settle.ts';
+import { lockTasksForCompletion, readTasks } from '../../store/tasks/settle.ts';
 import { mayRepeat, withReceipts, type KnownTasks } from '../../tasks/known-tasks.ts';
 import type { Settlement } from '../../turns/turn.ts';
 
@@ -18,7 +18,7 @@ export async function lockTasks(
   const withBody = calls.filter(needsBody).map(({ taskId }) => taskId);
   const rows = await lockTasksForCompletion(runner, ids, withBody);
   if (rows.length < ids.length) {
-    for (const id of await taskExists(runner, ids)) lockedElsewhere.add(id);
+    for (const { id } of await readTasks(runner, ids)) lockedElsewhere.add(id);
     for (const { id } of rows) lockedElsewhere.delete(id);
   }
   return withReceipts(runner, rows, calls, mayRepeat);

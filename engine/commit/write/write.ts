@@ -29,7 +29,7 @@ import {
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/outbox/outbox.ts';
 import type { Receipt } from '../../store/tasks/receipts.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
-import type { AttemptEnd } from '../../tasks/end-attempt.ts';
+import { isCaught, type AttemptEnd } from '../../tasks/end-attempt.ts';
 import type { InstanceOrigin, InstanceWork } from '../../turns/instance-work.ts';
 import type { Applied } from '../apply/apply.ts';
 import { inboxText } from '../apply/key-texts.ts';
@@ -142,7 +142,7 @@ export function writeBatch(
   if (awaited.length === 0) transaction.commitBehind();
   const transports = new Set(sent.outbox.map((row) => row.transport));
   // Timers that a repair lets go, and that of a boundary event for a terminal task, may be due at once.
-  const isDueNow = released !== null || settled.ends.some(({ next }) => next !== 'done' && next?.isCaught);
+  const isDueNow = released !== null || settled.ends.some(isCaught);
   const dueTimes = isDueNow ? [0] : timers.inserts.map((timer) => timer.dueAtMs);
   const earliestTimerMs = dueTimes.length === 0 ? null : Math.min(...dueTimes);
   return allAnswered(

@@ -7,7 +7,8 @@
  * W3 A row that the relay is moving to the tasks at this very moment is withdrawn all the same.
  */
 import type { Connection, Statement } from '../driver/database.ts';
-import { HAS_CONTRACT } from '../tasks/contract-rules.ts';
+import { HAS_CONTRACT, IS_STEP, IS_SUSPENDING } from '../tasks/contract-rules.ts';
+import type { TaskPlace } from '../tasks/tasks.ts';
 
 /** A delivery whose wait is gone. */
 export interface WithdrawnDelivery {
@@ -40,10 +41,10 @@ receipted AS (
   ON CONFLICT (task_id, generation) DO NOTHING
 )
 SELECT d.id, d.instance_id AS "instanceId", d.idempotency_key AS "idempotencyKey", false AS "isTask",
-  d.state = 'poisoned' AS "isIncident"
+  d.state = 'poisoned' AS "isIncident", NULL AS channel
 FROM dropped AS d
 UNION ALL
-SELECT w.id, w.instance_id, w.idempotency_key, true, w.failed_at IS NOT NULL
+SELECT w.id, w.instance_id, w.idempotency_key, true, w.failed_at IS NOT NULL, w.channel
 FROM withdrawn AS w`;
 
 /** Indexes: outbox_instance, external_task_instance. */
@@ -74,6 +75,13 @@ WITH${withdraw(
     `WHERE o.instance_id = ANY ($1::uuid[]) AND o.idempotency_key NOT LIKE '%canceling-%'`,
     `WHERE t.instance_id = ANY ($1::uuid[]) AND t.idempotency_key NOT LIKE '%canceling-%'`,
   )}`,
+};
+
+/** Uses `external_task_pkey`. As after a timeout, the worker can make no late report. */
+export const DISCARD_TASK: Statement = {
+  name: 'discard_task',
+  text: `
+WITH${withdraw('WHERE false', `WHERE t.id = $1::uuid AND NOT (${IS_SUSPENDING} OR ${IS_STEP})`, 'true')}`,
 };
 
 /** A statement of its own: the one that finds the rows is older than what the commit that it waited for has raised. */
@@ -134,6 +142,14 @@ export async function withdrawInstances(
   const first = await connection.run<WithdrawnRow>(WITHDRAW_INSTANCES, [instanceIds]);
   const second = await connection.run<WithdrawnRow>(WITHDRAW_INSTANCES, [instanceIds]);
   return settle(connection, [...first, ...second]);
+}
+
+/** For an operator: the instance keeps waiting. Null: there is no such task, or it is a step's or suspends its instance. */
+export async function discardTask(connection: Connection, taskId: string): Promise<TaskPlace | null> {
+  const [row] = await connection.run<WithdrawnRow & TaskPlace>(DISCARD_TASK, [taskId]);
+  if (row === undefined) return null;
+  await settle(connection, [row]);
+  return { channel: row.channel, instanceId: row.instanceId };
 }
 
 async function settle(connection: Connection, withdrawn: readonly WithdrawnRow[]): Promise<string[]> {

@@ -13,7 +13,6 @@ import type { Statement } from '../driver/database.ts';
 import { RowParameters } from '../driver/row-parameters.ts';
 import type { Attempt } from './receipts.ts';
 import type { TaskRecord } from './settle.ts';
-import { terminalTasks } from './terminal.ts';
 
 /** A task that stays, and has no lock any more. */
 export interface TaskChange {
@@ -31,7 +30,7 @@ export interface TaskChange {
   readonly details: string | null;
   /** Null: nobody is alerted. */
   readonly incidentCode: string | null;
-  /** The call's boundary event takes the place of the incident. */
+  /** The call's boundary event takes the place of the incident: a timer that is due at once lets it throw. */
   readonly isCaught: boolean;
 }
 
@@ -112,7 +111,7 @@ WITH ended AS (
       IS NOT DISTINCT FROM (c.was_generation, c.was_owner, c.was_token_hash, c.was_state, c.was_retries, c.was_policy)
     AND (t.lock_owner IS NOT NULL AND t.visible_at > now()) = c.was_lock_current
   RETURNING t.id, t.tenant, t.module, t.process_id, t.instance_id, t.element_id, t.held, t.last_error, c.was_state,
-    CASE WHEN c.is_caught THEN t.policy END AS policy, c.incident_id, c.incident_code
+    t.policy, c.is_caught, c.incident_id, c.incident_code
 ),
 attempted AS (${inserting(CHANGES.parameterCount)}
 WHERE a.task_id <> ALL ($1::uuid[]) OR a.task_id IN (SELECT id FROM ended)
@@ -124,15 +123,20 @@ resolved AS (
     AND subject_id = ANY (ARRAY(SELECT id FROM ended WHERE was_state = 'failed'))
     AND kind = 'task-terminal'
     AND resolved_at IS NULL
-),${terminalTasks(
-    'ended',
-    `
-  SELECT e.id, e.tenant, e.module, e.process_id, e.instance_id, e.element_id, e.policy, e.last_error, e.incident_id,
-    e.incident_code, e.held
-  FROM ended AS e
-  WHERE e.incident_code IS NOT NULL`,
-    { code: 'r.incident_code', isHeld: 'r.held' },
-  )}
+),
+raised AS (
+  INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, subject_id, code, message)
+  SELECT incident_id, 'task-terminal', tenant, module, process_id, instance_id, element_id, id, incident_code, last_error
+  FROM ended
+  WHERE incident_code IS NOT NULL AND NOT is_caught
+),
+told AS (
+  INSERT INTO timer (instance_id, wait_id, element_id, due_at, part_id, held)
+  SELECT instance_id, (policy ->> 'terminalWaitId')::integer, element_id, now(), (policy ->> 'terminalPartId')::integer, held
+  FROM ended
+  WHERE is_caught
+  ON CONFLICT (instance_id, wait_id) DO NOTHING
+)
 SELECT id
 FROM ended`,
 };

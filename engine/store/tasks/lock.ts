@@ -10,7 +10,6 @@
  */
 import type { Connection, Statement } from '../driver/database.ts';
 import { IS_SETTLED, lockEnd, provesLock } from './contract-rules.ts';
-import type { LivePair } from './fetch.ts';
 import type { TaskPlace } from './tasks.ts';
 
 /** Who asks for a task, with what proof. */
@@ -105,20 +104,6 @@ WHERE t.id = $1::uuid
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt",
   t.lost_locks > (SELECT lost_locks FROM external_task WHERE id = $1::uuid) AS "isTakenOver"`,
 };
-
-/** Uses `external_task_pkey`. */
-export const READ_TASK_PAIR: Statement = {
-  name: 'read_task_pair',
-  text: `
-SELECT channel, deployment_id AS "deploymentId"
-FROM external_task
-WHERE id = $1::uuid`,
-};
-
-export async function readTaskPair(connection: Connection, taskId: string): Promise<LivePair | null> {
-  const [row] = await connection.run<LivePair>(READ_TASK_PAIR, [taskId]);
-  return row ?? null;
-}
 
 /** Null: another worker holds it, or it is not to be had: gone, terminal, held, past its deadline. `isTakenOver`: from an expired lock. */
 export async function lockTask(

@@ -4,7 +4,7 @@
  *
  * S1 Every function runs on the turn's own connection: it holds or falls with the turn.
  * S2 Locking never waits (`SKIP LOCKED`): a row that is locked elsewhere is answered as absent, and
- *    `taskExists` tells "locked elsewhere" from "gone".
+ *    `readTasks` tells "locked elsewhere" from "gone".
  * S3 One statement a function, whatever the number of rows.
  */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
@@ -100,21 +100,6 @@ export async function lockTasksForCompletion(
 ): Promise<TaskRecord[]> {
   const rows = await connection.run<TaskRecord>(LOCK_TASKS_FOR_COMPLETION, [ids, idsWithBody]);
   return openTasks(connection.cipher, rows);
-}
-
-/** Index: external_task_pkey. */
-export const TASK_EXISTS: Statement = {
-  name: 'task_exists',
-  text: `
-SELECT id
-FROM external_task
-WHERE id = ANY ($1::uuid[])`,
-};
-
-/** Those of `ids` that exist: locked elsewhere, when `lockTasksForCompletion` left them out. */
-export async function taskExists(connection: Connection, ids: readonly string[]): Promise<Set<string>> {
-  const rows = await connection.run<{ readonly id: string }>(TASK_EXISTS, [ids]);
-  return new Set(rows.map((row) => row.id));
 }
 
 /** Index: external_task_pkey. */

@@ -1,5 +1,5 @@
 /**
- * Parks tasks, gives back locks that reached no worker, and discards tasks. Fetching is in `fetch.ts`, what a holder does
+ * Parks tasks, and gives back locks that reached no worker. Fetching is in `fetch.ts`, what a holder does
  * with its lock in `lock.ts`, the end of an attempt in `end-attempts.ts`, and what an operator changes in `adjust.ts`.
  *
  *            park                fetch                    complete, withdraw, discard
@@ -20,7 +20,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
-import { attemptEnd, IS_STEP, IS_SUSPENDING } from './contract-rules.ts';
+import { attemptEnd } from './contract-rules.ts';
 
 /**
  * Uses `outbox_due` to find, `outbox_pkey` to delete. A row past its deadline is parked as well: it is not
@@ -214,42 +214,4 @@ export async function releaseLocks(
 export interface TaskPlace {
   readonly channel: string;
   readonly instanceId: string;
-}
-
-/** Uses `external_task_pkey`, `incident_instance`. */
-export const DISCARD_TASK: Statement = {
-  name: 'discard_task',
-  text: `
-WITH discarded AS (
-  DELETE FROM external_task AS t
-  WHERE id = $1::uuid
-    AND NOT (${IS_SUSPENDING} OR ${IS_STEP})
-  RETURNING id, generation, lock_owner, channel, instance_id
-),
-receipted AS (
-  INSERT INTO receipt (task_id, generation, completion_id, outcome, lock_owner, body_hash, channel, instance_id)
-  SELECT d.id, d.generation, NULL, 'withdrawn', d.lock_owner, NULL, d.channel, d.instance_id
-  FROM discarded AS d
-  ON CONFLICT (task_id, generation) DO NOTHING
-),
-resolved AS (
-  UPDATE incident AS i
-  SET resolved_at = now()
-  FROM discarded AS d
-  WHERE i.instance_id = d.instance_id
-    AND i.subject_id = d.id
-    AND i.kind = 'task-terminal'
-    AND i.resolved_at IS NULL
-)
-SELECT d.channel, d.instance_id AS "instanceId"
-FROM discarded AS d`,
-};
-
-/**
- * Deletes a task, whatever its state, and leaves a withdrawal receipt: its worker is told to drop the
- * work. The instance keeps waiting. Null: there is no such task, or it suspends its instance.
- */
-export async function discardTask(connection: Connection, taskId: string): Promise<TaskPlace | null> {
-  const [row] = await connection.run<TaskPlace>(DISCARD_TASK, [taskId]);
-  return row ?? null;
 }

@@ -8,7 +8,7 @@ import { hashToken } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { TaskDispatcher } from '../../../channels/pull/dispatch/dispatcher.ts';
 import { Circuits } from '../../../channels/pull/services/circuits.ts';
 import { ServiceRules } from '../../../channels/pull/services/service-rules.ts';
-import { TaskService, type TaskChange } from '../../../channels/pull/task-service.ts';
+import { TaskService } from '../../../channels/pull/task-service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testSettings } from '../../server/fixture.ts';
@@ -82,7 +82,7 @@ for (const target of testDatabases()) {
 
     const seedOne = async (seed: Seed = {}): Promise<string> => (await seedTasks(database, seed))[0] ?? '';
     const lock = (id: string, workerId = 'w') => locks.lock(id, workerId, 60_000);
-    const adjust = (id: string, given: Partial<TaskChange>) =>
+    const adjust = (id: string, given: object) =>
       locks.adjust(id, { retries: null, priority: null, lockDurationMs: null, ...given });
     const change = (assignment: string): Promise<unknown> =>
       query(database, `UPDATE external_task SET ${assignment}`);

@@ -7,7 +7,7 @@ import { findInboxRows, type InboxRow } from '../../../engine/store/instances/in
 import { instancesExist, readInstanceStates } from '../../../engine/store/instances/instances.ts';
 import { isWriteConflict, writeTurns, type InstanceWrite } from '../../../engine/store/instances/writes.ts';
 import { findReceipts, type Receipt } from '../../../engine/store/tasks/receipts.ts';
-import { taskExists } from '../../../engine/store/tasks/settle.ts';
+import { readTasks } from '../../../engine/store/tasks/settle.ts';
 import { clearTasks, counted, query, seedTasks } from '../../channels/pull/parked-tasks.ts';
 import { testDatabases } from '../../support/database.ts';
 import { noWrites } from '../../support/turn-writes.ts';
@@ -110,7 +110,7 @@ for (const target of testDatabases()) {
         found.rows.map(({ instanceId }) => instanceId),
         [begun],
       );
-      assert.deepEqual(await taskExists(database, [taskId]), new Set());
+      assert.equal((await readTasks(database, [taskId])).length, 0);
       assert.equal((await findReceipts(database, [taskId])).length, 1);
       assert.deepEqual([await historyCount(begun), await historyCount(ended)], [1, 1]);
     });

@@ -8,6 +8,7 @@ import {
   MOVE_DELIVERY_INCIDENTS,
 } from '../../../engine/store/instances/migrated-instances.ts';
 import {
+  DISCARD_TASK,
   RESOLVE_WITHDRAWN_INCIDENTS,
   WITHDRAW_DELIVERIES,
   WITHDRAW_INSTANCES,
@@ -30,9 +31,8 @@ import {
   HOLD_INSTANCES,
   LOCK_TASKS_FOR_COMPLETION,
   READ_TASKS,
-  TASK_EXISTS,
 } from '../../../engine/store/tasks/settle.ts';
-import { DISCARD_TASK, PARK_TASKS, RELEASE_LOCKS } from '../../../engine/store/tasks/tasks.ts';
+import { PARK_TASKS, RELEASE_LOCKS } from '../../../engine/store/tasks/tasks.ts';
 import { COUNT_OPEN_TASKS, COUNT_TERMINAL_TASKS } from '../../../engine/store/tasks/topics.ts';
 import { testDatabases } from '../../support/database.ts';
 import { planOf, seededRows } from '../plan-of.ts';
@@ -84,16 +84,15 @@ const hot: readonly (readonly [Statement, string, readonly string[]])[] = [
   [EXTEND_LOCK, `(${ID}, 'w', '\\x01', 1000)`, ['external_task_pkey']],
   [NOTE_PROGRESS, `(${ID}, 'w', '\\x01', '1')`, ['external_task_pkey']],
   [LOCK_TASK, `(${ID}, 'w', '\\x01', 1000, NULL)`, ['external_task_pkey']],
-  [ADJUST_TASK, `(${ID}, 0, 1, NULL, ${ID})`, ['external_task_pkey', 'incident_instance']],
+  [ADJUST_TASK, `(${ID}, 0, 1, NULL)`, ['external_task_pkey']],
   [COUNT_OPEN_TASKS, `('{c0,c1}', '{dep-0,dep-1}', 100)`, ['external_task_fetch']],
   [COUNT_TERMINAL_TASKS, '(100)', ['external_task_terminal']],
   [NEXT_VISIBLE_AT, `('{c0,c1}', '{dep-0,dep-1}', '{0,1}')`, ['external_task_fetch']],
   [RELEASE_LOCKS, `(${IDS}, '{"\\\\x01","\\\\x02"}')`, ['external_task_pkey']],
   [END_ATTEMPTS, ENDS, ['external_task_pkey', 'incident_instance']],
   [READ_TASKS, `(${IDS})`, ['external_task_pkey']],
-  [DISCARD_TASK, `(${ID})`, ['external_task_pkey', 'incident_instance']],
+  [DISCARD_TASK, `(${ID})`, ['external_task_pkey']],
   [LOCK_TASKS_FOR_COMPLETION, `(${IDS}, ${IDS})`, ['external_task_pkey']],
-  [TASK_EXISTS, `(${IDS})`, ['external_task_pkey']],
   [FIND_RECEIPTS, `(${IDS})`, ['receipt_pkey', 'task_attempt_pkey', 'policy_block_pkey']],
   [DUE_LOST_LOCKS, '(200)', ['external_task_expiry']],
   [NEXT_LOCK_EXPIRY, '', ['external_task_expiry']],

@@ -10,7 +10,7 @@ import {
   graceRejectedTasks,
   holdInstances,
   lockTasksForCompletion,
-  taskExists,
+  readTasks,
 } from '../../../engine/store/tasks/settle.ts';
 import { clearTasks, query, seedTasks } from '../../channels/pull/parked-tasks.ts';
 import { testDatabases } from '../../support/database.ts';
@@ -66,7 +66,7 @@ for (const target of testDatabases()) {
         assert.deepEqual(task?.body, Buffer.from('{"n":1}'));
         await writeTurns(connection, { ...noWrites, taskIds: [id], receipts: [receipt(id)] });
       });
-      assert.deepEqual(await taskExists(database, [id]), new Set());
+      assert.equal((await readTasks(database, [id])).length, 0);
       assert.equal((await findReceipts(database, [id]))[0]?.status, 'completed');
     });
 
@@ -93,7 +93,7 @@ for (const target of testDatabases()) {
         }),
         /the turn fails/,
       );
-      assert.deepEqual(await taskExists(database, [id]), new Set([id]));
+      assert.equal((await readTasks(database, [id])).length, 1);
     });
 
     test('the first receipt of an attempt stands, and the latest attempt comes first', async () => {
@@ -159,7 +159,7 @@ for (const target of testDatabases()) {
           assert.equal((await lockTasksForCompletion(connection, [held])).length, 1);
           await database.transaction(async (second) => {
             assert.deepEqual(await lockTasksForCompletion(second, [held]), []);
-            assert.deepEqual(await taskExists(second, [held]), new Set([held]));
+            assert.equal((await readTasks(second, [held])).length, 1);
           });
           const first = await fetchOne(database);
           assert.deepEqual([first.tasks.length, first.contendedIds], [0, [held]]);
