@@ -237,6 +237,7 @@ for (const target of testDatabases()) {
         [channel, policy.timeout, policy.retryPolicy.initialDelay, result],
         ['send@2', 'PT1M', 'PT2M', { id: 1 }],
       );
+      assert.equal(policy.retryPolicy.maxAttempts, 2, 'one earlier attempt and one further');
       assert.deepEqual(
         executions.map((each) => each.channel),
         ['send@1', 'send@2'],

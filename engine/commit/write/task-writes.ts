@@ -1,4 +1,5 @@
 /** What a batch writes for the attempts that it has ended, and to the runs whose steps they are. */
+import { MAX_BACKOFF_ATTEMPTS } from '../../../definitions/model/backoff.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { outcomeOf } from '../../ports/task-completion.ts';
 import { RESOLVE_WITHDRAWN_INCIDENTS } from '../../store/instances/withdrawals.ts';
@@ -14,10 +15,13 @@ export function writeEnds(runner: StatementRunner, ends: readonly AttemptEnd[]):
   if (ends.some(({ next, attempt }) => next !== 'done' || attempt !== null))
     writes.push(endAttempts(runner, ends));
   // A person is behind each of these, so they come singly.
-  for (const { call, facts } of ends) {
+  for (const { call, facts, task } of ends) {
     const { action, taskId } = call;
-    if (action.kind === 'rearm' && action.replay?.upgrade)
-      writes.push(upgradeTask(runner, taskId, action.replay.upgrade));
+    if (action.kind === 'rearm' && action.replay?.upgrade) {
+      // The task's retries decide. Its policy shows the attempts of its whole life, as far as a policy can have them.
+      const attempts = Math.min((task?.failures ?? 0) + action.retries, MAX_BACKOFF_ATTEMPTS);
+      writes.push(upgradeTask(runner, taskId, action.replay.upgrade, attempts));
+    }
     if (action.kind === 'resolve')
       writes.push(runner.run(RESOLVE_WITHDRAWN_INCIDENTS, [[facts.instanceId], [taskId]]));
   }

@@ -49,15 +49,27 @@ export const UPGRADE_TASK: Statement = {
   text: `
 UPDATE external_task
 SET channel = $2::text, task_type = $2::text, deployment_id = $3::text, version = $4::text,
-  policy = $5::jsonb || jsonb_strip_nulls(
+  policy = jsonb_set($5::jsonb, '{contract,backoff,maxAttempts}', to_jsonb($6::integer), false) || jsonb_strip_nulls(
     jsonb_build_object(
       'terminalWaitId', policy -> 'terminalWaitId', 'terminalPartId', policy -> 'terminalPartId',
       'fairnessKey', policy -> 'fairnessKey'))
 WHERE id = $1::uuid`,
 };
 
-/** The turn holds the task's row. */
-export function upgradeTask(runner: StatementRunner, taskId: string, upgrade: TaskUpgrade): Promise<unknown> {
+/** The turn holds the task's row. @param shownAttempts what the new backoff, if there is one, shows as its `maxAttempts` */
+export function upgradeTask(
+  runner: StatementRunner,
+  taskId: string,
+  upgrade: TaskUpgrade,
+  shownAttempts: number,
+): Promise<unknown> {
   const { channel, deploymentId, version, policy } = upgrade;
-  return runner.run(UPGRADE_TASK, [taskId, channel, deploymentId, version, JSON.stringify(policy)]);
+  return runner.run(UPGRADE_TASK, [
+    taskId,
+    channel,
+    deploymentId,
+    version,
+    JSON.stringify(policy),
+    shownAttempts,
+  ]);
 }
