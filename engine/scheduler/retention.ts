@@ -9,20 +9,20 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Settings } from '../../config/settings.ts';
 import type { Service } from '../ports/service.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
 import { reopenDeployments } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
 import {
-  purgeAuditEntries,
   purgeAttempts,
+  purgeAuditEntries,
   purgeDeadLetters,
   purgeHistory,
-  purgeIncidents,
   purgeInbox,
+  purgeIncidents,
   purgeInstances,
   purgeReceipts,
   purgeReleases,
   purgeWorkers,
+  type Purge,
 } from '../store/maintenance/purge.ts';
 import { purgeRuns } from '../store/runs/purge.ts';
 import type { Log } from '../telemetry/observe.ts';
@@ -52,8 +52,6 @@ export interface Swept {
   readonly workers: number;
   readonly releases: number;
 }
-
-type Purge = (runner: StatementRunner, retentionMs: number, limit: number) => Promise<number>;
 
 /** An instance brings along what else is its own, a dead letter its body. Guesses: some ten milliseconds a batch. */
 const INSTANCE_BATCH = 200;

@@ -7,6 +7,7 @@
  *    still what was read.
  */
 import type { StatementRunner } from '../ports/statement-runner.ts';
+import { returningIds, returningNothing } from './driver/returning.ts';
 
 export const DEAD_LETTER_KINDS = ['message', 'signal', 'timer'] as const;
 export type DeadLetterKind = (typeof DEAD_LETTER_KINDS)[number];
@@ -137,13 +138,7 @@ FOR UPDATE OF d SKIP LOCKED`,
 };
 
 /** The ids of those that are now locked by this transaction. */
-export async function lockDeadLetters(
-  runner: StatementRunner,
-  keys: readonly LetterKey[],
-): Promise<readonly string[]> {
-  const rows = await runner.run<{ id: string }>(LOCK_DEAD_LETTERS, keyColumns(keys));
-  return rows.map((row) => row.id);
-}
+export const lockDeadLetters = returningIds(LOCK_DEAD_LETTERS, { bind: keyColumns });
 
 /** Uses the primary key. Tells a letter that is locked elsewhere (present) from one that has gone or changed. */
 export const DEAD_LETTERS_EXIST = {
@@ -154,13 +149,7 @@ FROM dead_letter AS d
 JOIN unnest($1::uuid[], $2::integer[]) AS k (id, attempts) ON d.id = k.id AND d.attempts = k.attempts`,
 };
 
-export async function deadLettersExist(
-  runner: StatementRunner,
-  keys: readonly LetterKey[],
-): Promise<readonly string[]> {
-  const rows = await runner.run<{ id: string }>(DEAD_LETTERS_EXIST, keyColumns(keys));
-  return rows.map((row) => row.id);
-}
+export const deadLettersExist = returningIds(DEAD_LETTERS_EXIST, { bind: keyColumns });
 
 /** Uses the primary key. */
 export const DELETE_DEAD_LETTERS = {
@@ -188,12 +177,9 @@ SET resolved_at = now()
 WHERE subject_id = ANY($1::uuid[]) AND kind = 'dead-letter' AND resolved_at IS NULL`,
 };
 
-export async function resolveDeadLetterIncidents(
-  runner: StatementRunner,
-  ids: readonly string[],
-): Promise<void> {
-  await runner.run(RESOLVE_DEAD_LETTER_INCIDENTS, [ids]);
-}
+export const resolveDeadLetterIncidents = returningNothing<[ids: readonly string[]]>(
+  RESOLVE_DEAD_LETTER_INCIDENTS,
+);
 
 /** Uses the primary key and `incident_subject`. */
 export const REFUSE_DEAD_LETTER = {

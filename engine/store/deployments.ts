@@ -8,6 +8,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { StoreCode } from './driver/codes.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
+import { returningIds, returningRows } from './driver/returning.ts';
 import {
   disarmModule,
   insertSignalStarts,
@@ -257,9 +258,7 @@ ORDER BY deployed_at, id`,
 };
 
 /** Active and draining ones, the oldest first. */
-export function listLiveDeployments(database: Database): Promise<LiveDeploymentRow[]> {
-  return database.run<LiveDeploymentRow>(LIST_LIVE_DEPLOYMENTS, []);
-}
+export const listLiveDeployments = returningRows<LiveDeploymentRow>(LIST_LIVE_DEPLOYMENTS);
 
 export const IS_DEPLOYMENT_KNOWN: Statement = {
   name: 'is_deployment_known',
@@ -302,48 +301,29 @@ ORDER BY path COLLATE "C"`,
 };
 
 /** The package's files by path; none when there is no such deployment. */
-export function readDeploymentFiles(runner: StatementRunner, id: string): Promise<DeploymentFile[]> {
-  return runner.run<DeploymentFile>(READ_DEPLOYMENT_FILES, [id]);
-}
+export const readDeploymentFiles = returningRows<DeploymentFile, [id: string]>(READ_DEPLOYMENT_FILES);
 
 /**
  * Uses `instance_live` and `external_task_fetch`: the first id from this one on that has a row is this one, or
  * it is not. Asked with `EXISTS`, a planner that expects thousands of rows of each deployment reads the table
  * until it finds one, which for a deployment without any is to its end.
  */
-const HAS_LIVE_INSTANCE = `(
-    SELECT i.deployment_id
-    FROM instance AS i
-    WHERE i.deployment_id >= d.id AND i.ended_at IS NULL
-    ORDER BY i.deployment_id
+const hasRowIn = (table: string, condition = 'true', collation = ''): string => `(
+    SELECT r.deployment_id
+    FROM ${table} AS r
+    WHERE r.deployment_id >= d.id ${collation} AND ${condition}
+    ORDER BY r.deployment_id ${collation}
     LIMIT 1
   ) IS NOT DISTINCT FROM d.id`;
 
-const HAS_OPEN_TASK = `(
-    SELECT t.deployment_id
-    FROM external_task AS t
-    WHERE t.deployment_id >= d.id COLLATE "C" AND t.state = 'open' AND NOT t.held
-    ORDER BY t.deployment_id COLLATE "C"
-    LIMIT 1
-  ) IS NOT DISTINCT FROM d.id`;
+const HAS_LIVE_INSTANCE = hasRowIn('instance', 'r.ended_at IS NULL');
+const HAS_OPEN_TASK = hasRowIn('external_task', `r.state = 'open' AND NOT r.held`, 'COLLATE "C"');
 
 /** Uses the primary key of `instance_call`: an instance of another deployment that has called a process of this one. */
-const HAS_CALLER = `(
-    SELECT c.deployment_id
-    FROM instance_call AS c
-    WHERE c.deployment_id >= d.id
-    ORDER BY c.deployment_id
-    LIMIT 1
-  ) IS NOT DISTINCT FROM d.id`;
+const HAS_CALLER = hasRowIn('instance_call');
 
 /** Uses `signal_delivery_start`: a start by a signal that was thrown while the deployment was active. */
-const HAS_SIGNAL_START = `(
-    SELECT s.deployment_id
-    FROM signal_delivery AS s
-    WHERE s.deployment_id >= d.id
-    ORDER BY s.deployment_id
-    LIMIT 1
-  ) IS NOT DISTINCT FROM d.id`;
+const HAS_SIGNAL_START = hasRowIn('signal_delivery');
 
 /**
  * A failed instance is live (it can be repaired) and keeps its held tasks; a poisoned delivery is an outbox
@@ -399,10 +379,7 @@ RETURNING d.id`,
  * workers: a replica that heard too late that it drains started an instance on it, or a person gave a task
  * of an ended instance a new budget.
  */
-export async function reopenDeployments(runner: StatementRunner): Promise<string[]> {
-  const reopened = await runner.run<IdRow>(REOPEN_DEPLOYMENTS, []);
-  return reopened.map((row) => row.id);
-}
+export const reopenDeployments = returningIds(REOPEN_DEPLOYMENTS);
 
 export interface VersionRow {
   readonly id: string;
@@ -423,9 +400,7 @@ ORDER BY deployed_at DESC, id DESC`,
 };
 
 /** All deployments, retired ones too, the newest first. */
-export function listVersions(runner: StatementRunner): Promise<VersionRow[]> {
-  return runner.run<VersionRow>(LIST_VERSIONS, []);
-}
+export const listVersions = returningRows<VersionRow>(LIST_VERSIONS);
 
 export const LIST_BUSY_DEPLOYMENTS: Statement = {
   name: 'list_busy_deployments',
@@ -437,12 +412,7 @@ WHERE d.id = ANY ($1::text[])
 };
 
 /** Those of the deployments whose processes may still run: they are active, or an instance is in them. */
-export async function listBusyDeployments(
-  runner: StatementRunner,
-  ids: readonly string[],
-): Promise<string[]> {
-  return (await runner.run<IdRow>(LIST_BUSY_DEPLOYMENTS, [ids])).map((row) => row.id);
-}
+export const listBusyDeployments = returningIds<[ids: readonly string[]]>(LIST_BUSY_DEPLOYMENTS);
 
 export const REVIVE_DEPLOYMENTS: Statement = {
   name: 'revive_deployments',
@@ -454,6 +424,4 @@ RETURNING id`,
 };
 
 /** Has those of the deployments drain again that had retired, and answers their ids. */
-export async function reviveDeployments(runner: StatementRunner, ids: readonly string[]): Promise<string[]> {
-  return (await runner.run<IdRow>(REVIVE_DEPLOYMENTS, [ids])).map((row) => row.id);
-}
+export const reviveDeployments = returningIds<[ids: readonly string[]]>(REVIVE_DEPLOYMENTS);

@@ -5,6 +5,7 @@
  * C2 A check applies to the messages that had not expired when it was written, however late it is handled.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningNothing, returningOne } from '../driver/returning.ts';
 import { MESSAGE_COLUMNS, storedMessageOf, type MessageRow, type StoredMessage } from './messages.ts';
 
 export const INSERT_BUFFER_CHECKS = {
@@ -14,9 +15,7 @@ INSERT INTO buffer_check (lookup_key)
 SELECT unnest($1::text[])`,
 };
 
-export function insertBufferChecks(runner: StatementRunner, lookupKeys: readonly string[]): Promise<unknown> {
-  return runner.run(INSERT_BUFFER_CHECKS, [lookupKeys]);
-}
+export const insertBufferChecks = returningNothing<[lookupKeys: readonly string[]]>(INSERT_BUFFER_CHECKS);
 
 /** The open checks of one lookup key. */
 export interface BufferCheck {
@@ -208,7 +207,4 @@ export interface BufferCount {
   readonly isEmpty: boolean;
 }
 
-export async function countBufferedMessages(runner: StatementRunner): Promise<BufferCount> {
-  const [row] = await runner.run<BufferCount>(COUNT_BUFFERED_MESSAGES, []);
-  return row ?? { waitingCount: 0, isEmpty: true };
-}
+export const countBufferedMessages = returningOne<BufferCount>(COUNT_BUFFERED_MESSAGES);

@@ -7,6 +7,7 @@
  *    therefore knows that the row is as it was read.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningCount, returningNothing, returningRows } from '../driver/returning.ts';
 import { INBOX_KEYS, type InboxKey } from '../instances/inbox.ts';
 
 export interface BufferedMessage {
@@ -118,12 +119,9 @@ CROSS JOIN LATERAL (
 };
 
 /** Expired messages are left out. */
-export function readBufferQueues(
-  runner: StatementRunner,
-  queueKeys: readonly string[],
-): Promise<readonly MessageGroup[]> {
-  return runner.run<MessageGroup>(READ_BUFFER_QUEUES, [queueKeys]);
-}
+export const readBufferQueues = returningRows<MessageGroup, [queueKeys: readonly string[]]>(
+  READ_BUFFER_QUEUES,
+);
 
 export interface BufferedDuplicate extends InboxKey {
   readonly id: string;
@@ -229,9 +227,7 @@ WHERE id = ANY($1::uuid[])`,
 };
 
 /** Frees the dedup keys of messages that have expired and are not deleted yet. */
-export function releaseBufferedKeys(runner: StatementRunner, ids: readonly string[]): Promise<unknown> {
-  return runner.run(RELEASE_BUFFERED_KEYS, [ids]);
-}
+export const releaseBufferedKeys = returningNothing<[ids: readonly string[]]>(RELEASE_BUFFERED_KEYS);
 
 /** Uses the primary key. */
 export const RECORD_RECEIVERS = {
@@ -263,9 +259,4 @@ RETURNING id`,
 };
 
 /** Returns how many were there. It waits for a commit that is delivering one of them. */
-export async function deleteBufferedMessages(
-  runner: StatementRunner,
-  ids: readonly string[],
-): Promise<number> {
-  return (await runner.run(DELETE_BUFFERED_MESSAGES, [ids])).length;
-}
+export const deleteBufferedMessages = returningCount<[ids: readonly string[]]>(DELETE_BUFFERED_MESSAGES);

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database, Statement } from '../driver/database.ts';
+import { onlyRow, returningNothing, returningRows } from '../driver/returning.ts';
 
 export const PRINCIPALS_CHANGED = 'sutra_principals';
 
@@ -134,9 +135,7 @@ DELETE FROM principal
 WHERE id = $1::uuid`,
 };
 
-export async function deletePrincipal(runner: StatementRunner, id: string): Promise<void> {
-  await runner.run(DELETE_PRINCIPAL, [id]);
-}
+export const deletePrincipal = returningNothing<[id: string]>(DELETE_PRINCIPAL);
 
 /** Uses `principal_key_principal`. */
 export const LIST_PRINCIPAL_KEYS: Statement = {
@@ -148,9 +147,7 @@ WHERE principal_id = $1::uuid
 ORDER BY created_at, id`,
 };
 
-export function listPrincipalKeys(runner: StatementRunner, principalId: string): Promise<KeyRow[]> {
-  return runner.run(LIST_PRINCIPAL_KEYS, [principalId]);
-}
+export const listPrincipalKeys = returningRows<KeyRow, [principalId: string]>(LIST_PRINCIPAL_KEYS);
 
 export const DELETE_EXPIRED_KEYS: Statement = {
   name: 'delete_expired_keys',
@@ -159,9 +156,7 @@ DELETE FROM principal_key
 WHERE principal_id = $1::uuid AND expires_at <= now()`,
 };
 
-export async function deleteExpiredKeys(runner: StatementRunner, principalId: string): Promise<void> {
-  await runner.run(DELETE_EXPIRED_KEYS, [principalId]);
-}
+export const deleteExpiredKeys = returningNothing<[principalId: string]>(DELETE_EXPIRED_KEYS);
 
 export const INSERT_PRINCIPAL_KEY: Statement = {
   name: 'insert_principal_key',
@@ -245,9 +240,4 @@ export async function readCredentials<Grant>(
   knownRevision: string | null,
 ): Promise<Credentials<Grant>> {
   return onlyRow(await runner.run<Credentials<Grant>>(READ_CREDENTIALS, [knownRevision]));
-}
-
-function onlyRow<Row>([row]: readonly Row[]): Row {
-  if (row === undefined) throw new TypeError('a statement that always returns a row returned none');
-  return row;
 }

@@ -1,5 +1,6 @@
 /** Aliases as a turn's commit uses them: find instances, find taken unique values, register, drop. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningNothing, returningRows } from '../driver/returning.ts';
 
 export interface AliasKey {
   readonly tenant: string;
@@ -22,7 +23,7 @@ export const MAX_ALIAS_HOLDERS = 2_000;
 export const FIND_INSTANCES_BY_ALIAS = {
   name: 'find_instances_by_alias',
   text: `
-SELECT k.tenant, k.module, k.name, k.value, a.instance_id
+SELECT k.tenant, k.module, k.name, k.value, a.instance_id AS "instanceId"
 FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS k (tenant, module, name, value)
 CROSS JOIN LATERAL (
   SELECT alias.instance_id
@@ -34,18 +35,16 @@ CROSS JOIN LATERAL (
 ORDER BY a.instance_id`,
 };
 
-export function findInstancesByAlias(
-  runner: StatementRunner,
-  keys: readonly AliasKey[],
-): Promise<readonly AliasRow[]> {
-  return findAliases(runner, FIND_INSTANCES_BY_ALIAS, keys);
-}
+export const findInstancesByAlias = returningRows<AliasRow, [keys: readonly AliasKey[]]>(
+  FIND_INSTANCES_BY_ALIAS,
+  { bind: aliasColumns },
+);
 
 /** Uses `alias_unique`. */
 export const FIND_UNIQUE_CONFLICTS = {
   name: 'find_unique_conflicts',
   text: `
-SELECT k.tenant, k.module, k.name, k.value, a.instance_id
+SELECT k.tenant, k.module, k.name, k.value, a.instance_id AS "instanceId"
 FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS k (tenant, module, name, value)
 CROSS JOIN LATERAL (
   SELECT alias.instance_id
@@ -58,12 +57,10 @@ CROSS JOIN LATERAL (
 };
 
 /** Who holds which of these unique values already. */
-export function findUniqueConflicts(
-  runner: StatementRunner,
-  keys: readonly AliasKey[],
-): Promise<readonly AliasRow[]> {
-  return findAliases(runner, FIND_UNIQUE_CONFLICTS, keys);
-}
+export const findUniqueConflicts = returningRows<AliasRow, [keys: readonly AliasKey[]]>(
+  FIND_UNIQUE_CONFLICTS,
+  { bind: aliasColumns },
+);
 
 /** Inserted in one order everywhere: racing commits wait for each other instead of deadlocking. */
 export const INSERT_ALIASES = {
@@ -99,30 +96,7 @@ DELETE FROM alias
 WHERE instance_id = ANY($1::uuid[])`,
 };
 
-export async function deleteAliases(runner: StatementRunner, instanceIds: readonly string[]): Promise<void> {
-  await runner.run(DELETE_ALIASES, [instanceIds]);
-}
-
-async function findAliases(
-  runner: StatementRunner,
-  statement: { readonly name: string; readonly text: string },
-  keys: readonly AliasKey[],
-): Promise<readonly AliasRow[]> {
-  const rows = await runner.run<{
-    tenant: string;
-    module: string;
-    name: string;
-    value: string;
-    instance_id: string;
-  }>(statement, aliasColumns(keys));
-  return rows.map((row) => ({
-    tenant: row.tenant,
-    module: row.module,
-    name: row.name,
-    value: row.value,
-    instanceId: row.instance_id,
-  }));
-}
+export const deleteAliases = returningNothing<[instanceIds: readonly string[]]>(DELETE_ALIASES);
 
 function aliasColumns(keys: readonly AliasKey[]): [string[], string[], string[], string[]] {
   return [

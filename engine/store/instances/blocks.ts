@@ -1,6 +1,7 @@
 /** Policy blocks: the permanent entry, and the fence around the instance's tasks, written by one statement. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
+import { returningFirst } from '../driver/returning.ts';
 import { raiseFormat } from '../format/format.ts';
 
 export interface NewBlock {
@@ -43,7 +44,4 @@ FROM policy_block
 WHERE instance_id = $1::uuid`,
 };
 
-export async function readBlock(runner: StatementRunner, instanceId: string): Promise<Block | null> {
-  const [row] = await runner.run<Block>(READ_BLOCK, [instanceId]);
-  return row ?? null;
-}
+export const readBlock = returningFirst<Block, [instanceId: string]>(READ_BLOCK);

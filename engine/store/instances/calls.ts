@@ -3,6 +3,7 @@
  * lives: `deployments.ts` asks.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningNothing } from '../driver/returning.ts';
 
 export interface InstanceCall {
   readonly instanceId: string;
@@ -36,6 +37,4 @@ WHERE instance_id = ANY($1::uuid[])`,
 };
 
 /** Of instances that have ended, or that call nothing any more. */
-export async function deleteCalls(runner: StatementRunner, instanceIds: readonly string[]): Promise<void> {
-  await runner.run(DELETE_CALLS, [instanceIds]);
-}
+export const deleteCalls = returningNothing<[instanceIds: readonly string[]]>(DELETE_CALLS);

@@ -44,7 +44,8 @@ export interface InboxRow extends InboxKey {
 export const FIND_INBOX_ROWS = {
   name: 'find_inbox_rows',
   text: `
-SELECT (extract(epoch FROM clock.now_at) * 1000)::float8 AS now_ms, i.tenant, i.module, i.channel, i.dedup_key, i.instance_id
+SELECT (extract(epoch FROM clock.now_at) * 1000)::float8 AS "nowMs", i.tenant, i.module, i.channel,
+  i.dedup_key AS "dedupKey", i.instance_id AS "instanceId"
 FROM (SELECT date_trunc('milliseconds', now()) AS now_at) AS clock
 LEFT JOIN (
   SELECT k.tenant, k.module, k.channel, k.dedup_key, found.instance_id
@@ -70,17 +71,13 @@ LEFT JOIN (
 export const READ_TURN_TIME = {
   name: 'read_turn_time',
   text: `
-SELECT (extract(epoch FROM date_trunc('milliseconds', now())) * 1000)::float8 AS now_ms`,
+SELECT (extract(epoch FROM date_trunc('milliseconds', now())) * 1000)::float8 AS "nowMs"`,
 };
 
-interface FoundRow {
-  readonly now_ms: number;
-  readonly tenant: string | null;
-  readonly module: string | null;
-  readonly channel: string | null;
-  readonly dedup_key: string | null;
-  readonly instance_id: string | null;
-}
+/** The row that only tells the time has nulls in the place of an `InboxRow`. */
+type FoundRow =
+  | (InboxRow & { readonly nowMs: number })
+  | { readonly instanceId: null; readonly nowMs: number };
 
 /**
  * The rows that exist already, and the transaction's time in milliseconds.
@@ -92,23 +89,12 @@ export async function findInboxRows(
   taskIds: readonly string[],
 ): Promise<{ readonly nowMs: number; readonly rows: readonly InboxRow[] }> {
   if (keys.length + taskIds.length === 0) {
-    const [clock] = await runner.run<Pick<FoundRow, 'now_ms'>>(READ_TURN_TIME, []);
-    return { nowMs: clock?.now_ms ?? 0, rows: [] };
+    const [clock] = await runner.run<Pick<FoundRow, 'nowMs'>>(READ_TURN_TIME, []);
+    return { nowMs: clock?.nowMs ?? 0, rows: [] };
   }
   const found = await runner.run<FoundRow>(FIND_INBOX_ROWS, [...INBOX_KEYS.values('many', keys), taskIds]);
-  const rows: InboxRow[] = [];
-  for (const row of found) {
-    if (row.tenant === null || row.module === null || row.channel === null) continue;
-    if (row.dedup_key === null || row.instance_id === null) continue;
-    rows.push({
-      tenant: row.tenant,
-      module: row.module,
-      channel: row.channel,
-      dedupKey: row.dedup_key,
-      instanceId: row.instance_id,
-    });
-  }
-  return { nowMs: found[0]?.now_ms ?? 0, rows };
+  const rows = found.filter((row) => row.instanceId !== null);
+  return { nowMs: found[0]?.nowMs ?? 0, rows };
 }
 
 /**
@@ -181,11 +167,9 @@ WHERE tenant = $1::text AND module = $2::text AND channel = $3::text AND dedup_k
 };
 
 export async function readInboxReply(runner: StatementRunner, key: InboxKey): Promise<StoredReply | null> {
-  const rows = await runner.run<{ reply: StoredReply | null }>(READ_INBOX_REPLY, [
-    key.tenant,
-    key.module,
-    key.channel,
-    key.dedupKey,
-  ]);
+  const rows = await runner.run<{ reply: StoredReply | null }>(
+    READ_INBOX_REPLY,
+    INBOX_KEYS.values('one', [key]),
+  );
   return runner.cipher.openJson(rows[0]?.reply ?? null, key.tenant);
 }

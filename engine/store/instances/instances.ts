@@ -1,5 +1,7 @@
 /** Instance rows as a turn's commit uses them: lock, drop; all set-based. What it writes is in `writes.ts`. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningIdSet, returningNothing, returningRows } from '../driver/returning.ts';
+import { opening } from '../encryption/open-rows.ts';
 import type { StoredReply } from './inbox.ts';
 
 export interface LockedInstance {
@@ -15,59 +17,36 @@ export interface LockedInstance {
 /** A batch locks hundreds of instances at once, so their snapshots come along only while they are short. */
 const SHORT_SNAPSHOT = 'CASE WHEN octet_length(snapshot) <= 65536 THEN snapshot END AS snapshot';
 
+const open = opening<LockedInstance>((row) => row.id, ['snapshot']);
+
 /** Uses `instance_pkey`. A row locked elsewhere is skipped: its turn comes again later. */
 export const LOCK_INSTANCES = {
   name: 'lock_instances',
   text: `
-SELECT id, deployment_id, tenant, module, ${SHORT_SNAPSHOT}, turn
+SELECT id, deployment_id AS "deploymentId", tenant, module, ${SHORT_SNAPSHOT}, turn
 FROM instance
 WHERE id = ANY($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
 };
 
-interface LockedColumns {
-  readonly id: string;
-  readonly deployment_id: string;
-  readonly tenant: string;
-  readonly module: string;
-  readonly snapshot: string | null;
-  readonly turn: number;
-}
-
-export async function lockInstances(
-  runner: StatementRunner,
-  ids: readonly string[],
-): Promise<readonly LockedInstance[]> {
-  return toLocked(runner, await runner.run<LockedColumns>(LOCK_INSTANCES, [ids]));
-}
+export const lockInstances = returningRows<LockedInstance, [ids: readonly string[]]>(LOCK_INSTANCES, {
+  open,
+});
 
 /** Uses `external_task_pkey` and `instance_pkey`. Sent behind the locks of the tasks, without waiting for them. */
 export const LOCK_INSTANCES_OF_TASKS = {
   name: 'lock_instances_of_tasks',
   text: `
-SELECT id, deployment_id, tenant, module, ${SHORT_SNAPSHOT}, turn
+SELECT id, deployment_id AS "deploymentId", tenant, module, ${SHORT_SNAPSHOT}, turn
 FROM instance
 WHERE id = ANY(ARRAY(SELECT t.instance_id FROM external_task AS t WHERE t.id = ANY($1::uuid[])))
 FOR UPDATE SKIP LOCKED`,
 };
 
-export async function lockInstancesOfTasks(
-  runner: StatementRunner,
-  taskIds: readonly string[],
-): Promise<readonly LockedInstance[]> {
-  return toLocked(runner, await runner.run<LockedColumns>(LOCK_INSTANCES_OF_TASKS, [taskIds]));
-}
-
-function toLocked({ cipher }: StatementRunner, rows: readonly LockedColumns[]): readonly LockedInstance[] {
-  return rows.map((row) => ({
-    id: row.id,
-    deploymentId: row.deployment_id,
-    tenant: row.tenant,
-    module: row.module,
-    snapshot: cipher.open(row.snapshot, row.id),
-    turn: row.turn,
-  }));
-}
+export const lockInstancesOfTasks = returningRows<LockedInstance, [taskIds: readonly string[]]>(
+  LOCK_INSTANCES_OF_TASKS,
+  { open },
+);
 
 /** Uses `instance_pkey`. */
 export const READ_SNAPSHOTS = {
@@ -101,13 +80,7 @@ FROM instance
 WHERE id = ANY($1::uuid[])`,
 };
 
-export async function instancesExist(
-  runner: StatementRunner,
-  ids: readonly string[],
-): Promise<ReadonlySet<string>> {
-  const rows = await runner.run<{ id: string }>(INSTANCES_EXIST, [ids]);
-  return new Set(rows.map((row) => row.id));
-}
+export const instancesExist = returningIdSet(INSTANCES_EXIST);
 
 /** Uses the primary keys. For a retention of zero: they go when they end. */
 export const DELETE_INSTANCES = {
@@ -122,13 +95,8 @@ WHERE history.instance_id = ANY($1::uuid[])
   AND NOT $2::boolean`,
 };
 
-export async function deleteInstances(
-  runner: StatementRunner,
-  ids: readonly string[],
-  keepsHistory: boolean,
-): Promise<void> {
-  await runner.run(DELETE_INSTANCES, [ids, keepsHistory]);
-}
+export const deleteInstances =
+  returningNothing<[ids: readonly string[], keepsHistory: boolean]>(DELETE_INSTANCES);
 
 export interface InstanceState {
   readonly id: string;
@@ -142,27 +110,14 @@ export interface InstanceState {
 export const READ_INSTANCE_STATES = {
   name: 'read_instance_states',
   text: `
-SELECT id, status, failure_code, failure_message, reply
+SELECT id, status, failure_code AS "failureCode", failure_message AS "failureMessage", reply
 FROM instance
 WHERE id = ANY($1::uuid[])`,
 };
 
-export async function readInstanceStates(
-  runner: StatementRunner,
-  ids: readonly string[],
-): Promise<readonly InstanceState[]> {
-  const rows = await runner.run<{
-    id: string;
-    status: InstanceState['status'];
-    failure_code: string | null;
-    failure_message: string | null;
-    reply: StoredReply | null;
-  }>(READ_INSTANCE_STATES, [ids]);
-  return rows.map((row) => ({
-    id: row.id,
-    status: row.status,
-    failureCode: row.failure_code,
-    failureMessage: runner.cipher.open(row.failure_message, row.id),
-    reply: runner.cipher.openJson(row.reply, row.id),
-  }));
-}
+export const readInstanceStates = returningRows<InstanceState, [ids: readonly string[]]>(
+  READ_INSTANCE_STATES,
+  {
+    open: opening<InstanceState>((row) => row.id, ['failureMessage'], ['reply']),
+  },
+);

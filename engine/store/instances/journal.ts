@@ -1,5 +1,6 @@
 /** What a turn's commit writes for people beside its row of the history: incidents. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningNothing } from '../driver/returning.ts';
 
 /** Of instances that end now and leave no row: from when the retention of their history counts. */
 export const INSERT_HISTORY_ENDS = {
@@ -10,12 +11,7 @@ SELECT e.instance_id, now()
 FROM unnest($1::uuid[]) AS e (instance_id)`,
 };
 
-export async function insertHistoryEnds(
-  runner: StatementRunner,
-  instanceIds: readonly string[],
-): Promise<void> {
-  await runner.run(INSERT_HISTORY_ENDS, [instanceIds]);
-}
+export const insertHistoryEnds = returningNothing<[instanceIds: readonly string[]]>(INSERT_HISTORY_ENDS);
 
 export interface InstanceIncident {
   readonly id: string;
@@ -61,9 +57,5 @@ UPDATE incident SET resolved_at = now()
 WHERE instance_id = ANY($1::uuid[]) AND kind = 'instance-failed' AND resolved_at IS NULL`,
 };
 
-export async function resolveInstanceIncidents(
-  runner: StatementRunner,
-  instanceIds: readonly string[],
-): Promise<void> {
-  await runner.run(RESOLVE_INSTANCE_INCIDENTS, [instanceIds]);
-}
+export const resolveInstanceIncidents =
+  returningNothing<[instanceIds: readonly string[]]>(RESOLVE_INSTANCE_INCIDENTS);

@@ -8,6 +8,7 @@
  *    waited for there, and the task that it made is seen by the statement that begins after it.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningIdSet, returningNothing } from '../driver/returning.ts';
 
 /** A call that waits, as the model of the other deployment has it. */
 export interface MigratedCall {
@@ -53,12 +54,7 @@ WHERE r.instance_id = m.instance_id
   AND r.idempotency_key = m.idempotency_key`,
 };
 
-export async function migrateOutboxRows(
-  runner: StatementRunner,
-  calls: readonly MigratedCall[],
-): Promise<void> {
-  await runner.run(MIGRATE_OUTBOX_ROWS, callColumns(calls));
-}
+export const migrateOutboxRows = returningNothing(MIGRATE_OUTBOX_ROWS, { bind: callColumns });
 
 /** Uses `external_task_instance`. */
 export const MIGRATE_TASKS = {
@@ -122,12 +118,8 @@ WHERE i.instance_id = ANY ($1::uuid[])
  * Incidents of tasks and rows are about the elements that these belong to now. To be sent behind the two above: an
  * incident that was raised while they waited for a row is seen by a statement that begins after them.
  */
-export async function moveDeliveryIncidents(
-  runner: StatementRunner,
-  instanceIds: readonly string[],
-): Promise<void> {
-  await runner.run(MOVE_DELIVERY_INCIDENTS, [instanceIds]);
-}
+export const moveDeliveryIncidents =
+  returningNothing<[instanceIds: readonly string[]]>(MOVE_DELIVERY_INCIDENTS);
 
 /** Uses `incident_instance`. */
 export const MOVE_INSTANCE_INCIDENTS = {
@@ -167,10 +159,4 @@ WHERE id = ANY ($1::text[])
  * Those of the deployments that an instance may be migrated to. One that retires at this moment, because nothing was
  * left of it, is taken back as one is on which an instance was started late (`reopenDeployments`).
  */
-export async function findMigrationTargets(
-  runner: StatementRunner,
-  ids: readonly string[],
-): Promise<ReadonlySet<string>> {
-  const rows = await runner.run<{ readonly id: string }>(FIND_MIGRATION_TARGETS, [ids]);
-  return new Set(rows.map((row) => row.id));
-}
+export const findMigrationTargets = returningIdSet(FIND_MIGRATION_TARGETS);

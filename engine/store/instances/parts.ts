@@ -6,6 +6,7 @@
  * one reads all parts of an instance, which are many.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningNothing, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { firstChunkOf } from './values.ts';
 
@@ -26,16 +27,6 @@ export interface PartRow extends PartKey {
 export interface PartWrite extends PartRow {
   /** It has something left to do; else it is kept for its output alone. */
   readonly isOpen: boolean;
-}
-
-interface PartColumns {
-  readonly instance_id: string;
-  readonly part_id: number;
-  readonly data: string;
-}
-
-function toRows(rows: readonly PartColumns[]): readonly PartRow[] {
-  return rows.map((row) => ({ instanceId: row.instance_id, partId: row.part_id, data: row.data }));
 }
 
 type ReadPart = PartKey & { readonly data: string | null };
@@ -66,30 +57,25 @@ CROSS JOIN LATERAL (
 };
 
 /** Those of the parts that exist. One without `data` must be asked for again. */
-export async function readParts(
-  runner: StatementRunner,
-  keys: readonly PartKey[],
-): Promise<readonly ReadPart[]> {
-  return openParts(runner.cipher, await runner.run<ReadPart>(READ_PARTS, keyColumns(keys)));
-}
+export const readParts = returningRows<ReadPart, [keys: readonly PartKey[]]>(READ_PARTS, {
+  bind: keyColumns,
+  open: openParts,
+});
 
 /** Uses `instance_part_pkey`. */
 export const READ_ALL_PARTS = {
   name: 'read_all_parts',
   text: `
-SELECT instance_id, part_id, data
+SELECT instance_id AS "instanceId", part_id AS "partId", data
 FROM instance_part
 WHERE instance_id = ANY($1::uuid[])
 ORDER BY instance_id, part_id`,
 };
 
 /** All parts of the instances, in the order of their ids. */
-export async function readAllParts(
-  runner: StatementRunner,
-  instanceIds: readonly string[],
-): Promise<readonly PartRow[]> {
-  return openParts(runner.cipher, toRows(await runner.run<PartColumns>(READ_ALL_PARTS, [instanceIds])));
-}
+export const readAllParts = returningRows<PartRow, [instanceIds: readonly string[]]>(READ_ALL_PARTS, {
+  open: openParts,
+});
 
 export const INSERT_PARTS = {
   name: 'insert_parts',
@@ -141,9 +127,7 @@ CROSS JOIN LATERAL (
 WHERE instance_part.ctid = found.ctid`,
 };
 
-export async function deleteParts(runner: StatementRunner, keys: readonly PartKey[]): Promise<void> {
-  await runner.run(DELETE_PARTS, keyColumns(keys));
-}
+export const deleteParts = returningNothing(DELETE_PARTS, { bind: keyColumns });
 
 /** Uses `instance_part_pkey`. */
 export const DELETE_ALL_PARTS = {
@@ -154,6 +138,4 @@ WHERE instance_id = ANY($1::uuid[])`,
 };
 
 /** All parts of instances that have ended. */
-export async function deleteAllParts(runner: StatementRunner, instanceIds: readonly string[]): Promise<void> {
-  await runner.run(DELETE_ALL_PARTS, [instanceIds]);
-}
+export const deleteAllParts = returningNothing<[instanceIds: readonly string[]]>(DELETE_ALL_PARTS);

@@ -6,55 +6,49 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
+import { onlyRow } from '../driver/returning.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
 
-interface CountRow {
-  readonly deleted: number;
+export type Purge = (runner: StatementRunner, retentionMs: number, limit: number) => Promise<number>;
+
+function purgeOf(statement: Statement): Purge {
+  return async (runner, retentionMs, limit) =>
+    onlyRow(await runner.run<{ readonly deleted: number }>(statement, [retentionMs, limit])).deleted;
 }
+
+const CUTOFF = `now() - $1::double precision * interval '1 millisecond'`;
+
+/** @param isDue a condition on the row `r` @param alongside further clauses of the WITH, which may read `gone` */
+const deleting = (table: string, key: 'id' | 'ctid', isDue: string, alongside = ''): string => `
+WITH gone AS (
+  DELETE FROM ${table}
+  WHERE ${key} = ANY(ARRAY(
+    SELECT r.${key}
+    FROM ${table} AS r
+    WHERE ${isDue}
+    LIMIT $2::integer
+    FOR UPDATE OF r SKIP LOCKED))
+  RETURNING ${key})${alongside}
+SELECT count(*)::integer AS deleted
+FROM gone`;
 
 /** Uses `inbox_received`. */
 export const PURGE_INBOX: Statement = {
   name: 'purge_inbox',
-  text: `
-WITH gone AS (
-  DELETE FROM inbox
-  WHERE ctid = ANY(ARRAY(
-    SELECT ctid
-    FROM inbox
-    WHERE received_at <= now() - $1::double precision * interval '1 millisecond'
-    LIMIT $2::integer
-    FOR UPDATE SKIP LOCKED))
-  RETURNING 1)
-SELECT count(*)::integer AS deleted
-FROM gone`,
+  text: deleting('inbox', 'ctid', `r.received_at <= ${CUTOFF}`),
 };
 
 /** Dedup keys and their outcomes. A message that comes again after this is a new one. */
-export function purgeInbox(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
-  return runCounted(runner, PURGE_INBOX, retentionMs, limit);
-}
+export const purgeInbox = purgeOf(PURGE_INBOX);
 
 /** Uses `receipt_created`. */
 export const PURGE_RECEIPTS: Statement = {
   name: 'purge_receipts',
-  text: `
-WITH gone AS (
-  DELETE FROM receipt
-  WHERE ctid = ANY(ARRAY(
-    SELECT ctid
-    FROM receipt
-    WHERE created_at <= now() - $1::double precision * interval '1 millisecond'
-    LIMIT $2::integer
-    FOR UPDATE SKIP LOCKED))
-  RETURNING 1)
-SELECT count(*)::integer AS deleted
-FROM gone`,
+  text: deleting('receipt', 'ctid', `r.created_at <= ${CUTOFF}`),
 };
 
 /** What was answered to workers, kept as long as dedup keys. */
-export function purgeReceipts(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
-  return runCounted(runner, PURGE_RECEIPTS, retentionMs, limit);
-}
+export const purgeReceipts = purgeOf(PURGE_RECEIPTS);
 
 /** Uses `task_attempt_ended`, and scans the blocks, which are few. */
 export const PURGE_ATTEMPTS: Statement = {
@@ -65,7 +59,7 @@ WITH gone AS (
   WHERE ctid = ANY(ARRAY(
     SELECT a.ctid
     FROM task_attempt AS a
-    WHERE a.ended_at <= now() - $1::double precision * interval '1 millisecond'
+    WHERE a.ended_at <= ${CUTOFF}
       AND (a.status = 'lost' OR NOT EXISTS (SELECT FROM external_task AS t WHERE t.id = a.task_id OFFSET 0))
       AND NOT EXISTS (SELECT FROM run_step AS s WHERE s.id = a.task_id OFFSET 0)
     LIMIT $2::integer
@@ -73,7 +67,7 @@ WITH gone AS (
   RETURNING 1
 ), unblocked AS (
   DELETE FROM policy_block AS b
-  WHERE b.created_at <= now() - $1::double precision * interval '1 millisecond'
+  WHERE b.created_at <= ${CUTOFF}
     AND NOT EXISTS (SELECT FROM instance WHERE instance.id = b.instance_id OFFSET 0)
     AND NOT EXISTS (SELECT FROM task_attempt AS a WHERE a.instance_id = b.instance_id OFFSET 0)
 )
@@ -82,9 +76,7 @@ FROM gone`,
 };
 
 /** Reported attempts are kept at least as long as their task. A block goes after its instance and that instance's attempts. */
-export function purgeAttempts(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
-  return runCounted(runner, PURGE_ATTEMPTS, retentionMs, limit);
-}
+export const purgeAttempts = purgeOf(PURGE_ATTEMPTS);
 
 /**
  * Uses `instance_ended`, the primary keys of `instance_value` and `instance_part`, `incident_instance` and
@@ -101,7 +93,7 @@ WITH gone AS (
   WHERE id = ANY(ARRAY(
     SELECT id
     FROM instance
-    WHERE ended_at <= now() - $1::double precision * interval '1 millisecond'
+    WHERE ended_at <= ${CUTOFF}
     ORDER BY ended_at
     LIMIT $2::integer
     FOR UPDATE SKIP LOCKED))
@@ -128,9 +120,7 @@ FROM gone`,
 };
 
 /** Ended instances, without their history. Failed ones have not ended. */
-export function purgeInstances(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
-  return runCounted(runner, PURGE_INSTANCES, retentionMs, limit);
-}
+export const purgeInstances = purgeOf(PURGE_INSTANCES);
 
 /**
  * Uses `history_end_ended` and `history_pkey`. The journals of several instances, in the order of their ids, as far as
@@ -143,7 +133,7 @@ export const PURGE_HISTORY: Statement = {
 WITH due AS MATERIALIZED (
   SELECT instance_id
   FROM history_end
-  WHERE ended_at <= now() - $1::double precision * interval '1 millisecond'
+  WHERE ended_at <= ${CUTOFF}
   ORDER BY ended_at
   LIMIT $2::integer
   FOR UPDATE SKIP LOCKED
@@ -169,141 +159,69 @@ FROM gone`,
 };
 
 /** History of instances whose row has gone, a turn a row. */
-export function purgeHistory(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
-  return runCounted(runner, PURGE_HISTORY, retentionMs, limit);
-}
+export const purgeHistory = purgeOf(PURGE_HISTORY);
 
 /** A scan of the incidents, which are few; once a sweep. */
 export const PURGE_INCIDENTS: Statement = {
   name: 'purge_incidents',
-  text: `
-WITH gone AS (
-  DELETE FROM incident
-  WHERE id = ANY(ARRAY(
-    SELECT i.id
-    FROM incident AS i
-    WHERE i.resolved_at <= now() - $1::double precision * interval '1 millisecond'
-      AND NOT EXISTS (SELECT FROM instance WHERE instance.id = i.instance_id OFFSET 0)
-    LIMIT $2::integer
-    FOR UPDATE OF i SKIP LOCKED))
-  RETURNING 1)
-SELECT count(*)::integer AS deleted
-FROM gone`,
+  text: deleting(
+    'incident',
+    'id',
+    `r.resolved_at <= ${CUTOFF} AND NOT EXISTS (SELECT FROM instance WHERE instance.id = r.instance_id OFFSET 0)`,
+  ),
 };
 
 /** Incidents of tasks and deliveries that were resolved after their instance was purged. */
-export function purgeIncidents(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
-  return runCounted(runner, PURGE_INCIDENTS, retentionMs, limit);
-}
+export const purgeIncidents = purgeOf(PURGE_INCIDENTS);
 
 /** A scan of the workers; once a sweep. Uses `external_task_worker`. */
 export const PURGE_WORKERS: Statement = {
   name: 'purge_workers',
-  text: `
-WITH gone AS (
-  DELETE FROM worker
-  WHERE id = ANY(ARRAY(
-    SELECT w.id
-    FROM worker AS w
-    WHERE GREATEST(w.last_contact_at, w.revoked_at) <= now() - $1::double precision * interval '1 millisecond'
-      AND NOT EXISTS (SELECT FROM external_task AS t WHERE ${isLockedBy('w.id::text')} AND t.visible_at > now() OFFSET 0)
-    LIMIT $2::integer
-    FOR UPDATE OF w SKIP LOCKED))
-  RETURNING 1)
-SELECT count(*)::integer AS deleted
-FROM gone`,
+  text: deleting(
+    'worker',
+    'id',
+    `GREATEST(r.last_contact_at, r.revoked_at) <= ${CUTOFF}
+      AND NOT EXISTS (SELECT FROM external_task AS t WHERE ${isLockedBy('r.id::text')} AND t.visible_at > now() OFFSET 0)`,
+  ),
 };
 
 /** Registrations that were revoked, or whose worker has been silent and holds no lock. */
-export function purgeWorkers(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
-  return runCounted(runner, PURGE_WORKERS, retentionMs, limit);
-}
+export const purgeWorkers = purgeOf(PURGE_WORKERS);
 
 /** A scan of the releases; once a sweep. Uses `worker_of_release`. */
 export const PURGE_RELEASES: Statement = {
   name: 'purge_releases',
-  text: `
-WITH gone AS (
-  DELETE FROM worker_release
-  WHERE id = ANY(ARRAY(
-    SELECT r.id
-    FROM worker_release AS r
-    WHERE r.withdrawn_at <= now() - $1::double precision * interval '1 millisecond'
-      AND NOT EXISTS (SELECT FROM worker WHERE release_id = r.id)
-    LIMIT $2::integer
-    FOR UPDATE OF r SKIP LOCKED))
-  RETURNING 1)
-SELECT count(*)::integer AS deleted
-FROM gone`,
+  text: deleting(
+    'worker_release',
+    'id',
+    `r.withdrawn_at <= ${CUTOFF} AND NOT EXISTS (SELECT FROM worker WHERE release_id = r.id)`,
+  ),
 };
 
 /** Withdrawn releases. One that is merely unused stays, because a rollback may need it. */
-export function purgeReleases(runner: StatementRunner, retentionMs: number, limit: number): Promise<number> {
-  return runCounted(runner, PURGE_RELEASES, retentionMs, limit);
-}
+export const purgeReleases = purgeOf(PURGE_RELEASES);
 
 /** Uses `dead_letter_updated` and `incident_subject`. */
 export const PURGE_DEAD_LETTERS: Statement = {
   name: 'purge_dead_letters',
-  text: `
-WITH gone AS (
-  DELETE FROM dead_letter
-  WHERE id = ANY(ARRAY(
-    SELECT id
-    FROM dead_letter
-    WHERE updated_at <= now() - $1::double precision * interval '1 millisecond'
-    LIMIT $2::integer
-    FOR UPDATE SKIP LOCKED))
-  RETURNING id
-), resolved AS (
-  UPDATE incident
-  SET resolved_at = now()
-  WHERE subject_id = ANY(ARRAY(SELECT id FROM gone)) AND kind = 'dead-letter' AND resolved_at IS NULL
-)
-SELECT count(*)::integer AS deleted
-FROM gone`,
+  text: deleting(
+    'dead_letter',
+    'id',
+    `r.updated_at <= ${CUTOFF}`,
+    `, resolved AS (
+      UPDATE incident
+      SET resolved_at = now()
+      WHERE subject_id = ANY(ARRAY(SELECT id FROM gone)) AND kind = 'dead-letter' AND resolved_at IS NULL)`,
+  ),
 };
 
 /** Dead letters about which nobody has done anything. Their incidents are resolved. */
-export function purgeDeadLetters(
-  runner: StatementRunner,
-  retentionMs: number,
-  limit: number,
-): Promise<number> {
-  return runCounted(runner, PURGE_DEAD_LETTERS, retentionMs, limit);
-}
+export const purgeDeadLetters = purgeOf(PURGE_DEAD_LETTERS);
 
 /** Uses `audit_entry_at`. */
 export const PURGE_AUDIT_ENTRIES: Statement = {
   name: 'purge_audit_entries',
-  text: `
-WITH gone AS (
-  DELETE FROM audit_entry
-  WHERE id = ANY(ARRAY(
-    SELECT id
-    FROM audit_entry
-    WHERE at <= now() - $1::double precision * interval '1 millisecond'
-    LIMIT $2::integer
-    FOR UPDATE SKIP LOCKED))
-  RETURNING 1)
-SELECT count(*)::integer AS deleted
-FROM gone`,
+  text: deleting('audit_entry', 'id', `r.at <= ${CUTOFF}`),
 };
 
-export function purgeAuditEntries(
-  runner: StatementRunner,
-  retentionMs: number,
-  limit: number,
-): Promise<number> {
-  return runCounted(runner, PURGE_AUDIT_ENTRIES, retentionMs, limit);
-}
-
-async function runCounted(
-  runner: StatementRunner,
-  statement: Statement,
-  retentionMs: number,
-  limit: number,
-): Promise<number> {
-  const [row] = await runner.run<CountRow>(statement, [retentionMs, limit]);
-  return row?.deleted ?? 0;
-}
+export const purgeAuditEntries = purgeOf(PURGE_AUDIT_ENTRIES);

@@ -3,6 +3,7 @@
  * of the checkpointer. On a server it vacuums only the queues, sooner than autovacuum would.
  */
 import type { Database, Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 
 /** What is claimed in the order of an index, from its start, where the dead entries are. */
 const queues = ['external_task', 'outbox', 'timer', 'buffer_check'];
@@ -43,9 +44,7 @@ ORDER BY c.relname`,
 };
 
 /** The tables that need one, by what was counted since the last one. */
-export function readTablesUpkeep(database: Database): Promise<TableUpkeep[]> {
-  return database.run<TableUpkeep>(READ_TABLES_UPKEEP, []);
-}
+export const readTablesUpkeep = returningRows<TableUpkeep>(READ_TABLES_UPKEEP);
 
 /**
  * Two thresholds, because a claim pays for each dead entry and a vacuum reads the indexes whole.

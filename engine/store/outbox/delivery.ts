@@ -18,48 +18,14 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Delivery } from '../../ports/transport.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 
-interface DeliveryColumns {
-  readonly id: string;
-  readonly deployment_id: string;
-  readonly tenant: string;
-  readonly module: string;
-  readonly channel: string;
-  readonly instance_id: string;
-  readonly element_id: string;
-  readonly idempotency_key: string;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly content_type: string;
-  readonly body: Uint8Array;
-  readonly attempt: number;
-  readonly expects_answer: boolean;
-}
+const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
+  element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
+  expects_answer AS "expectsAnswer"`;
 
-const openDeliveries = opening<DeliveryColumns>((row) => row.id, ['body'], ['headers']);
-
-function toDelivery(row: DeliveryColumns): Delivery {
-  return {
-    id: row.id,
-    deploymentId: row.deployment_id,
-    tenant: row.tenant,
-    module: row.module,
-    channel: row.channel,
-    instanceId: row.instance_id,
-    elementId: row.element_id,
-    idempotencyKey: row.idempotency_key,
-    headers: row.headers,
-    contentType: row.content_type,
-    body: row.body,
-    attempt: row.attempt,
-    expectsAnswer: row.expects_answer,
-  };
-}
+const openDeliveries = opening<Delivery>((row) => row.id, ['body'], ['headers']);
 
 /** Names a channel to `claimDeliveries`, exactly as the statement composes it. */
-export function channelKey(delivery: {
-  readonly tenant: string;
-  readonly module: string;
-  readonly channel: string;
-}): string {
+export function channelKey(delivery: Pick<Delivery, 'tenant' | 'module' | 'channel'>): string {
   return `${delivery.tenant}/${delivery.module}/${delivery.channel}`;
 }
 
@@ -85,8 +51,7 @@ WHERE id = ANY(ARRAY(
   LIMIT $2::integer
   FOR UPDATE SKIP LOCKED
 ))
-RETURNING id, deployment_id, tenant, module, channel, instance_id, element_id, idempotency_key, headers,
-  content_type, body, attempts AS attempt, expects_answer`,
+RETURNING ${COLUMNS}, attempts AS attempt`,
 };
 
 /**
@@ -100,13 +65,8 @@ export async function claimDeliveries(
   visibilityMs: number,
   exceptChannels: readonly string[] = [],
 ): Promise<readonly Delivery[]> {
-  const rows = await runner.run<DeliveryColumns>(CLAIM_DELIVERIES, [
-    transport,
-    limit,
-    visibilityMs,
-    exceptChannels,
-  ]);
-  return withoutDamaged(openDeliveries, runner.cipher, rows).map(toDelivery);
+  const rows = await runner.run<Delivery>(CLAIM_DELIVERIES, [transport, limit, visibilityMs, exceptChannels]);
+  return withoutDamaged(openDeliveries, runner.cipher, rows);
 }
 
 /**
@@ -116,8 +76,7 @@ export async function claimDeliveries(
 export const PEEK_DELIVERIES = {
   name: 'peek_deliveries',
   text: `
-SELECT id, deployment_id, tenant, module, channel, instance_id, element_id, idempotency_key, headers,
-  content_type, body, attempts + 1 AS attempt, expects_answer
+SELECT ${COLUMNS}, attempts + 1 AS attempt
 FROM outbox
 WHERE transport = $1
   AND state = 'open'
@@ -136,8 +95,8 @@ export async function peekDeliveries(
   limit: number,
   exceptIds: readonly string[] = [],
 ): Promise<readonly Delivery[]> {
-  const rows = await runner.run<DeliveryColumns>(PEEK_DELIVERIES, [transport, limit, exceptIds]);
-  return openDeliveries(runner.cipher, rows).map(toDelivery);
+  const rows = await runner.run<Delivery>(PEEK_DELIVERIES, [transport, limit, exceptIds]);
+  return openDeliveries(runner.cipher, rows);
 }
 
 /** What became of an attempt that did not get through. */

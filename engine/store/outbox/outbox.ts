@@ -10,6 +10,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
+import { returningCount, returningIdSet } from '../driver/returning.ts';
 
 /** What a turn's commit inserts. */
 export type OutboxRow = OutgoingRow;
@@ -67,13 +68,7 @@ FOR UPDATE SKIP LOCKED`,
 };
 
 /** The ids that are now locked by this transaction. */
-export async function lockOutboxRows(
-  connection: StatementRunner,
-  ids: readonly string[],
-): Promise<ReadonlySet<string>> {
-  const rows = await connection.run<{ id: string }>(LOCK_OUTBOX_ROWS, [ids]);
-  return new Set(rows.map((row) => row.id));
-}
+export const lockOutboxRows = returningIdSet(LOCK_OUTBOX_ROWS);
 
 /** Uses `outbox_pkey`. Tells a row that is locked elsewhere (present) from one that was settled. */
 export const OUTBOX_ROWS_EXIST = {
@@ -84,13 +79,7 @@ FROM outbox
 WHERE id = ANY($1::uuid[]) AND state <> 'poisoned'`,
 };
 
-export async function outboxRowsExist(
-  connection: StatementRunner,
-  ids: readonly string[],
-): Promise<ReadonlySet<string>> {
-  const rows = await connection.run<{ id: string }>(OUTBOX_ROWS_EXIST, [ids]);
-  return new Set(rows.map((row) => row.id));
-}
+export const outboxRowsExist = returningIdSet(OUTBOX_ROWS_EXIST);
 
 /**
  * Uses `outbox_pkey`. No guard on the attempt: what was delivered goes, whoever reports it. A poisoned row
@@ -105,7 +94,4 @@ RETURNING id`,
 };
 
 /** How many rows went; fewer than asked means that others had settled or poisoned the rest. */
-export async function deleteOutboxRows(connection: StatementRunner, ids: readonly string[]): Promise<number> {
-  const rows = await connection.run<{ id: string }>(DELETE_OUTBOX_ROWS, [ids]);
-  return rows.length;
-}
+export const deleteOutboxRows = returningCount<[ids: readonly string[]]>(DELETE_OUTBOX_ROWS);

@@ -1,5 +1,5 @@
+import { returningRows } from '../driver/returning.ts';
 /** Deployments with numbers, as other systems count versions. */
-import type { Database } from '../driver/database.ts';
 import type { DeploymentRow } from './deployments.ts';
 
 export interface NumberedDeployment extends DeploymentRow {
@@ -24,6 +24,4 @@ ORDER BY d.deployed_at DESC, d.id DESC`,
 };
 
 /** The live ones, the newest first. */
-export function listNumberedDeployments(database: Database): Promise<readonly NumberedDeployment[]> {
-  return database.run<NumberedDeployment>(LIST_NUMBERED_DEPLOYMENTS, []);
-}
+export const listNumberedDeployments = returningRows<NumberedDeployment>(LIST_NUMBERED_DEPLOYMENTS);

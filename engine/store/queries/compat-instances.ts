@@ -7,6 +7,7 @@
  */
 import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
+import { returningIds } from '../driver/returning.ts';
 import { openInstanceRow, selectInstanceRow, type InstanceRow, type InstanceSummary } from './instances.ts';
 import { runComposed } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -155,14 +156,8 @@ LIMIT $2::integer`,
 };
 
 /** Live instances of the deployments, and those that have called a process of theirs; any `limit` of them. */
-export async function listInvolvedInstances(
-  database: Database,
-  deploymentIds: readonly string[],
-  limit: number,
-): Promise<readonly string[]> {
-  const rows = await database.run<{ id: string }>(LIST_INVOLVED_INSTANCES, [deploymentIds, limit]);
-  return rows.map(({ id }) => id);
-}
+export const listInvolvedInstances =
+  returningIds<[deploymentIds: readonly string[], limit: number]>(LIST_INVOLVED_INSTANCES);
 
 /** Uses `alias_instance`. */
 export const READ_BUSINESS_KEYS = {

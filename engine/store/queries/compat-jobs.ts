@@ -1,5 +1,6 @@
 /** Who holds an external task: for facades whose clients report on a job without saying who they are. */
 import type { Database, Statement } from '../driver/database.ts';
+import { returningFirst } from '../driver/returning.ts';
 import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
 import { findReceipts } from '../tasks/receipts.ts';
 
@@ -76,10 +77,6 @@ WHERE i.id = $1::uuid`,
 };
 
 /** Null: there is none, or it has ended and is not kept. */
-export async function readInstanceStanding(
-  database: Database,
-  instanceId: string,
-): Promise<InstanceStanding | null> {
-  const [standing] = await database.run<InstanceStanding>(READ_INSTANCE_STANDING, [instanceId]);
-  return standing ?? null;
-}
+export const readInstanceStanding = returningFirst<InstanceStanding, [instanceId: string]>(
+  READ_INSTANCE_STANDING,
+);

@@ -1,5 +1,6 @@
 /** What operators read of deployments, and the probe by which readiness asks the database. */
 import type { Database } from '../driver/database.ts';
+import { returningFirst, returningOne } from '../driver/returning.ts';
 import { decodeCursor, DIGITS_PART, readPage, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
@@ -77,10 +78,7 @@ FROM deployment
 WHERE id = $1::text`,
 };
 
-export async function readDeployment(database: Database, id: string): Promise<DeploymentRow | null> {
-  const [row] = await database.run<DeploymentRow>(READ_DEPLOYMENT, [id]);
-  return row ?? null;
-}
+export const readDeployment = returningFirst<DeploymentRow, [id: string]>(READ_DEPLOYMENT);
 
 export interface DeploymentLoad {
   readonly liveInstances: number;
@@ -104,10 +102,7 @@ SELECT
   (SELECT count(*) FROM outbox WHERE deployment_id = $1::text) AS "outboxRows"`,
 };
 
-export async function readDeploymentLoad(database: Database, id: string): Promise<DeploymentLoad> {
-  const [row] = await database.run<DeploymentLoad>(READ_DEPLOYMENT_LOAD, [id]);
-  return row ?? { liveInstances: 0, callingInstances: 0, openTasks: 0, outboxRows: 0 };
-}
+export const readDeploymentLoad = returningOne<DeploymentLoad, [id: string]>(READ_DEPLOYMENT_LOAD);
 
 /**
  * A read-only session refuses an update, even of no row, and the pool then replaces that connection. The table is one with

@@ -1,5 +1,6 @@
 /** What operators read of instances: lists, one instance whole, its journal, its open work. */
 import type { Database } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
 import { openValue } from '../instances/values.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
@@ -205,9 +206,7 @@ ORDER BY name, value
 LIMIT 1000`,
 };
 
-export function readInstanceAliases(database: Database, id: string): Promise<readonly AliasRow[]> {
-  return database.run<AliasRow>(READ_INSTANCE_ALIASES, [id]);
-}
+export const readInstanceAliases = returningRows<AliasRow, [id: string]>(READ_INSTANCE_ALIASES);
 
 export interface PartRow {
   readonly partId: number;
@@ -276,13 +275,9 @@ ORDER BY created_at, id
 LIMIT 1000`,
 };
 
-export async function readInstanceDeliveries(
-  database: Database,
-  id: string,
-): Promise<readonly OpenDeliveryRow[]> {
-  const rows = await database.run<OpenDeliveryRow>(READ_INSTANCE_DELIVERIES, [id]);
-  return opening<OpenDeliveryRow>((row) => row.id, ['lastError'])(database.cipher, rows);
-}
+export const readInstanceDeliveries = returningRows<OpenDeliveryRow, [id: string]>(READ_INSTANCE_DELIVERIES, {
+  open: opening<OpenDeliveryRow>((row) => row.id, ['lastError']),
+});
 
 export interface HistoryTurnRow {
   readonly turn: number;
@@ -365,10 +360,7 @@ ORDER BY created_at, id
 LIMIT 1000`,
 };
 
-export async function readInstanceIncidents(
-  database: Database,
-  id: string,
-): Promise<readonly InstanceIncidentRow[]> {
-  const rows = await database.run<InstanceIncidentRow>(READ_INSTANCE_INCIDENTS, [id]);
-  return opening<InstanceIncidentRow>((row) => row.subjectId, ['message'])(database.cipher, rows);
-}
+export const readInstanceIncidents = returningRows<InstanceIncidentRow, [id: string]>(
+  READ_INSTANCE_INCIDENTS,
+  { open: opening<InstanceIncidentRow>((row) => row.subjectId, ['message']) },
+);

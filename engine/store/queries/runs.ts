@@ -1,6 +1,7 @@
 /** What people and producers read of runs and their steps. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
-import type { Connection, Database, Statement } from '../driver/database.ts';
+import type { Database, Statement } from '../driver/database.ts';
+import { returningFirst, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { StepDependency, StepOutcome } from '../runs/steps.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
@@ -49,9 +50,7 @@ FROM run
 WHERE id = $1::uuid`,
 };
 
-export async function readRun(connection: Connection, id: string): Promise<RunRow | null> {
-  return (await connection.run<RunRow>(READ_RUN, [id]))[0] ?? null;
-}
+export const readRun = returningFirst<RunRow, [id: string]>(READ_RUN);
 
 /** Null: not filtered by. */
 export interface RunFilter extends Scoped {
@@ -201,11 +200,7 @@ ORDER BY a.generation`,
 };
 
 /** The latest `limit` attempts that have ended of each task, the oldest first. */
-export async function listExecutions(
-  database: Database,
-  taskIds: readonly string[],
-  limit: number,
-): Promise<readonly Execution[]> {
-  const rows = await database.run<Execution>(LIST_EXECUTIONS, [taskIds, limit]);
-  return opening<Execution>((row) => row.taskId, ['error'])(database.cipher, rows);
-}
+export const listExecutions = returningRows<Execution, [taskIds: readonly string[], limit: number]>(
+  LIST_EXECUTIONS,
+  { open: opening<Execution>((row) => row.taskId, ['error']) },
+);

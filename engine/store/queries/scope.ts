@@ -2,6 +2,7 @@
 import type { Knex } from 'knex';
 import type { Place, Scope } from '../../ports/scope.ts';
 import type { Database, Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 import { runComposed } from './list.ts';
 
 /** A list's filter has the scope as a required field, so that no caller of a list can leave it out. */
@@ -89,6 +90,4 @@ export interface TaskPlaceRow extends Place {
 }
 
 /** A task can have several rows: its own, and one for each receipt. */
-export function readTaskPlaces(database: Database, ids: readonly string[]): Promise<readonly TaskPlaceRow[]> {
-  return database.run<TaskPlaceRow>(READ_TASK_PLACES, [ids]);
-}
+export const readTaskPlaces = returningRows<TaskPlaceRow, [ids: readonly string[]]>(READ_TASK_PLACES);

@@ -1,6 +1,7 @@
 /** What operators read of external tasks: never a lock token or its hash, and no body in a list. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Database } from '../driver/database.ts';
+import { returningFirst, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
@@ -119,10 +120,9 @@ FROM external_task
 WHERE id = $1::uuid`,
 };
 
-export async function readExternalTask(database: Database, id: string): Promise<TaskRow | null> {
-  const [row] = openTasks(database.cipher, await database.run<TaskRow>(READ_EXTERNAL_TASK, [id]));
-  return row ?? null;
-}
+export const readExternalTask = returningFirst<TaskRow, [id: string]>(READ_EXTERNAL_TASK, {
+  open: openTasks,
+});
 
 /** Uses `external_task_instance`. */
 export const READ_INSTANCE_TASKS = {
@@ -135,9 +135,6 @@ ORDER BY created_at, id
 LIMIT 1000`,
 };
 
-export async function readInstanceTasks(
-  database: Database,
-  instanceId: string,
-): Promise<readonly TaskSummary[]> {
-  return openSummaries(database.cipher, await database.run<TaskSummary>(READ_INSTANCE_TASKS, [instanceId]));
-}
+export const readInstanceTasks = returningRows<TaskSummary, [instanceId: string]>(READ_INSTANCE_TASKS, {
+  open: openSummaries,
+});

@@ -7,6 +7,7 @@
  */
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningIdSet } from '../driver/returning.ts';
 import { isQueuedOn, LEVELS, maxLevels } from '../tasks/claim.ts';
 import type { LivePair } from '../tasks/fetch.ts';
 
@@ -52,13 +53,7 @@ FOR UPDATE SKIP LOCKED`,
 };
 
 /** Those that nobody else has locked. */
-export async function tryLockGates(
-  transaction: Connection,
-  ids: readonly string[],
-): Promise<ReadonlySet<string>> {
-  const rows = await transaction.run<{ readonly id: string }>(TRY_LOCK_GATES, [ids]);
-  return new Set(rows.map(({ id }) => id));
-}
+export const tryLockGates = returningIdSet(TRY_LOCK_GATES);
 
 /** Uses the primary keys of `service` and `external_task`. */
 export const READ_GATES: Statement = {

@@ -2,6 +2,7 @@
 import { newId } from '../../../base/new-id.ts';
 import { isGated, NO_POLICY, type ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 
 /** A replica hands out no task without a gate if its list of services is older than this. */
 export const MAX_LIST_AGE_MS = 3_000;
@@ -41,9 +42,7 @@ SELECT ${COLUMNS}
 FROM service`,
 };
 
-export function listServices(connection: Connection): Promise<readonly ServiceRow[]> {
-  return connection.run<ServiceRow>(LIST_SERVICES, []);
-}
+export const listServices = returningRows<ServiceRow>(LIST_SERVICES);
 
 /** Uses `service_name`. The update changes nothing; it locks a row that exists. */
 export const LOCK_SERVICE: Statement = {

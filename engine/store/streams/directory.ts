@@ -1,5 +1,6 @@
 /** The streams that are connected to any replica. */
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningNothing, returningRows } from '../driver/returning.ts';
 import type { Poller } from '../workers/pollers.ts';
 
 /** A replica writes its streams again within a third of this. After its crash they count as connected for this long. */
@@ -33,9 +34,7 @@ DELETE FROM worker_stream
 WHERE id = ANY ($1::uuid[])`,
 };
 
-export async function forgetStreams(connection: Connection, ids: readonly string[]): Promise<void> {
-  await connection.run(FORGET_STREAMS, [ids]);
-}
+export const forgetStreams = returningNothing<[ids: readonly string[]]>(FORGET_STREAMS);
 
 export interface StreamKind {
   readonly access: Poller['access'];
@@ -52,9 +51,7 @@ WHERE expires_at > now()`,
 };
 
 /** Streams with the same access that agree in knowing the query are one entry. */
-export function readStreamKinds(connection: Connection, queryName: string): Promise<readonly StreamKind[]> {
-  return connection.run<StreamKind>(READ_STREAM_KINDS, [queryName]);
-}
+export const readStreamKinds = returningRows<StreamKind, [queryName: string]>(READ_STREAM_KINDS);
 
 const expired = (table: string, key: string, age = '0 seconds'): string => `
   DELETE FROM ${table}
@@ -73,6 +70,4 @@ queries AS (${expired('worker_query', 'id', '2 minutes')}
 )${expired('worker_stream', 'id')}`,
 };
 
-export async function sweepStreams(connection: Connection): Promise<void> {
-  await connection.run(SWEEP_STREAMS, []);
-}
+export const sweepStreams = returningNothing(SWEEP_STREAMS);

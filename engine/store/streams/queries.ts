@@ -1,5 +1,6 @@
 /** Queries that wait for a slot on any replica, and their outcomes on the way back. */
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 
 export interface QueryHead {
   readonly id: string;
@@ -39,12 +40,7 @@ WHERE NOT is_taken
 ORDER BY expires_at`,
 };
 
-export function readOfferedQueries(
-  connection: Connection,
-  names: readonly string[],
-): Promise<readonly QueryHead[]> {
-  return connection.run<QueryHead>(READ_OFFERED_QUERIES, [names]);
-}
+export const readOfferedQueries = returningRows<QueryHead, [names: readonly string[]]>(READ_OFFERED_QUERIES);
 
 /** Uses `worker_query_pkey`. */
 export const TAKE_QUERY: Statement = {

@@ -4,6 +4,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningNothing, returningRows } from '../driver/returning.ts';
 import { lockEnd } from '../tasks/contract-rules.ts';
 import { openFetched, type FetchedTask, type LivePair } from '../tasks/fetch.ts';
 import type { NewLock } from '../tasks/tasks.ts';
@@ -25,13 +26,7 @@ ORDER BY served.id
 ON CONFLICT (instance_id) DO UPDATE SET lock_owner = excluded.lock_owner, expires_at = excluded.expires_at`,
 };
 
-export async function noteServed(
-  connection: Connection,
-  instanceIds: readonly string[],
-  lockOwner: string,
-): Promise<void> {
-  await connection.run(NOTE_SERVED, [instanceIds, lockOwner]);
-}
+export const noteServed = returningNothing<[instanceIds: readonly string[], lockOwner: string]>(NOTE_SERVED);
 
 /** Uses `external_task_pkey`, `sticky_instance_pkey`, `worker_stream_owner`. */
 export const PREFER_WORKERS: Statement = {
@@ -91,9 +86,7 @@ export interface StickyTask extends LivePair {
   readonly sizeBytes: number;
 }
 
-export function readStickyTasks(connection: Connection, lockOwner: string): Promise<readonly StickyTask[]> {
-  return connection.run<StickyTask>(READ_STICKY_TASKS, [lockOwner]);
-}
+export const readStickyTasks = returningRows<StickyTask, [lockOwner: string]>(READ_STICKY_TASKS);
 
 const WANTED_LOCK_END = `now() + interval '1 millisecond'
     * COALESCE($4::double precision, (t.policy ->> 'lockDurationMs')::double precision, $5::double precision)`;

@@ -9,6 +9,7 @@
  */
 import type { TraceContext } from '../../../base/trace-context.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningCount, returningIds, returningNothing } from '../driver/returning.ts';
 
 /** An instance waits for the signal `name` of its tenant, at however many of its waits. */
 export interface SignalWait {
@@ -34,12 +35,7 @@ SELECT w.tenant, w.name, w.instance_id
 FROM unnest($1::text[], $2::text[], $3::uuid[]) AS w (tenant, name, instance_id)`,
 };
 
-export async function insertSignalWaits(
-  runner: StatementRunner,
-  waits: readonly SignalWait[],
-): Promise<void> {
-  await runner.run(INSERT_SIGNAL_WAITS, waitColumns(waits));
-}
+export const insertSignalWaits = returningNothing(INSERT_SIGNAL_WAITS, { bind: waitColumns });
 
 /** Uses `signal_wait_pkey` to find, the row's address to delete. */
 export const DELETE_SIGNAL_WAITS = {
@@ -59,13 +55,7 @@ RETURNING instance_id`,
 };
 
 /** How many rows went; the caller, whose instance is locked, compares. */
-export async function deleteSignalWaits(
-  runner: StatementRunner,
-  waits: readonly SignalWait[],
-): Promise<number> {
-  const rows = await runner.run(DELETE_SIGNAL_WAITS, waitColumns(waits));
-  return rows.length;
-}
+export const deleteSignalWaits = returningCount(DELETE_SIGNAL_WAITS, { bind: waitColumns });
 
 export interface ThrownSignal {
   readonly tenant: string;
@@ -138,12 +128,7 @@ FOR UPDATE SKIP LOCKED`,
 };
 
 /** The ids that are now locked by this transaction. */
-export function lockSignalDeliveries(
-  runner: StatementRunner,
-  ids: readonly number[],
-): Promise<readonly number[]> {
-  return runIds(runner, LOCK_SIGNAL_DELIVERIES, ids);
-}
+export const lockSignalDeliveries = returningIds<[ids: readonly number[]], number>(LOCK_SIGNAL_DELIVERIES);
 
 /** As above. Tells one that is locked elsewhere (present) from one that is settled or held. */
 export const SIGNAL_DELIVERIES_EXIST = {
@@ -154,12 +139,7 @@ FROM signal_delivery
 WHERE id = ANY($1::bigint[]) AND NOT held`,
 };
 
-export function signalDeliveriesExist(
-  runner: StatementRunner,
-  ids: readonly number[],
-): Promise<readonly number[]> {
-  return runIds(runner, SIGNAL_DELIVERIES_EXIST, ids);
-}
+export const signalDeliveriesExist = returningIds<[ids: readonly number[]], number>(SIGNAL_DELIVERIES_EXIST);
 
 /** Uses `signal_delivery_pkey`. */
 export const DELETE_SIGNAL_DELIVERIES = {
@@ -171,12 +151,7 @@ RETURNING id`,
 };
 
 /** How many rows went; the caller holds their locks and compares. */
-export async function deleteSignalDeliveries(
-  runner: StatementRunner,
-  ids: readonly number[],
-): Promise<number> {
-  return (await runIds(runner, DELETE_SIGNAL_DELIVERIES, ids)).length;
-}
+export const deleteSignalDeliveries = returningCount<[ids: readonly number[]]>(DELETE_SIGNAL_DELIVERIES);
 
 /** Uses `signal_delivery_pkey`. */
 export const HOLD_SIGNAL_DELIVERIES = {
@@ -189,9 +164,7 @@ RETURNING id`,
 };
 
 /** For a turn that locked them and found their instance failed, which it has locked too (D3). */
-export async function holdSignalDeliveries(runner: StatementRunner, ids: readonly number[]): Promise<number> {
-  return (await runIds(runner, HOLD_SIGNAL_DELIVERIES, ids)).length;
-}
+export const holdSignalDeliveries = returningCount<[ids: readonly number[]]>(HOLD_SIGNAL_DELIVERIES);
 
 /** Uses `signal_delivery_held`. */
 export const RELEASE_SIGNAL_DELIVERIES = {
@@ -204,13 +177,8 @@ RETURNING id`,
 };
 
 /** For a turn that made these instances something else than failed. Answers how many are due again. */
-export async function releaseSignalDeliveries(
-  runner: StatementRunner,
-  instanceIds: readonly string[],
-): Promise<number> {
-  const rows = await runner.run(RELEASE_SIGNAL_DELIVERIES, [instanceIds]);
-  return rows.length;
-}
+export const releaseSignalDeliveries =
+  returningCount<[instanceIds: readonly string[]]>(RELEASE_SIGNAL_DELIVERIES);
 
 /** Uses `signal_delivery_held`. */
 export const DROP_HELD_SIGNAL_DELIVERIES = {
@@ -221,12 +189,8 @@ WHERE instance_id = ANY($1::uuid[]) AND held`,
 };
 
 /** For a turn with which these failed instances have ended. */
-export async function dropHeldSignalDeliveries(
-  runner: StatementRunner,
-  instanceIds: readonly string[],
-): Promise<void> {
-  await runner.run(DROP_HELD_SIGNAL_DELIVERIES, [instanceIds]);
-}
+export const dropHeldSignalDeliveries =
+  returningNothing<[instanceIds: readonly string[]]>(DROP_HELD_SIGNAL_DELIVERIES);
 
 /** One that nobody holds. */
 export interface DueSignal {
@@ -342,13 +306,4 @@ SELECT EXISTS (
 export async function isSignalDue(runner: StatementRunner): Promise<boolean> {
   const [row] = await runner.run<{ isDue: boolean }>(IS_SIGNAL_DUE, []);
   return row?.isDue === true;
-}
-
-async function runIds(
-  runner: StatementRunner,
-  statement: { readonly name: string; readonly text: string },
-  ids: readonly number[],
-): Promise<readonly number[]> {
-  const rows = await runner.run<{ id: number }>(statement, [ids]);
-  return rows.map((row) => row.id);
 }

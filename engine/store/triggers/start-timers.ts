@@ -7,6 +7,8 @@
  * S3 Only an active deployment has rows here; whoever disarms waits for a firing under way, and none comes after.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningCount, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
+import { selectNextDue, type NextTimer } from './timers.ts';
 
 /** Names a start timer: a trigger of a start event of a process of a deployment. */
 export interface StartTimerKey {
@@ -39,17 +41,8 @@ export interface SignalStartRow {
   readonly trigger: number;
 }
 
-interface KeyColumns {
-  readonly deployment_id: string;
-  readonly process_id: string;
-  readonly start_event_id: string;
-  readonly trigger: number;
-}
-
-function toKey(row: KeyColumns): StartTimerKey {
-  const { deployment_id: deploymentId, process_id: processId, start_event_id: startEventId, trigger } = row;
-  return { deploymentId, processId, startEventId, trigger };
-}
+const KEY_COLUMNS = `t.deployment_id AS "deploymentId", t.process_id AS "processId",
+  t.start_event_id AS "startEventId", t.trigger`;
 
 function keyValues(keys: readonly StartTimerKey[]): readonly unknown[] {
   return [
@@ -60,8 +53,9 @@ function keyValues(keys: readonly StartTimerKey[]): readonly unknown[] {
   ];
 }
 
-function timeValues(rows: readonly StartTimerTimes[]): readonly unknown[] {
+function rowValues(rows: readonly StartTimerRow[]): readonly unknown[] {
   return [
+    ...keyValues(rows),
     rows.map((row) => row.dueAtMs),
     rows.map((row) => row.remaining),
     rows.map((row) => row.intervalMs),
@@ -84,7 +78,7 @@ export async function insertStartTimers(
   rows: readonly StartTimerRow[],
 ): Promise<void> {
   if (rows.length === 0) return;
-  await runner.run(INSERT_START_TIMERS, [...keyValues(rows), ...timeValues(rows)]);
+  await runner.run(INSERT_START_TIMERS, rowValues(rows));
 }
 
 export const INSERT_SIGNAL_STARTS = {
@@ -132,66 +126,44 @@ WHERE deployment_id = ANY(ARRAY(SELECT id FROM ended))`,
 };
 
 /** Of all deployments of this one's module that are not active (any more). */
-export async function disarmModule(runner: StatementRunner, deploymentId: string): Promise<void> {
-  await runner.run(DISARM_MODULE, [deploymentId]);
-}
+export const disarmModule = returningNothing<[deploymentId: string]>(DISARM_MODULE);
 
 /** Uses `start_timer_pkey`. Reads the clock of this moment, not of the transaction's start. */
-export const LOCK_START_TIMERS = {
-  name: 'lock_start_timers',
-  text: `
-SELECT t.deployment_id, t.process_id, t.start_event_id, t.trigger,
-  (extract(epoch FROM t.due_at) * 1000)::double precision AS due_at_ms, t.remaining, t.interval_ms,
-  (SELECT (extract(epoch FROM d.deployed_at) * 1000)::double precision FROM deployment AS d WHERE d.id = t.deployment_id)
-    AS activated_at_ms
-FROM start_timer AS t
+const DUE_OF_KEYS = `start_timer AS t
 JOIN unnest($1::text[], $2::text[], $3::text[], $4::integer[]) AS k (deployment_id, process_id, start_event_id, trigger)
   ON t.deployment_id = k.deployment_id AND t.process_id = k.process_id
   AND t.start_event_id = k.start_event_id AND t.trigger = k.trigger
-WHERE t.due_at <= clock_timestamp()
+WHERE t.due_at <= clock_timestamp()`;
+
+export const LOCK_START_TIMERS = {
+  name: 'lock_start_timers',
+  text: `
+SELECT ${KEY_COLUMNS},
+  (extract(epoch FROM t.due_at) * 1000)::double precision AS "dueAtMs", t.remaining, t.interval_ms AS "intervalMs",
+  (SELECT (extract(epoch FROM d.deployed_at) * 1000)::double precision FROM deployment AS d WHERE d.id = t.deployment_id)
+    AS "activatedAtMs"
+FROM ${DUE_OF_KEYS}
 FOR UPDATE OF t SKIP LOCKED`,
 };
 
 /** The timers that are now locked by this transaction: due, and held by nobody else. */
-export async function lockStartTimers(
-  runner: StatementRunner,
-  keys: readonly StartTimerKey[],
-): Promise<readonly LockedStartTimer[]> {
-  const rows = await runner.run<
-    KeyColumns & {
-      due_at_ms: number;
-      remaining: number | null;
-      interval_ms: number | null;
-      activated_at_ms: number;
-    }
-  >(LOCK_START_TIMERS, keyValues(keys));
-  return rows.map((row) => ({
-    ...toKey(row),
-    dueAtMs: row.due_at_ms,
-    remaining: row.remaining,
-    intervalMs: row.interval_ms,
-    activatedAtMs: row.activated_at_ms,
-  }));
-}
+export const lockStartTimers = returningRows<LockedStartTimer, [keys: readonly StartTimerKey[]]>(
+  LOCK_START_TIMERS,
+  { bind: keyValues },
+);
 
 /** Uses `start_timer_pkey`. Tells one that is locked elsewhere (due) from one that has fired or was disarmed. */
 export const START_TIMERS_DUE = {
   name: 'start_timers_due',
   text: `
-SELECT t.deployment_id, t.process_id, t.start_event_id, t.trigger
-FROM start_timer AS t
-JOIN unnest($1::text[], $2::text[], $3::text[], $4::integer[]) AS k (deployment_id, process_id, start_event_id, trigger)
-  ON t.deployment_id = k.deployment_id AND t.process_id = k.process_id
-  AND t.start_event_id = k.start_event_id AND t.trigger = k.trigger
-WHERE t.due_at <= clock_timestamp()`,
+SELECT ${KEY_COLUMNS}
+FROM ${DUE_OF_KEYS}`,
 };
 
-export async function startTimersDue(
-  runner: StatementRunner,
-  keys: readonly StartTimerKey[],
-): Promise<readonly StartTimerKey[]> {
-  return (await runner.run<KeyColumns>(START_TIMERS_DUE, keyValues(keys))).map(toKey);
-}
+export const startTimersDue = returningRows<StartTimerKey, [keys: readonly StartTimerKey[]]>(
+  START_TIMERS_DUE,
+  { bind: keyValues },
+);
 
 /** Uses `start_timer_pkey`. */
 export const MOVE_START_TIMERS = {
@@ -208,13 +180,7 @@ RETURNING t.deployment_id`,
 };
 
 /** To their next times. The caller holds their locks and compares the count. */
-export async function moveStartTimers(
-  runner: StatementRunner,
-  rows: readonly StartTimerRow[],
-): Promise<number> {
-  const moved = await runner.run(MOVE_START_TIMERS, [...keyValues(rows), ...timeValues(rows)]);
-  return moved.length;
-}
+export const moveStartTimers = returningCount(MOVE_START_TIMERS, { bind: rowValues });
 
 /** Uses `start_timer_pkey`. */
 export const DELETE_START_TIMERS = {
@@ -228,13 +194,7 @@ RETURNING t.deployment_id`,
 };
 
 /** Those that have fired for the last time. The caller holds their locks and compares the count. */
-export async function deleteStartTimers(
-  runner: StatementRunner,
-  keys: readonly StartTimerKey[],
-): Promise<number> {
-  const deleted = await runner.run(DELETE_START_TIMERS, keyValues(keys));
-  return deleted.length;
-}
+export const deleteStartTimers = returningCount(DELETE_START_TIMERS, { bind: keyValues });
 
 export interface DueStartTimer extends StartTimerKey {
   readonly tenant: string;
@@ -250,8 +210,8 @@ export interface DueStartTimer extends StartTimerKey {
 export const DUE_START_TIMERS = {
   name: 'due_start_timers',
   text: `
-SELECT t.deployment_id, t.process_id, t.start_event_id, t.trigger, d.tenant, d.module,
-  (extract(epoch FROM now() - t.due_at) * 1000)::double precision AS late_ms
+SELECT ${KEY_COLUMNS}, d.tenant, d.module,
+  (extract(epoch FROM now() - t.due_at) * 1000)::double precision AS "lateMs"
 FROM start_timer AS t
 JOIN deployment AS d ON d.id = t.deployment_id
 WHERE t.due_at <= now()
@@ -261,48 +221,12 @@ FOR UPDATE OF t SKIP LOCKED`,
 };
 
 /** At most `limit` due timers that no turn holds, the longest due first. */
-export async function dueStartTimers(
-  runner: StatementRunner,
-  limit: number,
-): Promise<readonly DueStartTimer[]> {
-  const rows = await runner.run<KeyColumns & { tenant: string; module: string; late_ms: number }>(
-    DUE_START_TIMERS,
-    [limit],
-  );
-  return rows.map((row) => ({
-    ...toKey(row),
-    tenant: row.tenant,
-    module: row.module,
-    lateMs: row.late_ms,
-  }));
-}
+export const dueStartTimers = returningRows<DueStartTimer, [limit: number]>(DUE_START_TIMERS);
 
-/** Uses `start_timer_due`, twice. */
-export const NEXT_START_TIMER_DUE = {
-  name: 'next_start_timer_due',
-  text: `
-SELECT (extract(epoch FROM now()) * 1000)::double precision AS now_ms,
-  EXISTS (SELECT FROM start_timer WHERE due_at <= now()) AS is_one_due,
-  (
-    SELECT (extract(epoch FROM due_at) * 1000)::double precision
-    FROM start_timer
-    WHERE due_at > now()
-    ORDER BY due_at
-    LIMIT 1
-  ) AS next_due_at_ms`,
-};
+export const NEXT_START_TIMER_DUE = { name: 'next_start_timer_due', text: selectNextDue('start_timer') };
 
 /** As `nextTimerDue`, of the start timers. */
-export async function nextStartTimerDue(
-  runner: StatementRunner,
-): Promise<{ readonly nowMs: number; readonly isOneDue: boolean; readonly nextDueAtMs: number | null }> {
-  const [row] = await runner.run<{ now_ms: number; is_one_due: boolean; next_due_at_ms: number | null }>(
-    NEXT_START_TIMER_DUE,
-    [],
-  );
-  if (row === undefined) throw new Error('a SELECT without FROM gave no row');
-  return { nowMs: row.now_ms, isOneDue: row.is_one_due, nextDueAtMs: row.next_due_at_ms };
-}
+export const nextStartTimerDue = returningOne<NextTimer>(NEXT_START_TIMER_DUE);
 
 /** Uses `start_timer_pkey`. */
 export const READ_START_TIMERS = {
@@ -324,9 +248,4 @@ export interface ShownStartTimer {
 }
 
 /** What the deployment will start by itself, the soonest first. */
-export function readStartTimers(
-  runner: StatementRunner,
-  deploymentId: string,
-): Promise<readonly ShownStartTimer[]> {
-  return runner.run<ShownStartTimer>(READ_START_TIMERS, [deploymentId]);
-}
+export const readStartTimers = returningRows<ShownStartTimer, [deploymentId: string]>(READ_START_TIMERS);

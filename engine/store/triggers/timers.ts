@@ -6,6 +6,7 @@
  * R3 A `held` timer (its instance is failed) is not due until it is released.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningCount, returningOne, returningRows } from '../driver/returning.ts';
 
 /** Names a timer: the wait of an instance. */
 export interface TimerKey {
@@ -19,15 +20,6 @@ export interface TimerRow extends TimerKey {
   readonly dueAtMs: number;
   /** The part of the snapshot that holds the wait; null: none. */
   readonly partId: number | null;
-}
-
-interface KeyColumns {
-  readonly instance_id: string;
-  readonly wait_id: number;
-}
-
-function toKeys(rows: readonly KeyColumns[]): readonly TimerKey[] {
-  return rows.map((row) => ({ instanceId: row.instance_id, waitId: row.wait_id }));
 }
 
 function keyValues(keys: readonly TimerKey[]): readonly unknown[] {
@@ -72,10 +64,7 @@ RETURNING t.instance_id`,
 };
 
 /** How many rows went. */
-export async function deleteTimers(connection: StatementRunner, keys: readonly TimerKey[]): Promise<number> {
-  const rows = await connection.run<{ instance_id: string }>(DELETE_TIMERS, keyValues(keys));
-  return rows.length;
-}
+export const deleteTimers = returningCount(DELETE_TIMERS, { bind: keyValues });
 
 /**
  * Uses `timer_pkey`, and cannot use `timer_due`, whose predicate is `NOT held`. Reads the clock of this moment,
@@ -84,7 +73,7 @@ export async function deleteTimers(connection: StatementRunner, keys: readonly T
 export const LOCK_TIMERS = {
   name: 'lock_timers',
   text: `
-SELECT k.instance_id, k.wait_id, due.part_id
+SELECT k.instance_id AS "instanceId", k.wait_id AS "waitId", due.part_id AS "partId"
 FROM unnest($1::uuid[], $2::integer[]) AS k (instance_id, wait_id)
 CROSS JOIN LATERAL (
   SELECT t.part_id
@@ -102,26 +91,15 @@ export interface LockedTimer extends TimerKey {
 }
 
 /** Those that are now locked by this transaction: due, not held, and held by nobody else. */
-export async function lockTimers(
-  connection: StatementRunner,
-  keys: readonly TimerKey[],
-): Promise<readonly LockedTimer[]> {
-  const rows = await connection.run<KeyColumns & { readonly part_id: number | null }>(
-    LOCK_TIMERS,
-    keyValues(keys),
-  );
-  return rows.map((row) => ({
-    instanceId: row.instance_id,
-    waitId: row.wait_id,
-    partId: row.part_id,
-  }));
-}
+export const lockTimers = returningRows<LockedTimer, [keys: readonly TimerKey[]]>(LOCK_TIMERS, {
+  bind: keyValues,
+});
 
 /** Uses `timer_pkey`. Tells a timer that is locked elsewhere (present) from one that has fired or was cleared. */
 export const TIMERS_EXIST = {
   name: 'timers_exist',
   text: `
-SELECT k.instance_id, k.wait_id
+SELECT k.instance_id AS "instanceId", k.wait_id AS "waitId"
 FROM unnest($1::uuid[], $2::integer[]) AS k (instance_id, wait_id)
 CROSS JOIN LATERAL (
   SELECT
@@ -131,12 +109,9 @@ CROSS JOIN LATERAL (
 ) AS present`,
 };
 
-export async function timersExist(
-  connection: StatementRunner,
-  keys: readonly TimerKey[],
-): Promise<readonly TimerKey[]> {
-  return toKeys(await connection.run<KeyColumns>(TIMERS_EXIST, keyValues(keys)));
-}
+export const timersExist = returningRows<TimerKey, [keys: readonly TimerKey[]]>(TIMERS_EXIST, {
+  bind: keyValues,
+});
 
 /**
  * Uses `timer_due`. Run outside a transaction, the locks end with the statement: they only keep timers out
@@ -145,7 +120,8 @@ export async function timersExist(
 export const DUE_TIMERS = {
   name: 'due_timers',
   text: `
-SELECT instance_id, wait_id, (extract(epoch FROM now() - due_at) * 1000)::double precision AS late_ms
+SELECT instance_id AS "instanceId", wait_id AS "waitId",
+  (extract(epoch FROM now() - due_at) * 1000)::double precision AS "lateMs"
 FROM timer
 WHERE due_at <= now() AND NOT held
 ORDER BY due_at
@@ -159,25 +135,21 @@ export interface DueTimer extends TimerKey {
 }
 
 /** At most `limit` due timers that no turn holds, the longest due first. */
-export async function dueTimers(runner: StatementRunner, limit: number): Promise<readonly DueTimer[]> {
-  const rows = await runner.run<KeyColumns & { readonly late_ms: number }>(DUE_TIMERS, [limit]);
-  return rows.map((row) => ({ instanceId: row.instance_id, waitId: row.wait_id, lateMs: row.late_ms }));
-}
+export const dueTimers = returningRows<DueTimer, [limit: number]>(DUE_TIMERS);
 
-/** Uses `timer_due`, twice. */
-export const NEXT_TIMER_DUE = {
-  name: 'next_timer_due',
-  text: `
-SELECT (extract(epoch FROM now()) * 1000)::double precision AS now_ms,
-  EXISTS (SELECT FROM timer WHERE due_at <= now() AND NOT held) AS is_one_due,
+/** Selects a `NextTimer`. Uses the table's index of due times, twice. */
+export const selectNextDue = (table: string, andAlso = ''): string => `
+SELECT (extract(epoch FROM now()) * 1000)::double precision AS "nowMs",
+  EXISTS (SELECT FROM ${table} WHERE due_at <= now() ${andAlso}) AS "isOneDue",
   (
     SELECT (extract(epoch FROM due_at) * 1000)::double precision
-    FROM timer
-    WHERE due_at > now() AND NOT held
+    FROM ${table}
+    WHERE due_at > now() ${andAlso}
     ORDER BY due_at
     LIMIT 1
-  ) AS next_due_at_ms`,
-};
+  ) AS "nextDueAtMs"`;
+
+export const NEXT_TIMER_DUE = { name: 'next_timer_due', text: selectNextDue('timer', 'AND NOT held') };
 
 export interface NextTimer {
   /** The database's clock as the statement began. */
@@ -189,12 +161,4 @@ export interface NextTimer {
 }
 
 /** Outside a transaction: inside, its clock stands still. */
-export async function nextTimerDue(runner: StatementRunner): Promise<NextTimer> {
-  const [row] = await runner.run<{
-    now_ms: number;
-    is_one_due: boolean;
-    next_due_at_ms: number | null;
-  }>(NEXT_TIMER_DUE, []);
-  if (row === undefined) throw new Error('a SELECT without FROM gave no row');
-  return { nowMs: row.now_ms, isOneDue: row.is_one_due, nextDueAtMs: row.next_due_at_ms };
-}
+export const nextTimerDue = returningOne<NextTimer>(NEXT_TIMER_DUE);

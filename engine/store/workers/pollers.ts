@@ -1,6 +1,7 @@
 /** Workers that have asked for tasks lately, on any replica. */
 import type { Scope } from '../../ports/scope.ts';
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningNothing, returningRows } from '../driver/returning.ts';
 
 /** A worker counts as present for this long after its last fetch. Twice the default wait of a long poll. */
 export const PRESENT_SECONDS = 60;
@@ -53,9 +54,7 @@ WHERE id = ANY (ARRAY(
   FOR UPDATE SKIP LOCKED))`,
 };
 
-export async function forgetPollers(connection: Connection): Promise<void> {
-  await connection.run(FORGET_POLLERS, []);
-}
+export const forgetPollers = returningNothing(FORGET_POLLERS);
 
 /** A scan of the pollers and of the revoked workers. */
 export const READ_POLLERS: Statement = {
@@ -68,6 +67,4 @@ WHERE ${isLately('last_contact_at')}
 };
 
 /** What the present workers ask for. Workers that ask for the same are one entry. */
-export function readPollers(connection: Connection): Promise<readonly Poller[]> {
-  return connection.run<Poller>(READ_POLLERS, []);
-}
+export const readPollers = returningRows<Poller>(READ_POLLERS);

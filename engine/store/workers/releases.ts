@@ -1,5 +1,6 @@
 /** Releases: the builds of workers that a deployer has admitted. Only `withdrawn_at` of a row ever changes. */
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningFirst } from '../driver/returning.ts';
 
 export const EFFECTS = ['unknown', 'idempotent', 'once'] as const;
 
@@ -77,7 +78,4 @@ WHERE id = $1::uuid
 RETURNING ${RELEASE_COLUMNS}`,
 };
 
-export async function withdrawRelease(connection: Connection, id: string): Promise<Release | null> {
-  const [row] = await connection.run<Release>(WITHDRAW_RELEASE, [id]);
-  return row ?? null;
-}
+export const withdrawRelease = returningFirst<Release, [id: string]>(WITHDRAW_RELEASE);

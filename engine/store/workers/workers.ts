@@ -7,6 +7,7 @@
  * W3 Only `last_contact_at` and `revoked_at` of a row ever change.
  */
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningFirst, returningIds } from '../driver/returning.ts';
 import { isLockedBy } from './registration-id.ts';
 import type { Capability } from './releases.ts';
 
@@ -73,10 +74,7 @@ WHERE w.id = $1::uuid
 };
 
 /** Null: it is unknown or revoked. */
-export async function touchWorker(connection: Connection, id: string): Promise<Registration | null> {
-  const [row] = await connection.run<Registration>(TOUCH_WORKER, [id]);
-  return row ?? null;
-}
+export const touchWorker = returningFirst<Registration, [id: string]>(TOUCH_WORKER);
 
 const lockingWorkers = (locking: string): string => `
 SELECT id
@@ -162,10 +160,4 @@ WHERE release_id = $1::uuid
 };
 
 /** The ids of those that are not revoked. */
-export async function workersOfRelease(
-  connection: Connection,
-  releaseId: string,
-): Promise<readonly string[]> {
-  const rows = await connection.run<{ readonly id: string }>(WORKERS_OF_RELEASE, [releaseId]);
-  return rows.map(({ id }) => id);
-}
+export const workersOfRelease = returningIds<[releaseId: string]>(WORKERS_OF_RELEASE);
