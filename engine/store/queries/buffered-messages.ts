@@ -1,7 +1,7 @@
 /** Buffered messages as operators list them: without body and headers, which are the sender's data. */
 import type { Database } from '../driver/database.ts';
 import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
-import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { readPageById, whereEqual, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 /** Null: not filtered by. */
@@ -27,8 +27,6 @@ export interface BufferedMessageSummary {
   readonly expiresAt: Date;
 }
 
-const LIST = 'list_buffered_messages';
-
 const SUMMARY_COLUMNS = `id, tenant, NULLIF(module, '') AS module, channel, correlation_keys AS "correlationKeys",
   dedup_key AS "dedupKey", received_by AS "receivedBy", content_type AS "contentType",
   octet_length(body) AS "bodyBytes", ${headOf('body')}, created_at AS "createdAt", expires_at AS "expiresAt"`;
@@ -41,17 +39,10 @@ export async function listBufferedMessages(
 ): Promise<Page<BufferedMessageSummary>> {
   const builder = rowsInScope(database, 'buffered_message', filter.scope)
     .select(database.knex.raw(SUMMARY_COLUMNS))
-    .whereRaw('expires_at > now()')
-    .orderBy('id', 'asc');
-  for (const column of ['tenant', 'module', 'channel'] as const) {
-    if (filter[column] !== null) builder.where(column, filter[column]);
-  }
+    .whereRaw('expires_at > now()');
+  whereEqual(builder, filter, ['tenant', 'module', 'channel']);
   if (filter.correlationKey !== null) builder.whereRaw('? = ANY(correlation_keys)', [filter.correlationKey]);
-  if (page.cursor !== null) builder.where('id', '>', decodeCursor(LIST, page.cursor, [UUID_PART])[0] ?? '');
-  const { rows, nextCursor } = await readPage<WithHead<BufferedMessageSummary>>(
-    database,
-    { list: LIST, builder, page },
-    ({ id }) => [id],
-  );
+  const query = { list: 'list_buffered_messages', builder, page };
+  const { rows, nextCursor } = await readPageById<WithHead<BufferedMessageSummary>>(database, query, 'asc');
   return { rows: rows.map((row) => withOpenSize(database.cipher, 'bodyBytes', row)), nextCursor };
 }

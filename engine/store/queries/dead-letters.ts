@@ -2,18 +2,16 @@
 import type { DeadLetterKind } from '../dead-letters.ts';
 import type { Database } from '../driver/database.ts';
 import { headOf, opening, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
-import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { readPageById, whereCreated, whereEqual, type Created, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 /** Null: not filtered by. */
-export interface DeadLetterFilter extends Scoped {
+export interface DeadLetterFilter extends Scoped, Created {
   readonly kind: string | null;
   readonly tenant: string | null;
   readonly module: string | null;
   readonly channel: string | null;
   readonly code: string | null;
-  readonly createdAfter: Date | null;
-  readonly createdBefore: Date | null;
 }
 
 export interface DeadLetterSummary {
@@ -54,24 +52,12 @@ export async function listDeadLetters(
   page: PageRequest,
 ): Promise<Page<DeadLetterSummary>> {
   const { knex } = database;
-  const builder = rowsInScope(database, 'dead_letter', filter.scope)
-    .select(knex.raw(SUMMARY_COLUMNS))
-    .orderBy('id', 'asc');
-  for (const column of ['kind', 'tenant', 'module', 'channel', 'code'] as const) {
-    const value = filter[column];
-    if (value !== null) builder.where(column, value);
-  }
-  if (filter.createdAfter !== null) builder.where('created_at', '>', filter.createdAfter);
-  if (filter.createdBefore !== null) builder.where('created_at', '<', filter.createdBefore);
-  if (page.cursor !== null) {
-    const [id = ''] = decodeCursor('list_dead_letters', page.cursor, [UUID_PART]);
-    builder.where('id', '>', id);
-  }
+  const builder = rowsInScope(database, 'dead_letter', filter.scope).select(knex.raw(SUMMARY_COLUMNS));
+  whereEqual(builder, filter, ['kind', 'tenant', 'module', 'channel', 'code']);
+  whereCreated(builder, filter);
   const open = opening<DeadLetterSummary>((row) => row.tenant, ['message']);
   const query = { list: 'list_dead_letters', builder, page, open };
-  const { rows, nextCursor } = await readPage<WithHead<DeadLetterSummary>>(database, query, (row) => [
-    row.id,
-  ]);
+  const { rows, nextCursor } = await readPageById<WithHead<DeadLetterSummary>>(database, query, 'asc');
   return { rows: rows.map((row) => withOpenSize(database.cipher, 'bodyBytes', row)), nextCursor };
 }
 

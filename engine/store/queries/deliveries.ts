@@ -1,7 +1,7 @@
 /** What operators read of deliveries on their way: never a body or a header, which may hold what is secret. */
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { readPageById, whereEqual, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export const DELIVERY_STATES = ['open', 'poisoned'] as const;
@@ -37,38 +37,24 @@ export interface DeliveryRow {
   readonly createdAt: Date;
 }
 
+const COLUMNS = `id, tenant, module, version, channel, transport, state, attempts, deadline,
+  deployment_id AS "deploymentId", process_id AS "processId", instance_id AS "instanceId", element_id AS "elementId",
+  idempotency_key AS "idempotencyKey", expects_answer AS "expectsAnswer", visible_at AS "visibleAt",
+  last_error AS "lastError", created_at AS "createdAt"`;
+
 /** LIST_DELIVERIES, oldest first. Uses the primary key, `outbox_poisoned` or `outbox_instance`. */
 export function listDeliveries(
   database: Database,
   filter: DeliveryFilter,
   page: PageRequest,
 ): Promise<Page<DeliveryRow>> {
-  const builder = rowsInScope(database, 'outbox', filter.scope)
-    .select('id', 'tenant', 'module', 'version', 'channel', 'transport', 'state', 'attempts', 'deadline')
-    .select({
-      deploymentId: 'deployment_id',
-      processId: 'process_id',
-      instanceId: 'instance_id',
-      elementId: 'element_id',
-      idempotencyKey: 'idempotency_key',
-      expectsAnswer: 'expects_answer',
-      visibleAt: 'visible_at',
-      lastError: 'last_error',
-      createdAt: 'created_at',
-    })
-    .orderBy('id', 'asc');
+  const builder = rowsInScope(database, 'outbox', filter.scope).select(database.knex.raw(COLUMNS));
   // As text of the statement, so that a plan for any values can use the partial index.
   if (filter.state === 'poisoned') builder.whereRaw(`state = 'poisoned'`);
   else if (filter.state !== null) builder.where('state', filter.state);
-  if (filter.channel !== null) builder.where('channel', filter.channel);
-  if (filter.instanceId !== null) builder.where('instance_id', filter.instanceId);
-  if (filter.elementId !== null) builder.where('element_id', filter.elementId);
-  if (page.cursor !== null) {
-    const [id = ''] = decodeCursor('list_deliveries', page.cursor, [UUID_PART]);
-    builder.where('id', '>', id);
-  }
+  whereEqual(builder, filter, ['channel', 'instanceId', 'elementId']);
   const open = opening<DeliveryRow>((row) => row.id, ['lastError']);
-  return readPage<DeliveryRow>(database, { list: 'list_deliveries', builder, page, open }, (row) => [row.id]);
+  return readPageById(database, { list: 'list_deliveries', builder, page, open }, 'asc');
 }
 
 /** Uses the primary key. */

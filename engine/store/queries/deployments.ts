@@ -1,7 +1,7 @@
 /** What operators read of deployments, and the probe by which readiness asks the database. */
 import type { Database } from '../driver/database.ts';
-import { returningFirst, returningOne } from '../driver/returning.ts';
-import { decodeCursor, DIGITS_PART, readPage, type Page, type PageRequest } from './list.ts';
+import { returningFirst, returningOne, returningRows } from '../driver/returning.ts';
+import { decodeCursor, DIGITS_PART, readPage, whereEqual, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export const DEPLOYMENT_STATES = ['active', 'draining', 'retired'] as const;
@@ -30,6 +30,8 @@ interface ListedDeployment extends DeploymentRow {
   readonly sortKey: string;
 }
 
+const COLUMNS = `id, tenant, module, version, state, deployed_at AS "deployedAt", drained_at AS "drainedAt",
+  retired_at AS "retiredAt"`;
 const DEPLOYED_AT_MICROSECONDS = '(extract(epoch FROM deployed_at) * 1000000)::bigint';
 const DEPLOYMENT_ID_PART = /^dep-[0-9a-f]{24}$/;
 
@@ -43,18 +45,10 @@ export async function listDeployments(
   filter: DeploymentFilter,
   page: PageRequest,
 ): Promise<Page<DeploymentRow>> {
-  const { knex } = database;
   const builder = rowsInScope(database, 'deployment', filter.scope)
-    .select('id', 'tenant', 'module', 'version', 'state')
-    .select({ deployedAt: 'deployed_at', drainedAt: 'drained_at', retiredAt: 'retired_at' })
-    .select(knex.raw(`${DEPLOYED_AT_MICROSECONDS}::text AS "sortKey"`))
-    .orderBy([
-      { column: 'deployed_at', order: 'desc' },
-      { column: 'id', order: 'desc' },
-    ]);
-  if (filter.state !== null) builder.where('state', filter.state);
-  if (filter.tenant !== null) builder.where('tenant', filter.tenant);
-  if (filter.module !== null) builder.where('module', filter.module);
+    .select(database.knex.raw(`${COLUMNS}, ${DEPLOYED_AT_MICROSECONDS}::text AS "sortKey"`))
+    .orderByRaw('deployed_at DESC, id DESC');
+  whereEqual(builder, filter, ['state', 'tenant', 'module']);
   if (page.cursor !== null) {
     const shape = [DIGITS_PART, DEPLOYMENT_ID_PART];
     const [at = '', id = ''] = decodeCursor('list_deployments', page.cursor, shape);
@@ -72,8 +66,7 @@ export async function listDeployments(
 export const READ_DEPLOYMENT = {
   name: 'read_deployment',
   text: `
-SELECT id, tenant, module, version, state, deployed_at AS "deployedAt", drained_at AS "drainedAt",
-  retired_at AS "retiredAt"
+SELECT ${COLUMNS}
 FROM deployment
 WHERE id = $1::text`,
 };
@@ -123,3 +116,26 @@ export async function probeDatabase(database: Database): Promise<void> {
   });
   await database.checkSpace();
 }
+
+export interface NumberedDeployment extends DeploymentRow {
+  readonly state: 'active' | 'draining';
+  /** Its place among all deployments of its module, in the order in which they became active; 1 is the first. */
+  readonly versionNumber: number;
+}
+
+/** A scan: there are as many rows as deployments were made. */
+export const LIST_NUMBERED_DEPLOYMENTS = {
+  name: 'list_numbered_deployments',
+  text: `
+SELECT ${COLUMNS}, number AS "versionNumber"
+FROM (
+  SELECT id, tenant, module, version, state, deployed_at, drained_at, retired_at,
+    row_number() OVER (PARTITION BY tenant, module ORDER BY deployed_at, id)::integer AS number
+  FROM deployment
+) AS d
+WHERE state IN ('active', 'draining')
+ORDER BY deployed_at DESC, id DESC`,
+};
+
+/** The live ones, the newest first. */
+export const listNumberedDeployments = returningRows<NumberedDeployment>(LIST_NUMBERED_DEPLOYMENTS);

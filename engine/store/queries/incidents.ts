@@ -2,7 +2,16 @@
 import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { decodeCursor, readPage, runComposed, UUID_PART, type Page, type PageRequest } from './list.ts';
+import {
+  afterCursor,
+  readPage,
+  runComposed,
+  whereCreated,
+  whereEqual,
+  type Created,
+  type Page,
+  type PageRequest,
+} from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export const INCIDENT_KINDS = [
@@ -13,7 +22,7 @@ export const INCIDENT_KINDS = [
 ] as const;
 
 /** Null: not filtered by. */
-export interface IncidentFilter extends Scoped {
+export interface IncidentFilter extends Scoped, Created {
   readonly kind: string | null;
   readonly tenant: string | null;
   readonly module: string | null;
@@ -21,8 +30,6 @@ export interface IncidentFilter extends Scoped {
   readonly code: string | null;
   readonly processId: string | null;
   readonly elementId: string | null;
-  readonly createdAfter: Date | null;
-  readonly createdBefore: Date | null;
 }
 
 export interface IncidentRow {
@@ -43,6 +50,10 @@ export interface IncidentRow {
   readonly createdAt: Date;
 }
 
+const COLUMNS = `id, kind, tenant, module, process_id AS "processId", instance_id AS "instanceId",
+  element_id AS "elementId", subject_id AS "subjectId", code, message, created_at AS "createdAt",
+  (SELECT business_key FROM instance WHERE id = open.instance_id) AS "businessKey"`;
+
 /** An incident's message is a copy of its subject's, and has that owner. */
 const openMessages = opening<IncidentRow>(
   (row) => (row.kind === 'dead-letter' ? row.tenant : (row.subjectId ?? row.instanceId ?? '')),
@@ -52,15 +63,8 @@ const openMessages = opening<IncidentRow>(
 /** `incident_open` is small whatever there was before, so that what it leads to is filtered, sorted and counted row by row. */
 function openIncidents(database: Database, filter: IncidentFilter): Knex.QueryBuilder {
   const builder = rowsInScope(database, 'incident', filter.scope).whereNull('resolved_at');
-  if (filter.kind !== null) builder.where('kind', filter.kind);
-  if (filter.tenant !== null) builder.where('tenant', filter.tenant);
-  if (filter.module !== null) builder.where('module', filter.module);
-  if (filter.instanceId !== null) builder.where('instance_id', filter.instanceId);
-  if (filter.code !== null) builder.where('code', filter.code);
-  if (filter.processId !== null) builder.where('process_id', filter.processId);
-  if (filter.elementId !== null) builder.where('element_id', filter.elementId);
-  if (filter.createdAfter !== null) builder.where('created_at', '>', filter.createdAfter);
-  if (filter.createdBefore !== null) builder.where('created_at', '<', filter.createdBefore);
+  whereEqual(builder, filter, ['kind', 'tenant', 'module', 'instanceId', 'code', 'processId', 'elementId']);
+  whereCreated(builder, filter);
   return builder;
 }
 
@@ -73,31 +77,11 @@ export function listOpenIncidents(
   filter: IncidentFilter,
   page: PageRequest,
 ): Promise<Page<IncidentRow>> {
-  const open = openIncidents(database, filter)
-    .select('id', 'kind', 'tenant', 'module', 'code', 'message')
-    .select({
-      processId: 'process_id',
-      instanceId: 'instance_id',
-      elementId: 'element_id',
-      subjectId: 'subject_id',
-      createdAt: 'created_at',
-    });
-  if (page.cursor !== null) {
-    const [id = ''] = decodeCursor('list_incidents', page.cursor, [UUID_PART]);
-    open.where('id', '>', id);
-  }
-  const columns = ['id', 'kind', 'tenant', 'module', 'processId', 'instanceId', 'elementId', 'subjectId'];
-  const builder = database.knex
-    .withMaterialized('open', open)
-    .select([...columns, 'code', 'message', 'createdAt'])
-    .select(database.knex.raw('(SELECT business_key FROM instance WHERE id = "instanceId") AS "businessKey"'))
-    .from('open')
-    .orderBy('id', 'asc');
-  return readPage<IncidentRow>(
-    database,
-    { list: 'list_incidents', builder, page, open: openMessages },
-    (row) => [row.id],
-  );
+  const { knex } = database;
+  const list = 'list_incidents';
+  const open = afterCursor({ list, builder: openIncidents(database, filter), page }, 'asc');
+  const builder = knex.withMaterialized('open', open).select(knex.raw(COLUMNS)).from('open').orderBy('id');
+  return readPage(database, { list, builder, page, open: openMessages }, ({ id }) => [id]);
 }
 
 export interface IncidentGroup {
@@ -144,20 +128,4 @@ export async function summarizeOpenIncidents(
     incidentCount: rows[0]?.incidentCount ?? 0,
     isCut: rows.length > MAX_GROUPS,
   };
-}
-
-/** COUNT_INCIDENTS. Uses `incident_open`. */
-export const COUNT_INCIDENTS = {
-  name: 'count_incidents',
-  text: `
-SELECT kind, count(*) AS "count"
-FROM incident
-WHERE resolved_at IS NULL
-GROUP BY kind`,
-};
-
-export async function countOpenIncidents(
-  database: Database,
-): Promise<ReadonlyArray<{ readonly kind: IncidentRow['kind']; readonly count: number }>> {
-  return database.run(COUNT_INCIDENTS, []);
 }

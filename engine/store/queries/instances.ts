@@ -3,21 +3,20 @@ import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
 import { openValue } from '../instances/values.ts';
-import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+import type { DeliveryRow } from './deliveries.ts';
+import { readPageById, whereCreated, whereEqual, type Created, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export const INSTANCE_STATUSES = ['running', 'completed', 'terminated', 'failed'] as const;
 export type InstanceRowStatus = (typeof INSTANCE_STATUSES)[number];
 
 /** Null: not filtered by. */
-export interface InstanceFilter extends Scoped {
+export interface InstanceFilter extends Scoped, Created {
   readonly status: string | null;
   readonly processId: string | null;
   readonly deploymentId: string | null;
   readonly tenant: string | null;
   readonly module: string | null;
-  readonly createdAfter: Date | null;
-  readonly createdBefore: Date | null;
   readonly alias: { readonly name: string; readonly value: string } | null;
   /** Of failed ones: with this code, at this element. */
   readonly failureCode: string | null;
@@ -71,23 +70,10 @@ export function openInstanceRow({ cipher }: Database, row: InstanceRow): Instanc
   };
 }
 
-const SUMMARY_COLUMNS = [
-  'instance.id as id',
-  'instance.deployment_id as deploymentId',
-  'instance.tenant as tenant',
-  'instance.module as module',
-  'instance.process_id as processId',
-  'instance.business_key as businessKey',
-  'instance.active_elements as activeElements',
-  'instance.status as status',
-  'instance.turn as turn',
-  'instance.failure_code as failureCode',
-  'instance.failure_message as failureMessage',
-  'instance.failure_element as failureElement',
-  'instance.created_at as createdAt',
-  'instance.updated_at as updatedAt',
-  'instance.ended_at as endedAt',
-] as const;
+const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, process_id AS "processId",
+  business_key AS "businessKey", active_elements AS "activeElements", status, turn,
+  failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
+  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt"`;
 
 /**
  * LIST_INSTANCES, newest first: ids are drawn in time order, so the primary key is the order. Uses the
@@ -98,21 +84,20 @@ export function listInstances(
   filter: InstanceFilter,
   page: PageRequest,
 ): Promise<Page<InstanceSummary>> {
-  const builder = rowsInScope(database, 'instance', filter.scope)
-    .select(SUMMARY_COLUMNS)
-    .orderBy('instance.id', 'desc');
+  const builder = rowsInScope(database, 'instance', filter.scope).select(database.knex.raw(SUMMARY_COLUMNS));
   // As text of the statement, so that a plan for any values can use the partial index.
   const isOfFailed = filter.failureCode !== null || filter.failureElement !== null;
   if (filter.status === 'failed' || isOfFailed) builder.whereRaw(`instance.status = 'failed'`);
   if (filter.status !== null && filter.status !== 'failed') builder.where('instance.status', filter.status);
-  if (filter.failureCode !== null) builder.where('instance.failure_code', filter.failureCode);
-  if (filter.failureElement !== null) builder.where('instance.failure_element', filter.failureElement);
-  if (filter.processId !== null) builder.where('instance.process_id', filter.processId);
-  if (filter.deploymentId !== null) builder.where('instance.deployment_id', filter.deploymentId);
-  if (filter.tenant !== null) builder.where('instance.tenant', filter.tenant);
-  if (filter.module !== null) builder.where('instance.module', filter.module);
-  if (filter.createdAfter !== null) builder.where('instance.created_at', '>', filter.createdAfter);
-  if (filter.createdBefore !== null) builder.where('instance.created_at', '<', filter.createdBefore);
+  whereEqual(builder, filter, [
+    'failureCode',
+    'failureElement',
+    'processId',
+    'deploymentId',
+    'tenant',
+    'module',
+  ]);
+  whereCreated(builder, filter);
   const { alias, key = null, elementId = null } = filter;
   if (elementId !== null) {
     const isAt = `?::text = ANY(string_to_array(instance.active_elements, ' '))`;
@@ -128,29 +113,17 @@ export function listInstances(
         .from('alias')
         .select('instance_id')
         .where({ name: alias.name, value: alias.value });
-      if (filter.tenant !== null) aliases.where('tenant', filter.tenant);
-      if (filter.module !== null) aliases.where('module', filter.module);
+      whereEqual(aliases, filter, ['tenant', 'module']);
     });
   }
-  if (page.cursor !== null) {
-    const [id = ''] = decodeCursor('list_instances', page.cursor, [UUID_PART]);
-    builder.where('instance.id', '<', id);
-  }
-  return readPage<InstanceSummary>(
-    database,
-    { list: 'list_instances', builder, page, open: openSummaries },
-    (row) => [row.id],
-  );
+  return readPageById(database, { list: 'list_instances', builder, page, open: openSummaries }, 'desc');
 }
 
 /** Selects an `InstanceRow`. A snapshot and its large values belong together, so they come in one statement if they fit. */
 export const selectInstanceRow = (
   snapshot = 'CASE WHEN octet_length(snapshot) <= 262144 THEN snapshot END',
 ): string => `
-SELECT id, deployment_id AS "deploymentId", tenant, module, process_id AS "processId", status, turn,
-  business_key AS "businessKey", active_elements AS "activeElements",
-  failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
-  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", ${snapshot} AS snapshot,
+SELECT ${SUMMARY_COLUMNS}, ${snapshot} AS snapshot,
   octet_length(snapshot) + large.bytes AS "textBytes",
   CASE WHEN large.bytes <= 262144 THEN (
     SELECT COALESCE(json_object_agg(v.id, v.data), '{}')
@@ -250,18 +223,10 @@ export async function countInstanceParts(database: Database, id: string): Promis
   return row?.count ?? 0;
 }
 
-export interface OpenDeliveryRow {
-  readonly id: string;
-  readonly channel: string;
-  readonly transport: string;
-  readonly elementId: string;
-  readonly idempotencyKey: string;
-  readonly state: 'open' | 'poisoned';
-  readonly attempts: number;
-  readonly visibleAt: Date;
-  readonly lastError: string | null;
-  readonly createdAt: Date;
-}
+export type OpenDeliveryRow = Omit<
+  DeliveryRow,
+  'deploymentId' | 'tenant' | 'module' | 'version' | 'processId' | 'instanceId' | 'expectsAnswer' | 'deadline'
+>;
 
 /** Uses `outbox_instance`. */
 export const READ_INSTANCE_DELIVERIES = {

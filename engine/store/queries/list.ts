@@ -46,6 +46,49 @@ export async function readPage<Row>(
   return { rows, nextCursor: hasMore ? encodeCursor(query.list, keyOf(last)) : null };
 }
 
+/** A page of a list in the order of its ids. They are drawn in time order, so ascending is oldest first. */
+export function readPageById<Row extends { readonly id: string }>(
+  database: StatementRunner,
+  query: ListQuery<Row>,
+  order: 'asc' | 'desc',
+): Promise<Page<Row>> {
+  afterCursor(query, order).orderBy('id', order);
+  return readPage(database, query, ({ id }) => [id]);
+}
+
+/** Leaves out the rows up to the id that the cursor names. */
+export function afterCursor(
+  { list, builder, page }: Omit<ListQuery<never>, 'open'>,
+  order: 'asc' | 'desc',
+): Knex.QueryBuilder {
+  if (page.cursor === null) return builder;
+  const [id = ''] = decodeCursor(list, page.cursor, [UUID_PART]);
+  return builder.where('id', order === 'asc' ? '>' : '<', id);
+}
+
+/** Null: not filtered by. */
+export interface Created {
+  readonly createdAfter: Date | null;
+  readonly createdBefore: Date | null;
+}
+
+export function whereCreated(builder: Knex.QueryBuilder, { createdAfter, createdBefore }: Created): void {
+  if (createdAfter !== null) builder.where('created_at', '>', createdAfter);
+  if (createdBefore !== null) builder.where('created_at', '<', createdBefore);
+}
+
+/** Compares each of these fields that is not null with its column: `instanceId` with `instance_id`. */
+export function whereEqual<Field extends string>(
+  builder: Knex.QueryBuilder,
+  filter: Readonly<Record<NoInfer<Field>, string | null>>,
+  fields: readonly Field[],
+): void {
+  for (const field of fields) {
+    const column = field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+    if (filter[field] !== null) builder.where(column, filter[field]);
+  }
+}
+
 /** `name` is what the statement's name begins with (O2). */
 export async function runComposed<Row>(
   database: StatementRunner,

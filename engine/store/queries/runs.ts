@@ -9,8 +9,8 @@ import {
   decodeCursor,
   DIGITS_PART,
   encodeCursor,
-  readPage,
-  UUID_PART,
+  readPageById,
+  whereEqual,
   type Page,
   type PageRequest,
 } from './list.ts';
@@ -62,18 +62,12 @@ export interface RunFilter extends Scoped {
 
 /** LIST_RUNS, newest first. Uses the primary key, or `run_ended` for those that have not succeeded. */
 export function listRuns(database: Database, filter: RunFilter, page: PageRequest): Promise<Page<RunRow>> {
-  const builder = rowsInScope(database, 'run', filter.scope)
-    .select(database.knex.raw(RUN_COLUMNS))
-    .orderBy('id', 'desc');
-  for (const column of ['name', 'tenant', 'module'] as const) {
-    if (filter[column] !== null) builder.where(column, filter[column]);
-  }
+  const builder = rowsInScope(database, 'run', filter.scope).select(database.knex.raw(RUN_COLUMNS));
+  whereEqual(builder, filter, ['name', 'tenant', 'module']);
   if (filter.status === 'SUCCEEDED') builder.whereNotNull('ended_at');
   else if (filter.status !== null)
     builder.whereNull('ended_at').whereRaw(`${STATUS} = ?::text`, [filter.status]);
-  if (page.cursor !== null)
-    builder.where('id', '<', decodeCursor('list_runs', page.cursor, [UUID_PART])[0] ?? '');
-  return readPage<RunRow>(database, { list: 'list_runs', builder, page }, ({ id }) => [id]);
+  return readPageById<RunRow>(database, { list: 'list_runs', builder, page }, 'desc');
 }
 
 export const STEP_STATUSES = [

@@ -4,7 +4,7 @@ import type { Database } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
-import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from './list.ts';
+import { readPageById, whereEqual, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export const TASK_STATES = ['open', 'failed', 'blocked'] as const;
@@ -87,28 +87,14 @@ export function listExternalTasks(
   page: PageRequest,
 ): Promise<Page<TaskSummary>> {
   const { knex } = database;
-  const builder = rowsInScope(database, 'external_task', filter.scope)
-    .select(knex.raw(SUMMARY_COLUMNS))
-    .orderBy('id', 'asc');
-  if (filter.channel !== null) builder.where('channel', filter.channel);
+  const builder = rowsInScope(database, 'external_task', filter.scope).select(knex.raw(SUMMARY_COLUMNS));
   // As text of the statement, so that a plan for any values can use the partial index.
   if (filter.state === 'failed') builder.whereRaw(`state = 'failed'`);
   else if (filter.state !== null) builder.where('state', filter.state);
-  if (filter.instanceId !== null) builder.where('instance_id', filter.instanceId);
-  if (filter.deploymentId !== null) builder.where('deployment_id', filter.deploymentId);
-  if (filter.processId !== null) builder.where('process_id', filter.processId);
-  if (filter.elementId !== null) builder.where('element_id', filter.elementId);
+  whereEqual(builder, filter, ['channel', 'instanceId', 'deploymentId', 'processId', 'elementId']);
   if (filter.locked === true) builder.whereRaw('lock_owner IS NOT NULL AND visible_at > now()');
   if (filter.locked === false) builder.whereRaw('(lock_owner IS NULL OR visible_at <= now())');
-  if (page.cursor !== null) {
-    const [id = ''] = decodeCursor('list_external_tasks', page.cursor, [UUID_PART]);
-    builder.where('id', '>', id);
-  }
-  return readPage<TaskSummary>(
-    database,
-    { list: 'list_external_tasks', builder, page, open: openSummaries },
-    (row) => [row.id],
-  );
+  return readPageById(database, { list: 'list_external_tasks', builder, page, open: openSummaries }, 'asc');
 }
 
 /** Uses the primary key. */

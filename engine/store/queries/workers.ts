@@ -1,18 +1,23 @@
 /** Releases and workers as operators list them, newest first. */
-import type { Knex } from 'knex';
-import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
 import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
 import { isLately } from '../workers/pollers.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
 import { RELEASE_COLUMNS, type Release } from '../workers/releases.ts';
 import type { NewRegistration } from '../workers/workers.ts';
-import { decodeCursor, readPage, runComposed, UUID_PART, type Page, type PageRequest } from './list.ts';
-import { inScopeSql, rowsInScope } from './scope.ts';
+import {
+  decodeCursor,
+  readPage,
+  readPageById,
+  runComposed,
+  whereEqual,
+  type Page,
+  type PageRequest,
+} from './list.ts';
+import { inScopeSql, rowsInScope, type Scoped } from './scope.ts';
 
 /** Null: not filtered by. */
-export interface ReleaseFilter {
-  readonly scope: Scope;
+export interface ReleaseFilter extends Scoped {
   readonly tenant: string | null;
   readonly module: string | null;
   readonly digest: string | null;
@@ -21,22 +26,19 @@ export interface ReleaseFilter {
 /** Uses `worker_release_pkey`. */
 export function listReleases(
   database: Database,
-  { scope, ...equal }: ReleaseFilter,
+  { scope, ...filter }: ReleaseFilter,
   page: PageRequest,
 ): Promise<Page<Release>> {
   const builder = rowsInScope(database, 'worker_release', scope).select(database.knex.raw(RELEASE_COLUMNS));
-  const list = 'list_releases';
-  if (page.cursor !== null) builder.where('id', '<', decodeCursor(list, page.cursor, [UUID_PART])[0] ?? '');
-  whereEqual(builder, equal).orderBy('id', 'desc');
-  return readPage<Release>(database, { list, builder, page }, ({ id }) => [id]);
+  whereEqual(builder, filter, ['tenant', 'module', 'digest']);
+  return readPageById<Release>(database, { list: 'list_releases', builder, page }, 'desc');
 }
 
 export const WORKER_KINDS = ['registered', 'polling', 'streaming'] as const;
 export const WORKER_STATUSES = ['active', 'revoked'] as const;
 
 /** Null: not filtered by. */
-export interface WorkerFilter {
-  readonly scope: Scope;
+export interface WorkerFilter extends Scoped {
   readonly tenant: string | null;
   readonly module: string | null;
   readonly channel: string | null;
@@ -103,7 +105,8 @@ export async function listWorkers(
   { scope, channel, release, present, ...equal }: WorkerFilter,
   page: PageRequest,
 ): Promise<Page<WorkerSummary | PollerSummary>> {
-  const builder = whereEqual(database.knex.fromRaw(`(${REGISTERED} UNION ALL ${POLLING}) AS workers`), equal);
+  const builder = database.knex.fromRaw(`(${REGISTERED} UNION ALL ${POLLING}) AS workers`);
+  whereEqual(builder, equal, ['tenant', 'module', 'kind', 'status']);
   if (scope !== null) builder.whereRaw(inScopeSql('?', 'workers', false), [JSON.stringify(scope)]);
   if (channel !== null) builder.whereRaw('? = ANY (channels)', [channel]);
   if (release !== null) builder.whereRaw('? IN ("releaseId"::text, "releaseDigest")', [release]);
@@ -130,11 +133,4 @@ export async function readWorker(database: Database, id: string): Promise<Worker
   );
   const [row] = await runComposed<WorkerSummary>(database, 'read_worker', builder);
   return row ?? null;
-}
-
-function whereEqual(
-  builder: Knex.QueryBuilder,
-  values: Readonly<Record<string, string | null>>,
-): Knex.QueryBuilder {
-  return builder.where(Object.fromEntries(Object.entries(values).filter(([, value]) => value !== null)));
 }

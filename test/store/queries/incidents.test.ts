@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Connection, Database, Statement } from '../../../engine/store/driver/database.ts';
 import {
-  countOpenIncidents,
   listOpenIncidents,
   summarizeOpenIncidents,
   type IncidentFilter,
@@ -105,8 +104,7 @@ for (const target of testDatabases()) {
       assert.equal(groups.length, 200);
       assert.equal(incidentCount, openCount);
       assert.ok(isCut);
-      const [counted] = await countOpenIncidents(database);
-      assert.deepEqual(counted, { kind: 'instance-failed', count: openCount });
+
       const counts = groups.map(({ count }) => count);
       assert.deepEqual(
         counts,

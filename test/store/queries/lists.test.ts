@@ -9,7 +9,7 @@ import {
   readDeployment,
   readDeploymentLoad,
 } from '../../../engine/store/queries/deployments.ts';
-import { countOpenIncidents, listOpenIncidents } from '../../../engine/store/queries/incidents.ts';
+import { listOpenIncidents, summarizeOpenIncidents } from '../../../engine/store/queries/incidents.ts';
 import {
   listInstances,
   readHistory,
@@ -315,9 +315,11 @@ for (const target of testDatabases()) {
         terminal.rows.map((row) => row.instanceId),
         [instanceId(2)],
       );
-      const counts = await countOpenIncidents(database);
+      const { groups } = await summarizeOpenIncidents(database, none);
       assert.deepEqual(
-        [...counts].sort((left, right) => left.kind.localeCompare(right.kind)),
+        groups
+          .map(({ kind, count }) => ({ kind, count }))
+          .sort((left, right) => left.kind.localeCompare(right.kind)),
         [
           { kind: 'instance-failed', count: 1 },
           { kind: 'task-terminal', count: 1 },

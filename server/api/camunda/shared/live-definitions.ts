@@ -12,8 +12,11 @@ import type { PackageModel } from '../../../../definitions/model/package-model.t
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments, type LiveDeploymentRow } from '../../../../engine/store/deployments.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
-import { listNumberedDeployments } from '../../../../engine/store/queries/compat-deployments.ts';
-import { listDeployments, type DeploymentRow } from '../../../../engine/store/queries/deployments.ts';
+import {
+  listDeployments,
+  listNumberedDeployments,
+  type DeploymentRow,
+} from '../../../../engine/store/queries/deployments.ts';
 import type { CompatCode } from '../../errors/camunda-codes.ts';
 import type { Services } from '../../services.ts';
 

@@ -1,9 +1,9 @@
 /** `deployment`: uploads, and what is deployed. */
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
-import { listNumberedDeployments } from '../../../../engine/store/queries/compat-deployments.ts';
 import {
   isDeploymentId,
+  listNumberedDeployments,
   readDeployment,
   type DeploymentRow,
 } from '../../../../engine/store/queries/deployments.ts';
