@@ -187,7 +187,7 @@ function createLoops(
 
 function wakeAfter(written: Written, loops: Loops, dispatcher: PullTransport['dispatcher']): void {
   if (written.transports.size > 0) loops.relay.wake(written.transports);
-  if (written.earliestTimerMs !== null) loops.timerLoop.noticeTimer(written.earliestTimerMs);
+  if (written.earliestTimerMs !== null) loops.timerLoop.noticeDue(written.earliestTimerMs);
   if (written.fetchable.size > 0) dispatcher.parked(written.fetchable);
   for (const origin of written.withdrawnFrom) dispatcher.services.withdrawn(origin);
   if (written.hasSignals) loops.signals.wake();

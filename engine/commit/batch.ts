@@ -1,7 +1,3 @@
-import { EngineError } from '../../base/engine-error.ts';
-import type { CostLimits } from '../../definitions/feel.ts';
-import { bufferingOf } from '../deployments/buffering.ts';
-import type { LiveDeployment } from '../deployments/routing.ts';
 /**
  * One transaction that carries many turns: lock what they settle, find duplicates, lock instances,
  * apply, write, commit.
@@ -17,6 +13,11 @@ import type { LiveDeployment } from '../deployments/routing.ts';
  * B6 A batch that paused for so long that the database rolled it back runs again with a longer limit. If it exceeds that
  *    too, its turns run one by one, and a turn that exceeds it alone fails.
  */
+import { asError } from '../../base/as-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import type { CostLimits } from '../../definitions/feel.ts';
+import { bufferingOf } from '../deployments/buffering.ts';
+import type { LiveDeployment } from '../deployments/routing.ts';
 import { isOfNewerRelease } from '../deployments/stored-edition.ts';
 import type { Parking } from '../ports/transport.ts';
 import { hasIdledTooLong, isRepeatable } from '../store/driver/connection-errors.ts';
@@ -342,5 +343,5 @@ async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): 
 }
 
 function errorText(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return asError(error).message;
 }

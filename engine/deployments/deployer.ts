@@ -1,8 +1,3 @@
-import { EngineError, type Finding } from '../../base/engine-error.ts';
-import { runInSlices } from '../../base/steps.ts';
-import type { PackageAccess } from '../../config/package-access.ts';
-import { listensAt } from '../../definitions/channels/bind.ts';
-import { transportKindOf } from '../../definitions/channels/transports.ts';
 /**
  * Deploying: check the whole package, store it, make it the one that starts instances.
  *
@@ -11,6 +6,12 @@ import { transportKindOf } from '../../definitions/channels/transports.ts';
  *    active. They keep the edition under which they were first stored.
  * Y3 At most one deployment of a (tenant, module) is active; the others drain.
  */
+import { asError } from '../../base/as-error.ts';
+import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { runInSlices } from '../../base/steps.ts';
+import type { PackageAccess } from '../../config/package-access.ts';
+import { listensAt } from '../../definitions/channels/bind.ts';
+import { transportKindOf } from '../../definitions/channels/transports.ts';
 import { formatOf, type Edition } from '../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
@@ -159,9 +160,7 @@ export class Deployer {
       await this.#options.database.notify(DEPLOYMENTS_CHANGED, '');
     } catch (error) {
       // Only a hint: the other replicas poll.
-      this.#options.log.warn('doorbell-failed', {
-        error: error instanceof Error ? error.message : String(error),
-      });
+      this.#options.log.warn('doorbell-failed', { error: asError(error).message });
     }
   }
 

@@ -13,7 +13,9 @@
  */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
+import { Poll } from '../../base/poll.ts';
 import { folderNameOf, readPackageFolder } from '../../definitions/package/folder.ts';
 import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
 import { packageLimits, READ_BY_PEOPLE } from '../../definitions/package/layout.ts';
@@ -53,44 +55,26 @@ export class FolderWatch implements Service {
   readonly #options: FolderWatchOptions;
   readonly #seen = new Map<string, SeenPackage>();
   #ignoredFiles: ReadonlySet<string> = new Set();
-  #timer: NodeJS.Timeout | null = null;
-  #looking: Promise<void> | null = null;
-  #isStopped = true;
+  readonly #poll: Poll;
   #postponed: string | null = null;
 
   constructor(options: FolderWatchOptions) {
     this.#options = options;
+    this.#poll = new Poll(options.pollIntervalMs, () =>
+      this.#look(false).catch((error: unknown) => {
+        options.log.warn('deployments-folder-failed', { error: asError(error).message });
+      }),
+    );
   }
 
   /** Deploys what is there, before anything is served. @throws EngineError SUTRA.DEPLOYMENT.DIR_UNREADABLE */
   async start(): Promise<void> {
-    this.#isStopped = false;
     await this.#look(true);
-    this.#schedule();
+    this.#poll.resume();
   }
 
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#timer = null;
-    await this.#looking?.catch(() => undefined);
-  }
-
-  #schedule(): void {
-    if (this.#isStopped) return;
-    this.#timer = setTimeout(() => {
-      this.#looking = this.#look(false)
-        .catch((error: unknown) => {
-          this.#options.log.warn('deployments-folder-failed', {
-            error: error instanceof Error ? error.message : String(error),
-          });
-        })
-        .finally(() => {
-          this.#looking = null;
-          this.#schedule();
-        });
-    }, this.#options.pollIntervalMs);
-    this.#timer.unref();
+  stop(): Promise<void> {
+    return this.#poll.stop();
   }
 
   async #look(isFirst: boolean): Promise<void> {
@@ -144,7 +128,7 @@ export class FolderWatch implements Service {
       this.#options.log.error('deployment-refused', {
         package: name,
         code: refusal?.code ?? 'SUTRA.INTERNAL',
-        message: error instanceof Error ? error.message : String(error),
+        message: asError(error).message,
         findings: refusal?.attributes['findings'],
       });
     }

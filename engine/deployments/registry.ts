@@ -1,8 +1,3 @@
-import { performance } from 'node:perf_hooks';
-import { EngineError } from '../../base/engine-error.ts';
-import { GENERATED_EDITION } from '../../definitions/edition.ts';
-import { isInScope, type Scope } from '../ports/scope.ts';
-import { readDeployment, type DeploymentRow } from '../store/queries/deployments.ts';
 /**
  * The live deployments as this replica knows them: compiled models and the routing table.
  *
@@ -15,13 +10,20 @@ import { readDeployment, type DeploymentRow } from '../store/queries/deployments
  * G5 A deployment of an unknown edition is not served. Its turns, and the messages and starts that may be meant for it,
  *    are refused, so that no other version takes them in its place.
  */
+import { performance } from 'node:perf_hooks';
+import { asError } from '../../base/as-error.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { Poll } from '../../base/poll.ts';
 import { runInSlices, type Steps } from '../../base/steps.ts';
+import { GENERATED_EDITION } from '../../definitions/edition.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { packageSteps, type CompileOptions } from '../../definitions/package/package.ts';
+import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Service } from '../ports/service.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { readDeploymentFiles, reopenDeployments, retireDeployments } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
+import { readDeployment, type DeploymentRow } from '../store/queries/deployments.ts';
 import { listServedDeployments, readRunChannelFiles } from '../store/runs/channels.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { BoundVersions } from './bound-versions.ts';
@@ -80,13 +82,14 @@ export class DeploymentRegistry implements Service {
   #liveIds: ReadonlySet<string> = new Set();
   /** Monotonic; until then late starts are looked for. */
   #lateStartsUntil = -Infinity;
-  #timer: NodeJS.Timeout | null = null;
+  readonly #polling: Poll;
   #syncing: Promise<void> | null = null;
   #isSyncWanted = false;
   #isStopped = true;
 
   constructor(options: RegistryOptions) {
     this.#options = options;
+    this.#polling = new Poll(options.pollIntervalMs, () => this.#poll());
     this.services = new ServiceCatalog(options.database, () => options.changed(this.#live, this.services));
     this.#bound = new BoundVersions(options.database, (deploymentId) => this.model(deploymentId));
   }
@@ -94,13 +97,12 @@ export class DeploymentRegistry implements Service {
   async start(): Promise<void> {
     this.#isStopped = false;
     await this.sync();
-    this.#schedule();
+    this.#polling.resume();
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#timer = null;
+    await this.#polling.stop();
     await this.#syncing?.catch(() => undefined);
   }
 
@@ -273,14 +275,6 @@ export class DeploymentRegistry implements Service {
       this.#models.delete(id);
   }
 
-  #schedule(): void {
-    if (this.#isStopped) return;
-    this.#timer = setTimeout(() => {
-      void this.#poll();
-    }, this.#options.pollIntervalMs);
-    this.#timer.unref();
-  }
-
   async #poll(): Promise<void> {
     try {
       await this.#retire();
@@ -288,8 +282,6 @@ export class DeploymentRegistry implements Service {
       await this.#reopen();
     } catch (error) {
       this.#logFailure(error);
-    } finally {
-      this.#schedule();
     }
   }
 
@@ -313,7 +305,7 @@ export class DeploymentRegistry implements Service {
   #logFailure(error: unknown): void {
     this.#options.log.warn('deployments-sync-failed', {
       code: error instanceof EngineError ? error.code : undefined,
-      error: error instanceof Error ? error.message : String(error),
+      error: asError(error).message,
     });
   }
 }

@@ -6,7 +6,9 @@
  * H3 A watch ends: by its outcome, by its hold time, by its client's leaving, or by `stop`. After `stop`
  *    none begins: the turns that are still to commit must not hold their requests.
  */
-import type { Service } from '../ports/service.ts';
+import { asError } from '../../base/as-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { Poll } from '../../base/poll.ts';
 import type { InstanceOutcome } from '../ports/transport.ts';
 import type { Database } from '../store/driver/database.ts';
 import type { StoredReply } from '../store/instances/inbox.ts';
@@ -23,12 +25,15 @@ interface Watcher {
   resolve(outcome: InstanceOutcome): void;
 }
 
-export class InstanceWatch implements Service {
+export class InstanceWatch {
   readonly #database: Database;
   readonly #log: Log;
   readonly #watchers = new Map<string, Set<Watcher>>();
-  #timer: NodeJS.Timeout | null = null;
-  #isPolling = false;
+  readonly #polling = new Poll(
+    pollMs,
+    () => this.#poll(),
+    () => this.#watchers.size > 0,
+  );
   #isStopped = false;
 
   constructor(database: Database, log: Log) {
@@ -36,20 +41,14 @@ export class InstanceWatch implements Service {
     this.#log = log;
   }
 
-  start(): Promise<void> {
-    this.#isStopped = false;
-    return Promise.resolve();
-  }
-
-  stop(): Promise<void> {
+  stop(): void {
     this.#isStopped = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    this.#timer = null;
+    // Not awaited: a poll under way has nobody left to answer.
+    void this.#polling.stop();
     for (const watchers of this.#watchers.values()) {
       for (const watcher of watchers) watcher.resolve({ kind: 'running' });
     }
     this.#watchers.clear();
-    return Promise.resolve();
   }
 
   get size(): number {
@@ -81,10 +80,8 @@ export class InstanceWatch implements Service {
       const hold = setTimeout(leave, holdMs);
       hold.unref();
       signal.addEventListener('abort', leave, { once: true });
-      const watchers = this.#watchers.get(instanceId) ?? new Set();
-      watchers.add(watcher);
-      this.#watchers.set(instanceId, watchers);
-      this.#schedule();
+      getOrAdd(this.#watchers, instanceId, () => new Set()).add(watcher);
+      this.#polling.resume();
     });
   }
 
@@ -114,30 +111,13 @@ export class InstanceWatch implements Service {
     if (watchers?.size === 0) this.#watchers.delete(instanceId);
   }
 
-  #schedule(): void {
-    if (this.#timer !== null || this.#isPolling || this.#watchers.size === 0) return;
-    this.#timer = setTimeout(() => {
-      this.#timer = null;
-      void this.#poll();
-    }, pollMs);
-    this.#timer.unref();
-  }
-
   async #poll(): Promise<void> {
-    this.#isPolling = true;
+    if (this.#watchers.size === 0) return;
     try {
-      const ids = [...this.#watchers.keys()];
-      if (ids.length > 0) {
-        const states = await readInstanceStates(this.#database, ids);
-        for (const state of states) {
-          this.#settleStored(state);
-        }
-      }
+      const states = await readInstanceStates(this.#database, [...this.#watchers.keys()]);
+      for (const state of states) this.#settleStored(state);
     } catch (error) {
-      this.#log.warn('watch-poll-failed', { error: error instanceof Error ? error.message : String(error) });
-    } finally {
-      this.#isPolling = false;
-      this.#schedule();
+      this.#log.warn('watch-poll-failed', { error: asError(error).message });
     }
   }
 }

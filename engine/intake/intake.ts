@@ -204,14 +204,13 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     });
   }
 
-  async start(): Promise<void> {
-    await this.#queue.start();
-    await this.#watch.start();
+  start(): Promise<void> {
+    return this.#queue.start();
   }
 
   /** Refuses what comes, answers held requests as still running, and lets accepted turns commit. */
   async stop(): Promise<void> {
-    await this.#watch.stop();
+    this.#watch.stop();
     await this.#queue.stop();
   }
 

@@ -1,5 +1,5 @@
-import { EngineError } from '../../base/engine-error.ts';
 /** Camunda 8 publications: one turn for all modules of the tenant whose Camunda 8 models catch the message. */
+import { EngineError } from '../../base/engine-error.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { dedupKeyOf, idempotencyKeyOf, withKey } from '../codec/dedup.ts';

@@ -1,8 +1,3 @@
-import { EngineError } from '../../base/engine-error.ts';
-import { getOrAdd } from '../../base/get-or-add.ts';
-import { quoteText } from '../../base/quote-text.ts';
-import { runInSlices } from '../../base/steps.ts';
-import { pull } from '../../definitions/channels/transports.ts';
 /**
  * Finds the channel that a step names, and publishes contracts.
  *
@@ -11,6 +6,11 @@ import { pull } from '../../definitions/channels/transports.ts';
  * C2 A name that nothing declares gets a channel without a contract, unless it was a contract once.
  * C3 While a step exists, a contract or a generated package is live. Replicas look for lost locks only then.
  */
+import { EngineError } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { runInSlices } from '../../base/steps.ts';
+import { pull } from '../../definitions/channels/transports.ts';
 import { GENERATED_EDITION } from '../../definitions/edition.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_JOB_TYPE } from '../../definitions/model/vendor-model.ts';

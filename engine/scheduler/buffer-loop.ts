@@ -3,10 +3,7 @@
  * `due-loop.ts`. The commit that writes a check wakes its own replica's loop. Other replicas find the checks of one
  * that died within their longest sleep.
  */
-import type { Service } from '../ports/service.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
 import { takeBufferChecks, type BufferCheck } from '../store/buffer/checks.ts';
-import type { Log, Meter } from '../telemetry/observe.ts';
 import type { BufferPort, BufferSweep } from '../turns/ports.ts';
 import { DueLoop, type DueLoopOptions, type TakenRows } from './due-loop.ts';
 import { errorLabel } from './refusal.ts';
@@ -15,17 +12,14 @@ import { errorLabel } from './refusal.ts';
 const SWEEP_INTERVAL_MS = 4_000;
 
 export interface BufferLoopOptions extends DueLoopOptions {
-  readonly database: StatementRunner;
   readonly buffer: BufferPort;
   /** Whether a message could be buffered now. While none can and the buffer is empty, the loop runs no statement. */
   readonly isInUse: () => boolean;
-  readonly meter: Meter;
-  readonly log: Log;
 }
 
-export class BufferLoop extends DueLoop<BufferCheck> implements Service {
+export class BufferLoop extends DueLoop<BufferCheck> {
   constructor(options: BufferLoopOptions) {
-    const { buffer, meter, log } = options;
+    const { buffer, log } = options;
     super(
       {
         take: checksOf(options),
@@ -34,10 +28,7 @@ export class BufferLoop extends DueLoop<BufferCheck> implements Service {
         settle: (check) => buffer.check(check),
         settled: () => {},
         failed: (_, error) => log.error('buffer.delivery-failed', { cause: errorLabel(error) }),
-        passFailed: (error, failures, retryInMs) => {
-          meter.add('sutra_clock_failures_total', 1, { of: 'buffer' });
-          log.error('buffer.pass-failed', { failures, retryInMs, cause: errorLabel(error) });
-        },
+        passFailure: { of: 'buffer', event: 'buffer.pass-failed' },
       },
       options,
     );

@@ -15,9 +15,12 @@
 import { performance } from 'node:perf_hooks';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import type { Service } from '../ports/service.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { NextTimer } from '../store/triggers/timers.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
 import type { SettledTurn } from '../turns/ports.ts';
 import { Cooldown } from './cooldown.ts';
-import { refusalKind } from './refusal.ts';
+import { errorLabel, refusalKind } from './refusal.ts';
 import { WakeLoop } from './wake-loop.ts';
 
 /** Rows taken together, so that their turns share commits. A guess. */
@@ -38,14 +41,15 @@ const ASIDE_CAPACITY = 5_000;
 export interface DueWork<Row> {
   /** Due rows that nobody holds, the longest due first, at most `count` and none of `away` (keys). */
   take(away: ReadonlySet<string>, count: number): Promise<TakenRows<Row>>;
-  next(): Promise<NextDue>;
+  next(): Promise<NextTimer>;
   keyOf(row: Row): string;
   /** @throws EngineError when no turn could be made of it; what is `outage` by its code ends the pass. */
   settle(row: Row): Promise<SettledTurn>;
   /** It was settled by this replica's own turn. */
   settled(row: Row): void;
   failed(row: Row, error: unknown): void;
-  passFailed(error: unknown, failures: number, retryInMs: number): void;
+  /** For a pass that fails: its label in `sutra_clock_failures_total`, and its event in the log. */
+  readonly passFailure: { readonly of: string; readonly event: string };
 }
 
 export interface TakenRows<Row> {
@@ -54,16 +58,10 @@ export interface TakenRows<Row> {
   readonly hasMore: boolean;
 }
 
-export interface NextDue {
-  /** The database's clock as it answered. */
-  readonly nowMs: number;
-  /** A row is due already: somebody holds it, or it came due after the last look. */
-  readonly isOneDue: boolean;
-  /** When the earliest row that is not due yet will be, or null when there is none. */
-  readonly nextDueAtMs: number | null;
-}
-
 export interface DueLoopOptions {
+  readonly database: StatementRunner;
+  readonly meter: Meter;
+  readonly log: Log;
   /** Spreads delays. Default: `Math.random`. */
   readonly random?: (() => number) | undefined;
   /** Default: 5 seconds. Longer: a dead replica's rows are late. Shorter: more statements when idle. */
@@ -91,7 +89,11 @@ export class DueLoop<Row> implements Service {
     this.#failed = new Cooldown(FAILED_BACKOFF, ASIDE_CAPACITY, this.#random);
     this.#loop = new WakeLoop({
       pass: () => this.#pass(),
-      onFailure: (error, failures, delayMs) => work.passFailed(error, failures, Math.round(delayMs)),
+      onFailure: (error, failures, delayMs) => {
+        const { of, event } = work.passFailure;
+        options.meter.add('sutra_clock_failures_total', 1, { of });
+        options.log.error(event, { failures, retryInMs: Math.round(delayMs), cause: errorLabel(error) });
+      },
       random: this.#random,
     });
   }

@@ -10,35 +10,29 @@
  * D3 The deliveries of a failed instance are held until its repair, whose commit wakes this loop.
  * D4 A start that is refused permanently is given up and becomes a dead letter.
  */
-import type { Service } from '../ports/service.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
 import { dueSignalDeliveries, isSignalDue, type DueSignal } from '../store/triggers/signals.ts';
-import type { Log, Meter } from '../telemetry/observe.ts';
 import type { SignalPort } from '../turns/ports.ts';
-import { DueLoop, type DueLoopOptions, type NextDue, type TakenRows } from './due-loop.ts';
+import { DueLoop, type DueLoopOptions } from './due-loop.ts';
 import { errorLabel } from './refusal.ts';
 
 /** Payloads in memory at once; a single larger one is taken alone. A guess. */
 const MAX_BATCH_BYTES = 8 * 1024 * 1024;
 
 export interface SignalLoopOptions extends DueLoopOptions {
-  readonly database: StatementRunner;
   readonly signals: SignalPort;
-  readonly meter: Meter;
-  readonly log: Log;
 }
 
-export class SignalLoop implements Service {
-  readonly #options: SignalLoopOptions;
-  readonly #loop: DueLoop<DueSignal>;
-
+export class SignalLoop extends DueLoop<DueSignal> {
   constructor(options: SignalLoopOptions) {
-    this.#options = options;
-    const { meter, log } = options;
-    this.#loop = new DueLoop<DueSignal>(
+    const { database, meter, log } = options;
+    super(
       {
-        take: (away, count) => this.#take(away, count),
-        next: () => this.#next(),
+        take: async (away, count) => {
+          const rows = await dueSignalDeliveries(database, [...away].map(Number), count, MAX_BATCH_BYTES);
+          // Fewer may have come for their size alone; then the next look finds none.
+          return { rows, hasMore: rows.length > 0 };
+        },
+        next: async () => ({ nowMs: 0, isOneDue: await isSignalDue(database), nextDueAtMs: null }),
         keyOf: ({ id }) => String(id),
         settle: async (signal) => {
           const outcome = await options.signals.deliverSignal(signal);
@@ -49,37 +43,9 @@ export class SignalLoop implements Service {
         failed: ({ name, target }, error) => {
           log.error('signal.delivery-failed', { name, ...target, cause: errorLabel(error) });
         },
-        passFailed: (error, failures, retryInMs) => {
-          meter.add('sutra_clock_failures_total', 1, { of: 'signals' });
-          log.error('signal.pass-failed', { failures, retryInMs, cause: errorLabel(error) });
-        },
+        passFailure: { of: 'signals', event: 'signal.pass-failed' },
       },
       options,
     );
-  }
-
-  start(): Promise<void> {
-    return this.#loop.start();
-  }
-
-  stop(): Promise<void> {
-    return this.#loop.stop();
-  }
-
-  /** After a commit that threw signals, or that repaired an instance with deliveries that were held. */
-  wake(): void {
-    this.#loop.wake();
-  }
-
-  async #take(away: ReadonlySet<string>, count: number): Promise<TakenRows<DueSignal>> {
-    const { database } = this.#options;
-    const rows = await dueSignalDeliveries(database, [...away].map(Number), count, MAX_BATCH_BYTES);
-    // Fewer may have come for their size alone; then the next look finds none.
-    return { rows, hasMore: rows.length > 0 };
-  }
-
-  async #next(): Promise<NextDue> {
-    const isOneDue = await isSignalDue(this.#options.database);
-    return { nowMs: 0, isOneDue, nextDueAtMs: null };
   }
 }

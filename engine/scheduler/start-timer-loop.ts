@@ -3,27 +3,19 @@
  * next due time, or deletes it. If the start is refused permanently, the timer still advances and a dead letter is stored.
  * `due-loop.ts` describes how replicas share the rows, sleep and recover. Source: BPMN 2.0.2 §10.5.2, timer start event.
  */
-import type { Service } from '../ports/service.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
 import { dueStartTimers, nextStartTimerDue, type DueStartTimer } from '../store/triggers/start-timers.ts';
-import type { Log, Meter } from '../telemetry/observe.ts';
 import type { StartTimerPort } from '../turns/ports.ts';
 import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
 import { errorLabel } from './refusal.ts';
 
 export interface StartTimerLoopOptions extends DueLoopOptions {
-  readonly database: StatementRunner;
   readonly starts: StartTimerPort;
-  readonly meter: Meter;
-  readonly log: Log;
 }
 
-export class StartTimerLoop implements Service {
-  readonly #loop: DueLoop<DueStartTimer>;
-
+export class StartTimerLoop extends DueLoop<DueStartTimer> {
   constructor(options: StartTimerLoopOptions) {
     const { database, starts, meter, log } = options;
-    this.#loop = new DueLoop<DueStartTimer>(
+    super(
       {
         take: (away, count) => takeBeside((limit) => dueStartTimers(database, limit), keyOf, away, count),
         next: () => nextStartTimerDue(database),
@@ -37,26 +29,10 @@ export class StartTimerLoop implements Service {
           const cause = errorLabel(error);
           log.error('start-timer.fire-failed', { deploymentId, processId, startEventId, cause });
         },
-        passFailed: (error, failures, retryInMs) => {
-          meter.add('sutra_clock_failures_total', 1, { of: 'start-timers' });
-          log.error('start-timer.pass-failed', { failures, retryInMs, cause: errorLabel(error) });
-        },
+        passFailure: { of: 'start-timers', event: 'start-timer.pass-failed' },
       },
       options,
     );
-  }
-
-  start(): Promise<void> {
-    return this.#loop.start();
-  }
-
-  stop(): Promise<void> {
-    return this.#loop.stop();
-  }
-
-  /** After an activation that may have armed some. */
-  wake(): void {
-    this.#loop.wake();
   }
 }
 

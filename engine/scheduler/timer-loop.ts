@@ -2,27 +2,19 @@
  * Fires the due timers of instances. Each timer wait has a row, which the turn that fires it deletes. `due-loop.ts`
  * describes how replicas share the rows, sleep and recover.
  */
-import type { Service } from '../ports/service.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
 import { dueTimers, nextTimerDue, type DueTimer } from '../store/triggers/timers.ts';
-import type { Log, Meter } from '../telemetry/observe.ts';
 import type { TimerPort } from '../turns/ports.ts';
 import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
 import { errorLabel } from './refusal.ts';
 
 export interface TimerLoopOptions extends DueLoopOptions {
-  readonly database: StatementRunner;
   readonly timers: TimerPort;
-  readonly meter: Meter;
-  readonly log: Log;
 }
 
-export class TimerLoop implements Service {
-  readonly #loop: DueLoop<DueTimer>;
-
+export class TimerLoop extends DueLoop<DueTimer> {
   constructor(options: TimerLoopOptions) {
     const { database, timers, meter, log } = options;
-    this.#loop = new DueLoop<DueTimer>(
+    super(
       {
         take: (away, count) => takeBeside((limit) => dueTimers(database, limit), keyOf, away, count),
         next: () => nextTimerDue(database),
@@ -35,26 +27,10 @@ export class TimerLoop implements Service {
         failed: ({ instanceId, waitId }, error) => {
           log.error('timer.fire-failed', { instanceId, waitId, cause: errorLabel(error) });
         },
-        passFailed: (error, failures, retryInMs) => {
-          meter.add('sutra_clock_failures_total', 1, { of: 'timers' });
-          log.error('timer.pass-failed', { failures, retryInMs, cause: errorLabel(error) });
-        },
+        passFailure: { of: 'timers', event: 'timer.pass-failed' },
       },
       options,
     );
-  }
-
-  start(): Promise<void> {
-    return this.#loop.start();
-  }
-
-  stop(): Promise<void> {
-    return this.#loop.stop();
-  }
-
-  /** After a commit that set timers: the earliest of them, by the database's clock. */
-  noticeTimer(dueAtMs: number): void {
-    this.#loop.noticeDue(dueAtMs);
   }
 }
 

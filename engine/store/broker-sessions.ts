@@ -1,5 +1,5 @@
-import type { StatementRunner } from '../ports/statement-runner.ts';
 /** Locks on the sessions of a broker that only one client may use at a time. */
+import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Statement } from './driver/database.ts';
 
 /** After the crash of a replica, its sessions stay locked for this long. */

@@ -145,8 +145,8 @@ for (const target of testDatabases()) {
       await runner.signal.until(() => runner.count('next_timer_due') === 1);
       const sinceMs = (await nextTimerDue(database)).nowMs - nowMs;
       const [row] = await setTimers(1, sinceMs + 300);
-      clock.noticeTimer(row?.dueAtMs ?? 0);
-      clock.noticeTimer(nowMs + 5_000_000);
+      clock.noticeDue(row?.dueAtMs ?? 0);
+      clock.noticeDue(nowMs + 5_000_000);
       await port.signal.until(() => port.fired.length === 1);
       assert.ok((await nextTimerDue(database)).nowMs >= (row?.dueAtMs ?? 0));
       assert.ok(runner.count('due_timers') <= 4);
@@ -185,7 +185,7 @@ for (const target of testDatabases()) {
       await port.signal.until(() => tries === 1);
       const sinceMs = (await nextTimerDue(database)).nowMs - nowMs;
       const rows = await setTimers(3, sinceMs + 200);
-      clock.noticeTimer(rows[0]?.dueAtMs ?? 0);
+      clock.noticeDue(rows[0]?.dueAtMs ?? 0);
       await port.signal.until(() => port.fired.length === 3);
       assert.ok(tries <= 2, String(tries));
       assert.equal((await timersExist(database, broken === undefined ? [] : [broken])).length, 1);
@@ -212,7 +212,7 @@ for (const target of testDatabases()) {
       const startedAt = performance.now();
       await clock.start();
       await runner.signal.until(() => {
-        for (let index = 0; index < 200; index += 1) clock.noticeTimer(nowMs);
+        for (let index = 0; index < 200; index += 1) clock.noticeDue(nowMs);
         return runner.names.length >= 3;
       });
       assert.ok(performance.now() - startedAt >= 140);
@@ -238,13 +238,13 @@ for (const target of testDatabases()) {
       await clock.start();
       await Promise.all([clock.stop(), clock.stop()]);
       const statements = runner.names.length;
-      clock.noticeTimer(0);
+      clock.noticeDue(0);
       await new Promise((resolve) => {
         setImmediate(resolve);
       });
       assert.equal(runner.names.length, statements);
       const unstarted = clockOver().clock;
-      unstarted.noticeTimer(0);
+      unstarted.noticeDue(0);
       await unstarted.stop();
     });
   });

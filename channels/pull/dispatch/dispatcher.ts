@@ -24,6 +24,7 @@
  * D9 A queue whose service is closed (`service-gates.ts`) wakes nobody until it may have opened.
  */
 import { setImmediate } from 'node:timers';
+import { asError } from '../../../base/as-error.ts';
 import { growingDelayMs } from '../../../base/backoff.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
@@ -290,7 +291,7 @@ export class TaskDispatcher implements Service {
       this.parked(await releaseLocks(this.#options.database, locks));
       this.#options.meter.add('sutra_fetch_released_total', tasks.length);
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = asError(error).message;
       this.#options.log.warn('fetch-desk.release-failed', { tasks: tasks.length, error: message });
     }
   }
@@ -367,7 +368,7 @@ export class TaskDispatcher implements Service {
     this.#working ??= new Promise<void>((resolve) => setImmediate(resolve))
       .then(() => this.#claimAll())
       .catch((error: unknown) => {
-        const message = error instanceof Error ? error.message : String(error);
+        const message = asError(error).message;
         this.#options.log.error('fetch-desk.failed', { error: message });
       })
       .finally(() => {

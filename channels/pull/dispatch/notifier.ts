@@ -11,6 +11,7 @@
  * B5 An entry is `[channel, count]` or `[channel, count, partition]`. Release 0.1.0 sends the first and ignores the partition.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
+import { asError } from '../../../base/as-error.ts';
 import type { Service } from '../../../engine/ports/service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
@@ -91,7 +92,7 @@ export class TaskNotifier implements Service {
     try {
       await database.notify(NOTIFY_CHANNEL, `${this.#ownBeginning}${JSON.stringify(counts)}}`);
     } catch (error) {
-      log.warn('doorbell.unsent', { error: error instanceof Error ? error.message : String(error) });
+      log.warn('doorbell.unsent', { error: asError(error).message });
     }
     this.#sending = null;
     if (!this.#isOn) {

@@ -9,6 +9,7 @@
  */
 import { performance } from 'node:perf_hooks';
 import { clearTimeout, setTimeout } from 'node:timers';
+import { asError } from '../../../base/as-error.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 
 export const TICK_MS = 1_000;
@@ -97,7 +98,7 @@ export class WakeTimer {
     } catch (error) {
       this.#failures += 1;
       if (this.#failures === 1) {
-        const message = error instanceof Error ? error.message : String(error);
+        const message = asError(error).message;
         this.#options.log.warn('fetch-desk.look-failed', { error: message });
       }
     }

@@ -5,8 +5,9 @@
  * P2 A fetch that is still waiting counts as a contact at every write, however long it waits.
  * P3 Only monitoring depends on this. A failed write is logged, and the next contact repairs it.
  */
-import { clearTimeout, setTimeout } from 'node:timers';
+import { asError } from '../../../base/as-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { Poll } from '../../../base/poll.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import { theOnly } from '../../../engine/ports/scope.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
@@ -37,11 +38,14 @@ export class Presence {
   readonly #database: Database;
   readonly #log: Log;
   readonly #byWorker = new Map<string, Contact[]>();
-  #timer: NodeJS.Timeout | null = null;
+  readonly #poll = new Poll(
+    WRITE_INTERVAL_MS,
+    () => this.#write(),
+    () => this.#byWorker.size > 0,
+  );
   #writing: Promise<void> = Promise.resolve();
   #hasNews = false;
   #forgottenAt = performance.now();
-  #isStopped = false;
 
   constructor(database: Database, log: Log) {
     this.#database = database;
@@ -58,7 +62,7 @@ export class Presence {
       contact = { demand, slots: 0, openCount: 0, isStreaming: false };
       contacts.push(contact);
       this.#hasNews = true;
-      this.#arm();
+      this.#poll.resume();
     }
     contact.slots = Math.max(contact.slots, demand.maxTasks);
     contact.openCount += 1;
@@ -75,19 +79,8 @@ export class Presence {
   }
 
   async stop(): Promise<void> {
-    this.#isStopped = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
+    await this.#poll.stop();
     await this.#writing;
-  }
-
-  #arm(): void {
-    if (this.#isStopped) return;
-    this.#timer ??= setTimeout(() => {
-      void this.#write().then(() => {
-        this.#timer = null;
-        if (this.#byWorker.size > 0) this.#arm();
-      });
-    }, WRITE_INTERVAL_MS).unref();
   }
 
   #write(): Promise<void> {
@@ -101,9 +94,7 @@ export class Presence {
         await forgetPollers(this.#database);
       })
       .catch((error: unknown) => {
-        this.#log.warn('presence.unwritten', {
-          error: error instanceof Error ? error.message : String(error),
-        });
+        this.#log.warn('presence.unwritten', { error: asError(error).message });
       });
     return this.#writing;
   }

@@ -1,10 +1,11 @@
-import type { ServiceGate } from '../../../engine/ports/transport.ts';
 /**
  * Records how attempts ended, for the circuits of their services. This happens after the attempt's own commit, so no turn
  * waits for a service's row. An outcome that a crash loses only delays the circuit.
  *
  * C1 The outcomes of one service are recorded in the order of their arrival, with one statement for each run of equal ones.
  */
+import { asError } from '../../../base/as-error.ts';
+import type { ServiceGate } from '../../../engine/ports/transport.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { recordOutcomes } from '../../../engine/store/services/gates.ts';
 import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
@@ -58,7 +59,7 @@ export class Circuits {
         log.warn('service.circuit-opened', { tenant, module, service, failures: circuit.failures });
       }
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
+      const message = asError(error).message;
       log.warn('service.outcomes-lost', {
         tenant,
         module,

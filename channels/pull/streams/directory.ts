@@ -6,6 +6,7 @@
  * Y3 Only sticky routing and queries depend on rows and hints. A failed write is logged, and the next one repairs it.
  */
 import { clearInterval, setInterval } from 'node:timers';
+import { asError } from '../../../base/as-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import {
@@ -100,9 +101,7 @@ export class StreamDirectory {
 
   /** For a failure that only delays something. */
   warn(error: unknown): void {
-    this.#log.warn('streams.statement-failed', {
-      error: error instanceof Error ? error.message : String(error),
-    });
+    this.#log.warn('streams.statement-failed', { error: asError(error).message });
   }
 
   async stop(): Promise<void> {

@@ -3,7 +3,7 @@
  * replica, and a notification from each of those commits would slow down installations that use no stream.
  * A task that is done within `MIN_AGE_MS` costs nothing.
  */
-import { clearTimeout, setTimeout } from 'node:timers';
+import { Poll } from '../../../base/poll.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { findEndedLocks } from '../../../engine/store/streams/locks.ts';
 import { explainTasks } from '../../../engine/tasks/known-tasks.ts';
@@ -21,39 +21,26 @@ interface Watched extends StreamLock {
 
 export class LockWatch {
   readonly #database: Database;
-  readonly #warn: (error: unknown) => void;
   readonly #streams = new Set<Stream>();
-  #timer: NodeJS.Timeout | null = null;
-  #checking: Promise<void> = Promise.resolve();
-  #isStopped = false;
+  readonly #poll: Poll;
 
   constructor(database: Database, warn: (error: unknown) => void) {
     this.#database = database;
-    this.#warn = warn;
+    this.#poll = new Poll(
+      INTERVAL_MS,
+      () => this.#check().catch(warn),
+      () => this.#streams.size > 0,
+    );
   }
 
   /** Until it holds no lock. */
   watch(stream: Stream): void {
     this.#streams.add(stream);
-    this.#arm();
+    this.#poll.resume();
   }
 
-  async stop(): Promise<void> {
-    this.#isStopped = true;
-    if (this.#timer !== null) clearTimeout(this.#timer);
-    await this.#checking;
-  }
-
-  #arm(): void {
-    if (this.#isStopped || this.#streams.size === 0) return;
-    this.#timer ??= setTimeout(() => {
-      this.#checking = this.#check()
-        .catch(this.#warn)
-        .then(() => {
-          this.#timer = null;
-          this.#arm();
-        });
-    }, INTERVAL_MS).unref();
+  stop(): Promise<void> {
+    return this.#poll.stop();
   }
 
   async #check(): Promise<void> {

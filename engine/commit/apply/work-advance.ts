@@ -1,9 +1,3 @@
-import { EngineError } from '../../../base/engine-error.ts';
-import { heapLimits } from '../../../base/heap-limits.ts';
-import type { CostLimits } from '../../../definitions/feel.ts';
-import { advance } from '../../core/advance.ts';
-import type { AdvanceResult } from '../../core/state/effect.ts';
-import type { AdvanceContext, RecordReader, Stimulus } from '../../core/state/stimulus.ts';
 /**
  * Runs `advance` on one instance of a batch, with the parts and records that the turn needs.
  *
@@ -11,6 +5,12 @@ import type { AdvanceContext, RecordReader, Stimulus } from '../../core/state/st
  * D2 If it asks for a row that was not read, the row is added to the batch's needs and the answer is `busy`. No caller
  *    sees that answer, because the batch is applied again.
  */
+import { EngineError } from '../../../base/engine-error.ts';
+import { heapLimits } from '../../../base/heap-limits.ts';
+import type { CostLimits } from '../../../definitions/feel.ts';
+import { advance } from '../../core/advance.ts';
+import type { AdvanceResult } from '../../core/state/effect.ts';
+import type { AdvanceContext, RecordReader, Stimulus } from '../../core/state/stimulus.ts';
 import { isOfNewerRelease } from '../../deployments/stored-edition.ts';
 import type { RecordRequest } from '../../store/instances/data-records.ts';
 import type { PartChoice } from '../../turns/instance-parts.ts';

@@ -1,4 +1,3 @@
-import { isUnder } from '../../../definitions/channels/bind.ts';
 /**
  * Makes the HTTP request of a connector from a step's input. It is made once, in the turn, so every attempt to deliver it
  * sends the same bytes, and a value that cannot be sent fails the element, where an operator can correct it.
@@ -6,6 +5,7 @@ import { isUnder } from '../../../definitions/channels/bind.ts';
  * Q1 A value stays a value. It cannot add a path segment, a parameter or a header, or change the host.
  * Q2 A failure names the part of the request, never its value.
  */
+import { isUnder } from '../../../definitions/channels/bind.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import {
   HTTP_METHODS,

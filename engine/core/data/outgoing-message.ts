@@ -1,3 +1,7 @@
+/**
+ * Gives a message the form that its channel and content type ask for. This happens in the turn, so that a value which has
+ * no such form fails its element and not the commit.
+ */
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import { FormatError } from '../../../definitions/formats/format-error.ts';
 import { formatOf } from '../../../definitions/formats/media-format.ts';
@@ -7,10 +11,6 @@ import { writeXmlValue } from '../../../definitions/formats/xml-value.ts';
 import type { ChannelDefinition, CloudEventDefinition } from '../../../definitions/model/package-model.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
-/**
- * Gives a message the form that its channel and content type ask for. This happens in the turn, so that a value which has
- * no such form fails its element and not the commit.
- */
 import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { computeOver, connectorRequest, type OutgoingMessage } from './connector-request.ts';

@@ -12,6 +12,7 @@
  * K6 A session names the keys of the cipher that sealed the values which it is sent, even if the cipher has changed since.
  */
 import type { Knex } from 'knex';
+import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
 import type { Log } from '../../telemetry/observe.ts';
@@ -274,7 +275,7 @@ export class KnexDatabase implements Database {
     else
       log.warn('database.unreachable', {
         kind,
-        cause: cause instanceof Error ? cause.message : String(cause),
+        cause: asError(cause).message,
       });
   }
 }

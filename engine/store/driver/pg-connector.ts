@@ -11,6 +11,7 @@
  */
 import type { ConnectionOptions } from 'node:tls';
 import pg from 'pg';
+import { asError } from '../../../base/as-error.ts';
 import type { DatabaseHost } from '../../../base/database-url.ts';
 import { codeOf, outageError } from './connection-errors.ts';
 import { resultTypes } from './database-values.ts';
@@ -284,7 +285,7 @@ function reasonOf(error: unknown): string {
   // A name with several addresses fails with an AggregateError, which has no message.
   if (code === 'ECONNREFUSED') return 'connection refused (ECONNREFUSED)';
   if (error instanceof AggregateError) return error.errors.map(reasonOf).join(', ');
-  const message = error instanceof Error ? error.message : String(error);
+  const message = asError(error).message;
   if (message.includes('password must be a')) return 'the server asks for a password, and none was given';
   return code === '' || message.includes(code) ? message : `${message} (${code})`;
 }

@@ -252,7 +252,7 @@ async function usable<Value>(directory: string, attempt: Promise<Value>): Promis
   } catch (error) {
     if (error instanceof EngineError) throw error;
     const code: StoreCode = 'SUTRA.STORE.DIRECTORY_UNUSABLE';
-    const why = error instanceof Error ? error.message : String(error);
+    const why = asError(error).message;
     throw new EngineError(code, `the embedded database in ${directory} cannot be opened: ${why}`, {
       attributes: { directory },
       cause: error,

@@ -9,6 +9,7 @@ import { existsSync } from 'node:fs';
 import { readFile, rename, rm } from 'node:fs/promises';
 import { parentPort, workerData } from 'node:worker_threads';
 import { PGlite } from '@electric-sql/pglite';
+import { asError } from '../../../base/as-error.ts';
 import type { EmbeddedWorkerData, FromWorker, ToWorker } from './protocol.ts';
 
 if (parentPort === null) throw new TypeError('embedded-worker runs in a worker thread');
@@ -106,6 +107,6 @@ async function serve(): Promise<void> {
 }
 
 serve().catch((error: unknown) => {
-  say({ kind: 'failed', message: error instanceof Error ? error.message : String(error) });
+  say({ kind: 'failed', message: asError(error).message });
   port.close();
 });

@@ -7,6 +7,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
+import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
@@ -135,5 +136,5 @@ function invalid(message: string): EngineError {
 }
 
 function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  return asError(error).message;
 }

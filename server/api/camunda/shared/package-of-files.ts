@@ -1,9 +1,3 @@
-import { createHash } from 'node:crypto';
-import { EngineError } from '../../../../base/engine-error.ts';
-import { quoteText } from '../../../../base/quote-text.ts';
-import { runInSlices } from '../../../../base/steps.ts';
-import type { Settings } from '../../../../config/settings.ts';
-import type { TranslateOptions } from '../../../../definitions/dialects/translate.ts';
 /**
  * Builds a package from the files of an upload. Camunda deploys files, but our deployment is a package with an identity.
  *
@@ -14,6 +8,12 @@ import type { TranslateOptions } from '../../../../definitions/dialects/translat
  * U3 A file that no package can use is left out with a note, or refused if leaving it out would change what runs.
  * U4 Of the package options that the operator allows, an upload gets the fewest with which it compiles.
  */
+import { createHash } from 'node:crypto';
+import { EngineError } from '../../../../base/engine-error.ts';
+import { quoteText } from '../../../../base/quote-text.ts';
+import { runInSlices } from '../../../../base/steps.ts';
+import type { Settings } from '../../../../config/settings.ts';
+import type { TranslateOptions } from '../../../../definitions/dialects/translate.ts';
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { parseForm } from '../../../../definitions/forms/parse-form.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';

@@ -1,5 +1,5 @@
-import { hasBehaviour } from '../../../../definitions/edition.ts';
 /** Process and decision definitions as Camunda shows them. */
+import { hasBehaviour } from '../../../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';

@@ -8,6 +8,7 @@
 import type { Socket } from 'node:net';
 import { clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } from 'node:timers';
 import type { WebSocket } from 'ws';
+import { asError } from '../../../../base/as-error.ts';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import { streamError } from '../../../../channels/pull/streams/codes.ts';
@@ -296,6 +297,6 @@ function outcomeOf(type: 'query-result' | 'query-failure', body: Buffer): QueryO
     frames.readJson(body);
     return { kind: 'result', text: new TextDecoder().decode(body) };
   } catch (error) {
-    return { kind: 'failure', text: error instanceof Error ? error.message : String(error) };
+    return { kind: 'failure', text: asError(error).message };
   }
 }
