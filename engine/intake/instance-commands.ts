@@ -1,11 +1,10 @@
 /**
- * Commands to one instance, each a turn. All resolve once committed, with what the instance became.
+ * Commands to one instance, each a turn. `Stimulus` says what each does. All resolve once committed, with what the instance became.
  * @throws EngineError SUTRA.INSTANCE.NOT_FOUND, SUTRA.INTAKE.INSTANCE_BUSY, or the core's refusal, from each.
  */
 import { EngineError } from '../../base/engine-error.ts';
-import type { Context } from '../../definitions/values/value.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
-import type { Move, Stimulus, UserTaskStimulus } from '../core/state/stimulus.ts';
+import type { Stimulus, UserTaskStimulus } from '../core/state/stimulus.ts';
 import { busyError, instanceTarget } from '../turns/turn-answers.ts';
 import { previewOf, type DryTurn, type TurnPreview } from '../turns/turn-preview.ts';
 import type { InstanceAfterTurn, SubmitTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
@@ -25,22 +24,14 @@ export class InstanceCommands {
     return new InstanceCommands(this.#submit, actor);
   }
 
-  cancel(instanceId: string, reason: string): Promise<InstanceAfterTurn> {
-    return this.#command(instanceId, { kind: 'cancel', reason }, reason);
-  }
-
-  /** Stops the instance permanently, and ends the locks of its tasks. @throws EngineError SUTRA.CORE.BLOCKED if it is already */
-  block(instanceId: string, reason: string, actor: string | null): Promise<InstanceAfterTurn> {
-    return this.#command(instanceId, { kind: 'block', reason, actor }, reason);
-  }
-
-  /** Runs the failed elements of a failed instance again. */
-  retry(instanceId: string, reason: string | null = null): Promise<InstanceAfterTurn> {
-    return this.#command(instanceId, { kind: 'retry' }, reason);
-  }
-
-  completeUserTask(instanceId: string, tokenId: number, variables: Context): Promise<InstanceAfterTurn> {
-    return this.#command(instanceId, { kind: 'completeUserTask', tokenId, variables });
+  /** @param reason why, for the history */
+  async run(
+    instanceId: string,
+    stimulus: CommandStimulus,
+    reason: string | null = null,
+  ): Promise<InstanceAfterTurn> {
+    const cause = commandCause({ command: stimulus.kind, reason }, this.#actor);
+    return appliedTo(instanceId, await this.#turn(instanceId, stimulus, { cause }));
   }
 
   /** The core writes the history of these, with the user's name. */
@@ -53,63 +44,6 @@ export class InstanceCommands {
     return (await this.#dryTurn(instanceId, { kind: 'describeUserTasks' })).after;
   }
 
-  /** Starts an activity of the ad hoc sub-process at which the token waits. */
-  launchActivity(
-    instanceId: string,
-    tokenId: number,
-    activityId: string,
-    variables: Context,
-  ): Promise<InstanceAfterTurn> {
-    return this.#command(instanceId, { kind: 'launchActivity', tokenId, activityId, variables });
-  }
-
-  completeAdHoc(instanceId: string, tokenId: number): Promise<InstanceAfterTurn> {
-    return this.#command(instanceId, { kind: 'completeAdHoc', tokenId });
-  }
-
-  /** Writes variables as seen from the token; null: from the process itself. */
-  setVariables(
-    instanceId: string,
-    tokenId: number | null,
-    variables: Context,
-    reason: string | null = null,
-  ): Promise<InstanceAfterTurn> {
-    return this.#command(instanceId, { kind: 'setVariables', tokenId, variables }, reason);
-  }
-
-  /** All moves or none. `variables` are written first, as seen from the process itself. */
-  move(
-    instanceId: string,
-    moves: readonly Move[],
-    variables: Context,
-    reason: string | null = null,
-  ): Promise<InstanceAfterTurn> {
-    return this.#command(instanceId, { kind: 'move', moves, variables }, reason);
-  }
-
-  /** What `move` would do now. Nothing is written. */
-  previewMove(instanceId: string, moves: readonly Move[], variables: Context): Promise<TurnPreview> {
-    return this.preview(instanceId, { kind: 'move', moves, variables });
-  }
-
-  /**
-   * Lets the instance go on with another deployment of its module. `elements`: old ids to new ones.
-   * @throws EngineError SUTRA.DEPLOYMENT.TARGET_INVALID, or SUTRA.CORE.MIGRATION_REFUSED with all reasons
-   */
-  migrate(
-    instanceId: string,
-    deploymentId: string,
-    elements: ElementMap,
-    reason: string | null = null,
-  ): Promise<InstanceAfterTurn> {
-    return this.#command(instanceId, { kind: 'migrate', deploymentId, elements }, reason);
-  }
-
-  /** What `migrate` would do now. Nothing is written. */
-  previewMigration(instanceId: string, deploymentId: string, elements: ElementMap): Promise<TurnPreview> {
-    return this.preview(instanceId, { kind: 'migrate', deploymentId, elements });
-  }
-
   /** What the command would do now. Nothing is written. */
   async preview(instanceId: string, stimulus: CommandStimulus): Promise<TurnPreview> {
     return previewOf(await this.#dryTurn(instanceId, stimulus));
@@ -119,16 +53,6 @@ export class InstanceCommands {
     const answer = await this.#turn(instanceId, stimulus, { isDry: true });
     if (answer.kind === 'previewed') return answer.turn;
     throw refusedAs(instanceId, answer);
-  }
-
-  /** @param reason why, for the history */
-  async #command(
-    instanceId: string,
-    stimulus: CommandStimulus,
-    reason: string | null = null,
-  ): Promise<InstanceAfterTurn> {
-    const cause = commandCause({ command: stimulus.kind, reason }, this.#actor);
-    return appliedTo(instanceId, await this.#turn(instanceId, stimulus, { cause }));
   }
 
   #turn(
@@ -148,7 +72,6 @@ export class InstanceCommands {
 }
 
 export type CommandStimulus = Exclude<Stimulus, { kind: 'start' }>;
-type ElementMap = Readonly<Record<string, string>>;
 
 function appliedTo(instanceId: string, answer: TurnAnswer): InstanceAfterTurn {
   const after = answer.kind === 'applied' ? answer.instances[0] : undefined;

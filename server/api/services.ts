@@ -14,14 +14,12 @@ import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { ServicePolicy } from '../../definitions/model/service-policy.ts';
 import type { Context, Value } from '../../definitions/values/value.ts';
-import type { Snapshot } from '../../engine/core/state/snapshot.ts';
-import type { Move, UserTaskStimulus } from '../../engine/core/state/stimulus.ts';
 import type { Deployed } from '../../engine/deployments/deployer.ts';
 import type { LiveDeployment } from '../../engine/deployments/routing.ts';
 import type { ProcessRequest } from '../../engine/deployments/start-points.ts';
 import type { Actor } from '../../engine/intake/command-cause.ts';
 import type { LetterCorrection, ReplayedLetter } from '../../engine/intake/dead-letters.ts';
-import type { CommandStimulus } from '../../engine/intake/instance-commands.ts';
+import { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { Requester, StartedByConditions, StartedProcess } from '../../engine/intake/process-starts.ts';
 import type { ThrownFromOutside } from '../../engine/intake/throw-signal.ts';
@@ -32,63 +30,11 @@ import type { RunChannels } from '../../engine/runs/run-channels.ts';
 import type { Runs } from '../../engine/runs/runs.ts';
 import type { Succession } from '../../engine/store/deployments.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
+import type { RepairedDelivery } from '../../engine/store/outbox/repair.ts';
 import type { Metrics } from '../../engine/telemetry/metrics.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
-import type { TurnPreview } from '../../engine/turns/turn-preview.ts';
 import type { Identity } from './identity/identity.ts';
 import type { ServiceReading } from './views/service-view.ts';
-
-/** Commands to one instance, each a turn, resolved once committed. @throws SUTRA.INSTANCE.NOT_FOUND, refusals. */
-export interface InstanceCommands {
-  /** The same commands, with this actor in the history. Routes pass their caller's principal. */
-  by(actor: Actor): InstanceCommands;
-  cancel(instanceId: string, reason: string): Promise<CommandOutcome>;
-  /** @throws SUTRA.CORE.BLOCKED if it is blocked already */
-  block(instanceId: string, reason: string, actor: string | null): Promise<CommandOutcome>;
-  /** `reason`: why, for the history; also of those below. */
-  retry(instanceId: string, reason: string | null): Promise<CommandOutcome>;
-  completeUserTask(instanceId: string, tokenId: number, variables: Context): Promise<CommandOutcome>;
-  onUserTask(instanceId: string, stimulus: UserTaskStimulus): Promise<CommandOutcome>;
-  withUserTasksDescribed(instanceId: string): Promise<Snapshot>;
-  launchActivity(
-    instanceId: string,
-    tokenId: number,
-    activityId: string,
-    variables: Context,
-  ): Promise<CommandOutcome>;
-  completeAdHoc(instanceId: string, tokenId: number): Promise<CommandOutcome>;
-  /** Null: as seen from the process itself. */
-  setVariables(
-    instanceId: string,
-    tokenId: number | null,
-    variables: Context,
-    reason: string | null,
-  ): Promise<CommandOutcome>;
-  /** All moves or none. `variables` are written first, as seen from the process itself. */
-  move(
-    instanceId: string,
-    moves: readonly Move[],
-    variables: Context,
-    reason: string | null,
-  ): Promise<CommandOutcome>;
-  /** What a command would do now. */
-  preview(instanceId: string, command: CommandStimulus): Promise<TurnPreview>;
-  /** What `move` would do now. */
-  previewMove(instanceId: string, moves: readonly Move[], variables: Context): Promise<TurnPreview>;
-  /** `elements`: ids of the old model to those of the new one. @throws SUTRA.DEPLOYMENT.TARGET_INVALID */
-  migrate(
-    instanceId: string,
-    deploymentId: string,
-    elements: Readonly<Record<string, string>>,
-    reason: string | null,
-  ): Promise<CommandOutcome>;
-  /** What `migrate` would do now. */
-  previewMigration(
-    instanceId: string,
-    deploymentId: string,
-    elements: Readonly<Record<string, string>>,
-  ): Promise<TurnPreview>;
-}
 
 /**
  * Starts that no channel brings, and signals. `idempotencyKey` null: the same again is done again. A null tenant
@@ -119,12 +65,6 @@ export interface StartCommands {
   ): Promise<ThrownFromOutside>;
 }
 
-export interface CommandOutcome {
-  readonly instanceId: string;
-  /** After the commit. */
-  readonly status: 'running' | 'completed' | 'terminated' | 'failed';
-}
-
 export interface DeploymentCommands {
   /** `folderName` gives the identity when `package.yaml` does not. The same bytes twice are a no-op. */
   deploy(
@@ -151,13 +91,6 @@ export interface DeliveryCommands {
   requeue(deliveryId: string): Promise<RepairedDelivery>;
   /** Removes it permanently. An instance that waits for the answer goes on waiting. */
   discard(deliveryId: string): Promise<RepairedDelivery>;
-}
-
-export interface RepairedDelivery {
-  readonly id: string;
-  readonly transport: string;
-  readonly channel: string;
-  readonly instanceId: string;
 }
 
 /** What a person does about dead letters. @throws SUTRA.DEAD_LETTER.NOT_FOUND. */
@@ -200,7 +133,7 @@ export interface Services {
   readonly streams: Streams;
   readonly presence: Pick<Presence, 'catchUp'>;
   readonly backlog: Pick<Backlog, 'read' | 'openEnded' | 'beforeScrape'>;
-  readonly instances: InstanceCommands;
+  readonly instances: Pick<InstanceCommands, keyof InstanceCommands>;
   readonly runs: Runs;
   readonly runChannels: RunChannels;
   readonly replays: Replays;

@@ -180,7 +180,11 @@ export class ScenarioRun {
     }
     return this.#attempt(step, `the completion of ${step.element}`, async () => {
       const { commands } = this.#engine.intake;
-      await commands.completeUserTask(task.instanceId, task.tokenId, step.variables);
+      await commands.run(task.instanceId, {
+        kind: 'completeUserTask',
+        tokenId: task.tokenId,
+        variables: step.variables,
+      });
     });
   }
 

@@ -88,17 +88,8 @@ export const noInstanceCommands: Services['instances'] = {
   by() {
     return this;
   },
-  cancel: () => Promise.reject(unexpected('cancel')),
-  retry: () => Promise.reject(unexpected('retry')),
-  completeUserTask: () => Promise.reject(unexpected('completeUserTask')),
-  launchActivity: () => Promise.reject(unexpected('launchActivity')),
-  completeAdHoc: () => Promise.reject(unexpected('completeAdHoc')),
-  setVariables: () => Promise.reject(unexpected('setVariables')),
-  move: () => Promise.reject(unexpected('move')),
+  run: (_, { kind }) => Promise.reject(unexpected(kind)),
   preview: () => Promise.reject(unexpected('preview')),
-  previewMove: () => Promise.reject(unexpected('previewMove')),
-  migrate: () => Promise.reject(unexpected('migrate')),
-  previewMigration: () => Promise.reject(unexpected('previewMigration')),
 };
 
 export const noTasks = { tasks: [], release: () => Promise.resolve() };

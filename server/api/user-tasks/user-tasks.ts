@@ -24,9 +24,10 @@ import {
   type UserTaskPageRequest,
   type UserTaskRow,
 } from '../../../engine/store/queries/user-tasks.ts';
+import type { InstanceAfterTurn } from '../../../engine/turns/turn.ts';
 import type { Caller } from '../http/access.ts';
 import type { Grant } from '../http/grants.ts';
-import type { CommandOutcome, Services } from '../services.ts';
+import type { Services } from '../services.ts';
 import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
 
 export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances'>;
@@ -99,7 +100,7 @@ export class UserTasks {
   async complete(
     id: string,
     { variables, notes, user = null, isFormOptional = false }: Completion,
-  ): Promise<CommandOutcome> {
+  ): Promise<InstanceAfterTurn> {
     const task = await this.#findToChange(id, user);
     const isChecked = !(isFormOptional && this.#holds('instances:write', task));
     const written = isChecked ? checked(await this.read(task), variables) : variables;
@@ -156,7 +157,7 @@ export class UserTasks {
     return { ...task, assignee };
   }
 
-  async #send(task: UserTaskRow, stimulus: UserTaskStimulus): Promise<CommandOutcome> {
+  async #send(task: UserTaskRow, stimulus: UserTaskStimulus): Promise<InstanceAfterTurn> {
     try {
       return await this.#services.instances.onUserTask(task.instanceId, stimulus);
     } catch (error) {

@@ -44,9 +44,8 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
       },
       instances: {
         ...noInstanceCommands,
-        cancel: (instanceId) => Promise.resolve({ instanceId, status: 'terminated' }),
-        retry: (instanceId) => Promise.resolve({ instanceId, status: 'running' }),
-        completeUserTask: (instanceId) => Promise.resolve({ instanceId, status: 'running' }),
+        run: (instanceId, { kind }) =>
+          Promise.resolve({ instanceId, status: kind === 'cancel' ? 'terminated' : 'running' }),
       },
     });
   });
@@ -447,7 +446,7 @@ describe('the HTTP server refuses bad requests with a problem document', () => {
     const odd = await startTestServer({
       instances: {
         ...noInstanceCommands,
-        cancel: () => Promise.reject(new EngineError('SUTRA.NO.SUCH_CODE', 'secret detail')),
+        run: () => Promise.reject(new EngineError('SUTRA.NO.SUCH_CODE', 'secret detail')),
       },
     });
     try {

@@ -93,14 +93,18 @@ for (const target of testDatabases()) {
         },
         instances: {
           ...noInstanceCommands,
-          cancel: (id) =>
-            id === instanceId(1)
-              ? Promise.resolve({ instanceId: id, status: 'terminated' })
-              : Promise.reject(new EngineError('SUTRA.INSTANCE.NOT_FOUND', 'there is none')),
-          completeUserTask: (id, tokenId, variables) =>
-            tokenId === 4 && variables['approved'] === true
+          run: (id, command) => {
+            if (command.kind === 'cancel') {
+              return id === instanceId(1)
+                ? Promise.resolve({ instanceId: id, status: 'terminated' })
+                : Promise.reject(new EngineError('SUTRA.INSTANCE.NOT_FOUND', 'there is none'));
+            }
+            return command.kind === 'completeUserTask' &&
+              command.tokenId === 4 &&
+              command.variables['approved'] === true
               ? Promise.resolve({ instanceId: id, status: 'running' })
-              : Promise.reject(new Error(`${String(tokenId)} ${JSON.stringify(variables)}`)),
+              : Promise.reject(new Error(JSON.stringify(command)));
+          },
         },
       });
       await seedDeployment(database, { number: 1, state: 'active' });

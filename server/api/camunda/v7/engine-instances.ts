@@ -275,7 +275,8 @@ async function remove(
 ): Promise<Answer> {
   try {
     const { summary } = await requireLive(services, id, 'Process instance', scope);
-    await services.instances.by(caller.principal).cancel(summary.id, 'deleted by a client of Camunda 7');
+    const reason = 'deleted by a client of Camunda 7';
+    await services.instances.by(caller.principal).run(summary.id, { kind: 'cancel', reason }, reason);
   } catch (error) {
     const isGone = error instanceof EngineError && GONE.has(error.code);
     if (!isGone || fields.flag('failIfNotExists') !== false) throw error;

@@ -167,8 +167,9 @@ async function write(
   instanceId: string,
   variables: Context,
 ): Promise<Answer> {
+  const command = { kind: 'setVariables', tokenId: null, variables } as const;
   if (Object.keys(variables).length > 0)
-    await services.instances.by(caller.principal).setVariables(instanceId, null, variables, REASON);
+    await services.instances.by(caller.principal).run(instanceId, command, REASON);
   return noContent;
 }
 

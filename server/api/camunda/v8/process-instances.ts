@@ -57,8 +57,8 @@ async function cancelInstance(
   { caller, params, body }: CamundaCall<RequestBody>,
 ): Promise<Answer> {
   const reference = body.optionalReference('operationReference');
-  const mark = reference === null ? '' : `, operationReference ${reference}`;
-  await services.instances.by(caller.principal).cancel(instanceIdOf(params), `cancelled over /v2${mark}`);
+  const reason = `cancelled over /v2${reference === null ? '' : `, operationReference ${reference}`}`;
+  await services.instances.by(caller.principal).run(instanceIdOf(params), { kind: 'cancel', reason }, reason);
   return noContent;
 }
 

@@ -9,7 +9,7 @@ import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../res
 import { count, taskBody, taskId } from '../tasks/task-requests.ts';
 import { contractRoutes } from './contracts.ts';
 import { requireDeployment } from './deployments.ts';
-import { COMMAND_CODES, commandAnswer, previewAnswer } from './instances.ts';
+import { answerCommand, COMMAND_CODES } from './instances.ts';
 import { migrateRoute } from './migrate.ts';
 import { moveRoute } from './move.ts';
 
@@ -184,9 +184,6 @@ function retryRoute(deps: AdminDeps): RestRoute {
     answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.SUSPENDED'],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
-    handle: async ({ caller, params, body }) =>
-      body.dryRun
-        ? previewAnswer(await deps.instances.preview(params.id, { kind: 'retry' }))
-        : commandAnswer(await deps.instances.by(caller.principal).retry(params.id, body.reason)),
+    handle: (call) => answerCommand(deps.instances, call, { kind: 'retry' }, call.body),
   });
 }

@@ -96,7 +96,7 @@ function blockRoute({ database, instances }: Deps): RestRoute {
       const actor = caller.principal?.name ?? null;
       await mustRaiseFormat(database, 2, 'a policy block');
       try {
-        await instances.block(instanceId, body.reason, actor);
+        await instances.run(instanceId, { kind: 'block', reason: body.reason, actor }, body.reason);
       } catch (error) {
         const code = error instanceof EngineError ? error.code : null;
         if (code !== 'SUTRA.CORE.INSTANCE_ENDED' && code !== 'SUTRA.CORE.BLOCKED') throw error;

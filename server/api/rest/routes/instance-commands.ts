@@ -4,7 +4,7 @@ import type { Services } from '../../services.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';
 import { dryRun, object, reason, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
-import { COMMAND_CODES, commandAnswer, previewAnswer } from './instances.ts';
+import { answerCommand, COMMAND_CODES } from './instances.ts';
 
 type CommandDeps = Pick<Services, 'instances'>;
 
@@ -25,12 +25,10 @@ function launchRoute({ instances }: CommandDeps): RestRoute {
     body: jsonBody('LaunchActivityRequest', object({ variables: variables.default({}) }), OPTIONAL),
     answers: { 200: jsonDoc('Launched.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.ACTIVITY_NOT_LAUNCHABLE', 'SUTRA.CORE.AD_HOC_BUSY'],
-    handle: async ({ caller, params, body }) =>
-      commandAnswer(
-        await instances
-          .by(caller.principal)
-          .launchActivity(params.id, params.tokenId, params.elementId, body.variables),
-      ),
+    handle: (call) => {
+      const { tokenId, elementId: activityId } = call.params;
+      return answerCommand(instances, call, { kind: 'launchActivity', tokenId, activityId, ...call.body });
+    },
   });
 }
 
@@ -46,8 +44,7 @@ function completeAdHocRoute({ instances }: CommandDeps): RestRoute {
     params: tokenParams,
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.AD_HOC_BUSY'],
-    handle: async ({ caller, params }) =>
-      commandAnswer(await instances.by(caller.principal).completeAdHoc(params.id, params.tokenId)),
+    handle: (call) => answerCommand(instances, call, { kind: 'completeAdHoc', tokenId: call.params.tokenId }),
   });
 }
 
@@ -73,19 +70,9 @@ function variablesRoute({ instances }: CommandDeps): RestRoute {
     answers: { 200: jsonDoc('Written.', 'CommandAnswer') },
     codes: COMMAND_CODES,
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
-    handle: async ({ caller, params, body }) =>
-      body.dryRun
-        ? previewAnswer(
-            await instances.preview(params.id, {
-              kind: 'setVariables',
-              tokenId: body.tokenId,
-              variables: body.variables,
-            }),
-          )
-        : commandAnswer(
-            await instances
-              .by(caller.principal)
-              .setVariables(params.id, body.tokenId, body.variables, body.reason),
-          ),
+    handle: (call) => {
+      const { tokenId, variables } = call.body;
+      return answerCommand(instances, call, { kind: 'setVariables', tokenId, variables }, call.body);
+    },
   });
 }

@@ -2,6 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
+import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
 import { MAX_PART_ID } from '../../../../engine/store/instances/parts.ts';
 import {
   countInstanceParts,
@@ -15,9 +16,10 @@ import {
 import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
 import { wholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
-import type { TurnPreview } from '../../../../engine/turns/turn-preview.ts';
+import type { InstanceAfterTurn } from '../../../../engine/turns/turn.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
-import type { CommandOutcome, Services } from '../../services.ts';
+import type { Call } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
 import { snapshotView, summaryView } from '../../views/instance-view.ts';
 import { processesOf } from '../../views/sensitive-data.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
@@ -178,12 +180,15 @@ function cancelRoute(deps: InstanceDeps): RestRoute {
     answers: { 200: jsonDoc('Cancelled.', 'CommandAnswer') },
     codes: COMMAND_CODES,
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
-    handle: async ({ caller, params, body }) =>
-      body.dryRun
-        ? previewAnswer(await deps.instances.preview(params.id, { kind: 'cancel', reason: DEFAULT_REASON }))
-        : commandAnswer(
-            await deps.instances.by(caller.principal).cancel(params.id, body.reason ?? DEFAULT_REASON),
-          ),
+    handle: (call) => {
+      const why = call.body.reason ?? DEFAULT_REASON;
+      return answerCommand(
+        deps.instances,
+        call,
+        { kind: 'cancel', reason: why },
+        { ...call.body, reason: why },
+      );
+    },
   });
 }
 
@@ -199,10 +204,12 @@ function completeUserTaskRoute(deps: InstanceDeps): RestRoute {
     body: jsonBody('CompleteUserTaskRequest', object({ variables: variables.default({}) }), OPTIONAL),
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
     codes: COMMAND_CODES,
-    handle: async ({ caller, params, body }) =>
-      commandAnswer(
-        await deps.instances.by(caller.principal).completeUserTask(params.id, params.tokenId, body.variables),
-      ),
+    handle: (call) =>
+      answerCommand(deps.instances, call, {
+        kind: 'completeUserTask',
+        tokenId: call.params.tokenId,
+        ...call.body,
+      }),
   });
 }
 
@@ -219,10 +226,22 @@ export const COMMAND_CODES = [
   'SUTRA.INTAKE.TURN_FAILED',
 ] as const;
 
-export function previewAnswer({ instanceId, status, ...preview }: TurnPreview): Answer {
-  return jsonAnswer(200, { instanceId, status, isDryRun: true, preview });
+/** Runs the command, or in a dry run says what it would do. `more`: further fields of the answer. */
+export async function answerCommand(
+  instances: Services['instances'],
+  { caller, params: { id } }: Call<{ readonly id: string }>,
+  command: CommandStimulus,
+  options: { readonly reason?: string | null; readonly dryRun?: boolean } = {},
+  more: object = {},
+): Promise<Answer> {
+  if (options.dryRun === true) {
+    const { instanceId, status, ...preview } = await instances.preview(id, command);
+    return jsonAnswer(200, { instanceId, status, ...more, isDryRun: true, preview });
+  }
+  const { instanceId, status } = await instances.by(caller.principal).run(id, command, options.reason);
+  return jsonAnswer(200, { instanceId, status, ...more });
 }
 
-export function commandAnswer({ instanceId, status }: CommandOutcome): Answer {
+export function commandAnswer({ instanceId, status }: InstanceAfterTurn): Answer {
   return jsonAnswer(200, { instanceId, status });
 }

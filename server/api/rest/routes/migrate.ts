@@ -2,13 +2,12 @@
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import { isDeploymentId } from '../../../../engine/store/queries/deployments.ts';
-import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { jsonSchemaOf } from '../openapi.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { dryRun, object, reason, refuse, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
-import { COMMAND_CODES } from './instances.ts';
+import { answerCommand, COMMAND_CODES } from './instances.ts';
 
 /** As many as a large process has elements; a guess. */
 const MAX_MAPPED_ELEMENTS = 1_000;
@@ -62,17 +61,10 @@ export function migrateRoute({ instances }: Pick<Services, 'instances'>): RestRo
     },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.MIGRATION_REFUSED', 'SUTRA.DEPLOYMENT.TARGET_INVALID'],
     auditDetail: ({ body }) => ({ deploymentId: body.deploymentId, isDryRun: body.dryRun }),
-    handle: async ({ caller, params: { id }, body }) => {
-      const { deploymentId, elements } = body;
-      if (body.dryRun) {
-        const preview = await instances.previewMigration(id, deploymentId, elements);
-        const { instanceId, status, ...rest } = preview;
-        return jsonAnswer(200, { instanceId, status, deploymentId, isDryRun: true, preview: rest });
-      }
-      const { instanceId, status } = await instances
-        .by(caller.principal)
-        .migrate(id, deploymentId, elements, body.reason);
-      return jsonAnswer(200, { instanceId, status, deploymentId, isDryRun: false });
+    handle: (call) => {
+      const { deploymentId, elements } = call.body;
+      const command = { kind: 'migrate', deploymentId, elements } as const;
+      return answerCommand(instances, call, command, call.body, { deploymentId, isDryRun: false });
     },
   });
 }

@@ -1,11 +1,10 @@
 /** The route that moves tokens of an instance, or previews the move. */
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
-import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { dryRun, list, object, reason, text, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
-import { COMMAND_CODES, previewAnswer } from './instances.ts';
+import { answerCommand, COMMAND_CODES } from './instances.ts';
 
 /** Moves of one command: a guess at more than anybody writes by hand. */
 const MAX_MOVES = 100;
@@ -48,12 +47,11 @@ export function moveRoute({ instances }: Pick<Services, 'instances'>): RestRoute
       'SUTRA.CORE.MOVE_SCOPE_DIFFERS',
     ],
     auditDetail: ({ body }) => ({ moves: body.moves, isDryRun: body.dryRun }),
-    handle: async ({ caller, params: { id }, body }) => {
-      if (body.dryRun) return previewAnswer(await instances.previewMove(id, body.moves, body.variables));
-      const { instanceId, status } = await instances
-        .by(caller.principal)
-        .move(id, body.moves, body.variables, body.reason);
-      return jsonAnswer(200, { instanceId, status, isDryRun: false });
+    handle: (call) => {
+      const { moves, variables } = call.body;
+      return answerCommand(instances, call, { kind: 'move', moves, variables }, call.body, {
+        isDryRun: false,
+      });
     },
   });
 }
