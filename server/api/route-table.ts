@@ -4,7 +4,7 @@ import { camunda8Routes } from './camunda/v8/index.ts';
 import { consoleRoutes } from './console/console-routes.ts';
 import { hideSensitive } from './hide-sensitive.ts';
 import type { Route } from './http/route.ts';
-import type { RestRoute } from './rest/rest-route.ts';
+import { serve, type RestRoute, type ServedRoute } from './rest/rest-route.ts';
 import { adminRoutes } from './rest/routes/admin.ts';
 import { auditRoute } from './rest/routes/audit.ts';
 import { backlogRoute } from './rest/routes/backlog.ts';
@@ -52,39 +52,40 @@ export function routeTable(services: Services): readonly Route[] {
 }
 
 /** Our own API, in the order of `/openapi.json`. */
-export function restRoutes(services: Services): readonly RestRoute[] {
+export function restRoutes(services: Services): readonly ServedRoute[] {
+  const served = (route: RestRoute): ServedRoute => serve(route, services);
   const taskRoutes = [fetchRoute(services), ...outcomeRoutes(services), ...lockRoutes(services)];
   const routes: readonly RestRoute[] = [
     ...taskRoutes,
-    streamRoute(services, taskRoutes),
+    streamRoute(services, taskRoutes.map(served)),
     credentialRoute(services),
-    ...externalTaskRoutes(services),
+    ...externalTaskRoutes,
     ...servicePolicyRoutes(services),
-    ...releaseRoutes(services),
-    ...workerRoutes(services),
-    backlogRoute(services),
-    ...instanceRoutes(services),
-    ...instanceCommandRoutes(services),
+    ...releaseRoutes,
+    ...workerRoutes,
+    backlogRoute,
+    ...instanceRoutes,
+    ...instanceCommandRoutes,
     queryRoute(services),
-    ...userTaskRoutes(services),
-    ...startRoutes(services),
+    ...userTaskRoutes,
+    ...startRoutes,
     ...runRoutes(services),
     ...publishedContractRoutes(services),
     ...replayRoutes(services),
-    ...deliveryRoutes(services),
-    ...deadLetterRoutes(services),
-    ...bufferedMessageRoutes(services),
-    ...incidentRoutes(services),
-    ...deploymentRoutes(services),
-    ...processRoutes(services),
-    ...statisticsRoutes(services),
+    ...deliveryRoutes,
+    ...deadLetterRoutes,
+    ...bufferedMessageRoutes,
+    ...incidentRoutes,
+    ...deploymentRoutes,
+    ...processRoutes,
+    ...statisticsRoutes,
     ...adminRoutes(services),
-    ...dataStoreRoutes(services),
-    ...loginRoutes(services),
-    ...principalRoutes(services),
-    auditRoute(services),
+    ...dataStoreRoutes,
+    ...loginRoutes,
+    ...principalRoutes,
+    auditRoute,
     ...healthRoutes(services),
     ...serviceRoutes(services, () => routes),
   ];
-  return routes;
+  return routes.map(served);
 }

@@ -1,10 +1,12 @@
 /** A route of our own API: a row that also has what OpenAPI says about it. */
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
+import type { Answer } from '../http/answer.ts';
 import { readJsonBody } from '../http/json-body.ts';
 import { parseWith, type FieldError } from '../http/parse-request.ts';
 import { nativeProtocol } from '../http/protocol.ts';
-import type { BodyReader, Route } from '../http/route.ts';
+import type { BodyReader, Call, Route } from '../http/route.ts';
+import type { Services } from '../services.ts';
 import { object } from './request-fields.ts';
 import type { Schema } from './schemas/parts.ts';
 
@@ -23,10 +25,9 @@ export interface AnswerDoc {
   readonly schema: Schema;
 }
 
-export interface RestRoute<Params = unknown, Query = unknown, Body = unknown> extends Route<
-  Params,
-  Query,
-  Body
+export interface RestRoute<Params = unknown, Query = unknown, Body = unknown> extends Omit<
+  Route<Params, Query, Body>,
+  'handle'
 > {
   readonly operationId: string;
   readonly tag: string;
@@ -36,6 +37,13 @@ export interface RestRoute<Params = unknown, Query = unknown, Body = unknown> ex
   readonly answers: Readonly<Record<number, AnswerDoc>>;
   /** The error codes of this route, beside those of every route. */
   readonly codes?: readonly string[];
+  handle(call: Call<Params, Query, Body>, services: Services): Promise<Answer>;
+}
+
+export type ServedRoute = Omit<RestRoute, 'handle'> & Pick<Route, 'handle'>;
+
+export function serve(route: RestRoute, services: Services): ServedRoute {
+  return { ...route, handle: (call) => route.handle(call, services) };
 }
 
 type Parsed<Shape extends z.ZodRawShape> = z.output<z.ZodObject<Shape>>;

@@ -13,84 +13,128 @@ import { answerCommand, COMMAND_CODES } from './instances.ts';
 import { migrateRoute } from './migrate.ts';
 import { moveRoute } from './move.ts';
 
-type AdminDeps = Pick<Services, 'database' | 'deliveries' | 'deployments' | 'instances' | 'tasks'>;
+const deployRoute = defineRoute({
+  method: 'POST',
+  path: '/admin/deployments',
+  grant: 'deploy',
+  operationId: 'deploy',
+  tag: 'admin',
+  summary: 'Deploys a package, as a zip archive or as JSON. The same bytes twice are a no-op.',
+  query: {
+    folderName: q.text('`tenant--module--version`, for a zip without labels in its package.yaml.'),
+  },
+  body: packageBody,
+  answers: {
+    200: jsonDoc('This very package was there already; it is active now.', 'DeployAnswer'),
+    201: jsonDoc('Deployed and active.', 'DeployAnswer'),
+  },
+  codes: [
+    'SUTRA.PACKAGE.ARCHIVE_INVALID',
+    'SUTRA.PACKAGE.TOO_LARGE',
+    'SUTRA.PACKAGE.PATH_UNSAFE',
+    'SUTRA.PACKAGE.PATH_DUPLICATE',
+    'SUTRA.DEPLOYMENT.INVALID',
+    'SUTRA.DEPLOYMENT.BIND_CONFLICT',
+    'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
+    'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
+    'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN',
+  ],
+  handle: async (call, { deployments }) => {
+    const uploaded = packageOf(call.body, call.query.folderName);
+    call.releaseBody();
+    const { isNew, ...outcome } = await deployments.deploy(
+      uploaded.files,
+      uploaded.folderName,
+      null,
+      call.scope,
+    );
+    return jsonAnswer(isNew ? 201 : 200, { ...outcome, isNew });
+  },
+});
 
-export function adminRoutes(deps: AdminDeps): readonly RestRoute[] {
+const drainRoute = defineRoute({
+  method: 'DELETE',
+  path: '/admin/deployments/{id}',
+  grant: 'deploy',
+  operationId: 'drainDeployment',
+  tag: 'admin',
+  summary: 'Drains a deployment: it starts no more instances and retires when nothing of it is left.',
+  params: deploymentParams,
+  answers: { 200: jsonDoc('It drains, or has retired.', 'Deployment') },
+  codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+  handle: async ({ params }, services) => {
+    const before = await requireDeployment(services, params.id);
+    // What drains or has retired already is what was asked for.
+    if (before.state !== 'active') return jsonAnswer(200, before);
+    await services.deployments.drain(before.id);
+    return jsonAnswer(200, await requireDeployment(services, before.id));
+  },
+});
+
+const deliveryCodes = ['SUTRA.DELIVERY.NOT_FOUND', 'SUTRA.DELIVERY.NOT_POISONED', 'SUTRA.OPERATE.ID_INVALID'];
+
+const deliveryRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'POST',
+    path: '/admin/deliveries/{id}/requeue',
+    grant: 'operate',
+    operationId: 'requeueDelivery',
+    tag: 'admin',
+    summary: 'Has a poisoned delivery tried again at once, under the same idempotency key.',
+    params: { id: uuidOf('a delivery id') },
+    answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
+    codes: deliveryCodes,
+    handle: async ({ params }, { deliveries }) => {
+      const { id, ...rest } = await deliveries.requeue(params.id);
+      return jsonAnswer(200, { deliveryId: id, ...rest, status: 'OPEN' });
+    },
+  }),
+  defineRoute({
+    method: 'DELETE',
+    path: '/admin/deliveries/{id}',
+    grant: 'operate',
+    operationId: 'discardDelivery',
+    tag: 'admin',
+    summary: 'Removes a poisoned delivery permanently; an instance that waits for its answer keeps waiting.',
+    params: { id: uuidOf('a delivery id') },
+    answers: { 200: jsonDoc('Removed.', 'DiscardDeliveryAnswer') },
+    codes: deliveryCodes,
+    handle: async ({ params }, { deliveries }) => {
+      const { id, ...rest } = await deliveries.discard(params.id);
+      return jsonAnswer(200, { deliveryId: id, ...rest, status: 'DISCARDED' });
+    },
+  }),
+];
+
+const retryRoute = defineRoute({
+  method: 'POST',
+  path: '/admin/instances/{id}/retry',
+  grant: 'operate',
+  operationId: 'retryInstance',
+  tag: 'admin',
+  summary: 'Runs the failed elements of a failed instance again, after the cause is gone.',
+  params: instanceParams,
+  body: jsonBody('RetryRequest', object({ reason, dryRun }), OPTIONAL),
+  answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
+  codes: [...COMMAND_CODES, 'SUTRA.CORE.SUSPENDED'],
+  auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
+  handle: (call, { instances }) => answerCommand(instances, call, { kind: 'retry' }, call.body),
+});
+
+export function adminRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRoute[] {
   return [
-    deployRoute(deps),
-    drainRoute(deps),
-    ...taskRoutes(deps),
-    ...deliveryRoutes(deps),
-    ...contractRoutes(deps),
-    retryRoute(deps),
-    moveRoute(deps),
-    migrateRoute(deps),
+    deployRoute,
+    drainRoute,
+    ...taskRoutes(tasks),
+    ...deliveryRoutes,
+    ...contractRoutes,
+    retryRoute,
+    moveRoute,
+    migrateRoute,
   ];
 }
 
-function deployRoute({ deployments }: AdminDeps): RestRoute {
-  return defineRoute({
-    method: 'POST',
-    path: '/admin/deployments',
-    grant: 'deploy',
-    operationId: 'deploy',
-    tag: 'admin',
-    summary: 'Deploys a package, as a zip archive or as JSON. The same bytes twice are a no-op.',
-    query: {
-      folderName: q.text('`tenant--module--version`, for a zip without labels in its package.yaml.'),
-    },
-    body: packageBody,
-    answers: {
-      200: jsonDoc('This very package was there already; it is active now.', 'DeployAnswer'),
-      201: jsonDoc('Deployed and active.', 'DeployAnswer'),
-    },
-    codes: [
-      'SUTRA.PACKAGE.ARCHIVE_INVALID',
-      'SUTRA.PACKAGE.TOO_LARGE',
-      'SUTRA.PACKAGE.PATH_UNSAFE',
-      'SUTRA.PACKAGE.PATH_DUPLICATE',
-      'SUTRA.DEPLOYMENT.INVALID',
-      'SUTRA.DEPLOYMENT.BIND_CONFLICT',
-      'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
-      'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
-      'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN',
-    ],
-    handle: async (call) => {
-      const uploaded = packageOf(call.body, call.query.folderName);
-      call.releaseBody();
-      const { isNew, ...outcome } = await deployments.deploy(
-        uploaded.files,
-        uploaded.folderName,
-        null,
-        call.scope,
-      );
-      return jsonAnswer(isNew ? 201 : 200, { ...outcome, isNew });
-    },
-  });
-}
-
-function drainRoute(deps: AdminDeps): RestRoute {
-  return defineRoute({
-    method: 'DELETE',
-    path: '/admin/deployments/{id}',
-    grant: 'deploy',
-    operationId: 'drainDeployment',
-    tag: 'admin',
-    summary: 'Drains a deployment: it starts no more instances and retires when nothing of it is left.',
-    params: deploymentParams,
-    answers: { 200: jsonDoc('It drains, or has retired.', 'Deployment') },
-    codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params }) => {
-      const before = await requireDeployment(deps, params.id);
-      // What drains or has retired already is what was asked for.
-      if (before.state !== 'active') return jsonAnswer(200, before);
-      await deps.deployments.drain(before.id);
-      return jsonAnswer(200, await requireDeployment(deps, before.id));
-    },
-  });
-}
-
-function taskRoutes({ tasks }: AdminDeps): readonly RestRoute[] {
+function taskRoutes(tasks: Services['tasks']): readonly RestRoute[] {
   const retries = orNull(count({ ...tasks.limits.retries, min: 1 }));
   // The body `null` counts as an empty one here.
   const rearm = taskBody('RearmRequest', object({ retries }), OPTIONAL);
@@ -132,58 +176,4 @@ function taskRoutes({ tasks }: AdminDeps): readonly RestRoute[] {
         jsonAnswer(200, { taskId: id, ...(await tasks.discard(id)), status: 'DISCARDED' }),
     }),
   ];
-}
-
-function deliveryRoutes({ deliveries }: AdminDeps): readonly RestRoute[] {
-  const codes = ['SUTRA.DELIVERY.NOT_FOUND', 'SUTRA.DELIVERY.NOT_POISONED', 'SUTRA.OPERATE.ID_INVALID'];
-  return [
-    defineRoute({
-      method: 'POST',
-      path: '/admin/deliveries/{id}/requeue',
-      grant: 'operate',
-      operationId: 'requeueDelivery',
-      tag: 'admin',
-      summary: 'Has a poisoned delivery tried again at once, under the same idempotency key.',
-      params: { id: uuidOf('a delivery id') },
-      answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
-      codes,
-      handle: async ({ params }) => {
-        const { id, ...rest } = await deliveries.requeue(params.id);
-        return jsonAnswer(200, { deliveryId: id, ...rest, status: 'OPEN' });
-      },
-    }),
-    defineRoute({
-      method: 'DELETE',
-      path: '/admin/deliveries/{id}',
-      grant: 'operate',
-      operationId: 'discardDelivery',
-      tag: 'admin',
-      summary:
-        'Removes a poisoned delivery permanently; an instance that waits for its answer keeps waiting.',
-      params: { id: uuidOf('a delivery id') },
-      answers: { 200: jsonDoc('Removed.', 'DiscardDeliveryAnswer') },
-      codes,
-      handle: async ({ params }) => {
-        const { id, ...rest } = await deliveries.discard(params.id);
-        return jsonAnswer(200, { deliveryId: id, ...rest, status: 'DISCARDED' });
-      },
-    }),
-  ];
-}
-
-function retryRoute(deps: AdminDeps): RestRoute {
-  return defineRoute({
-    method: 'POST',
-    path: '/admin/instances/{id}/retry',
-    grant: 'operate',
-    operationId: 'retryInstance',
-    tag: 'admin',
-    summary: 'Runs the failed elements of a failed instance again, after the cause is gone.',
-    params: instanceParams,
-    body: jsonBody('RetryRequest', object({ reason, dryRun }), OPTIONAL),
-    answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
-    codes: [...COMMAND_CODES, 'SUTRA.CORE.SUSPENDED'],
-    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
-    handle: (call) => answerCommand(deps.instances, call, { kind: 'retry' }, call.body),
-  });
 }

@@ -2,48 +2,45 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isInScope, type Place } from '../../../../engine/ports/scope.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import * as q from '../query-parameters.ts';
-import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { defineRoute, jsonDoc } from '../rest-route.ts';
 
-export function backlogRoute({ backlog }: Pick<Services, 'backlog'>): RestRoute {
-  return defineRoute({
-    method: 'GET',
-    path: '/sutra/backlog',
-    grant: 'read',
-    operationId: 'getBacklog',
-    tag: 'releases and workers',
-    summary: 'Counts the tasks that wait for a worker or are with one. An autoscaler reads `total`.',
-    query: {
-      channel: q.text('Only this channel, or several separated by commas.'),
-      tenant: q.text('Only this tenant.'),
-      module: q.text('Only this module.'),
-    },
-    answers: { 200: jsonDoc('The sums, and the queues that they are of.', 'Backlog') },
-    codes: ['SUTRA.WORKER.CHANNEL_UNKNOWN'],
-    handle: async ({ query, scope }) => {
-      const names = query.channel?.split(',') ?? null;
-      const isAsked = (place: Place): boolean =>
-        (query.tenant ?? place.tenant) === place.tenant &&
-        (query.module ?? place.module) === place.module &&
-        isInScope(scope, place);
-      const queues = (await backlog.read()).filter(
-        (queue) => isAsked(queue) && (names?.includes(queue.channel) ?? true),
-      );
-      // A zero for a misspelt name would scale the workers away.
-      const unknown = names?.find(
-        (channel) =>
-          !queues.some((queue) => queue.channel === channel) &&
-          !backlog.openEnded().some(({ tenant, module }) => isAsked({ tenant, module, channel })),
-      );
-      if (unknown !== undefined) {
-        const message = `No live deployment has a pull channel ${JSON.stringify(unknown.slice(0, 255))} there.`;
-        throw new EngineError('SUTRA.WORKER.CHANNEL_UNKNOWN', message);
-      }
-      const sum = (field: 'ready' | 'locked'): number => queues.reduce((all, queue) => all + queue[field], 0);
-      const [ready, locked] = [sum('ready'), sum('locked')];
-      const oldestAgeSeconds = queues.reduce((most, queue) => Math.max(most, queue.oldestAgeSeconds), 0);
-      return jsonAnswer(200, { total: ready + locked, ready, locked, oldestAgeSeconds, queues });
-    },
-  });
-}
+export const backlogRoute = defineRoute({
+  method: 'GET',
+  path: '/sutra/backlog',
+  grant: 'read',
+  operationId: 'getBacklog',
+  tag: 'releases and workers',
+  summary: 'Counts the tasks that wait for a worker or are with one. An autoscaler reads `total`.',
+  query: {
+    channel: q.text('Only this channel, or several separated by commas.'),
+    tenant: q.text('Only this tenant.'),
+    module: q.text('Only this module.'),
+  },
+  answers: { 200: jsonDoc('The sums, and the queues that they are of.', 'Backlog') },
+  codes: ['SUTRA.WORKER.CHANNEL_UNKNOWN'],
+  handle: async ({ query, scope }, { backlog }) => {
+    const names = query.channel?.split(',') ?? null;
+    const isAsked = (place: Place): boolean =>
+      (query.tenant ?? place.tenant) === place.tenant &&
+      (query.module ?? place.module) === place.module &&
+      isInScope(scope, place);
+    const queues = (await backlog.read()).filter(
+      (queue) => isAsked(queue) && (names?.includes(queue.channel) ?? true),
+    );
+    // A zero for a misspelt name would scale the workers away.
+    const unknown = names?.find(
+      (channel) =>
+        !queues.some((queue) => queue.channel === channel) &&
+        !backlog.openEnded().some(({ tenant, module }) => isAsked({ tenant, module, channel })),
+    );
+    if (unknown !== undefined) {
+      const message = `No live deployment has a pull channel ${JSON.stringify(unknown.slice(0, 255))} there.`;
+      throw new EngineError('SUTRA.WORKER.CHANNEL_UNKNOWN', message);
+    }
+    const sum = (field: 'ready' | 'locked'): number => queues.reduce((all, queue) => all + queue[field], 0);
+    const [ready, locked] = [sum('ready'), sum('locked')];
+    const oldestAgeSeconds = queues.reduce((most, queue) => Math.max(most, queue.oldestAgeSeconds), 0);
+    return jsonAnswer(200, { total: ready + locked, ready, locked, oldestAgeSeconds, queues });
+  },
+});

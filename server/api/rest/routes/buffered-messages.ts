@@ -1,18 +1,14 @@
 /** Lists and discards buffered messages. See docs/reference/messages.md. */
 import { listBufferedMessages } from '../../../../engine/store/queries/buffered-messages.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 const common = { grant: 'operate', tag: 'buffered messages' } as const;
 
-export function bufferedMessageRoutes({
-  database,
-  buffer,
-}: Pick<Services, 'database' | 'buffer'>): readonly RestRoute[] {
-  const list = defineRoute({
+export const bufferedMessageRoutes: readonly RestRoute[] = [
+  defineRoute({
     method: 'GET',
     path: '/admin/buffered-messages',
     operationId: 'listBufferedMessages',
@@ -27,7 +23,7 @@ export function bufferedMessageRoutes({
     },
     answers: { 200: jsonDoc('A page of buffered messages.', 'BufferedMessagePage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
+    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
       const { rows, nextCursor } = await listBufferedMessages(
         database,
         { scope, ...filter },
@@ -35,8 +31,8 @@ export function bufferedMessageRoutes({
       );
       return jsonAnswer(200, { messages: rows, nextCursor });
     },
-  });
-  const discard = defineRoute({
+  }),
+  defineRoute({
     method: 'DELETE',
     path: '/admin/buffered-messages/{id}',
     operationId: 'discardBufferedMessage',
@@ -45,10 +41,9 @@ export function bufferedMessageRoutes({
     params: { id: uuidOf("a buffered message's id") },
     answers: { 200: jsonDoc('Removed.', 'DiscardMessageAnswer') },
     codes: ['SUTRA.BUFFER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params: { id: messageId } }) => {
+    handle: async ({ params: { id: messageId } }, { buffer }) => {
       await buffer.discard(messageId);
       return jsonAnswer(200, { messageId, status: 'DISCARDED' });
     },
-  });
-  return [list, discard];
-}
+  }),
+];

@@ -10,7 +10,6 @@ import { blockInstance, readBlock } from '../../../../engine/store/instances/blo
 import { workerIdOf } from '../../../../engine/store/tasks/lock-owner.ts';
 import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tasks/receipts.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { object, orNull, reason, rule, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
@@ -18,13 +17,7 @@ import { name, taskBody, taskId } from '../tasks/task-requests.ts';
 import { resultFields, resultOf } from '../tasks/task-result.ts';
 import { COMMAND_CODES } from './instances.ts';
 
-type Deps = Pick<Services, 'database' | 'instances' | 'tasks'>;
-
 export const MAX_LISTED_ATTEMPTS = 1_000;
-
-export function contractRoutes(deps: Deps): readonly RestRoute[] {
-  return [resolveRoute(deps), blockRoute(deps), attemptsRoute(deps)];
-}
 
 const resolveRequest = object({
   ...resultFields,
@@ -34,8 +27,8 @@ const resolveRequest = object({
   reason,
 });
 
-function resolveRoute({ tasks }: Deps): RestRoute {
-  return defineRoute({
+export const contractRoutes: readonly RestRoute[] = [
+  defineRoute({
     method: 'POST',
     path: '/admin/external-tasks/{id}/resolve',
     grant: 'operate',
@@ -54,13 +47,60 @@ function resolveRoute({ tasks }: Deps): RestRoute {
       'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
       'SUTRA.INTAKE.INSTANCE_BUSY',
     ],
-    handle: async ({ params: { id }, body, caller }) => {
+    handle: async ({ params: { id }, body, caller }, { tasks }) => {
       const actor = caller.principal?.name ?? null;
       const place = await tasks.resolve({ taskId: id, outcome: outcomeOf(body), actor, reason: body.reason });
       return jsonAnswer(200, { taskId: id, ...place, status: 'RESOLVED' });
     },
-  });
-}
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/admin/instances/{id}/block',
+    grant: 'admin',
+    operationId: 'blockInstance',
+    tag: 'admin',
+    summary: 'Stops an instance permanently and ends the locks of its tasks. It can then only be cancelled.',
+    params: instanceParams,
+    body: jsonBody('BlockRequest', object({ reason: text(500).check(rule(storageViolation)) })),
+    answers: { 200: jsonDoc('Blocked, now or before. The first entry stands.', 'Block') },
+    codes: [...COMMAND_CODES, 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    handle: async ({ params: { id: instanceId }, body, caller }, { database, instances }) => {
+      const actor = caller.principal?.name ?? null;
+      await mustRaiseFormat(database, 2, 'a policy block');
+      try {
+        await instances.run(instanceId, { kind: 'block', reason: body.reason, actor }, body.reason);
+      } catch (error) {
+        const code = error instanceof EngineError ? error.code : null;
+        if (code !== 'SUTRA.CORE.INSTANCE_ENDED' && code !== 'SUTRA.CORE.BLOCKED') throw error;
+        // No turn can change an instance that has ended, but its receipts and the tasks that it sent remain.
+        await database.transaction((transaction) =>
+          blockInstance(transaction, { instanceId, reason: body.reason, actor }),
+        );
+      }
+      return jsonAnswer(200, await readBlock(database, instanceId));
+    },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/instances/{id}/attempts',
+    grant: 'read',
+    operationId: 'listAttempts',
+    tag: 'instances',
+    summary: 'The receipts and lost locks of the tasks of an instance, oldest first: the latest 1,000.',
+    params: instanceParams,
+    answers: { 200: jsonDoc('The attempts; none for tasks without a contract.', 'Attempts') },
+    codes: ['SUTRA.OPERATE.ID_INVALID'],
+    handle: async ({ params: { id }, scope }, { database }) => {
+      const latest = await listInstanceAttempts(database, id, MAX_LISTED_ATTEMPTS + 1);
+      const shown = latest.slice(0, MAX_LISTED_ATTEMPTS).filter((attempt) => isInScope(scope, attempt));
+      return jsonAnswer(200, {
+        instanceId: id,
+        attempts: shown.toReversed().map(attemptView),
+        isCut: latest.length > MAX_LISTED_ATTEMPTS,
+      });
+    },
+  }),
+];
 
 function outcomeOf(body: z.output<typeof resolveRequest>): TaskResolution['outcome'] {
   const { errorCode: code, errorMessage: message, variables: given } = body;
@@ -78,59 +118,6 @@ function outcomeOf(body: z.output<typeof resolveRequest>): TaskResolution['outco
     throw invalidField(message === null ? 'variables' : 'errorMessage', 'is given without errorCode');
   if (result === null) throw invalidField('result', 'is required, unless resultBase64 or errorCode is given');
   return { kind: 'completed', result };
-}
-
-function blockRoute({ database, instances }: Deps): RestRoute {
-  return defineRoute({
-    method: 'POST',
-    path: '/admin/instances/{id}/block',
-    grant: 'admin',
-    operationId: 'blockInstance',
-    tag: 'admin',
-    summary: 'Stops an instance permanently and ends the locks of its tasks. It can then only be cancelled.',
-    params: instanceParams,
-    body: jsonBody('BlockRequest', object({ reason: text(500).check(rule(storageViolation)) })),
-    answers: { 200: jsonDoc('Blocked, now or before. The first entry stands.', 'Block') },
-    codes: [...COMMAND_CODES, 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
-    handle: async ({ params: { id: instanceId }, body, caller }) => {
-      const actor = caller.principal?.name ?? null;
-      await mustRaiseFormat(database, 2, 'a policy block');
-      try {
-        await instances.run(instanceId, { kind: 'block', reason: body.reason, actor }, body.reason);
-      } catch (error) {
-        const code = error instanceof EngineError ? error.code : null;
-        if (code !== 'SUTRA.CORE.INSTANCE_ENDED' && code !== 'SUTRA.CORE.BLOCKED') throw error;
-        // No turn can change an instance that has ended, but its receipts and the tasks that it sent remain.
-        await database.transaction((transaction) =>
-          blockInstance(transaction, { instanceId, reason: body.reason, actor }),
-        );
-      }
-      return jsonAnswer(200, await readBlock(database, instanceId));
-    },
-  });
-}
-
-function attemptsRoute({ database }: Deps): RestRoute {
-  return defineRoute({
-    method: 'GET',
-    path: '/sutra/instances/{id}/attempts',
-    grant: 'read',
-    operationId: 'listAttempts',
-    tag: 'instances',
-    summary: 'The receipts and lost locks of the tasks of an instance, oldest first: the latest 1,000.',
-    params: instanceParams,
-    answers: { 200: jsonDoc('The attempts; none for tasks without a contract.', 'Attempts') },
-    codes: ['SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params: { id }, scope }) => {
-      const latest = await listInstanceAttempts(database, id, MAX_LISTED_ATTEMPTS + 1);
-      const shown = latest.slice(0, MAX_LISTED_ATTEMPTS).filter((attempt) => isInScope(scope, attempt));
-      return jsonAnswer(200, {
-        instanceId: id,
-        attempts: shown.toReversed().map(attemptView),
-        isCut: latest.length > MAX_LISTED_ATTEMPTS,
-      });
-    },
-  });
 }
 
 /** Without the hashes: only the worker that made a report may compare it. */

@@ -14,14 +14,11 @@ import {
   type DataRecord,
 } from '../../../../engine/store/queries/records.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
-
-type DataStoreDeps = Pick<Services, 'database' | 'deployments'>;
 
 const RECORD_PATH = '/admin/data-stores/{store}/records/{key}';
 
@@ -39,12 +36,8 @@ const recordValue = z
   )
   .describe('Any JSON value but null.');
 
-export function dataStoreRoutes(deps: DataStoreDeps): readonly RestRoute[] {
-  return [listRoute(deps), readRoute(deps), putRoute(deps), removeRoute(deps)];
-}
-
-function listRoute({ database }: DataStoreDeps): RestRoute {
-  return defineRoute({
+export const dataStoreRoutes: readonly RestRoute[] = [
+  defineRoute({
     method: 'GET',
     path: '/admin/data-stores/{store}/records',
     grant: 'operate',
@@ -56,16 +49,13 @@ function listRoute({ database }: DataStoreDeps): RestRoute {
     query: { ...tenantParameter, ...q.paging() },
     answers: { 200: jsonDoc('A page of records.', 'RecordPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
-    handle: async ({ params: { store }, query: { tenant, limit, cursor }, scope }) => {
+    handle: async ({ params: { store }, query: { tenant, limit, cursor }, scope }, { database }) => {
       requireWholeTenant(scope, tenant);
       const page = await listDataRecords(database, { tenant, store }, { limit, cursor });
       return jsonAnswer(200, { records: page.rows, nextCursor: page.nextCursor });
     },
-  });
-}
-
-function readRoute(deps: DataStoreDeps): RestRoute {
-  return defineRoute({
+  }),
+  defineRoute({
     method: 'GET',
     path: RECORD_PATH,
     grant: 'operate',
@@ -77,20 +67,17 @@ function readRoute(deps: DataStoreDeps): RestRoute {
     query: tenantParameter,
     answers: { 200: jsonDoc('The record.', 'DataRecord') },
     codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
-    handle: async ({ params, query, scope, caller }) => {
+    handle: async ({ params, query, scope, caller }, services) => {
       requireWholeTenant(scope, query.tenant);
       const name = { ...query, ...params };
-      const record = await readDataRecord(deps.database, name);
+      const record = await readDataRecord(services.database, name);
       if (record === null) throw recordNotFound(name);
-      const sensitive = sensitiveDataOfModule(deps, caller.scope('admin'), name.tenant, null);
+      const sensitive = sensitiveDataOfModule(services, caller.scope('admin'), name.tenant, null);
       const value = sensitive.payload(parseWithValues(record.value) as Value, [`store:${name.store}`]);
       return jsonAnswer(200, { ...record, value });
     },
-  });
-}
-
-function putRoute({ database }: DataStoreDeps): RestRoute {
-  return defineRoute({
+  }),
+  defineRoute({
     method: 'PUT',
     path: RECORD_PATH,
     grant: 'operate',
@@ -103,15 +90,12 @@ function putRoute({ database }: DataStoreDeps): RestRoute {
     body: jsonBody('PutRecordRequest', object({ value: recordValue })),
     answers: { 200: jsonDoc('As it is now.', 'DataRecord') },
     codes: ['SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
-    handle: async ({ params, query, body, scope }) => {
+    handle: async ({ params, query, body, scope }, { database }) => {
       requireWholeTenant(scope, query.tenant);
       return recordAnswer(await putDataRecord(database, { ...query, ...params }, encodeValue(body.value)));
     },
-  });
-}
-
-function removeRoute({ database }: DataStoreDeps): RestRoute {
-  return defineRoute({
+  }),
+  defineRoute({
     method: 'DELETE',
     path: RECORD_PATH,
     grant: 'operate',
@@ -123,14 +107,14 @@ function removeRoute({ database }: DataStoreDeps): RestRoute {
     query: tenantParameter,
     answers: { 200: jsonDoc('Removed.', 'RemovedRecord') },
     codes: ['SUTRA.RECORD.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.NOT_FOUND'],
-    handle: async ({ params, query, scope }) => {
+    handle: async ({ params, query, scope }, { database }) => {
       requireWholeTenant(scope, query.tenant);
       const name = { ...query, ...params };
       if (!(await removeDataRecord(database, name))) throw recordNotFound(name);
       return jsonAnswer(200, name);
     },
-  });
-}
+  }),
+];
 
 function recordAnswer({ value, ...record }: DataRecord): Answer {
   return jsonAnswer(200, { ...record, value: parseWithValues(value) });

@@ -14,14 +14,11 @@ import {
 } from '../../../../engine/store/queries/dead-letters.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
-import type { Services } from '../../services.ts';
 import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { base64, object, refuse, text } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
-
-type DeadLetterDeps = Pick<Services, 'database' | 'deployments' | 'deadLetters'>;
 
 const letterParams = { id: uuidOf("a dead letter's id") };
 
@@ -43,66 +40,6 @@ const correction = object({
   if (bodyBase64 !== undefined) return { body: Buffer.from(bodyBase64, 'base64'), contentType };
   return contentType === undefined ? null : { body: undefined, contentType };
 });
-
-export function deadLetterRoutes(deps: DeadLetterDeps): readonly RestRoute[] {
-  return [listRoute(deps), getRoute(deps), replayRoute(deps), discardRoute(deps)];
-}
-
-function listRoute({ database }: DeadLetterDeps): RestRoute {
-  return defineRoute({
-    method: 'GET',
-    path: '/admin/dead-letters',
-    grant: 'operate',
-    operationId: 'listDeadLetters',
-    tag: 'dead letters',
-    summary: 'What could not be processed at all, oldest first, without headers and bodies.',
-    query: {
-      kind: q.choice(DEAD_LETTER_KINDS, 'Only of this kind.'),
-      tenant: q.text('Only of this tenant.'),
-      module: q.text('Only of this module.'),
-      channel: q.text('Only messages on this channel.'),
-      code: q.text('Only refused with this code, the last time.'),
-      createdAfter: q.instant('Only those kept after it.'),
-      createdBefore: q.instant('Only those kept before it.'),
-      ...q.paging(),
-    },
-    answers: { 200: jsonDoc('A page of dead letters.', 'DeadLetterPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
-      const page = await listDeadLetters(database, { scope, ...filter }, { limit, cursor });
-      return jsonAnswer(200, { deadLetters: page.rows, nextCursor: page.nextCursor });
-    },
-  });
-}
-
-function getRoute({ database, deployments }: DeadLetterDeps): RestRoute {
-  return defineRoute({
-    method: 'GET',
-    path: '/admin/dead-letters/{id}',
-    grant: 'operate',
-    operationId: 'getDeadLetter',
-    tag: 'dead letters',
-    summary: 'One dead letter with its headers and its body.',
-    params: letterParams,
-    answers: { 200: jsonDoc('The dead letter.', 'DeadLetterDetail') },
-    codes: ['SUTRA.DEAD_LETTER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params: { id: deadLetterId }, caller }) => {
-      const letter = await readDeadLetter(database, deadLetterId);
-      if (letter !== null) {
-        const sensitive = sensitiveDataOfModule(
-          { database, deployments },
-          caller.scope('admin'),
-          letter.tenant,
-          letter.module,
-        );
-        return jsonAnswer(200, sensitive.isEmpty ? letterView(letter) : withheldLetterView(letter));
-      }
-      throw new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', `there is no dead letter ${deadLetterId}`, {
-        attributes: { deadLetterId },
-      });
-    },
-  });
-}
 
 /** What the inbound path refuses a message for. */
 const REFUSALS = [
@@ -129,8 +66,58 @@ const REFUSALS = [
   'SUTRA.INTAKE.TURN_FAILED',
 ] as const;
 
-function replayRoute({ deadLetters }: DeadLetterDeps): RestRoute {
-  return defineRoute({
+export const deadLetterRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'GET',
+    path: '/admin/dead-letters',
+    grant: 'operate',
+    operationId: 'listDeadLetters',
+    tag: 'dead letters',
+    summary: 'What could not be processed at all, oldest first, without headers and bodies.',
+    query: {
+      kind: q.choice(DEAD_LETTER_KINDS, 'Only of this kind.'),
+      tenant: q.text('Only of this tenant.'),
+      module: q.text('Only of this module.'),
+      channel: q.text('Only messages on this channel.'),
+      code: q.text('Only refused with this code, the last time.'),
+      createdAfter: q.instant('Only those kept after it.'),
+      createdBefore: q.instant('Only those kept before it.'),
+      ...q.paging(),
+    },
+    answers: { 200: jsonDoc('A page of dead letters.', 'DeadLetterPage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
+      const page = await listDeadLetters(database, { scope, ...filter }, { limit, cursor });
+      return jsonAnswer(200, { deadLetters: page.rows, nextCursor: page.nextCursor });
+    },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/admin/dead-letters/{id}',
+    grant: 'operate',
+    operationId: 'getDeadLetter',
+    tag: 'dead letters',
+    summary: 'One dead letter with its headers and its body.',
+    params: letterParams,
+    answers: { 200: jsonDoc('The dead letter.', 'DeadLetterDetail') },
+    codes: ['SUTRA.DEAD_LETTER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    handle: async ({ params: { id: deadLetterId }, caller }, { database, deployments }) => {
+      const letter = await readDeadLetter(database, deadLetterId);
+      if (letter !== null) {
+        const sensitive = sensitiveDataOfModule(
+          { database, deployments },
+          caller.scope('admin'),
+          letter.tenant,
+          letter.module,
+        );
+        return jsonAnswer(200, sensitive.isEmpty ? letterView(letter) : withheldLetterView(letter));
+      }
+      throw new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', `there is no dead letter ${deadLetterId}`, {
+        attributes: { deadLetterId },
+      });
+    },
+  }),
+  defineRoute({
     method: 'POST',
     path: '/admin/dead-letters/{id}/replay',
     grant: 'operate',
@@ -147,15 +134,12 @@ function replayRoute({ deadLetters }: DeadLetterDeps): RestRoute {
       'SUTRA.OPERATE.ID_INVALID',
       ...REFUSALS,
     ],
-    handle: async ({ caller, params: { id: deadLetterId }, body }) => {
+    handle: async ({ caller, params: { id: deadLetterId }, body }, { deadLetters }) => {
       const { instanceId, isDuplicate } = await deadLetters.replay(deadLetterId, body, caller.principal);
       return jsonAnswer(200, { deadLetterId, instanceId, duplicate: isDuplicate, status: 'REPLAYED' });
     },
-  });
-}
-
-function discardRoute({ deadLetters }: DeadLetterDeps): RestRoute {
-  return defineRoute({
+  }),
+  defineRoute({
     method: 'DELETE',
     path: '/admin/dead-letters/{id}',
     grant: 'operate',
@@ -165,12 +149,12 @@ function discardRoute({ deadLetters }: DeadLetterDeps): RestRoute {
     params: letterParams,
     answers: { 200: jsonDoc('Removed.', 'DiscardDeadLetterAnswer') },
     codes: ['SUTRA.DEAD_LETTER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params: { id: deadLetterId } }) => {
+    handle: async ({ params: { id: deadLetterId } }, { deadLetters }) => {
       await deadLetters.discard(deadLetterId);
       return jsonAnswer(200, { deadLetterId, status: 'DISCARDED' });
     },
-  });
-}
+  }),
+];
 
 /** A refused message may have any shape, so no name can tell which parts of it are sensitive. */
 function withheldLetterView({ trigger: _trigger, ...letter }: DeadLetterRow): Record<string, unknown> {

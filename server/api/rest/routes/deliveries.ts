@@ -1,32 +1,29 @@
 /** Lists pending and poisoned deliveries. */
 import { DELIVERY_STATES, listDeliveries } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
-export function deliveryRoutes({ database }: Pick<Services, 'database'>): readonly RestRoute[] {
-  return [
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/deliveries',
-      grant: 'read',
-      operationId: 'listDeliveries',
-      tag: 'deliveries',
-      summary: 'Deliveries that have not left, oldest first, without their bodies.',
-      query: {
-        state: q.choice(DELIVERY_STATES, 'Only in this state; `poisoned` waits for a person.'),
-        channel: q.text('Only on this channel.'),
-        instanceId: q.uuid('Only of this instance.'),
-        elementId: q.text('Only of this element.'),
-        ...q.paging(),
-      },
-      answers: { 200: jsonDoc('A page of deliveries.', 'DeliveryPage') },
-      codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
-        const page = await listDeliveries(database, { scope, ...filter }, { limit, cursor });
-        return jsonAnswer(200, { deliveries: page.rows, nextCursor: page.nextCursor });
-      },
-    }),
-  ];
-}
+export const deliveryRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/deliveries',
+    grant: 'read',
+    operationId: 'listDeliveries',
+    tag: 'deliveries',
+    summary: 'Deliveries that have not left, oldest first, without their bodies.',
+    query: {
+      state: q.choice(DELIVERY_STATES, 'Only in this state; `poisoned` waits for a person.'),
+      channel: q.text('Only on this channel.'),
+      instanceId: q.uuid('Only of this instance.'),
+      elementId: q.text('Only of this element.'),
+      ...q.paging(),
+    },
+    answers: { 200: jsonDoc('A page of deliveries.', 'DeliveryPage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
+      const page = await listDeliveries(database, { scope, ...filter }, { limit, cursor });
+      return jsonAnswer(200, { deliveries: page.rows, nextCursor: page.nextCursor });
+    },
+  }),
+];

@@ -18,56 +18,50 @@ import { deploymentParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
-export function deploymentRoutes(deps: Pick<Services, 'database' | 'deployments'>): readonly RestRoute[] {
-  const { database } = deps;
-  return [
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/deployments',
-      grant: 'deployments:read',
-      operationId: 'listDeployments',
-      tag: 'deployments',
-      summary: 'Deployments, newest first.',
-      query: {
-        state: q.choice(DEPLOYMENT_STATES, 'Only in this state.'),
-        tenant: q.text('Only of this tenant.'),
-        module: q.text('Only of this module.'),
-        ...q.paging(),
-      },
-      answers: { 200: jsonDoc('A page of deployments.', 'DeploymentPage') },
-      codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
-        const page = await listDeployments(database, { scope, ...filter }, { limit, cursor });
-        return jsonAnswer(200, { deployments: page.rows, nextCursor: page.nextCursor });
-      },
-    }),
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/deployments/{id}',
-      grant: 'deployments:read',
-      operationId: 'getDeployment',
-      tag: 'deployments',
-      summary: 'One deployment with its channels, its processes and what still runs under it.',
-      params: deploymentParams,
-      answers: { 200: jsonDoc('The deployment.', 'DeploymentDetail') },
-      codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-      handle: async ({ params }) => {
-        const deployment = await requireDeployment(deps, params.id);
-        const [load, startTimers, model] = await Promise.all([
-          readDeploymentLoad(database, deployment.id),
-          readStartTimers(database, deployment.id),
-          deps.deployments.model(deployment.id),
-        ]);
-        return jsonAnswer(200, { ...deployment, load, startTimers, ...modelView(model) });
-      },
-    }),
-    findingsRoute(deps),
-  ];
-}
+const knownFindings = new WeakMap<PackageModel, readonly Finding[]>();
 
-function findingsRoute(deps: Pick<Services, 'deployments'>): RestRoute {
-  const known = new WeakMap<PackageModel, readonly Finding[]>();
-  return defineRoute({
+export const deploymentRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/deployments',
+    grant: 'deployments:read',
+    operationId: 'listDeployments',
+    tag: 'deployments',
+    summary: 'Deployments, newest first.',
+    query: {
+      state: q.choice(DEPLOYMENT_STATES, 'Only in this state.'),
+      tenant: q.text('Only of this tenant.'),
+      module: q.text('Only of this module.'),
+      ...q.paging(),
+    },
+    answers: { 200: jsonDoc('A page of deployments.', 'DeploymentPage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
+      const page = await listDeployments(database, { scope, ...filter }, { limit, cursor });
+      return jsonAnswer(200, { deployments: page.rows, nextCursor: page.nextCursor });
+    },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/deployments/{id}',
+    grant: 'deployments:read',
+    operationId: 'getDeployment',
+    tag: 'deployments',
+    summary: 'One deployment with its channels, its processes and what still runs under it.',
+    params: deploymentParams,
+    answers: { 200: jsonDoc('The deployment.', 'DeploymentDetail') },
+    codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    handle: async ({ params }, services) => {
+      const deployment = await requireDeployment(services, params.id);
+      const [load, startTimers, model] = await Promise.all([
+        readDeploymentLoad(services.database, deployment.id),
+        readStartTimers(services.database, deployment.id),
+        services.deployments.model(deployment.id),
+      ]);
+      return jsonAnswer(200, { ...deployment, load, startTimers, ...modelView(model) });
+    },
+  }),
+  defineRoute({
     method: 'GET',
     path: '/sutra/deployments/{id}/findings',
     grant: 'deployments:read',
@@ -77,17 +71,17 @@ function findingsRoute(deps: Pick<Services, 'deployments'>): RestRoute {
     params: deploymentParams,
     answers: { 200: jsonDoc('The findings.', 'FindingList') },
     codes: ['SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params: { id } }) => {
-      const model = await deps.deployments.modelToRun(id);
+    handle: async ({ params: { id } }, { deployments }) => {
+      const model = await deployments.modelToRun(id);
       if (model === null) {
         throw new EngineError('SUTRA.DEPLOYMENT.NOT_FOUND', `there is no readable deployment ${id}`);
       }
       const { files, edition } = model;
-      const findings = getOrAdd(known, model, () => compilePackage(files, { edition }).findings);
+      const findings = getOrAdd(knownFindings, model, () => compilePackage(files, { edition }).findings);
       return jsonAnswer(200, { findings });
     },
-  });
-}
+  }),
+];
 
 /** @throws EngineError SUTRA.DEPLOYMENT.NOT_FOUND */
 export async function requireDeployment(

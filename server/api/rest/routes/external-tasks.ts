@@ -2,86 +2,70 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { listExternalTasks, readExternalTask, TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import { readSensitiveData } from '../../views/sensitive-data.ts';
 import { taskSummaryView, taskView } from '../../views/task-view.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
-export function externalTaskRoutes({
-  database,
-  tasks,
-  deployments,
-}: Pick<Services, 'database' | 'tasks' | 'deployments'>): readonly RestRoute[] {
-  return [
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/external-tasks/topics',
-      grant: 'read',
-      operationId: 'listTopics',
-      tag: 'external tasks',
-      summary: 'How many tasks each channel has, and how many fetches wait for them. Counts end at 10,000.',
-      answers: { 200: jsonDoc('The channels, by name.', 'Topics') },
-      handle: async ({ scope }) => jsonAnswer(200, await tasks.topics(scope)),
-    }),
-    ...taskRoutes(database, deployments),
-  ];
-}
-
-function taskRoutes(
-  database: Services['database'],
-  deployments: Services['deployments'],
-): readonly RestRoute[] {
-  return [
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/external-tasks',
-      grant: 'read',
-      operationId: 'listExternalTasks',
-      tag: 'external tasks',
-      summary: 'Parked tasks, oldest first, without their bodies.',
-      query: {
-        channel: q.text('Only on this channel.'),
-        state: q.choice(TASK_STATES, 'Only in this state; `failed` is terminal.'),
-        instanceId: q.uuid('Only of this instance.'),
-        deploymentId: q.text('Only of this deployment.'),
-        processId: q.text('Only of this process.'),
-        elementId: q.text('Only of this element.'),
-        locked: q.flag('Only with, or only without, an unexpired lock.'),
-        ...q.paging(),
-      },
-      answers: { 200: jsonDoc('A page of tasks.', 'TaskPage') },
-      codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
-        const page = await listExternalTasks(database, { scope, ...filter }, { limit, cursor });
-        return jsonAnswer(200, { tasks: page.rows.map(taskSummaryView), nextCursor: page.nextCursor });
-      },
-    }),
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/external-tasks/{id}',
-      grant: 'read',
-      operationId: 'getExternalTask',
-      tag: 'external tasks',
-      summary: 'One task with its headers and body; never its lock token.',
-      answers: { 200: jsonDoc('The task.', 'TaskDetail') },
-      codes: ['SUTRA.EXTERNAL_TASK.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-      params: { id: uuidOf('a task id') },
-      handle: async ({ params: { id } }) => {
-        const task = await readExternalTask(database, id);
-        if (task !== null)
-          return jsonAnswer(
-            200,
-            taskView(
-              task,
-              await readSensitiveData({ database, deployments }, task.instanceId, task.deploymentId),
-            ),
-          );
-        throw new EngineError('SUTRA.EXTERNAL_TASK.NOT_FOUND', `there is no task ${id}`, {
-          attributes: { taskId: id },
-        });
-      },
-    }),
-  ];
-}
+export const externalTaskRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/external-tasks/topics',
+    grant: 'read',
+    operationId: 'listTopics',
+    tag: 'external tasks',
+    summary: 'How many tasks each channel has, and how many fetches wait for them. Counts end at 10,000.',
+    answers: { 200: jsonDoc('The channels, by name.', 'Topics') },
+    handle: async ({ scope }, { tasks }) => jsonAnswer(200, await tasks.topics(scope)),
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/external-tasks',
+    grant: 'read',
+    operationId: 'listExternalTasks',
+    tag: 'external tasks',
+    summary: 'Parked tasks, oldest first, without their bodies.',
+    query: {
+      channel: q.text('Only on this channel.'),
+      state: q.choice(TASK_STATES, 'Only in this state; `failed` is terminal.'),
+      instanceId: q.uuid('Only of this instance.'),
+      deploymentId: q.text('Only of this deployment.'),
+      processId: q.text('Only of this process.'),
+      elementId: q.text('Only of this element.'),
+      locked: q.flag('Only with, or only without, an unexpired lock.'),
+      ...q.paging(),
+    },
+    answers: { 200: jsonDoc('A page of tasks.', 'TaskPage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
+      const page = await listExternalTasks(database, { scope, ...filter }, { limit, cursor });
+      return jsonAnswer(200, { tasks: page.rows.map(taskSummaryView), nextCursor: page.nextCursor });
+    },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/external-tasks/{id}',
+    grant: 'read',
+    operationId: 'getExternalTask',
+    tag: 'external tasks',
+    summary: 'One task with its headers and body; never its lock token.',
+    answers: { 200: jsonDoc('The task.', 'TaskDetail') },
+    codes: ['SUTRA.EXTERNAL_TASK.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    params: { id: uuidOf('a task id') },
+    handle: async ({ params: { id } }, { database, deployments }) => {
+      const task = await readExternalTask(database, id);
+      if (task !== null)
+        return jsonAnswer(
+          200,
+          taskView(
+            task,
+            await readSensitiveData({ database, deployments }, task.instanceId, task.deploymentId),
+          ),
+        );
+      throw new EngineError('SUTRA.EXTERNAL_TASK.NOT_FOUND', `there is no task ${id}`, {
+        attributes: { taskId: id },
+      });
+    },
+  }),
+];

@@ -12,57 +12,12 @@ import {
 import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
 import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import { timelineOf } from '../../views/timeline.ts';
 import { instanceParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { defineRoute, jsonDoc } from '../rest-route.ts';
 
 const ORDERS = ['oldest', 'newest'] as const;
-
-export function historyRoute({ database }: Pick<Services, 'database'>): RestRoute {
-  return defineRoute({
-    method: 'GET',
-    path: '/sutra/instances/{id}/history',
-    grant: 'read',
-    operationId: 'getInstanceHistory',
-    tag: 'instances',
-    summary: 'What happened to the instance, in time order. A page holds whole turns.',
-    params: instanceParams,
-    query: {
-      order: q.choice(ORDERS, 'Which comes first. Default: `oldest`.'),
-      ...q.paging(200),
-    },
-    answers: { 200: jsonDoc('A page of the timeline.', 'History') },
-    codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ params: { id }, query: { order, limit, cursor } }) => {
-      const isBack = order === 'newest';
-      const list = isBack ? 'history_newest' : 'history';
-      const from = cursor === null ? null : positionOf(list, cursor);
-      const { turns, hasMore } = await readTurns(database, id, { isBack, from, limit });
-      if (turns.length === 0 && (await readInstance(database, id)) === null) throw instanceNotFound(id);
-      const last = hasMore ? turns.at(-1) : undefined;
-      const end = last?.at.getTime() ?? (isBack ? -Infinity : Infinity);
-      const begin = from?.atMs ?? (isBack ? Infinity : -Infinity);
-      const [openTasks, incidents] = await Promise.all([
-        readInstanceTasks(database, id),
-        readInstanceIncidents(database, id),
-      ]);
-      const entries = timelineOf({
-        turns: isBack ? turns.toReversed() : turns,
-        openTasks,
-        incidents,
-        after: isBack ? end : begin,
-        until: isBack ? begin : end,
-      });
-      return jsonAnswer(200, {
-        instanceId: id,
-        entries: isBack ? entries.toReversed() : entries,
-        nextCursor: last === undefined ? null : encodeCursor(list, [String(last.turn), String(end)]),
-      });
-    },
-  });
-}
 
 /** The last turn of the page before, and when it was. */
 interface Position {
@@ -74,6 +29,48 @@ interface Position {
 const TURN_PART = /^\d{1,9}$/;
 const AT_PART = /^\d{1,15}$/;
 const AFTER_ALL_TURNS = 2_147_483_647;
+
+export const historyRoute = defineRoute({
+  method: 'GET',
+  path: '/sutra/instances/{id}/history',
+  grant: 'read',
+  operationId: 'getInstanceHistory',
+  tag: 'instances',
+  summary: 'What happened to the instance, in time order. A page holds whole turns.',
+  params: instanceParams,
+  query: {
+    order: q.choice(ORDERS, 'Which comes first. Default: `oldest`.'),
+    ...q.paging(200),
+  },
+  answers: { 200: jsonDoc('A page of the timeline.', 'History') },
+  codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID', 'SUTRA.OPERATE.CURSOR_INVALID'],
+  handle: async ({ params: { id }, query: { order, limit, cursor } }, { database }) => {
+    const isBack = order === 'newest';
+    const list = isBack ? 'history_newest' : 'history';
+    const from = cursor === null ? null : positionOf(list, cursor);
+    const { turns, hasMore } = await readTurns(database, id, { isBack, from, limit });
+    if (turns.length === 0 && (await readInstance(database, id)) === null) throw instanceNotFound(id);
+    const last = hasMore ? turns.at(-1) : undefined;
+    const end = last?.at.getTime() ?? (isBack ? -Infinity : Infinity);
+    const begin = from?.atMs ?? (isBack ? Infinity : -Infinity);
+    const [openTasks, incidents] = await Promise.all([
+      readInstanceTasks(database, id),
+      readInstanceIncidents(database, id),
+    ]);
+    const entries = timelineOf({
+      turns: isBack ? turns.toReversed() : turns,
+      openTasks,
+      incidents,
+      after: isBack ? end : begin,
+      until: isBack ? begin : end,
+    });
+    return jsonAnswer(200, {
+      instanceId: id,
+      entries: isBack ? entries.toReversed() : entries,
+      nextCursor: last === undefined ? null : encodeCursor(list, [String(last.turn), String(end)]),
+    });
+  },
+});
 
 function positionOf(list: string, cursor: string): Position {
   const [turn, at] = decodeCursor(list, cursor, [TURN_PART, AT_PART]);

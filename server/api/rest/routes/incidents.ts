@@ -5,7 +5,6 @@ import {
   summarizeOpenIncidents,
 } from '../../../../engine/store/queries/incidents.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
@@ -21,36 +20,34 @@ const filters = {
   createdBefore: q.instant('Only those raised before it.'),
 };
 
-export function incidentRoutes({ database }: Pick<Services, 'database'>): readonly RestRoute[] {
-  return [
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/incidents',
-      grant: 'read',
-      operationId: 'listIncidents',
-      tag: 'incidents',
-      summary:
-        'Open incidents, oldest first: failed instances, terminal tasks, poisoned deliveries, dead letters.',
-      query: { ...filters, ...q.paging() },
-      answers: { 200: jsonDoc('A page of incidents.', 'IncidentPage') },
-      codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
-        const page = await listOpenIncidents(database, { scope, ...filter }, { limit, cursor });
-        return jsonAnswer(200, { incidents: page.rows, nextCursor: page.nextCursor });
-      },
-    }),
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/incidents/summary',
-      grant: 'read',
-      operationId: 'summarizeIncidents',
-      tag: 'incidents',
-      summary:
-        'How many open incidents there are by kind, code, process and element, most first; 200 groups at most.',
-      query: filters,
-      answers: { 200: jsonDoc('The groups.', 'IncidentSummary') },
-      handle: async ({ query, scope }) =>
-        jsonAnswer(200, await summarizeOpenIncidents(database, { scope, ...query })),
-    }),
-  ];
-}
+export const incidentRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/incidents',
+    grant: 'read',
+    operationId: 'listIncidents',
+    tag: 'incidents',
+    summary:
+      'Open incidents, oldest first: failed instances, terminal tasks, poisoned deliveries, dead letters.',
+    query: { ...filters, ...q.paging() },
+    answers: { 200: jsonDoc('A page of incidents.', 'IncidentPage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
+      const page = await listOpenIncidents(database, { scope, ...filter }, { limit, cursor });
+      return jsonAnswer(200, { incidents: page.rows, nextCursor: page.nextCursor });
+    },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/incidents/summary',
+    grant: 'read',
+    operationId: 'summarizeIncidents',
+    tag: 'incidents',
+    summary:
+      'How many open incidents there are by kind, code, process and element, most first; 200 groups at most.',
+    query: filters,
+    answers: { 200: jsonDoc('The groups.', 'IncidentSummary') },
+    handle: async ({ query, scope }, { database }) =>
+      jsonAnswer(200, await summarizeOpenIncidents(database, { scope, ...query })),
+  }),
+];

@@ -1,19 +1,12 @@
 /** Commands on a running instance: start ad hoc activities, complete their sub-process, and set variables. */
 import { z } from 'zod';
-import type { Services } from '../../services.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';
 import { dryRun, object, reason, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { answerCommand, COMMAND_CODES } from './instances.ts';
 
-type CommandDeps = Pick<Services, 'instances'>;
-
-export function instanceCommandRoutes(deps: CommandDeps): readonly RestRoute[] {
-  return [launchRoute(deps), completeAdHocRoute(deps), variablesRoute(deps)];
-}
-
-function launchRoute({ instances }: CommandDeps): RestRoute {
-  return defineRoute({
+export const instanceCommandRoutes: readonly RestRoute[] = [
+  defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/ad-hoc/{tokenId}/activities/{elementId}',
     grant: 'instances:write',
@@ -25,15 +18,12 @@ function launchRoute({ instances }: CommandDeps): RestRoute {
     body: jsonBody('LaunchActivityRequest', object({ variables: variables.default({}) }), OPTIONAL),
     answers: { 200: jsonDoc('Launched.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.ACTIVITY_NOT_LAUNCHABLE', 'SUTRA.CORE.AD_HOC_BUSY'],
-    handle: (call) => {
+    handle: (call, { instances }) => {
       const { tokenId, elementId: activityId } = call.params;
       return answerCommand(instances, call, { kind: 'launchActivity', tokenId, activityId, ...call.body });
     },
-  });
-}
-
-function completeAdHocRoute({ instances }: CommandDeps): RestRoute {
-  return defineRoute({
+  }),
+  defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/ad-hoc/{tokenId}/complete',
     grant: 'instances:write',
@@ -44,12 +34,10 @@ function completeAdHocRoute({ instances }: CommandDeps): RestRoute {
     params: tokenParams,
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.CORE.AD_HOC_BUSY'],
-    handle: (call) => answerCommand(instances, call, { kind: 'completeAdHoc', tokenId: call.params.tokenId }),
-  });
-}
-
-function variablesRoute({ instances }: CommandDeps): RestRoute {
-  return defineRoute({
+    handle: (call, { instances }) =>
+      answerCommand(instances, call, { kind: 'completeAdHoc', tokenId: call.params.tokenId }),
+  }),
+  defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/variables',
     grant: 'instances:write',
@@ -70,9 +58,9 @@ function variablesRoute({ instances }: CommandDeps): RestRoute {
     answers: { 200: jsonDoc('Written.', 'CommandAnswer') },
     codes: COMMAND_CODES,
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
-    handle: (call) => {
+    handle: (call, { instances }) => {
       const { tokenId, variables } = call.body;
       return answerCommand(instances, call, { kind: 'setVariables', tokenId, variables }, call.body);
     },
-  });
-}
+  }),
+];

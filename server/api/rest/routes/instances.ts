@@ -55,39 +55,6 @@ const listParameters = {
   ...q.paging(),
 };
 
-export function instanceRoutes(deps: InstanceDeps): readonly RestRoute[] {
-  return [
-    listRoute(deps),
-    detailRoute(deps),
-    historyRoute(deps),
-    cancelRoute(deps),
-    completeUserTaskRoute(deps),
-  ];
-}
-
-function listRoute({ database }: InstanceDeps): RestRoute {
-  return defineRoute({
-    method: 'GET',
-    path: '/sutra/instances',
-    grant: 'read',
-    operationId: 'listInstances',
-    tag: 'instances',
-    summary: 'Process instances, newest first.',
-    query: listParameters,
-    answers: { 200: jsonDoc('A page of instances.', 'InstancePage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query, scope }) => {
-      const { limit, cursor, aliasName, aliasValue, ...filter } = query;
-      const page = await listInstances(
-        database,
-        { scope, ...filter, alias: aliasOf(aliasName, aliasValue) },
-        { limit, cursor },
-      );
-      return jsonAnswer(200, { instances: page.rows.map(summaryView), nextCursor: page.nextCursor });
-    },
-  });
-}
-
 function aliasOf(name: string | null, value: string | null): { name: string; value: string } | null {
   if (name === null && value === null) return null;
   if (name !== null && value !== null) return { name, value };
@@ -99,47 +66,6 @@ function aliasOf(name: string | null, value: string | null): { name: string; val
       attributes: { parameter: missing },
     },
   );
-}
-
-function detailRoute(deps: InstanceDeps): RestRoute {
-  const { database } = deps;
-  return defineRoute({
-    method: 'GET',
-    path: '/sutra/instances/{id}',
-    grant: 'read',
-    operationId: 'getInstance',
-    tag: 'instances',
-    summary: 'One instance: state, variables, tokens, waits, failure, aliases, open tasks and deliveries.',
-    params: instanceParams,
-    query: {
-      partsAfter: q.integer(
-        { minimum: 0, maximum: MAX_PART_ID, default: 0 },
-        '`parts.next` of the answer before: the open parts after this one.',
-      ),
-    },
-    answers: { 200: jsonDoc('The instance.', 'InstanceDetail') },
-    codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async ({ params, query: { partsAfter } }) => {
-      const row = await readInstance(database, params.id);
-      // Read after the instance's row, so that the answer does not list a task that the shown state has already withdrawn.
-      const [aliases, openTasks, deliveries] = await Promise.all([
-        readInstanceAliases(database, params.id),
-        readInstanceTasks(database, params.id),
-        readInstanceDeliveries(database, params.id),
-      ]);
-      const found = row === null ? null : await wholeInstance(database, row);
-      if (found === null) throw instanceNotFound(params.id);
-      const { snapshot, parts } = await withParts(deps, found.snapshot, partsAfter);
-      return jsonAnswer(200, {
-        ...summaryView(found.summary),
-        ...snapshotView(snapshot, await processesOf(deps, snapshot)),
-        parts,
-        aliases,
-        openTasks: openTasks.map(taskSummaryView),
-        deliveries,
-      });
-    },
-  });
 }
 
 interface PartsShown {
@@ -167,52 +93,6 @@ async function withParts(
   return { snapshot: { ...snapshot, parts }, parts: { open, listed: listed.length, next } };
 }
 
-function cancelRoute(deps: InstanceDeps): RestRoute {
-  return defineRoute({
-    method: 'POST',
-    path: '/sutra/instances/{id}/cancel',
-    grant: 'instances:write',
-    operationId: 'cancelInstance',
-    tag: 'instances',
-    summary: 'Ends the instance where it is; its tasks, timers and deliveries go with it.',
-    params: instanceParams,
-    body: jsonBody('CancelRequest', object({ reason, dryRun }), OPTIONAL),
-    answers: { 200: jsonDoc('Cancelled.', 'CommandAnswer') },
-    codes: COMMAND_CODES,
-    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
-    handle: (call) => {
-      const why = call.body.reason ?? DEFAULT_REASON;
-      return answerCommand(
-        deps.instances,
-        call,
-        { kind: 'cancel', reason: why },
-        { ...call.body, reason: why },
-      );
-    },
-  });
-}
-
-function completeUserTaskRoute(deps: InstanceDeps): RestRoute {
-  return defineRoute({
-    method: 'POST',
-    path: '/sutra/instances/{id}/user-tasks/{tokenId}/complete',
-    grant: 'instances:write',
-    operationId: 'completeUserTask',
-    tag: 'instances',
-    summary: 'Completes the user task at which the token waits; `variables` merge into its scope.',
-    params: tokenParams,
-    body: jsonBody('CompleteUserTaskRequest', object({ variables: variables.default({}) }), OPTIONAL),
-    answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
-    codes: COMMAND_CODES,
-    handle: (call) =>
-      answerCommand(deps.instances, call, {
-        kind: 'completeUserTask',
-        tokenId: call.params.tokenId,
-        ...call.body,
-      }),
-  });
-}
-
 export const COMMAND_CODES = [
   'SUTRA.INSTANCE.NOT_FOUND',
   'SUTRA.OPERATE.ID_INVALID',
@@ -225,6 +105,102 @@ export const COMMAND_CODES = [
   'SUTRA.INTAKE.STOPPING',
   'SUTRA.INTAKE.TURN_FAILED',
 ] as const;
+
+export const instanceRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/instances',
+    grant: 'read',
+    operationId: 'listInstances',
+    tag: 'instances',
+    summary: 'Process instances, newest first.',
+    query: listParameters,
+    answers: { 200: jsonDoc('A page of instances.', 'InstancePage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ query, scope }, { database }) => {
+      const { limit, cursor, aliasName, aliasValue, ...filter } = query;
+      const page = await listInstances(
+        database,
+        { scope, ...filter, alias: aliasOf(aliasName, aliasValue) },
+        { limit, cursor },
+      );
+      return jsonAnswer(200, { instances: page.rows.map(summaryView), nextCursor: page.nextCursor });
+    },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/instances/{id}',
+    grant: 'read',
+    operationId: 'getInstance',
+    tag: 'instances',
+    summary: 'One instance: state, variables, tokens, waits, failure, aliases, open tasks and deliveries.',
+    params: instanceParams,
+    query: {
+      partsAfter: q.integer(
+        { minimum: 0, maximum: MAX_PART_ID, default: 0 },
+        '`parts.next` of the answer before: the open parts after this one.',
+      ),
+    },
+    answers: { 200: jsonDoc('The instance.', 'InstanceDetail') },
+    codes: ['SUTRA.INSTANCE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+    handle: async ({ params, query: { partsAfter } }, services) => {
+      const row = await readInstance(services.database, params.id);
+      // Read after the instance's row, so that the answer does not list a task that the shown state has already withdrawn.
+      const [aliases, openTasks, deliveries] = await Promise.all([
+        readInstanceAliases(services.database, params.id),
+        readInstanceTasks(services.database, params.id),
+        readInstanceDeliveries(services.database, params.id),
+      ]);
+      const found = row === null ? null : await wholeInstance(services.database, row);
+      if (found === null) throw instanceNotFound(params.id);
+      const { snapshot, parts } = await withParts(services, found.snapshot, partsAfter);
+      return jsonAnswer(200, {
+        ...summaryView(found.summary),
+        ...snapshotView(snapshot, await processesOf(services, snapshot)),
+        parts,
+        aliases,
+        openTasks: openTasks.map(taskSummaryView),
+        deliveries,
+      });
+    },
+  }),
+  historyRoute,
+  defineRoute({
+    method: 'POST',
+    path: '/sutra/instances/{id}/cancel',
+    grant: 'instances:write',
+    operationId: 'cancelInstance',
+    tag: 'instances',
+    summary: 'Ends the instance where it is; its tasks, timers and deliveries go with it.',
+    params: instanceParams,
+    body: jsonBody('CancelRequest', object({ reason, dryRun }), OPTIONAL),
+    answers: { 200: jsonDoc('Cancelled.', 'CommandAnswer') },
+    codes: COMMAND_CODES,
+    auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
+    handle: (call, { instances }) => {
+      const why = call.body.reason ?? DEFAULT_REASON;
+      return answerCommand(instances, call, { kind: 'cancel', reason: why }, { ...call.body, reason: why });
+    },
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/sutra/instances/{id}/user-tasks/{tokenId}/complete',
+    grant: 'instances:write',
+    operationId: 'completeUserTask',
+    tag: 'instances',
+    summary: 'Completes the user task at which the token waits; `variables` merge into its scope.',
+    params: tokenParams,
+    body: jsonBody('CompleteUserTaskRequest', object({ variables: variables.default({}) }), OPTIONAL),
+    answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
+    codes: COMMAND_CODES,
+    handle: (call, { instances }) =>
+      answerCommand(instances, call, {
+        kind: 'completeUserTask',
+        tokenId: call.params.tokenId,
+        ...call.body,
+      }),
+  }),
+];
 
 /** Runs the command, or in a dry run says what it would do. `more`: further fields of the answer. */
 export async function answerCommand(

@@ -3,41 +3,38 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import type { Caller } from '../../http/access.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { GRANTS, type Grant } from '../../http/grants.ts';
-import type { Services } from '../../services.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { grantView } from './principals.ts';
 
-export function loginRoutes({ identity }: Pick<Services, 'identity'>): readonly RestRoute[] {
-  return [
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/login',
-      grant: 'public',
-      operationId: 'getLogin',
-      tag: 'principals',
-      summary: 'Whether a credential is needed, and where a browser gets a token.',
-      answers: { 200: jsonDoc('`oidc` is null unless `sutra.auth.oidc.client-id` is set.', 'Login') },
-      codes: ['SUTRA.AUTH.PROVIDER_UNAVAILABLE'],
-      handle: async () => jsonAnswer(200, await identity.login()),
-    }),
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/me',
-      grant: 'authenticated',
-      operationId: 'getMe',
-      tag: 'principals',
-      summary: 'Who the caller is, and what it may do.',
-      answers: { 200: jsonDoc('The caller.', 'Me') },
-      handle: ({ caller }) => {
-        const { id = null, name = null, groups = [], grants = [] } = caller.principal ?? {};
-        const permissions = GRANTS.filter((grant) => holds(caller, grant));
-        return Promise.resolve(
-          jsonAnswer(200, { id, name, groups, grants: grants.map(grantView), permissions }),
-        );
-      },
-    }),
-  ];
-}
+export const loginRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/login',
+    grant: 'public',
+    operationId: 'getLogin',
+    tag: 'principals',
+    summary: 'Whether a credential is needed, and where a browser gets a token.',
+    answers: { 200: jsonDoc('`oidc` is null unless `sutra.auth.oidc.client-id` is set.', 'Login') },
+    codes: ['SUTRA.AUTH.PROVIDER_UNAVAILABLE'],
+    handle: async (_, { identity }) => jsonAnswer(200, await identity.login()),
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/me',
+    grant: 'authenticated',
+    operationId: 'getMe',
+    tag: 'principals',
+    summary: 'Who the caller is, and what it may do.',
+    answers: { 200: jsonDoc('The caller.', 'Me') },
+    handle: ({ caller }) => {
+      const { id = null, name = null, groups = [], grants = [] } = caller.principal ?? {};
+      const permissions = GRANTS.filter((grant) => holds(caller, grant));
+      return Promise.resolve(
+        jsonAnswer(200, { id, name, groups, grants: grants.map(grantView), permissions }),
+      );
+    },
+  }),
+];
 
 function holds(caller: Caller, grant: Grant): boolean {
   try {

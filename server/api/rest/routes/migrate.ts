@@ -2,11 +2,10 @@
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import { isDeploymentId } from '../../../../engine/store/queries/deployments.ts';
-import type { Services } from '../../services.ts';
 import { jsonSchemaOf } from '../openapi.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { dryRun, object, reason, refuse, text, variables } from '../request-fields.ts';
-import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { defineRoute, jsonBody, jsonDoc } from '../rest-route.ts';
 import { answerCommand, COMMAND_CODES } from './instances.ts';
 
 /** As many as a large process has elements; a guess. */
@@ -45,26 +44,24 @@ const request = object({
   dryRun,
 });
 
-export function migrateRoute({ instances }: Pick<Services, 'instances'>): RestRoute {
-  return defineRoute({
-    method: 'POST',
-    path: '/admin/instances/{id}/migrate',
-    grant: 'operate',
-    operationId: 'migrateInstance',
-    tag: 'admin',
-    summary:
-      'Lets an instance go on with another deployment of its module, tasks included, or refuses with all reasons; with `dryRun` it only says which.',
-    params: instanceParams,
-    body: jsonBody('MigrateRequest', request),
-    answers: {
-      200: jsonDoc('Migrated, or what a migration would do; the status says how it went.', 'MigrateAnswer'),
-    },
-    codes: [...COMMAND_CODES, 'SUTRA.CORE.MIGRATION_REFUSED', 'SUTRA.DEPLOYMENT.TARGET_INVALID'],
-    auditDetail: ({ body }) => ({ deploymentId: body.deploymentId, isDryRun: body.dryRun }),
-    handle: (call) => {
-      const { deploymentId, elements } = call.body;
-      const command = { kind: 'migrate', deploymentId, elements } as const;
-      return answerCommand(instances, call, command, call.body, { deploymentId, isDryRun: false });
-    },
-  });
-}
+export const migrateRoute = defineRoute({
+  method: 'POST',
+  path: '/admin/instances/{id}/migrate',
+  grant: 'operate',
+  operationId: 'migrateInstance',
+  tag: 'admin',
+  summary:
+    'Lets an instance go on with another deployment of its module, tasks included, or refuses with all reasons; with `dryRun` it only says which.',
+  params: instanceParams,
+  body: jsonBody('MigrateRequest', request),
+  answers: {
+    200: jsonDoc('Migrated, or what a migration would do; the status says how it went.', 'MigrateAnswer'),
+  },
+  codes: [...COMMAND_CODES, 'SUTRA.CORE.MIGRATION_REFUSED', 'SUTRA.DEPLOYMENT.TARGET_INVALID'],
+  auditDetail: ({ body }) => ({ deploymentId: body.deploymentId, isDryRun: body.dryRun }),
+  handle: (call, { instances }) => {
+    const { deploymentId, elements } = call.body;
+    const command = { kind: 'migrate', deploymentId, elements } as const;
+    return answerCommand(instances, call, command, call.body, { deploymentId, isDryRun: false });
+  },
+});

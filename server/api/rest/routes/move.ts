@@ -1,9 +1,8 @@
 /** The route that moves tokens of an instance, or previews the move. */
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
-import type { Services } from '../../services.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { dryRun, list, object, reason, text, tokenId, variables } from '../request-fields.ts';
-import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { defineRoute, jsonBody, jsonDoc } from '../rest-route.ts';
 import { answerCommand, COMMAND_CODES } from './instances.ts';
 
 /** Moves of one command: a guess at more than anybody writes by hand. */
@@ -22,36 +21,34 @@ const request = object({
   dryRun,
 });
 
-export function moveRoute({ instances }: Pick<Services, 'instances'>): RestRoute {
-  return defineRoute({
-    method: 'POST',
-    path: '/admin/instances/{id}/move',
-    grant: 'operate',
-    operationId: 'moveTokens',
-    tag: 'admin',
-    summary:
-      'Moves tokens to other elements of their scopes, all or none; with `dryRun` it only says what would happen.',
-    params: instanceParams,
-    body: jsonBody('MoveRequest', request),
-    answers: {
-      200: jsonDoc('Moved, or what a move would do; the status says how it went.', 'MoveAnswer'),
-    },
-    codes: [
-      ...COMMAND_CODES,
-      'SUTRA.CORE.MOVE_TOKEN_MISSING',
-      'SUTRA.CORE.MOVE_TOKEN_AMBIGUOUS',
-      'SUTRA.CORE.MOVE_TOKEN_COMPENSATES',
-      'SUTRA.CORE.MOVE_OVERLAP',
-      'SUTRA.CORE.MOVE_TARGET_UNKNOWN',
-      'SUTRA.CORE.MOVE_TARGET_INVALID',
-      'SUTRA.CORE.MOVE_SCOPE_DIFFERS',
-    ],
-    auditDetail: ({ body }) => ({ moves: body.moves, isDryRun: body.dryRun }),
-    handle: (call) => {
-      const { moves, variables } = call.body;
-      return answerCommand(instances, call, { kind: 'move', moves, variables }, call.body, {
-        isDryRun: false,
-      });
-    },
-  });
-}
+export const moveRoute = defineRoute({
+  method: 'POST',
+  path: '/admin/instances/{id}/move',
+  grant: 'operate',
+  operationId: 'moveTokens',
+  tag: 'admin',
+  summary:
+    'Moves tokens to other elements of their scopes, all or none; with `dryRun` it only says what would happen.',
+  params: instanceParams,
+  body: jsonBody('MoveRequest', request),
+  answers: {
+    200: jsonDoc('Moved, or what a move would do; the status says how it went.', 'MoveAnswer'),
+  },
+  codes: [
+    ...COMMAND_CODES,
+    'SUTRA.CORE.MOVE_TOKEN_MISSING',
+    'SUTRA.CORE.MOVE_TOKEN_AMBIGUOUS',
+    'SUTRA.CORE.MOVE_TOKEN_COMPENSATES',
+    'SUTRA.CORE.MOVE_OVERLAP',
+    'SUTRA.CORE.MOVE_TARGET_UNKNOWN',
+    'SUTRA.CORE.MOVE_TARGET_INVALID',
+    'SUTRA.CORE.MOVE_SCOPE_DIFFERS',
+  ],
+  auditDetail: ({ body }) => ({ moves: body.moves, isDryRun: body.dryRun }),
+  handle: (call, { instances }) => {
+    const { moves, variables } = call.body;
+    return answerCommand(instances, call, { kind: 'move', moves, variables }, call.body, {
+      isDryRun: false,
+    });
+  },
+});

@@ -2,8 +2,7 @@
 import { z } from 'zod';
 import { grantProblem, ROLES, type RoleGrant } from '../../../../config/roles.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import type { PrincipalFields, Principals } from '../../identity/principals.ts';
-import type { Services } from '../../services.ts';
+import type { PrincipalFields } from '../../identity/principals.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { list, object, orNull, rule, text } from '../request-fields.ts';
@@ -53,10 +52,105 @@ const common = { grant: 'admin', tag: 'principals' } as const;
 const params = { id: uuidOf('a principal id') };
 const ID_CODES = ['SUTRA.PRINCIPAL.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
 
-export function principalRoutes({ identity }: Pick<Services, 'identity'>): readonly RestRoute[] {
-  const { principals } = identity;
-  return [...collectionRoutes(principals), ...memberRoutes(principals), ...keyRoutes(principals)];
-}
+const collection = { ...common, path: '/admin/principals' };
+const member = { ...common, path: '/admin/principals/{id}', params, codes: ID_CODES };
+// zod leaves an absent field out, which its types do not say.
+const changes = object(fields).partial() as z.ZodType<Partial<PrincipalFields>>;
+const keys = { ...common, path: '/admin/principals/{id}/keys', params, codes: ID_CODES };
+const expiresAt = q.instant('When the key stops working. Default: never.');
+
+export const principalRoutes: readonly RestRoute[] = [
+  defineRoute({
+    ...collection,
+    method: 'POST',
+    operationId: 'createPrincipal',
+    summary: 'Creates a principal: a person or a program, with its grants.',
+    body: jsonBody('CreatePrincipalRequest', creation),
+    answers: { 201: jsonDoc('Created. It has no key yet.', 'Principal') },
+    codes: ['SUTRA.PRINCIPAL.EXISTS', 'SUTRA.PRINCIPAL.LIMIT_REACHED'],
+    auditDetail: ({ body }) => view(body),
+    handle: async ({ scope, body }, { identity }) =>
+      jsonAnswer(201, view(await identity.principals.create(scope, body))),
+  }),
+  defineRoute({
+    ...collection,
+    method: 'GET',
+    operationId: 'listPrincipals',
+    summary: 'Lists the principals that the caller may manage, by name.',
+    query: { name: q.text('Only the one with this name.'), ...q.paging() },
+    answers: { 200: jsonDoc('A page of principals.', 'PrincipalPage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ scope, query: { name, ...page } }, { identity }) => {
+      const { rows, nextCursor } = await identity.principals.list(scope, name, page);
+      return jsonAnswer(200, { principals: rows.map(view), nextCursor });
+    },
+  }),
+  defineRoute({
+    ...member,
+    method: 'GET',
+    operationId: 'getPrincipal',
+    summary: 'One principal.',
+    answers: { 200: jsonDoc('The principal.', 'Principal') },
+    handle: async ({ scope, params: { id } }, { identity }) =>
+      jsonAnswer(200, view(await identity.principals.get(scope, id))),
+  }),
+  defineRoute({
+    ...member,
+    method: 'PATCH',
+    operationId: 'updatePrincipal',
+    summary: 'Replaces the given fields of a principal. Its keys stay valid.',
+    body: jsonBody('UpdatePrincipalRequest', changes),
+    answers: { 200: jsonDoc('The principal as it is now.', 'Principal') },
+    codes: [...ID_CODES, 'SUTRA.PRINCIPAL.EXISTS'],
+    auditDetail: ({ body }) => view(body),
+    handle: async ({ scope, params: { id }, body }, { identity }) =>
+      jsonAnswer(200, view(await identity.principals.update(scope, id, body))),
+  }),
+  defineRoute({
+    ...member,
+    method: 'DELETE',
+    operationId: 'deletePrincipal',
+    summary: 'Deletes a principal and its keys. Its entries in the audit log stay.',
+    answers: { 200: jsonDoc('The principal as it was.', 'Principal') },
+    handle: async ({ scope, params: { id } }, { identity }) =>
+      jsonAnswer(200, view(await identity.principals.remove(scope, id))),
+  }),
+  defineRoute({
+    ...keys,
+    method: 'POST',
+    operationId: 'createKey',
+    summary: 'Creates a key for a principal. The answer is the only place where the key is ever shown.',
+    body: jsonBody('CreateKeyRequest', object({ expiresAt }), OPTIONAL),
+    answers: { 201: jsonDoc('The key.', 'NewKey') },
+    codes: [...ID_CODES, 'SUTRA.PRINCIPAL.LIMIT_REACHED'],
+    auditDetail: ({ body }) => body,
+    handle: async ({ scope, params: { id }, body }, { identity }) =>
+      jsonAnswer(201, await identity.principals.createKey(scope, id, body.expiresAt)),
+  }),
+  defineRoute({
+    ...keys,
+    method: 'GET',
+    operationId: 'listKeys',
+    summary: "Lists a principal's keys, oldest first, without the secrets.",
+    answers: { 200: jsonDoc('All its keys.', 'KeyList') },
+    handle: async ({ scope, params: { id } }, { identity }) =>
+      jsonAnswer(200, { keys: await identity.principals.listKeys(scope, id) }),
+  }),
+  defineRoute({
+    ...keys,
+    method: 'DELETE',
+    path: `${keys.path}/{keyId}`,
+    operationId: 'revokeKey',
+    summary: 'Revokes a key. Every replica refuses it within 2 seconds.',
+    params: { ...params, keyId: uuidOf('a key id') },
+    answers: { 200: jsonDoc('Revoked.', 'RevokedKey') },
+    codes: [...ID_CODES, 'SUTRA.PRINCIPAL.KEY_NOT_FOUND'],
+    handle: async ({ scope, params: { id, keyId } }, { identity }) => {
+      await identity.principals.revokeKey(scope, id, keyId);
+      return jsonAnswer(200, { id: keyId, status: 'REVOKED' });
+    },
+  }),
+];
 
 /** A grant as a request would give it, so that a client can send back what it read. */
 export function grantView(given: RoleGrant): object {
@@ -65,112 +159,4 @@ export function grantView(given: RoleGrant): object {
 
 function view<Fields extends Partial<PrincipalFields>>(principal: Fields): Omit<Fields, 'grants'> {
   return { ...principal, grants: principal.grants?.map(grantView) };
-}
-
-function collectionRoutes(principals: Principals): readonly RestRoute[] {
-  const row = { ...common, path: '/admin/principals' };
-  return [
-    defineRoute({
-      ...row,
-      method: 'POST',
-      operationId: 'createPrincipal',
-      summary: 'Creates a principal: a person or a program, with its grants.',
-      body: jsonBody('CreatePrincipalRequest', creation),
-      answers: { 201: jsonDoc('Created. It has no key yet.', 'Principal') },
-      codes: ['SUTRA.PRINCIPAL.EXISTS', 'SUTRA.PRINCIPAL.LIMIT_REACHED'],
-      auditDetail: ({ body }) => view(body),
-      handle: async ({ scope, body }) => jsonAnswer(201, view(await principals.create(scope, body))),
-    }),
-    defineRoute({
-      ...row,
-      method: 'GET',
-      operationId: 'listPrincipals',
-      summary: 'Lists the principals that the caller may manage, by name.',
-      query: { name: q.text('Only the one with this name.'), ...q.paging() },
-      answers: { 200: jsonDoc('A page of principals.', 'PrincipalPage') },
-      codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ scope, query: { name, ...page } }) => {
-        const { rows, nextCursor } = await principals.list(scope, name, page);
-        return jsonAnswer(200, { principals: rows.map(view), nextCursor });
-      },
-    }),
-  ];
-}
-
-function memberRoutes(principals: Principals): readonly RestRoute[] {
-  const row = { ...common, path: '/admin/principals/{id}', params, codes: ID_CODES };
-  // zod leaves an absent field out, which its types do not say.
-  const changes = object(fields).partial() as z.ZodType<Partial<PrincipalFields>>;
-  return [
-    defineRoute({
-      ...row,
-      method: 'GET',
-      operationId: 'getPrincipal',
-      summary: 'One principal.',
-      answers: { 200: jsonDoc('The principal.', 'Principal') },
-      handle: async ({ scope, params: { id } }) => jsonAnswer(200, view(await principals.get(scope, id))),
-    }),
-    defineRoute({
-      ...row,
-      method: 'PATCH',
-      operationId: 'updatePrincipal',
-      summary: 'Replaces the given fields of a principal. Its keys stay valid.',
-      body: jsonBody('UpdatePrincipalRequest', changes),
-      answers: { 200: jsonDoc('The principal as it is now.', 'Principal') },
-      codes: [...ID_CODES, 'SUTRA.PRINCIPAL.EXISTS'],
-      auditDetail: ({ body }) => view(body),
-      handle: async ({ scope, params: { id }, body }) =>
-        jsonAnswer(200, view(await principals.update(scope, id, body))),
-    }),
-    defineRoute({
-      ...row,
-      method: 'DELETE',
-      operationId: 'deletePrincipal',
-      summary: 'Deletes a principal and its keys. Its entries in the audit log stay.',
-      answers: { 200: jsonDoc('The principal as it was.', 'Principal') },
-      handle: async ({ scope, params: { id } }) => jsonAnswer(200, view(await principals.remove(scope, id))),
-    }),
-  ];
-}
-
-function keyRoutes(principals: Principals): readonly RestRoute[] {
-  const row = { ...common, path: '/admin/principals/{id}/keys', params, codes: ID_CODES };
-  const expiresAt = q.instant('When the key stops working. Default: never.');
-  return [
-    defineRoute({
-      ...row,
-      method: 'POST',
-      operationId: 'createKey',
-      summary: 'Creates a key for a principal. The answer is the only place where the key is ever shown.',
-      body: jsonBody('CreateKeyRequest', object({ expiresAt }), OPTIONAL),
-      answers: { 201: jsonDoc('The key.', 'NewKey') },
-      codes: [...ID_CODES, 'SUTRA.PRINCIPAL.LIMIT_REACHED'],
-      auditDetail: ({ body }) => body,
-      handle: async ({ scope, params: { id }, body }) =>
-        jsonAnswer(201, await principals.createKey(scope, id, body.expiresAt)),
-    }),
-    defineRoute({
-      ...row,
-      method: 'GET',
-      operationId: 'listKeys',
-      summary: "Lists a principal's keys, oldest first, without the secrets.",
-      answers: { 200: jsonDoc('All its keys.', 'KeyList') },
-      handle: async ({ scope, params: { id } }) =>
-        jsonAnswer(200, { keys: await principals.listKeys(scope, id) }),
-    }),
-    defineRoute({
-      ...row,
-      method: 'DELETE',
-      path: `${row.path}/{keyId}`,
-      operationId: 'revokeKey',
-      summary: 'Revokes a key. Every replica refuses it within 2 seconds.',
-      params: { ...params, keyId: uuidOf('a key id') },
-      answers: { 200: jsonDoc('Revoked.', 'RevokedKey') },
-      codes: [...ID_CODES, 'SUTRA.PRINCIPAL.KEY_NOT_FOUND'],
-      handle: async ({ scope, params: { id, keyId } }) => {
-        await principals.revokeKey(scope, id, keyId);
-        return jsonAnswer(200, { id: keyId, status: 'REVOKED' });
-      },
-    }),
-  ];
 }

@@ -22,12 +22,10 @@ export const MAX_LISTED_PROCESSES = 2_000;
 const params = { ...deploymentParams, processId: z.string() };
 const codes = ['SUTRA.PROCESS.NOT_FOUND', 'SUTRA.DEPLOYMENT.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
 
-export function processRoutes(deps: ProcessDeps): readonly RestRoute[] {
-  return [listRoute(deps), diagramRoute(deps), statisticsRoute(deps)];
-}
+const diagrams = new WeakMap<ProcessDefinition, Promise<ProcessDiagram>>();
 
-function listRoute({ database, deployments }: ProcessDeps): RestRoute {
-  return defineRoute({
+export const processRoutes: readonly RestRoute[] = [
+  defineRoute({
     method: 'GET',
     path: '/sutra/processes',
     grant: 'read',
@@ -36,7 +34,7 @@ function listRoute({ database, deployments }: ProcessDeps): RestRoute {
     summary: 'The processes of active and draining deployments, with the numbers of their live instances.',
     query: { tenant: q.text('Only of this tenant.'), module: q.text('Only of this module.') },
     answers: { 200: jsonDoc('The processes.', 'ProcessList') },
-    handle: async ({ scope, query }) => {
+    handle: async ({ scope, query }, { database, deployments }) => {
       const live = (await listLiveDeployments(database)).filter(
         (row) => isInScope(scope, row) && isInScope([{ ...query, channels: null }], row),
       );
@@ -66,12 +64,8 @@ function listRoute({ database, deployments }: ProcessDeps): RestRoute {
         isCut: counts.isCut || processes.length > MAX_LISTED_PROCESSES,
       });
     },
-  });
-}
-
-function diagramRoute(deps: ProcessDeps): RestRoute {
-  const diagrams = new WeakMap<ProcessDefinition, Promise<ProcessDiagram>>();
-  return defineRoute({
+  }),
+  defineRoute({
     method: 'GET',
     path: '/sutra/deployments/{id}/processes/{processId}/diagram',
     grant: 'deployments:read',
@@ -81,8 +75,8 @@ function diagramRoute(deps: ProcessDeps): RestRoute {
     params,
     answers: { 200: jsonDoc('The diagram and the elements.', 'ProcessDiagram') },
     codes,
-    handle: async (call) => {
-      const { model, process } = await requireProcess(deps, call.params);
+    handle: async (call, services) => {
+      const { model, process } = await requireProcess(services, call.params);
       // An engine that is never asked for a diagram does not load the layout library.
       const { diagramOf, labelOf } = await import('../../../../definitions/diagram/process-diagram.ts');
       const diagram = await getOrAdd(diagrams, process, () => diagramOf(process, model.files));
@@ -92,11 +86,8 @@ function diagramRoute(deps: ProcessDeps): RestRoute {
       });
       return jsonAnswer(200, { name: process.name, elements, ...diagram });
     },
-  });
-}
-
-function statisticsRoute(deps: ProcessDeps): RestRoute {
-  return defineRoute({
+  }),
+  defineRoute({
     method: 'GET',
     path: '/sutra/deployments/{id}/processes/{processId}/statistics',
     grant: 'read',
@@ -106,12 +97,12 @@ function statisticsRoute(deps: ProcessDeps): RestRoute {
     params,
     answers: { 200: jsonDoc('The elements that have either.', 'ElementStatistics') },
     codes,
-    handle: async (call) => {
-      const { process } = await requireProcess(deps, call.params);
-      return jsonAnswer(200, await countByElement(deps.database, call.params.id, process.id));
+    handle: async (call, services) => {
+      const { process } = await requireProcess(services, call.params);
+      return jsonAnswer(200, await countByElement(services.database, call.params.id, process.id));
     },
-  });
-}
+  }),
+];
 
 async function requireProcess(
   { deployments }: ProcessDeps,

@@ -6,7 +6,6 @@ import { DIGEST_FORM, isReleaseDigest } from '../../../../definitions/model/rele
 import { listReleases } from '../../../../engine/store/queries/workers.ts';
 import { EFFECTS } from '../../../../engine/store/workers/releases.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { list, object, orNull } from '../request-fields.ts';
@@ -51,9 +50,10 @@ const tag = 'releases and workers';
 const params = { id: uuidOf("a release's id") };
 const BY_ID = ['SUTRA.RELEASE.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
 
-export function releaseRoutes(services: Pick<Services, 'database' | 'workers'>): readonly RestRoute[] {
-  const { workers } = services;
-  const admit = defineRoute({
+const common = { method: 'GET', grant: 'deployments:read', tag } as const;
+
+export const releaseRoutes: readonly RestRoute[] = [
+  defineRoute({
     method: 'POST',
     path: '/admin/releases',
     grant: 'deploy',
@@ -64,12 +64,12 @@ export function releaseRoutes(services: Pick<Services, 'database' | 'workers'>):
     answers: { 200: jsonDoc('Admitted before.', 'Release'), 201: jsonDoc('Admitted.', 'Release') },
     codes: ['SUTRA.RELEASE.CONFLICT', 'SUTRA.WORKER.FORBIDDEN', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
     auditDetail: ({ body: { digest } }) => ({ digest }),
-    handle: async ({ body, scope }) => {
+    handle: async ({ body, scope }, { workers }) => {
       const { release, isNew } = await workers.admit(body, scope);
       return jsonAnswer(isNew ? 201 : 200, release);
     },
-  });
-  const withdraw = defineRoute({
+  }),
+  defineRoute({
     method: 'DELETE',
     path: '/admin/releases/{id}',
     grant: 'deploy',
@@ -80,42 +80,37 @@ export function releaseRoutes(services: Pick<Services, 'database' | 'workers'>):
     checksScope: true,
     answers: { 200: jsonDoc('Withdrawn.', 'Release') },
     codes: BY_ID,
-    handle: async ({ params: { id }, scope }) => jsonAnswer(200, await workers.withdraw(id, scope)),
-  });
-  return [admit, withdraw, ...readRoutes(services)];
-}
-
-function readRoutes({ database }: Pick<Services, 'database'>): readonly RestRoute[] {
-  const common = { method: 'GET', grant: 'deployments:read', tag } as const;
-  return [
-    defineRoute({
-      ...common,
-      path: '/sutra/releases',
-      operationId: 'listReleases',
-      summary: 'Lists the releases, newest first.',
-      query: {
-        digest: q.text('Only releases with this digest.'),
-        tenant: q.text('Only releases admitted for this tenant.'),
-        module: q.text('Only releases admitted for this module.'),
-        ...q.paging(),
-      },
-      answers: { 200: jsonDoc('A page of releases.', 'ReleasePage') },
-      codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
-        const { rows, nextCursor } = await listReleases(database, { scope, ...filter }, { limit, cursor });
-        return jsonAnswer(200, { releases: rows, nextCursor });
-      },
-    }),
-    defineRoute({
-      ...common,
-      path: '/sutra/releases/{id}',
-      operationId: 'getRelease',
-      summary: 'Shows one release.',
-      params,
-      checksScope: true,
-      answers: { 200: jsonDoc('The release.', 'Release') },
-      codes: BY_ID,
-      handle: async ({ params: { id }, scope }) => jsonAnswer(200, await readRelease(database, id, scope)),
-    }),
-  ];
-}
+    handle: async ({ params: { id }, scope }, { workers }) =>
+      jsonAnswer(200, await workers.withdraw(id, scope)),
+  }),
+  defineRoute({
+    ...common,
+    path: '/sutra/releases',
+    operationId: 'listReleases',
+    summary: 'Lists the releases, newest first.',
+    query: {
+      digest: q.text('Only releases with this digest.'),
+      tenant: q.text('Only releases admitted for this tenant.'),
+      module: q.text('Only releases admitted for this module.'),
+      ...q.paging(),
+    },
+    answers: { 200: jsonDoc('A page of releases.', 'ReleasePage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database }) => {
+      const { rows, nextCursor } = await listReleases(database, { scope, ...filter }, { limit, cursor });
+      return jsonAnswer(200, { releases: rows, nextCursor });
+    },
+  }),
+  defineRoute({
+    ...common,
+    path: '/sutra/releases/{id}',
+    operationId: 'getRelease',
+    summary: 'Shows one release.',
+    params,
+    checksScope: true,
+    answers: { 200: jsonDoc('The release.', 'Release') },
+    codes: BY_ID,
+    handle: async ({ params: { id }, scope }, { database }) =>
+      jsonAnswer(200, await readRelease(database, id, scope)),
+  }),
+];

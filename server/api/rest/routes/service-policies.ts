@@ -123,20 +123,51 @@ const ofOne = {
   },
 } as const;
 
+const listRoute = defineRoute({
+  method: 'GET',
+  path: '/sutra/services',
+  grant: 'read',
+  operationId: 'listServices',
+  tag: 'services',
+  summary: 'The services of the live deployments, and why each does or does not hand out tasks.',
+  query: { tenant: q.text('Only of this tenant.'), module: q.text('Only of this module.') },
+  answers: { 200: jsonDoc('The services, by tenant, module and name.', 'ServiceList') },
+  handle: async ({ query, scope }, services) =>
+    jsonAnswer(200, { services: (await services.policies.list({ scope, ...query })).map(serviceView) }),
+});
+
+const common = { ...ofOne, method: 'POST', codes: CHANGE_CODES } as const;
+
+const pauseRoutes: readonly RestRoute[] = [
+  defineRoute({
+    ...common,
+    path: '/admin/services/{name}/pause',
+    operationId: 'pauseService',
+    summary: 'Hands out no more tasks of the service. New tasks are parked, and locked ones may finish.',
+    body: jsonBody(
+      'PauseServiceRequest',
+      object({ reason: reason.describe('Why, for other operators.') }),
+      OPTIONAL,
+    ),
+    answers: { 200: jsonDoc('Paused on every replica.', 'Service') },
+    auditDetail: ({ query, body }) => ({ ...query, ...body }),
+    handle: async ({ params, query, body, scope }, { policies }) =>
+      jsonAnswer(200, serviceView(await policies.pause(params.name, { scope, ...query }, body.reason))),
+  }),
+  defineRoute({
+    ...common,
+    path: '/admin/services/{name}/resume',
+    operationId: 'resumeService',
+    summary: 'Ends the pause of a service, and closes its circuit.',
+    answers: { 200: jsonDoc('Resumed.', 'Service') },
+    auditDetail: ({ query }) => query,
+    handle: async ({ params, query, scope }, { policies }) =>
+      jsonAnswer(200, serviceView(await policies.resume(params.name, { scope, ...query }))),
+  }),
+];
+
 export function servicePolicyRoutes(deps: Deps): readonly RestRoute[] {
-  const list = defineRoute({
-    method: 'GET',
-    path: '/sutra/services',
-    grant: 'read',
-    operationId: 'listServices',
-    tag: 'services',
-    summary: 'The services of the live deployments, and why each does or does not hand out tasks.',
-    query: { tenant: q.text('Only of this tenant.'), module: q.text('Only of this module.') },
-    answers: { 200: jsonDoc('The services, by tenant, module and name.', 'ServiceList') },
-    handle: async ({ query, scope }) =>
-      jsonAnswer(200, { services: (await deps.policies.list({ scope, ...query })).map(serviceView) }),
-  });
-  return [list, ...policyRoutes(deps), ...pauseRoutes(deps)];
+  return [listRoute, ...policyRoutes(deps), ...pauseRoutes];
 }
 
 function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
@@ -168,37 +199,6 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
       auditDetail: ({ query, body }) => ({ ...query, ...body }),
       handle: async ({ params, query, body, scope }) =>
         answer(await policies.setPolicy(params.name, { scope, ...query }, body.policy, body.expectedVersion)),
-    }),
-  ];
-}
-
-function pauseRoutes({ policies }: Deps): readonly RestRoute[] {
-  const common = { ...ofOne, method: 'POST', codes: CHANGE_CODES } as const;
-  return [
-    defineRoute({
-      ...common,
-      path: '/admin/services/{name}/pause',
-      operationId: 'pauseService',
-      summary: 'Hands out no more tasks of the service. New tasks are parked, and locked ones may finish.',
-      body: jsonBody(
-        'PauseServiceRequest',
-        object({ reason: reason.describe('Why, for other operators.') }),
-        OPTIONAL,
-      ),
-      answers: { 200: jsonDoc('Paused on every replica.', 'Service') },
-      auditDetail: ({ query, body }) => ({ ...query, ...body }),
-      handle: async ({ params, query, body, scope }) =>
-        jsonAnswer(200, serviceView(await policies.pause(params.name, { scope, ...query }, body.reason))),
-    }),
-    defineRoute({
-      ...common,
-      path: '/admin/services/{name}/resume',
-      operationId: 'resumeService',
-      summary: 'Ends the pause of a service, and closes its circuit.',
-      answers: { 200: jsonDoc('Resumed.', 'Service') },
-      auditDetail: ({ query }) => query,
-      handle: async ({ params, query, scope }) =>
-        jsonAnswer(200, serviceView(await policies.resume(params.name, { scope, ...query }))),
     }),
   ];
 }

@@ -6,13 +6,10 @@ import { idempotencyKeyOf } from '../../../../engine/codec/dedup.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
 import type { Call } from '../../http/route.ts';
-import type { Services } from '../../services.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, refuse, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
-
-type StartDeps = Pick<Services, 'starts'>;
 
 const startVariables = object({
   variables: variables.default({}),
@@ -35,12 +32,8 @@ const TURN_CODES = [
   'SUTRA.INTAKE.TURN_FAILED',
 ] as const;
 
-export function startRoutes(deps: StartDeps): readonly RestRoute[] {
-  return [startProcessRoute(deps), throwSignalRoute(deps), conditionsRoute(deps)];
-}
-
-function startProcessRoute({ starts }: StartDeps): RestRoute {
-  return defineRoute({
+export const startRoutes: readonly RestRoute[] = [
+  defineRoute({
     method: 'POST',
     path: '/sutra/processes/{processId}/start',
     grant: 'messages:send',
@@ -67,7 +60,7 @@ function startProcessRoute({ starts }: StartDeps): RestRoute {
       'SUTRA.CORE.ALIAS_VALUE_INVALID',
       ...TURN_CODES,
     ],
-    handle: async ({ caller, params, query, body, headers, scope }) => {
+    handle: async ({ caller, params, query, body, headers, scope }, { starts }) => {
       const { instanceId, isDuplicate } = await starts.startProcess(
         { ...params, ...query },
         body,
@@ -77,11 +70,8 @@ function startProcessRoute({ starts }: StartDeps): RestRoute {
       );
       return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
     },
-  });
-}
-
-function throwSignalRoute({ starts }: StartDeps): RestRoute {
-  return defineRoute({
+  }),
+  defineRoute({
     method: 'POST',
     path: '/sutra/signals/{name}',
     grant: 'messages:send',
@@ -104,7 +94,7 @@ function throwSignalRoute({ starts }: StartDeps): RestRoute {
       'SUTRA.OPERATE.ID_INVALID',
       'SUTRA.INBOUND.DEDUP_KEY_INVALID',
     ],
-    handle: async ({ params, query, body, caller, headers, scope }) => {
+    handle: async ({ params, query, body, caller, headers, scope }, { starts }) => {
       const { isDuplicate, ...reach } = await starts.throwSignal(
         query.tenant,
         params.name,
@@ -115,11 +105,8 @@ function throwSignalRoute({ starts }: StartDeps): RestRoute {
       );
       return jsonAnswer(202, { ...reach, duplicate: isDuplicate });
     },
-  });
-}
-
-function conditionsRoute({ starts }: StartDeps): RestRoute {
-  return defineRoute({
+  }),
+  defineRoute({
     method: 'POST',
     path: '/sutra/conditions',
     grant: 'messages:send',
@@ -130,7 +117,7 @@ function conditionsRoute({ starts }: StartDeps): RestRoute {
     body: jsonBody('ConditionsRequest', object({ variables })),
     answers: { 200: jsonDoc('What was started; all in one commit.', 'ConditionsAnswer') },
     codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.NOT_FOUND', ...TURN_CODES],
-    handle: async ({ query, body, caller, headers, scope }) => {
+    handle: async ({ query, body, caller, headers, scope }, { starts }) => {
       const { isDuplicate, ...found } = await starts.startByConditions(
         query.tenant,
         body.variables,
@@ -140,8 +127,8 @@ function conditionsRoute({ starts }: StartDeps): RestRoute {
       );
       return jsonAnswer(200, { ...found, duplicate: isDuplicate });
     },
-  });
-}
+  }),
+];
 
 /** @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */
 function keyOf(headers: Call['headers']): string | null {

@@ -3,7 +3,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
 import { USER_TASK_ORDERS, type UserTaskRow } from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import { UserTasks, type UserTaskServices } from '../../user-tasks/user-tasks.ts';
+import { UserTasks } from '../../user-tasks/user-tasks.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, orNull, text, variables } from '../request-fields.ts';
@@ -48,12 +48,10 @@ const listParameters = {
   ...q.paging(),
 };
 
-export function userTaskRoutes(services: UserTaskServices): readonly RestRoute[] {
-  return [listRoute(services), detailRoute(services), ...assignmentRoutes(services), completeRoute(services)];
-}
+const byUser = jsonBody('UserTaskUserRequest', object({ user }), OPTIONAL);
 
-function listRoute(services: UserTaskServices): RestRoute {
-  return defineRoute({
+export const userTaskRoutes: readonly RestRoute[] = [
+  defineRoute({
     method: 'GET',
     path: '/sutra/user-tasks',
     grant: 'user-tasks:read',
@@ -63,7 +61,7 @@ function listRoute(services: UserTaskServices): RestRoute {
     query: listParameters,
     answers: { 200: jsonDoc('A page of user tasks.', 'UserTaskPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async (call) => {
+    handle: async (call, services) => {
       const { limit, cursor, order, mine, assigned, candidateGroup, processId, tenant, ...same } = call.query;
       const { principal } = call.caller;
       if (mine === true && principal === null) {
@@ -86,11 +84,8 @@ function listRoute(services: UserTaskServices): RestRoute {
       });
       return jsonAnswer(200, { userTasks: page.rows.map(taskView), nextCursor: page.nextCursor });
     },
-  });
-}
-
-function detailRoute(services: UserTaskServices): RestRoute {
-  return defineRoute({
+  }),
+  defineRoute({
     method: 'GET',
     path: '/sutra/user-tasks/{id}',
     grant: 'user-tasks:read',
@@ -101,7 +96,7 @@ function detailRoute(services: UserTaskServices): RestRoute {
     params,
     answers: { 200: jsonDoc('The task.', 'UserTaskDetail') },
     codes: ['SUTRA.USER_TASK.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
-    handle: async (call) => {
+    handle: async (call, services) => {
       const tasks = new UserTasks(services, call);
       const task = await tasks.find(call.params.id);
       const { description, shown, form } = await tasks.read(task);
@@ -113,60 +108,48 @@ function detailRoute(services: UserTaskServices): RestRoute {
         form: form && { id: form.id, source, schema: form.schema },
       });
     },
-  });
-}
-
-function assignmentRoutes(services: UserTaskServices): readonly RestRoute[] {
-  const byUser = jsonBody('UserTaskUserRequest', object({ user }), OPTIONAL);
-  return [
-    defineRoute({
-      ...change,
-      path: '/sutra/user-tasks/{id}/claim',
-      operationId: 'claimUserTask',
-      summary: 'Assigns the task to the user, unless somebody else has it.',
-      body: byUser,
-      answers: changed,
-      handle: async (call) => {
-        const name = call.body.user ?? call.caller.principal?.name;
-        if (name === undefined) {
-          const message = 'user is required while authentication is off';
-          throw new EngineError('SUTRA.HTTP.FIELD_INVALID', message, { attributes: { field: 'user' } });
-        }
-        return jsonAnswer(200, taskView(await new UserTasks(services, call).claim(call.params.id, name)));
-      },
-    }),
-    defineRoute({
-      ...change,
-      path: '/sutra/user-tasks/{id}/unclaim',
-      operationId: 'unclaimUserTask',
-      summary: 'Removes the assignee, so that the candidates can claim the task again.',
-      body: byUser,
-      answers: changed,
-      handle: async (call) =>
-        jsonAnswer(
-          200,
-          taskView(await new UserTasks(services, call).unclaim(call.params.id, call.body.user)),
-        ),
-    }),
-    defineRoute({
-      ...change,
-      grant: 'instances:write',
-      path: '/sutra/user-tasks/{id}/assign',
-      operationId: 'assignUserTask',
-      summary: 'Assigns the task to a user, whoever has it now.',
-      body: jsonBody('AssignUserTaskRequest', object({ assignee: userName })),
-      answers: changed,
-      handle: async (call) =>
-        jsonAnswer(
-          200,
-          taskView(await new UserTasks(services, call).assign(call.params.id, call.body.assignee)),
-        ),
-    }),
-  ];
-}
-
-function completeRoute(services: UserTaskServices): RestRoute {
-  return defineRoute({
+  }),
+  defineRoute({
+    ...change,
+    path: '/sutra/user-tasks/{id}/claim',
+    operationId: 'claimUserTask',
+    summary: 'Assigns the task to the user, unless somebody else has it.',
+    body: byUser,
+    answers: changed,
+    handle: async (call, services) => {
+      const name = call.body.user ?? call.caller.principal?.name;
+      if (name === undefined) {
+        const message = 'user is required while authentication is off';
+        throw new EngineError('SUTRA.HTTP.FIELD_INVALID', message, { attributes: { field: 'user' } });
+      }
+      return jsonAnswer(200, taskView(await new UserTasks(services, call).claim(call.params.id, name)));
+    },
+  }),
+  defineRoute({
+    ...change,
+    path: '/sutra/user-tasks/{id}/unclaim',
+    operationId: 'unclaimUserTask',
+    summary: 'Removes the assignee, so that the candidates can claim the task again.',
+    body: byUser,
+    answers: changed,
+    handle: async (call, services) =>
+      jsonAnswer(200, taskView(await new UserTasks(services, call).unclaim(call.params.id, call.body.user))),
+  }),
+  defineRoute({
+    ...change,
+    grant: 'instances:write',
+    path: '/sutra/user-tasks/{id}/assign',
+    operationId: 'assignUserTask',
+    summary: 'Assigns the task to a user, whoever has it now.',
+    body: jsonBody('AssignUserTaskRequest', object({ assignee: userName })),
+    answers: changed,
+    handle: async (call, services) =>
+      jsonAnswer(
+        200,
+        taskView(await new UserTasks(services, call).assign(call.params.id, call.body.assignee)),
+      ),
+  }),
+  defineRoute({
     ...change,
     path: '/sutra/user-tasks/{id}/complete',
     operationId: 'submitUserTask',
@@ -174,10 +157,10 @@ function completeRoute(services: UserTaskServices): RestRoute {
     body: jsonBody('SubmitUserTaskRequest', object({ variables: variables.default({}), user }), OPTIONAL),
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
     codes: [...codes, 'SUTRA.USER_TASK.FORM_INVALID'],
-    handle: async (call) =>
+    handle: async (call, services) =>
       commandAnswer(await new UserTasks(services, call).complete(call.params.id, call.body)),
-  });
-}
+  }),
+];
 
 function taskView({ partId: _, ...task }: UserTaskRow): object {
   return task;

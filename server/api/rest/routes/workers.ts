@@ -2,7 +2,6 @@
 import { listWorkers, WORKER_KINDS, WORKER_STATUSES } from '../../../../engine/store/queries/workers.ts';
 import { callerOf } from '../../caller-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import type { Services } from '../../services.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { list, object, orNull } from '../request-fields.ts';
@@ -27,14 +26,8 @@ const tag = 'releases and workers';
 const params = { id: uuidOf("a registered worker's id") };
 const BY_ID = ['SUTRA.WORKER.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'];
 
-type Deps = Pick<Services, 'database' | 'workers' | 'presence'>;
-
-export function workerRoutes(services: Deps): readonly RestRoute[] {
-  return [...ownRoutes(services), ...operatorRoutes(services)];
-}
-
-function ownRoutes({ workers }: Deps): readonly RestRoute[] {
-  const register = defineRoute({
+export const workerRoutes: readonly RestRoute[] = [
+  defineRoute({
     method: 'POST',
     path: '/sutra/workers',
     grant: 'tasks:work',
@@ -50,9 +43,9 @@ function ownRoutes({ workers }: Deps): readonly RestRoute[] {
       'SUTRA.WORKER.CHANNEL_UNDECLARED',
       'SUTRA.WORKER.EFFECT_MISMATCH',
     ],
-    handle: async (call) => jsonAnswer(201, await workers.register(call.body, callerOf(call))),
-  });
-  const deregister = defineRoute({
+    handle: async (call, { workers }) => jsonAnswer(201, await workers.register(call.body, callerOf(call))),
+  }),
+  defineRoute({
     method: 'DELETE',
     path: '/sutra/workers/{id}',
     grant: 'tasks:work',
@@ -63,13 +56,10 @@ function ownRoutes({ workers }: Deps): readonly RestRoute[] {
     checksScope: true,
     answers: { 200: jsonDoc('Revoked.', 'Worker') },
     codes: [...BY_ID, 'SUTRA.WORKER.FORBIDDEN'],
-    handle: async (call) => jsonAnswer(200, await workers.deregister(call.params.id, callerOf(call))),
-  });
-  return [register, deregister];
-}
-
-function operatorRoutes({ database, workers, presence }: Deps): readonly RestRoute[] {
-  const listAll = defineRoute({
+    handle: async (call, { workers }) =>
+      jsonAnswer(200, await workers.deregister(call.params.id, callerOf(call))),
+  }),
+  defineRoute({
     method: 'GET',
     path: '/sutra/workers',
     grant: 'read',
@@ -89,13 +79,13 @@ function operatorRoutes({ database, workers, presence }: Deps): readonly RestRou
     },
     answers: { 200: jsonDoc('A page of workers.', 'WorkerPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query: { limit, cursor, ...filter }, scope }) => {
+    handle: async ({ query: { limit, cursor, ...filter }, scope }, { database, presence }) => {
       await presence.catchUp();
       const { rows, nextCursor } = await listWorkers(database, { scope, ...filter }, { limit, cursor });
       return jsonAnswer(200, { workers: rows, nextCursor });
     },
-  });
-  const show = defineRoute({
+  }),
+  defineRoute({
     method: 'GET',
     path: '/sutra/workers/{id}',
     grant: 'read',
@@ -106,9 +96,9 @@ function operatorRoutes({ database, workers, presence }: Deps): readonly RestRou
     checksScope: true,
     answers: { 200: jsonDoc('The worker.', 'Worker') },
     codes: BY_ID,
-    handle: async ({ params: { id }, scope }) => jsonAnswer(200, await workers.read(id, scope)),
-  });
-  const revoke = defineRoute({
+    handle: async ({ params: { id }, scope }, { workers }) => jsonAnswer(200, await workers.read(id, scope)),
+  }),
+  defineRoute({
     method: 'POST',
     path: '/admin/workers/{id}/revoke',
     grant: 'operate',
@@ -119,7 +109,7 @@ function operatorRoutes({ database, workers, presence }: Deps): readonly RestRou
     checksScope: true,
     answers: { 200: jsonDoc('Revoked.', 'Worker') },
     codes: BY_ID,
-    handle: async ({ params: { id }, scope }) => jsonAnswer(200, await workers.revoke(id, scope)),
-  });
-  return [listAll, show, revoke];
-}
+    handle: async ({ params: { id }, scope }, { workers }) =>
+      jsonAnswer(200, await workers.revoke(id, scope)),
+  }),
+];

@@ -8,7 +8,7 @@ import { mendText } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import type { RestRoute } from '../rest-route.ts';
+import type { ServedRoute } from '../rest-route.ts';
 import { demandOf, type FetchBody } from '../tasks/fetch-route.ts';
 import { encodeFetchAnswer } from '../tasks/task-json.ts';
 import { frameInvalid, readJson, type Head } from './frames.ts';
@@ -16,7 +16,7 @@ import { frameInvalid, readJson, type Head } from './frames.ts';
 export type StreamDeps = TaskDeps & Pick<Services, 'streams' | 'identity' | 'log'>;
 
 /** By the last segment of their paths. */
-export type WorkerRoutes = ReadonlyMap<string, RestRoute>;
+export type WorkerRoutes = ReadonlyMap<string, ServedRoute>;
 
 export class StreamCalls {
   readonly #deps: StreamDeps;
@@ -82,13 +82,13 @@ export class StreamCalls {
     return toPlainJson(answer.body.value);
   }
 
-  #route(name: string): RestRoute {
+  #route(name: string): ServedRoute {
     const route = this.#routes.get(name);
     if (route === undefined) throw new InvariantError(`there is no route for the call ${name}`);
     return route;
   }
 
-  #parse(route: RestRoute, bytes: Uint8Array): unknown {
+  #parse(route: ServedRoute, bytes: Uint8Array): unknown {
     const workerId = this.#workerId;
     const value = readJson(bytes);
     if (!isJsonObject(value)) throw frameInvalid('the body must be a JSON object');

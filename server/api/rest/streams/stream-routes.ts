@@ -15,7 +15,7 @@ import { parseWith } from '../../http/parse-request.ts';
 import { snapshotView } from '../../views/instance-view.ts';
 import { processesOf, type SensitiveDeps } from '../../views/sensitive-data.ts';
 import { instanceParams } from '../path-parameters.ts';
-import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { defineRoute, jsonBody, jsonDoc, type RestRoute, type ServedRoute } from '../rest-route.ts';
 import { instanceNotFound } from '../routes/history.ts';
 import { taskRefusal, name } from '../tasks/task-requests.ts';
 import { MAX_FRAME_BODY_BYTES, MAX_HEAD_BYTES } from './frames.ts';
@@ -25,7 +25,7 @@ import { StreamSocket } from './stream-socket.ts';
 const ws = onFirstUse<typeof Ws>('ws');
 
 /** @param taskRoutes those of a worker's calls, which a stream also runs */
-export function streamRoute(deps: StreamDeps, taskRoutes: readonly RestRoute[]): RestRoute {
+export function streamRoute(deps: StreamDeps, taskRoutes: readonly ServedRoute[]): RestRoute {
   const routes = new Map(
     taskRoutes
       .filter(({ path }) => /\{id\}|fetch-and-lock$/.test(path))
