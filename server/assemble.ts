@@ -94,7 +94,7 @@ export function assemble(deps: EngineDeps): Components {
   const registry = createRegistry(deps, () => transports);
   const committed = (written: Written): void => wakeAfter(written, loops, pull.dispatcher);
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
-  const timerDue = (): void => loops.timerLoop.noticeTimer(0);
+  const timerDue = (): void => loops.timerLoop.noticeDue(0);
   const intake = new Intake({ ...intakeParts, timerDue, tracer: deps.tracer, sinks: () => sinks });
   const replicaId = randomUUID();
   const pullParts = { calls: intake.tasks, serviceList: registry.services, replicaId };

@@ -19,7 +19,7 @@ import type { LiveDeployment } from '../../engine/deployments/routing.ts';
 import type { ProcessRequest } from '../../engine/deployments/start-points.ts';
 import type { Actor } from '../../engine/intake/command-cause.ts';
 import type { LetterCorrection, ReplayedLetter } from '../../engine/intake/dead-letters.ts';
-import { InstanceCommands } from '../../engine/intake/instance-commands.ts';
+import type { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { Requester, StartedByConditions, StartedProcess } from '../../engine/intake/process-starts.ts';
 import type { ThrownFromOutside } from '../../engine/intake/throw-signal.ts';
