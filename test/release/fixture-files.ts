@@ -4,6 +4,8 @@
  *   postgresql.sql.br   a dump, as INSERT statements
  *   embedded.zip.br     the data directory
  *   <kind>.json.br      what each story's client remembers, and how the release showed its instance
+ *
+ * A name that ends in `-encrypted` is of a database that the release wrote with the key `k1` of support/encryption.ts.
  */
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
@@ -12,6 +14,13 @@ import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
 import { unzipSync, zipSync } from 'fflate';
 
 export const FIXTURES_DIR = fileURLToPath(new URL('../fixtures/releases/', import.meta.url));
+
+/** A data directory is large, so a release that can encrypt has only the encrypted one. */
+export function fixturesOf({ format }: { readonly format: number }) {
+  const kinds =
+    format < 2 ? ['postgresql', 'embedded'] : ['postgresql', 'postgresql-encrypted', 'embedded-encrypted'];
+  return kinds.map((name) => ({ name, kind: name.split('-')[0], isEncrypted: name.endsWith('-encrypted') }));
+}
 
 export function writeCompressed(path: string, content: string | Uint8Array): void {
   // The widest window finds the pages that the template databases share.

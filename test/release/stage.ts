@@ -8,6 +8,12 @@ import { eventually } from '../support/eventually.ts';
 const PEER_PORT = 28417;
 export const PEER_URL = `http://127.0.0.1:${PEER_PORT}`;
 
+/** What the settings of a release's format must say besides, so that nothing in its fixture expires. */
+export function lastingEnv(format: number): Record<string, string> {
+  const names = ['BUFFER_MAX_DURATION', 'RUN_RETENTION', 'RUN_IDLE_RETENTION', 'AUDIT_RETENTION'];
+  return format < 2 ? {} : Object.fromEntries(names.map((name) => [`SUTRA_${name}`, 'P36500D']));
+}
+
 export interface Peer {
   /** A status for each path that is not to be answered with 200. */
   readonly statuses: Map<string, number>;

@@ -1,6 +1,7 @@
 import { camundaStories } from './camunda-stories.ts';
 import { eventStories } from './event-stories.ts';
 import { modelStories } from './model-stories.ts';
+import { serviceStories } from './service-stories.ts';
 import { SOON, type Story } from './story.ts';
 import { taskStories } from './task-stories.ts';
 
@@ -8,6 +9,10 @@ export const isTimed = ({ steps = '', movesByItself }: Story): boolean =>
   movesByItself ?? steps.includes(SOON);
 
 /** Those with a running clock come last, so that it does not run out while the fixture is written. */
-export const stories = [...camundaStories, ...modelStories, ...eventStories, ...taskStories].sort(
-  (one, other) => Number(isTimed(one)) - Number(isTimed(other)),
-);
+export const stories = [
+  ...camundaStories,
+  ...modelStories,
+  ...eventStories,
+  ...taskStories,
+  ...serviceStories,
+].sort((one, other) => Number(isTimed(one)) - Number(isTimed(other)));

@@ -13,6 +13,8 @@ export type Json = ReturnType<typeof JSON.parse>;
 
 export interface Story {
   readonly name: string;
+  /** The format of the first release that can tell it. Default: 1. */
+  readonly format?: number;
   /** Lines of `flows/<name>.yaml` below `steps:`. */
   readonly steps?: string;
   /** Other files of the package, by path. */
@@ -22,8 +24,10 @@ export interface Story {
   /** Runs on the release. Gives the instance's `id`, and whatever else a client would remember. Default: starts the process. */
   readonly begin?: (client: Client) => Promise<Json>;
   readonly finish: (client: Client, kept: Json) => Promise<unknown>;
-  /** Variables of the completed instance. */
-  readonly variables: Readonly<Record<string, unknown>>;
+  /** Runs last, when the engine has been started again with authentication required. */
+  readonly whenSecured?: (client: Client, kept: Json) => Promise<unknown>;
+  /** Variables of the completed instance. A story without an instance has none. */
+  readonly variables?: Readonly<Record<string, unknown>>;
 }
 
 /** Long enough to write the fixture before it is over, and over whenever the fixture is read. */
@@ -107,10 +111,10 @@ export class Client {
   }
 
   /** Waits for the next task of the story's channel, and locks it. */
-  async fetch(lockDuration = 'PT5M'): Promise<Json> {
-    const request = { workerId: 'worker', channels: [this.#name], maxTasks: 1, lockDuration };
+  async fetch(lockDuration = 'PT5M', channel = this.#name): Promise<Json> {
+    const request = { workerId: 'worker', channels: [channel], maxTasks: 1, lockDuration };
     const { tasks } = await this.post('/sutra/external-tasks/fetch-and-lock', request);
-    assert.equal(tasks.length, 1, `a task on the channel ${this.#name}`);
+    assert.equal(tasks.length, 1, `a task on the channel ${channel}`);
     return tasks[0];
   }
 

@@ -1,6 +1,6 @@
 /** Today's engine opens the database of each release and runs every instance in it to its end. See write-fixture.ts. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -10,8 +10,10 @@ import * as today from '../../server/index.ts';
 import { allDatabases, testDatabases, type TestDatabase, type TestTarget } from '../support/database.ts';
 import { keysEnv, rekey } from '../support/encryption.ts';
 import { eventually } from '../support/eventually.ts';
-import { FIXTURES_DIR, readCompressed, unpackDirectory } from './fixture-files.ts';
-import { startStage, type Stage } from './stage.ts';
+import { AUTH_REQUIRED } from '../support/principals.ts';
+import { FIXTURES_DIR, fixturesOf, readCompressed, unpackDirectory } from './fixture-files.ts';
+import { releases } from './release-build.ts';
+import { lastingEnv, startStage, type Stage } from './stage.ts';
 import { stories } from './stories.ts';
 import { Client, type Json } from './story.ts';
 
@@ -20,10 +22,10 @@ const library = otherBuild
   ? await import(pathToFileURL(resolve(otherBuild, 'dist/server/index.js')).href)
   : today;
 
-async function restore(folder: string, target: TestTarget): Promise<Pick<TestDatabase, 'env' | 'drop'>> {
+async function restore(fixture: string, target: TestTarget): Promise<Pick<TestDatabase, 'env' | 'drop'>> {
   if (target.name === 'embedded') {
     const directory = mkdtempSync(join(tmpdir(), 'sutra-release-'));
-    unpackDirectory(readCompressed(join(folder, 'embedded.zip')), directory);
+    unpackDirectory(readCompressed(`${fixture}.zip`), directory);
     return { env: { SUTRA_DATA_DIR: directory }, drop: async () => rmSync(directory, { recursive: true }) };
   }
   const database = await target.create();
@@ -31,7 +33,7 @@ async function restore(folder: string, target: TestTarget): Promise<Pick<TestDat
   await client.connect();
   try {
     await client.query('DROP SCHEMA public CASCADE; CREATE SCHEMA public');
-    await client.query(readCompressed(join(folder, 'postgresql.sql')).toString());
+    await client.query(readCompressed(`${fixture}.sql`).toString());
   } finally {
     await client.end();
   }
@@ -48,23 +50,36 @@ function cutTo(recorded: Json, actual: Json): Json {
 /** Entries without a turn describe the present state of tasks and deliveries. */
 const turnsOf = (entries: Json[]): Json[] => entries.filter(({ turn }) => turn !== null);
 
-for (const version of readdirSync(FIXTURES_DIR)) {
-  const plain = allDatabases().map((target) => ({ target, isEncrypted: false }));
-  const encrypted = testDatabases().map((target) => ({ target, isEncrypted: true }));
-  for (const { target, isEncrypted } of otherBuild ? plain : [...plain, ...encrypted]) {
-    const title = `the ${target.name} database of release ${version}${isEncrypted ? ', encrypted and rotated' : ''}`;
+/** Each database as it was written, and one of each kind after today's build has encrypted it or changed its key. */
+function variantsOf(release) {
+  const on = (targets, isRotated: boolean) =>
+    targets.flatMap((target) => {
+      const fixtures = fixturesOf(release).filter(({ kind }) => kind === target.name);
+      return (isRotated ? fixtures.slice(-1) : fixtures).map((fixture) => ({
+        ...fixture,
+        target,
+        isRotated,
+      }));
+    });
+  return [...on(allDatabases(), false), ...(otherBuild ? [] : on(testDatabases(), true))];
+}
+
+for (const release of releases) {
+  for (const { name: fixtureName, target, isEncrypted, isRotated } of variantsOf(release)) {
+    const title = `the ${fixtureName} database of release ${release.version}${isRotated ? ', under a new key' : ''}`;
     describe(title, { timeout: 600_000 }, () => {
-      const folder = join(FIXTURES_DIR, version);
-      const notes: Record<string, Json> = JSON.parse(
-        readCompressed(join(folder, `${target.name}.json`)).toString(),
-      );
+      const fixture = join(FIXTURES_DIR, release.version, fixtureName);
+      const notes: Record<string, Json> = JSON.parse(readCompressed(`${fixture}.json`).toString());
+      const told = stories.filter(({ name }) => name in notes);
       let database: Awaited<ReturnType<typeof restore>> | undefined;
-      let stage: Stage;
+      let stage: Stage | undefined;
+      let env: Record<string, string>;
       before(async () => {
-        database = await restore(folder, target);
-        if (isEncrypted) await rekey(database.env, 'k1');
-        if (isEncrypted) await rekey(database.env, 'k2', 'k1');
-        const env = { ...database.env, ...(isEncrypted ? keysEnv('k2') : {}) };
+        database = await restore(fixture, target);
+        if (isRotated && !isEncrypted) await rekey(database.env, 'k1');
+        if (isRotated) await rekey(database.env, 'k2', 'k1');
+        const keys = isRotated || isEncrypted ? keysEnv(isRotated ? 'k2' : 'k1') : {};
+        env = { ...database.env, ...lastingEnv(release.format), ...keys };
         stage = await startStage(library, env, { double: ({ n }: Json) => ({ doubled: 2 * n }) });
       });
       after(async () => {
@@ -72,25 +87,22 @@ for (const version of readdirSync(FIXTURES_DIR)) {
         await database?.drop();
       });
 
-      // The release itself has no such list.
+      // 0.1.0 itself has no such list.
       if (!otherBuild)
         it('lists the user tasks that were open', async () => {
           const client = new Client(stage.url, '', stage.peer);
+          const expected = ['approve', 'confirm', 'pause', ...('claimed' in notes ? ['review'] : [])];
           let open: Json;
           await eventually(
-            async () => (open = (await client.get('/sutra/user-tasks')).userTasks).length === 3,
+            async () => (open = (await client.get('/sutra/user-tasks')).userTasks).length === expected.length,
             () => JSON.stringify(open),
           );
-          assert.deepEqual(open.map(({ elementId }: Json) => elementId).sort(), [
-            'approve',
-            'confirm',
-            'pause',
-          ]);
+          assert.deepEqual(open.map(({ elementId }: Json) => elementId).sort(), expected);
         });
 
       for (const [name, { kept, instance, history = [] }] of Object.entries(notes)) {
         it(`${name}: is shown as the release showed it, and runs to its end`, async () => {
-          const story = stories.find((each) => each.name === name);
+          const story = told.find((each) => each.name === name);
           assert.ok(story !== undefined, 'the story of a released fixture must stay');
           const client = new Client(stage.url, name, stage.peer);
           if (instance !== undefined && !story.movesByItself) {
@@ -100,6 +112,7 @@ for (const version of readdirSync(FIXTURES_DIR)) {
           }
 
           await story.finish(client, kept);
+          if (story.variables === undefined) return;
 
           let last: Json;
           await eventually(
@@ -118,7 +131,7 @@ for (const version of readdirSync(FIXTURES_DIR)) {
       it('has nothing left to do afterwards', async () => {
         const client = new Client(stage.url, '', stage.peer);
         const { instances } = await client.get('/sutra/instances?limit=200');
-        assert.ok(instances.length >= Object.keys(notes).length);
+        assert.ok(instances.length >= told.filter(({ variables }) => variables !== undefined).length);
         assert.deepEqual(
           instances.filter(({ status }: Json) => status !== 'completed'),
           [],
@@ -129,6 +142,15 @@ for (const version of readdirSync(FIXTURES_DIR)) {
         assert.deepEqual((await client.get('/sutra/deliveries')).deliveries, []);
         assert.deepEqual((await client.get('/admin/dead-letters')).deadLetters, []);
       });
+
+      for (const story of told.filter(({ whenSecured }) => whenSecured !== undefined))
+        it(`${story.name}: holds when authentication is required`, async () => {
+          await stage.stop();
+          // If the start fails, nothing is left to stop.
+          stage = undefined;
+          stage = await startStage(library, { ...env, ...AUTH_REQUIRED }, {});
+          await story.whenSecured(new Client(stage.url, story.name, stage.peer), notes[story.name].kept);
+        });
     });
   }
 }
