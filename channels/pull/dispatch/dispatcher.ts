@@ -33,12 +33,9 @@ import type { Database } from '../../../engine/store/driver/database.ts';
 import type { LivePair } from '../../../engine/store/tasks/fetch.ts';
 import { releaseLocks } from '../../../engine/store/tasks/tasks.ts';
 import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
-import type { PullCode } from '../codes.ts';
 import { groupKeyOf } from './channel-terms.ts';
-import { MAX_BODY_BYTES } from './claim-plan.ts';
-import type { LockedTask } from './claim-plan.ts';
-import { claimRounds } from './claim-rounds.ts';
-import type { ClaimOptions, ClaimOutcome } from './claim-rounds.ts';
+import { MAX_BODY_BYTES, type LockedTask } from './claim-plan.ts';
+import { claimRounds, type ClaimOptions, type ClaimOutcome } from './claim-rounds.ts';
 import { ClosedGates } from './closed-gates.ts';
 import { EmptyQueues } from './empty-queues.ts';
 import type { Gate, Stop } from './gates.ts';
@@ -264,9 +261,10 @@ export class TaskDispatcher implements Service {
       return Promise.resolve([]);
     }
     if (this.#waiting.size >= maxWaiting) {
-      const code: PullCode = 'SUTRA.EXTERNAL_TASK.CAPACITY';
       const message = `${maxWaiting} fetches already wait on this replica, which is its limit; try again later.`;
-      return Promise.reject(new EngineError(code, message, { attributes: { limit: maxWaiting } }));
+      return Promise.reject(
+        new EngineError('SUTRA.EXTERNAL_TASK.CAPACITY', message, { attributes: { limit: maxWaiting } }),
+      );
     }
     if (demand.access.scope !== null && !this.#isScoped) {
       this.#isScoped = true;

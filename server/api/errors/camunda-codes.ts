@@ -101,5 +101,3 @@ export const compatCodes = {
       'See GET /sutra/instances/{id} and its incidents; a failed one can be repaired and retried. Do not start it again without looking.',
   },
 } as const satisfies CodeTable;
-
-export type CompatCode = keyof typeof compatCodes;

@@ -18,7 +18,6 @@ import type { AddressInfo, Socket } from 'node:net';
 import { EngineError } from '../../../base/engine-error.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
-import type { ServerCode } from '../errors/codes.ts';
 import { answerClientError, answerRaw } from './client-error.ts';
 import { Connection } from './connection.ts';
 import { Exchange, type ExchangeOptions } from './exchange.ts';
@@ -336,7 +335,10 @@ function portOf(server: Server): number {
 }
 
 function listenFailed({ host, port }: HttpServerOptions, cause: Error): EngineError {
-  const code: ServerCode = 'SUTRA.HTTP.LISTEN_FAILED';
   const reason = 'code' in cause ? String(cause.code) : cause.message;
-  return new EngineError(code, `cannot listen on ${host} port ${String(port)}: ${reason}`, { cause });
+  return new EngineError(
+    'SUTRA.HTTP.LISTEN_FAILED',
+    `cannot listen on ${host} port ${String(port)}: ${reason}`,
+    { cause },
+  );
 }

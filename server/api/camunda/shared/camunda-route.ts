@@ -1,5 +1,6 @@
 /** Route definitions of the Camunda APIs. Their schemas wrap each API's tolerant field reader, and OpenAPI omits them. */
 import { z } from 'zod';
+import { EngineError } from '../../../../base/engine-error.ts';
 import type { Answer } from '../../http/answer.ts';
 import type { Protocol } from '../../http/protocol.ts';
 import type { BodyReader, Call, Method, Route } from '../../http/route.ts';
@@ -55,3 +56,7 @@ export const formParts = bodyOf(
   (bytes, contentType) => readMultipart(contentType, bytes),
   z.custom<readonly FormPart[]>(),
 );
+
+export function notFound(message: string): EngineError {
+  return new EngineError('SUTRA.COMPAT.NOT_FOUND', message);
+}

@@ -1,7 +1,6 @@
 /** Reads a request's `Idempotency-Key`. Camunda's clients do not send one, but it is honoured if a caller does. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 
 const MAX_CHARACTERS = 255;
 
@@ -9,10 +8,9 @@ const MAX_CHARACTERS = 255;
 export function idempotencyHeaderOf(headers: IncomingHttpHeaders): string | null {
   const header = headers['idempotency-key'];
   if (header === undefined) return null;
-  const code: CompatCode = 'SUTRA.COMPAT.REQUEST_INVALID';
   if (typeof header === 'string' && header.trim() !== '' && header.length <= MAX_CHARACTERS) return header;
   throw new EngineError(
-    code,
+    'SUTRA.COMPAT.REQUEST_INVALID',
     `the header Idempotency-Key must have 1 to ${String(MAX_CHARACTERS)} characters`,
   );
 }

@@ -14,7 +14,6 @@ import type { PackageFile, PackageModel } from '../../../../definitions/model/pa
 import { callsOf, decisionsIn } from '../../../../definitions/package/calls.ts';
 import { PACKAGE_FILE, readIdentity } from '../../../../definitions/package/identity.ts';
 import { packageSteps } from '../../../../definitions/package/package.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { manifestOf, versionOf } from './package-of-files.ts';
 
 export interface JointPackage {
@@ -171,7 +170,6 @@ function listOf(definitions: readonly Definition[]): string {
 }
 
 function sharedError({ model, shared, lost }: Overlap): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.PROCESS_SHARED';
   const { module } = model.identity;
   const clash =
     shared.length === 0 ? 'the upload would replace' : `the ${listOf(shared)} of the upload is already in`;
@@ -180,7 +178,7 @@ function sharedError({ model, shared, lost }: Overlap): EngineError {
       ? 'which was not uploaded through a Camunda API'
       : `which also has ${listOf(lost)}; upload them together`;
   const ids = (definitions: readonly Definition[]): readonly string[] => definitions.map(({ id }) => id);
-  return new EngineError(code, `${clash} the module ${quoteText(module)}, ${rest}`, {
+  return new EngineError('SUTRA.COMPAT.PROCESS_SHARED', `${clash} the module ${quoteText(module)}, ${rest}`, {
     attributes: { module, shared: ids(shared), missing: ids(lost) },
   });
 }

@@ -17,7 +17,6 @@ import {
   listNumberedDeployments,
   type DeploymentRow,
 } from '../../../../engine/store/queries/deployments.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import type { Services } from '../../services.ts';
 
 export interface LiveDefinition {
@@ -47,8 +46,10 @@ export async function allDeployments(database: Database, scope: Scope): Promise<
     page,
   );
   if (nextCursor === null) return rows;
-  const code: CompatCode = 'SUTRA.COMPAT.SEARCH_TOO_WIDE';
-  throw new EngineError(code, `there are more than ${String(MAX_DEPLOYMENTS)} deployments`);
+  throw new EngineError(
+    'SUTRA.COMPAT.SEARCH_TOO_WIDE',
+    `there are more than ${String(MAX_DEPLOYMENTS)} deployments`,
+  );
 }
 
 /** Of active and draining deployments; the newest first, and in each in the order of process ids. */

@@ -13,7 +13,6 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { toUtf8 } from '../../../../base/http/charset.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 
 export interface FormPart {
   readonly name: string;
@@ -49,9 +48,8 @@ function boundaryOf(contentType = ''): string {
   const semicolon = contentType.indexOf(';');
   const type = semicolon < 0 ? contentType : contentType.slice(0, semicolon);
   if (type.trim().toLowerCase() !== 'multipart/form-data') {
-    const code: CompatCode = 'SUTRA.COMPAT.MEDIA_TYPE';
     const given = contentType === '' ? 'of no content type' : quoteText(contentType.slice(0, 100));
-    throw new EngineError(code, `the body is ${given}; send multipart/form-data`);
+    throw new EngineError('SUTRA.COMPAT.MEDIA_TYPE', `the body is ${given}; send multipart/form-data`);
   }
   const boundary = semicolon < 0 ? undefined : readParameters(contentType.slice(semicolon))?.get('boundary');
   if (boundary !== undefined && BOUNDARY.test(boundary)) return boundary;
@@ -225,10 +223,13 @@ function readExtended(value: string, at: number): string {
 
 /** `at`: a byte of the body. */
 function invalid(reason: string, at: number | null = null, cause?: unknown): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.MULTIPART_INVALID';
   const place = at === null ? '' : ` (byte ${String(at)})`;
-  return new EngineError(code, `The multipart body cannot be read: ${reason}${place}.`, {
-    attributes: at === null ? {} : { byte: at },
-    ...(cause === undefined ? {} : { cause }),
-  });
+  return new EngineError(
+    'SUTRA.COMPAT.MULTIPART_INVALID',
+    `The multipart body cannot be read: ${reason}${place}.`,
+    {
+      attributes: at === null ? {} : { byte: at },
+      ...(cause === undefined ? {} : { cause }),
+    },
+  );
 }

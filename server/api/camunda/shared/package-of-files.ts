@@ -21,7 +21,6 @@ import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { identityOfFolderName, PACKAGE_FILE } from '../../../../definitions/package/identity.ts';
 import { pathFault } from '../../../../definitions/package/layout.ts';
 import { savedPackageSteps } from '../../../../definitions/package/standard-names.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 
 export interface UploadedFile {
   /** As the client named it; may hold folders. */
@@ -222,6 +221,5 @@ function refused(fileName: string, reason: string): EngineError {
 }
 
 function uploadRefused(message: string): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.UPLOAD_REFUSED';
-  return new EngineError(code, message);
+  return new EngineError('SUTRA.COMPAT.UPLOAD_REFUSED', message);
 }

@@ -12,28 +12,25 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import { numberLiteral } from '../../../../definitions/values/number-literal.ts';
 import { isFeelNumber } from '../../../../definitions/values/number.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { mendText } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
 import { bodyOf } from '../shared/camunda-route.ts';
 
 export function requestInvalid(field: string, reason: string): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.REQUEST_INVALID';
-  return new EngineError(code, `${field} ${reason}`, { attributes: { field: field.slice(0, 100) } });
-}
-
-export function notFound(message: string): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.NOT_FOUND';
-  return new EngineError(code, message);
+  return new EngineError('SUTRA.COMPAT.REQUEST_INVALID', `${field} ${reason}`, {
+    attributes: { field: field.slice(0, 100) },
+  });
 }
 
 /** Null for an empty body, and for the JSON text `null`. @throws EngineError SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
 function decodeJson(bytes: Buffer, contentType = '', isFailureReport = false): unknown {
   if (bytes.length === 0) return null;
   if (!/^\s*application\/(?:json|[^;/\s]+\+json)\s*(?:;|$)/i.test(contentType)) {
-    const code: CompatCode = 'SUTRA.COMPAT.MEDIA_TYPE';
-    throw new EngineError(code, `the body is ${quoteText(contentType.slice(0, 100))}; send application/json`);
+    throw new EngineError(
+      'SUTRA.COMPAT.MEDIA_TYPE',
+      `the body is ${quoteText(contentType.slice(0, 100))}; send application/json`,
+    );
   }
   const read = toUtf8(bytes, contentType);
   if (!read.ok) throw new EngineError('SUTRA.COMPAT.MEDIA_TYPE', `the body ${read.reason}`);

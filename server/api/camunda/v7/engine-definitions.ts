@@ -6,7 +6,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
+import { notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
 import { readInstanceStates } from '../shared/instance-reading.ts';
 import {
@@ -16,8 +16,7 @@ import {
   type StartableDefinition,
 } from '../shared/live-definitions.ts';
 import { BUSINESS_KEY, businessKeyOf, withBusinessKey } from './business-key.ts';
-import type { CamundaFields } from './camunda-request.ts';
-import { bodyFields, notFound, queryFields } from './camunda-request.ts';
+import { bodyFields, queryFields, type CamundaFields } from './camunda-request.ts';
 import { definitionView, shownVersionTag } from './definition-view.ts';
 import { definitionIdOf, hrefOf, NO_TENANT, parseDefinitionId, type DefinitionKey } from './engine-ids.ts';
 import {

@@ -10,12 +10,11 @@ import {
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import { formParts, type CamundaCall } from '../shared/camunda-route.ts';
+import { formParts, notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { deployUpload, type DeployedUpload } from '../shared/deploy-upload.ts';
 import { allDeployments, liveDefinitions } from '../shared/live-definitions.ts';
 import { textOf, type FormPart } from '../shared/multipart.ts';
-import type { CamundaFields } from './camunda-request.ts';
-import { notFound, queryFields, requestInvalid } from './camunda-request.ts';
+import { queryFields, requestInvalid, type CamundaFields } from './camunda-request.ts';
 import { decisionViews, definitionView, type DefinitionView } from './definition-view.ts';
 import { camundaDate, hrefOf, tenantIdOf, tenantOf } from './engine-ids.ts';
 import {

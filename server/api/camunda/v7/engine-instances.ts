@@ -13,14 +13,13 @@ import {
   type LiveInstanceFilter,
   type LiveInstanceOrder,
 } from '../../../../engine/store/queries/compat-instances.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
+import { notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
 import { instanceStates, readInstanceStates, type InstanceReading } from '../shared/instance-reading.ts';
 import { BUSINESS_KEY } from './business-key.ts';
-import { bodyFields, CamundaFields, notFound, queryFields } from './camunda-request.ts';
+import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { definitionIdOf, parseDefinitionId } from './engine-ids.ts';
 import { MAX_RESULTS, PAGE_PARAMETERS, readPage, tenantsOf, TENANT_PARAMETERS } from './engine-queries.ts';
 import { instanceView } from './instance-view.ts';
@@ -232,8 +231,7 @@ async function compared(
 }
 
 export function tooWide(message: string): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.SEARCH_TOO_WIDE';
-  return new EngineError(code, message);
+  return new EngineError('SUTRA.COMPAT.SEARCH_TOO_WIDE', message);
 }
 
 /** `sortBy` and `sortOrder`, or the list `sorting` of a body. */

@@ -19,7 +19,6 @@ import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -27,8 +26,7 @@ import type { CamundaCall } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
 import { readInstanceStates } from '../shared/instance-reading.ts';
 import { businessKeyOf, withBusinessKey } from './business-key.ts';
-import type { CamundaFields } from './camunda-request.ts';
-import { bodyFields, requestInvalid } from './camunda-request.ts';
+import { bodyFields, requestInvalid, type CamundaFields } from './camunda-request.ts';
 import { NO_TENANT, tenantIdOf } from './engine-ids.ts';
 import { instanceViews, tooWide } from './engine-instances.ts';
 import {
@@ -230,13 +228,12 @@ function isNotThere(error: unknown): error is EngineError {
 }
 
 function mismatch({ messageName }: Correlation, found: number, what: string, cause?: unknown): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.MESSAGE_MISMATCH';
   const reason =
     found === 0
       ? 'No process definition or execution matches the parameters'
       : `${String(found)} ${what} match the parameters`;
   return new EngineError(
-    code,
+    'SUTRA.COMPAT.MESSAGE_MISMATCH',
     `Cannot correlate message ${quoteText(messageName.slice(0, 200))}: ${reason}`,
     {
       attributes: { found },

@@ -12,11 +12,17 @@ import type { Caller } from '../../http/access.ts';
 import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import { formParts, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
+import { formParts, notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
 import type { InstanceReading } from '../shared/instance-reading.ts';
 import { textOf, type FormPart } from '../shared/multipart.ts';
-import type { CamundaFields } from './camunda-request.ts';
-import { anyJson, bodyFields, isStorable, notFound, queryFields, requestInvalid } from './camunda-request.ts';
+import {
+  anyJson,
+  bodyFields,
+  isStorable,
+  queryFields,
+  requestInvalid,
+  type CamundaFields,
+} from './camunda-request.ts';
 import { requireLive } from './engine-instances.ts';
 import { route } from './protocol.ts';
 import { shiftLoopCounter, countsFromZero } from './task-model.ts';

@@ -1,7 +1,6 @@
 /** Queries of external tasks: by id, lists, counts and topics. A filter that we cannot apply exactly is refused. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
-import type { PullCode } from '../../../../channels/pull/codes.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
 import {
@@ -15,7 +14,6 @@ import {
   type CompatTaskFilter,
   type CompatTaskOrder,
 } from '../../../../engine/store/queries/compat-tasks.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -110,16 +108,14 @@ export async function readTask({ database }: Services, id: string, scope: Scope)
     { orders: [], offset: 0, limit: 1 },
   );
   if (task !== undefined) return task;
-  const code: PullCode = 'SUTRA.EXTERNAL_TASK.NOT_FOUND';
-  throw new EngineError(code, `External task with id ${id} does not exist`);
+  throw new EngineError('SUTRA.EXTERNAL_TASK.NOT_FOUND', `External task with id ${id} does not exist`);
 }
 
 async function getErrorDetails(services: Services, id: string): Promise<Answer> {
   const { database } = services;
   const errors = (await readTaskErrors(database, [id])).get(id);
   if (errors === undefined) {
-    const code: PullCode = 'SUTRA.EXTERNAL_TASK.NOT_FOUND';
-    throw new EngineError(code, `External task with id ${id} does not exist`);
+    throw new EngineError('SUTRA.EXTERNAL_TASK.NOT_FOUND', `External task with id ${id} does not exist`);
   }
   const { lastErrorDetails } = errors;
   if (lastErrorDetails === null) return noContent;
@@ -161,9 +157,10 @@ async function answerList(
     limit: limit ?? MAX_RESULTS + 1,
   });
   if (tasks.length > MAX_RESULTS) {
-    const code: CompatCode = 'SUTRA.COMPAT.REQUEST_INVALID';
     const message = `there are more than ${String(MAX_RESULTS)} external tasks, as many as one answer holds; ask for pages with firstResult and maxResults`;
-    throw new EngineError(code, message, { attributes: { field: 'maxResults', limit: MAX_RESULTS } });
+    throw new EngineError('SUTRA.COMPAT.REQUEST_INVALID', message, {
+      attributes: { field: 'maxResults', limit: MAX_RESULTS },
+    });
   }
   return jsonAnswer(200, await views(services, tasks));
 }

@@ -5,7 +5,6 @@
  * fetched at once. It cannot carry variables here, so one that has some is refused.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { PullCode } from '../../../../channels/pull/codes.ts';
 import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import type { Failure } from '../../../../channels/pull/task-service.ts';
 import { mergeContext, type Context } from '../../../../definitions/values/value.ts';
@@ -19,8 +18,7 @@ import type { Route } from '../../http/route.ts';
 import { jsonResult } from '../../json-result.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
-import type { CamundaFields } from './camunda-request.ts';
-import { bodyFields, requiredFields } from './camunda-request.ts';
+import { bodyFields, requiredFields, type CamundaFields } from './camunda-request.ts';
 import { route } from './protocol.ts';
 import { refuseIfTokenRequired } from './task-fetch.ts';
 import { hasLoopCounter, shiftLoopCounter, taskModels } from './task-model.ts';
@@ -162,8 +160,7 @@ async function unlock(services: Services, call: CamundaCall): Promise<Answer> {
 
 /** The lock has ended since it was read. */
 function ignoreLostLock(error: unknown): void {
-  const code: PullCode = 'SUTRA.EXTERNAL_TASK.LOCK_LOST';
-  if (!(error instanceof EngineError) || error.code !== code) throw error;
+  if (!(error instanceof EngineError) || error.code !== 'SUTRA.EXTERNAL_TASK.LOCK_LOST') throw error;
 }
 
 const TASK_QUERIES = [

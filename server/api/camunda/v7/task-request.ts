@@ -2,7 +2,6 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import type { PullCode } from '../../../../channels/pull/codes.ts';
 import { MAX_NAME_LENGTH, type Limit } from '../../../../channels/pull/task-limits.ts';
 import type { PathParams } from '../shared/camunda-route.ts';
 import type { CamundaFields } from './camunda-request.ts';
@@ -10,8 +9,10 @@ import type { CamundaFields } from './camunda-request.ts';
 /** @throws EngineError SUTRA.EXTERNAL_TASK.NOT_FOUND for what can be no id: a client that asks for it asks for a task. */
 export function taskIdOf({ id = '' }: PathParams): string {
   if (isUuid(id)) return id.toLowerCase();
-  const code: PullCode = 'SUTRA.EXTERNAL_TASK.NOT_FOUND';
-  throw new EngineError(code, `External task with id ${quoteText(id.slice(0, 100))} does not exist`);
+  throw new EngineError(
+    'SUTRA.EXTERNAL_TASK.NOT_FOUND',
+    `External task with id ${quoteText(id.slice(0, 100))} does not exist`,
+  );
 }
 
 /** A name: 1 to 255 characters. */

@@ -11,8 +11,8 @@ import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
-import type { CamundaCall } from '../shared/camunda-route.ts';
-import { bodyFields, CamundaFields, notFound, queryFields } from './camunda-request.ts';
+import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
+import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { camundaDate, definitionIdOf, parseDefinitionId, tenantIdOf } from './engine-ids.ts';
 import {
   MAX_RESULTS,

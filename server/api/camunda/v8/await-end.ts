@@ -6,7 +6,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { readInstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import type { Services } from '../../services.ts';
 import { keyOf } from './keys.ts';
 
@@ -35,10 +34,9 @@ export async function awaitEnd(
 }
 
 function notCompleted(instanceId: string, status: string, failureCode: string | null): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.NOT_COMPLETED';
   const why = failureCode === null ? status : `${status} with ${failureCode}`;
   return new EngineError(
-    code,
+    'SUTRA.COMPAT.NOT_COMPLETED',
     `Process instance ${keyOf(instanceId)} will not complete by itself: it is ${why}.`,
     {
       attributes: { instanceId },
@@ -47,9 +45,8 @@ function notCompleted(instanceId: string, status: string, failureCode: string | 
 }
 
 function timedOut(instanceId: string, waitMs: number): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.COMPLETION_TIMEOUT';
   return new EngineError(
-    code,
+    'SUTRA.COMPAT.COMPLETION_TIMEOUT',
     `Process instance ${keyOf(instanceId)} was started and did not complete within ${waitMs} ms; it goes on.`,
     { attributes: { instanceId } },
   );

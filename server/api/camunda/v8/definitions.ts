@@ -4,12 +4,11 @@
  * D1 A package never changes, so a process's position in the sorted list of its package's processes is stable.
  * D2 The version number in a job may be some seconds out of date. It is only informational.
  */
-import { EngineError } from '../../../../base/engine-error.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { OutgoingRow } from '../../../../engine/ports/transport.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import type { Services } from '../../services.ts';
+import { notFound } from '../shared/camunda-route.ts';
 import { allDeployments, versionNumbers } from '../shared/live-definitions.ts';
 import { definitionKeyOf, definitionPlaceOf } from './keys.ts';
 import { tenantIdOf } from './tenants.ts';
@@ -101,9 +100,4 @@ function definitionIn(model: PackageModel, processId: string, version: number): 
 /** By code units: the same order everywhere. */
 function processIdsOf({ processes }: PackageModel): readonly string[] {
   return [...processes.keys()].sort();
-}
-
-export function notFound(message: string): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.NOT_FOUND';
-  return new EngineError(code, message);
 }

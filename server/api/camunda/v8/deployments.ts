@@ -5,7 +5,6 @@ import type { PackageModel } from '../../../../definitions/model/package-model.t
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -66,9 +65,8 @@ function requireProcesses(files: readonly UploadedFile[], { processes }: Package
   for (const { fileName } of files) {
     const path = packagePathOf(fileName);
     if (path === null || !path.endsWith('.bpmn')) continue;
-    const code: CompatCode = 'SUTRA.COMPAT.UPLOAD_REFUSED';
     throw new EngineError(
-      code,
+      'SUTRA.COMPAT.UPLOAD_REFUSED',
       `The file ${quoteText(fileName)} must contain at least one executable process; set isExecutable="true".`,
     );
   }
@@ -141,8 +139,10 @@ function fileNameOf(fileName: string | null): string {
     throw invalidRequest('resources', 'A part resources has no file name.');
   }
   if (packagePathOf(fileName) === null) {
-    const code: CompatCode = 'SUTRA.COMPAT.UPLOAD_REFUSED';
-    throw new EngineError(code, `The file ${quoteText(fileName)} is no model of BPMN or DMN, and no form.`);
+    throw new EngineError(
+      'SUTRA.COMPAT.UPLOAD_REFUSED',
+      `The file ${quoteText(fileName)} is no model of BPMN or DMN, and no form.`,
+    );
   }
   return fileName;
 }

@@ -22,7 +22,6 @@ import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.
 import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -190,17 +189,15 @@ async function receiversOf(
 }
 
 function unclaimed({ name, correlationKey }: Message, so: string): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.MESSAGE_UNCLAIMED';
   return new EngineError(
-    code,
+    'SUTRA.COMPAT.MESSAGE_UNCLAIMED',
     `Nobody waits now for a message ${quoteText(name)} with correlation key ${quoteText(correlationKey)}, ${so}.`,
   );
 }
 
 function published({ name }: Message, messageId: string): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.MESSAGE_EXISTS';
   return new EngineError(
-    code,
+    'SUTRA.COMPAT.MESSAGE_EXISTS',
     `A message ${quoteText(name)} with id ${quoteText(messageId)} was published before; nothing was done again.`,
   );
 }

@@ -3,12 +3,11 @@ import { readInstanceStanding, type InstanceStanding } from '../../../../engine/
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
-import { notFound, type Definitions } from './definitions.ts';
+import { notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
+import type { Definitions } from './definitions.ts';
 import { idOf } from './keys.ts';
 import { route } from './protocol.ts';
-import type { RequestBody } from './request-body.ts';
-import { optionalBody } from './request-body.ts';
+import { optionalBody, type RequestBody } from './request-body.ts';
 
 /** One that has failed can be repaired and go on: there it is active, with an incident. */
 const STATES = {

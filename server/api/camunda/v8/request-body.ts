@@ -10,7 +10,6 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { parseExactJson } from '../../../../definitions/values/exact-json.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { mendText } from '../../http/json-body.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
@@ -21,17 +20,18 @@ import { bodyOf } from '../shared/camunda-route.ts';
 const MAX_TEXT = 4_000;
 
 export function invalidRequest(field: string, message: string): EngineError {
-  const code: CompatCode = 'SUTRA.COMPAT.REQUEST_INVALID';
-  return new EngineError(code, message, { attributes: { field } });
+  return new EngineError('SUTRA.COMPAT.REQUEST_INVALID', message, { attributes: { field } });
 }
 
 /** `undefined`: there is none. @throws SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
 function decodeJson(bytes: Uint8Array, contentType: string | undefined): unknown {
   if (bytes.byteLength === 0) return undefined;
   if (contentType === undefined || bodyFormOf(contentType) !== 'json') {
-    const code: CompatCode = 'SUTRA.COMPAT.MEDIA_TYPE';
     const given = contentType === undefined ? 'no content type' : quoteText(contentType);
-    throw new EngineError(code, `The body comes with ${given}; send application/json in UTF-8.`);
+    throw new EngineError(
+      'SUTRA.COMPAT.MEDIA_TYPE',
+      `The body comes with ${given}; send application/json in UTF-8.`,
+    );
   }
   const parsed = parseExactJson(bytes);
   if (!parsed.ok) throw invalidRequest('body', `The body cannot be taken as JSON: ${parsed.message}.`);

@@ -11,7 +11,6 @@ import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { readInstanceStanding } from '../../../../engine/store/queries/compat-jobs.ts';
 import { readDeployment } from '../../../../engine/store/queries/deployments.ts';
-import type { CompatCode } from '../../errors/camunda-codes.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
 import type { Route } from '../../http/route.ts';
@@ -211,9 +210,8 @@ async function resultOf(
   const [reading] = await readInstanceStates(services, [instanceId]);
   const variables = reading?.variables ?? null;
   if (variables === null) {
-    const code: CompatCode = 'SUTRA.COMPAT.NOT_COMPLETED';
     throw new EngineError(
-      code,
+      'SUTRA.COMPAT.NOT_COMPLETED',
       `Process instance ${keyOf(instanceId)} has ended, and its variables are not kept.`,
     );
   }
