@@ -1,9 +1,10 @@
 /** Route definitions of the Camunda APIs. Their schemas wrap each API's tolerant field reader, and OpenAPI omits them. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { Answer } from '../../http/answer.ts';
+import { noContent, type Answer } from '../../http/answer.ts';
 import type { Protocol } from '../../http/protocol.ts';
 import type { BodyReader, Call, Method, Route } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
 import { readMultipart, type FormPart } from './multipart.ts';
 
 /** Handlers check them: a malformed id is an unknown one to Camunda's clients. */
@@ -17,27 +18,35 @@ interface RowOptions<Body, Query> extends Pick<Route, 'grant' | 'checksScope' | 
   readonly body?: BodyReader<Body>;
 }
 
+export type CamundaRoute = (services: Services) => Route;
+
 /** @param path below the protocol's prefix, without a `/` first */
-export type DefineRoute = <Body, Query>(
+type DefineRoute<Result> = <Body, Query>(
   method: Method,
   path: string,
   options: RowOptions<Body, Query>,
-  handle: (call: CamundaCall<Body, Query>) => Promise<Answer>,
-) => Route;
+  handle: (services: Services, call: CamundaCall<Body, Query>) => Promise<Result>,
+) => CamundaRoute;
 
 const params = z.record(z.string(), z.string());
 
-export function routesOf(protocol: Protocol): DefineRoute {
-  return (method, path, { query = z.unknown(), body = null, ...access }, handle) => ({
-    ...access,
-    method,
-    path: `${protocol.prefix}/${path}`,
-    protocol,
-    params,
-    query,
-    body,
-    handle,
-  });
+/** A `command` is a route that answers 204. */
+export function routesOf(protocol: Protocol): { route: DefineRoute<Answer>; command: DefineRoute<unknown> } {
+  const route: DefineRoute<Answer> =
+    (method, path, { query = z.unknown(), body = null, ...access }, handle) =>
+    (services) => ({
+      ...access,
+      method,
+      path: `${protocol.prefix}/${path}`,
+      protocol,
+      params,
+      query,
+      body,
+      handle: (call: Parameters<typeof handle>[1]) => handle(services, call),
+    });
+  const command: DefineRoute<unknown> = (method, path, options, act) =>
+    route(method, path, options, (services, call) => act(services, call).then(() => noContent));
+  return { route, command };
 }
 
 /** @param decode from the body's bytes and content type to what `schema` gets */

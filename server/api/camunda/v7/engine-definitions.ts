@@ -1,12 +1,10 @@
 /** The `process-definition` routes: list deployed processes and start them. */
-import type { Context } from '../../../../definitions/values/value.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
-import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import { notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
+import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
 import { readInstanceStates } from '../shared/instance-reading.ts';
 import {
@@ -16,117 +14,50 @@ import {
   type StartableDefinition,
 } from '../shared/live-definitions.ts';
 import { BUSINESS_KEY, businessKeyOf, withBusinessKey } from './business-key.ts';
-import { bodyFields, queryFields, type CamundaFields } from './camunda-request.ts';
+import { bodyFields, type CamundaFields } from './camunda-request.ts';
 import { definitionView, shownVersionTag } from './definition-view.ts';
 import { definitionIdOf, hrefOf, NO_TENANT, parseDefinitionId, type DefinitionKey } from './engine-ids.ts';
-import {
-  pageOf,
-  PAGE_PARAMETERS,
-  SORT_PARAMETERS,
-  sorted,
-  tenantsOf,
-  TENANT_PARAMETERS,
-} from './engine-queries.ts';
+import { tenantsOf, TENANT_PARAMETERS, listRoutes, type SortKeys } from './engine-queries.ts';
 import { instanceView } from './instance-view.ts';
 import { route } from './protocol.ts';
 import { isLike, MAX_PATTERN_CHARACTERS } from './variable-conditions.ts';
 import { readVariables, writeVariables } from './variables.ts';
 
-type Finder<Found> = (services: Services, params: PathParams, scope: Scope) => Promise<Found>;
-
-interface Finders {
-  readonly show: Finder<LiveDefinition>;
-  readonly start: Finder<StartableDefinition>;
-}
-
-const byId: Finders = { show: showById, start: startableById };
-const byKey: Finders = { show: showByKey, start: startableByKey };
-
 /** How a path names a definition. */
-const PATHS: Readonly<Record<string, Finders>> = {
-  'process-definition/{id}': byId,
-  'process-definition/key/{key}': byKey,
-  'process-definition/key/{key}/tenant-id/{tenantId}': byKey,
-};
+const PATHS = [
+  'process-definition/{id}',
+  'process-definition/key/{key}',
+  'process-definition/key/{key}/tenant-id/{tenantId}',
+];
 
-export function definitionRoutes(services: Services): readonly Route[] {
-  const [grant, checksScope] = ['deployments:read', true] as const;
-  const found = Object.entries(PATHS).flatMap(([path, finders]) => [
-    route('GET', path, { grant, checksScope }, async ({ params, scope }) =>
-      jsonAnswer(200, definitionView(await finders.show(services, params, scope))),
-    ),
-    route('GET', `${path}/xml`, { grant, checksScope }, async ({ params, scope }) =>
-      jsonAnswer(200, xmlView(await finders.show(services, params, scope))),
-    ),
-    route(
-      'POST',
-      `${path}/start`,
-      { grant: 'messages:send', checksScope, body: bodyFields(START_FIELDS) },
-      async (call) => start(services, call, await finders.start(services, call.params, call.scope)),
-    ),
-  ]);
-  const listQuery = queryFields([...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]);
-  return [
-    route('GET', 'process-definition', { grant, query: listQuery }, ({ query, scope }) =>
-      list(services, query, scope),
-    ),
-    route(
-      'GET',
-      'process-definition/count',
-      { grant, query: queryFields(FILTERS) },
-      async ({ query, scope }) => jsonAnswer(200, { count: (await matching(services, query, scope)).length }),
-    ),
-    ...found,
-  ];
-}
-
-async function showById(services: Services, { id = '' }: PathParams, scope: Scope): Promise<LiveDefinition> {
+async function findLive(services: Services, { params, scope }: CamundaCall): Promise<LiveDefinition> {
+  const { id, key = '', tenantId } = params;
+  const live = await liveDefinitions(services, scope);
+  if (id === undefined) {
+    const latest = live.filter(({ process, isLatest }) => isLatest && process.id === key);
+    return ofTenant(latest, key, tenantId);
+  }
   const wanted = parseDefinitionId(id);
-  const found = (await liveDefinitions(services, scope)).find((definition) => isOf(definition, wanted));
+  const found = live.find((definition) => isOf(definition, wanted));
   if (found !== undefined) return found;
-  throw idUnknown(id);
+  throw notFound(`No matching definition with id ${id.slice(0, 200)}`);
 }
 
-async function showByKey(
-  services: Services,
-  { key = '', tenantId }: PathParams,
-  scope: Scope,
-): Promise<LiveDefinition> {
-  const latest = (await liveDefinitions(services, scope)).filter(
-    ({ process, isLatest }) => isLatest && process.id === key,
-  );
-  return ofTenant(latest, key, tenantId);
-}
-
-async function startableById(
-  services: Services,
-  { id = '' }: PathParams,
-  scope: Scope,
-): Promise<StartableDefinition> {
+async function findStartable(services: Services, call: CamundaCall): Promise<StartableDefinition> {
+  const { id, key = '', tenantId } = call.params;
+  if (id === undefined) return ofTenant(await latestDefinitions(services, key, call.scope), key, tenantId);
   const wanted = parseDefinitionId(id);
-  const latest = wanted === null ? [] : await latestDefinitions(services, wanted.processId, scope);
+  const latest = wanted === null ? [] : await latestDefinitions(services, wanted.processId, call.scope);
   const found = latest.find((definition) => isOf(definition, wanted));
   if (found !== undefined) return found;
-  const { process, deployment } = await showById(services, { id }, scope);
+  const { process, deployment } = await findLive(services, call);
   throw notFound(
     `The deployment ${deployment.id} starts no more instances of ${process.id}: a later version is active`,
   );
 }
 
-async function startableByKey(
-  services: Services,
-  { key = '', tenantId }: PathParams,
-  scope: Scope,
-): Promise<StartableDefinition> {
-  return ofTenant(await latestDefinitions(services, key, scope), key, tenantId);
-}
-
 function isOf({ process, deployment }: StartableDefinition, wanted: DefinitionKey | null): boolean {
   return process.id === wanted?.processId && deployment.id === wanted.deploymentId;
-}
-
-function idUnknown(id: string): Error {
-  return notFound(`No matching definition with id ${id.slice(0, 200)}`);
 }
 
 /** Without a tenant: that of the definitions that have none; else the only tenant that there is. */
@@ -212,19 +143,16 @@ async function matching(
   });
 }
 
-async function list(services: Services, fields: CamundaFields, scope: Scope): Promise<Answer> {
-  const definitions = sorted(fields, await matching(services, fields, scope), {
-    id: (definition) => definitionView(definition).id,
-    key: ({ process }) => process.id,
-    name: ({ process }) => process.name ?? '',
-    version: ({ versionNumber }) => versionNumber,
-    versionTag: ({ process, deployment }) => shownVersionTag(process) ?? deployment.version,
-    deploymentId: ({ deployment }) => deployment.id,
-    deployTime: ({ deployment }) => deployment.deployedAt.getTime(),
-    tenantId: ({ deployment }) => deployment.tenant,
-  });
-  return jsonAnswer(200, pageOf(fields, definitions).map(definitionView));
-}
+const SORT_KEYS: SortKeys<LiveDefinition> = {
+  id: (definition) => definitionView(definition).id,
+  key: ({ process }) => process.id,
+  name: ({ process }) => process.name ?? '',
+  version: ({ versionNumber }) => versionNumber,
+  versionTag: ({ process, deployment }) => shownVersionTag(process) ?? deployment.version,
+  deploymentId: ({ deployment }) => deployment.id,
+  deployTime: ({ deployment }) => deployment.deployedAt.getTime(),
+  tenantId: ({ deployment }) => deployment.tenant,
+};
 
 const START_FIELDS = [
   ...[
@@ -238,19 +166,16 @@ const START_FIELDS = [
   'withVariablesInReturn',
 ];
 
-async function start(
-  services: Services,
-  request: CamundaCall<CamundaFields>,
-  definition: StartableDefinition,
-): Promise<Answer> {
+async function start(services: Services, request: CamundaCall<CamundaFields>): Promise<Answer> {
+  const { process, model, deployment } = await findStartable(services, request);
   const fields = request.body;
   refuseUnsupported(fields);
   const variables = withBusinessKey(
     readVariables(fields.raw('variables') ?? {}, 'variables'),
     businessKeyOf(fields),
   );
-  const { process, deployment } = definition;
-  const wanted = { processId: process.id, tenant: deployment.tenant, module: deployment.module };
+  const { tenant, module } = deployment;
+  const wanted = { processId: process.id, tenant, module };
   const { instanceId } = await services.starts.startProcess(
     wanted,
     variables,
@@ -258,27 +183,10 @@ async function start(
     request.scope,
     requesterOf(request),
   );
-  const view = await afterCommit(startedView(services, request, { definition, instanceId, variables }));
-  return jsonAnswer(200, view);
-}
-
-interface Started {
-  readonly definition: StartableDefinition;
-  readonly instanceId: string;
-  readonly variables: Context;
-}
-
-async function startedView(
-  services: Services,
-  request: CamundaCall<CamundaFields>,
-  { definition, instanceId, variables }: Started,
-): Promise<Record<string, unknown>> {
-  const [reading] = await readInstanceStates(services, [instanceId]);
-  const { process, model, deployment } = definition;
-  const { tenant } = deployment;
+  const [reading] = await afterCommit(readInstanceStates(services, [instanceId]));
   const definitionId = definitionIdOf({ processId: process.id, deploymentId: deployment.id }, model.identity);
   const businessKey = variables[BUSINESS_KEY] ?? null;
-  return {
+  return jsonAnswer(200, {
     ...instanceView({
       id: instanceId,
       definitionId,
@@ -292,7 +200,7 @@ async function startedView(
     ...(request.body.flag('withVariablesInReturn') === true
       ? { variables: writeVariables(reading?.variables ?? variables) }
       : {}),
-  };
+  });
 }
 
 function refuseUnsupported(fields: CamundaFields): void {
@@ -309,3 +217,23 @@ function refuseUnsupported(fields: CamundaFields): void {
     throw fields.refuse('skipIoMappings', 'is not supported: mappings are part of the model');
   }
 }
+
+const access = { grant: 'deployments:read', checksScope: true } as const;
+
+export const definitionRoutes = [
+  ...listRoutes('process-definition', FILTERS, matching, SORT_KEYS, definitionView),
+  ...PATHS.flatMap((path) => [
+    route('GET', path, access, async (services, call) =>
+      jsonAnswer(200, definitionView(await findLive(services, call))),
+    ),
+    route('GET', `${path}/xml`, access, async (services, call) =>
+      jsonAnswer(200, xmlView(await findLive(services, call))),
+    ),
+    route(
+      'POST',
+      `${path}/start`,
+      { ...access, grant: 'messages:send', body: bodyFields(START_FIELDS) },
+      start,
+    ),
+  ]),
+];

@@ -8,23 +8,15 @@ import {
   type DeploymentRow,
 } from '../../../../engine/store/queries/deployments.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { formParts, notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { deployUpload, type DeployedUpload } from '../shared/deploy-upload.ts';
 import { allDeployments, liveDefinitions } from '../shared/live-definitions.ts';
 import { textOf, type FormPart } from '../shared/multipart.ts';
-import { queryFields, requestInvalid, type CamundaFields } from './camunda-request.ts';
+import { requestInvalid, type CamundaFields } from './camunda-request.ts';
 import { decisionViews, definitionView, type DefinitionView } from './definition-view.ts';
 import { camundaDate, hrefOf, tenantIdOf, tenantOf } from './engine-ids.ts';
-import {
-  pageOf,
-  PAGE_PARAMETERS,
-  SORT_PARAMETERS,
-  sorted,
-  tenantsOf,
-  TENANT_PARAMETERS,
-} from './engine-queries.ts';
+import { tenantsOf, TENANT_PARAMETERS, listRoutes, type SortKeys } from './engine-queries.ts';
 import { route } from './protocol.ts';
 
 const FIELDS = [
@@ -39,23 +31,6 @@ type Field = (typeof FIELDS)[number];
 
 /** As long as names of packages may be. A guess. */
 const MAX_FIELD_CHARACTERS = 255;
-
-export function deploymentRoutes(services: Services): readonly Route[] {
-  const grant = 'deployments:read';
-  const listQuery = queryFields([...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]);
-  return [
-    route('POST', 'deployment/create', { grant: 'deploy', body: formParts }, (call) =>
-      create(services, call),
-    ),
-    route('GET', 'deployment', { grant, query: listQuery }, ({ query, scope }) =>
-      list(services, query, scope),
-    ),
-    route('GET', 'deployment/count', { grant, query: queryFields(FILTERS) }, async ({ query, scope }) =>
-      jsonAnswer(200, { count: (await matching(services, query, scope)).length }),
-    ),
-    route('GET', 'deployment/{id}', { grant }, (call) => get(services, call)),
-  ];
-}
 
 async function create(services: Services, request: CamundaCall<readonly FormPart[]>): Promise<Answer> {
   const fields = new UploadFields(request.body);
@@ -152,15 +127,12 @@ async function matching(
   );
 }
 
-async function list(services: Services, fields: CamundaFields, scope: Scope): Promise<Answer> {
-  const rows = sorted(fields, await matching(services, fields, scope), {
-    id: (row) => row.id,
-    name: (row) => row.module,
-    deploymentTime: (row) => row.deployedAt.getTime(),
-    tenantId: (row) => row.tenant,
-  });
-  return jsonAnswer(200, pageOf(fields, rows).map(deploymentView));
-}
+const SORT_KEYS: SortKeys<DeploymentRow> = {
+  id: (row) => row.id,
+  name: (row) => row.module,
+  deploymentTime: (row) => row.deployedAt.getTime(),
+  tenantId: (row) => row.tenant,
+};
 
 async function get(services: Services, request: CamundaCall): Promise<Answer> {
   const { id = '' } = request.params;
@@ -216,3 +188,9 @@ class UploadFields {
     if (text !== '') this.#texts.set(field, text);
   }
 }
+
+export const deploymentRoutes = [
+  route('POST', 'deployment/create', { grant: 'deploy', body: formParts }, create),
+  ...listRoutes('deployment', FILTERS, matching, SORT_KEYS, deploymentView),
+  route('GET', 'deployment/{id}', { grant: 'deployments:read' }, get),
+];

@@ -13,53 +13,28 @@ import {
   type LiveInstanceFilter,
   type LiveInstanceOrder,
 } from '../../../../engine/store/queries/compat-instances.ts';
-import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
-import { notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
+import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { instanceStates, readInstanceStates, type InstanceReading } from '../shared/instance-reading.ts';
 import { BUSINESS_KEY } from './business-key.ts';
 import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { definitionIdOf, parseDefinitionId } from './engine-ids.ts';
-import { MAX_RESULTS, PAGE_PARAMETERS, readPage, tenantsOf, TENANT_PARAMETERS } from './engine-queries.ts';
+import {
+  MAX_RESULTS,
+  PAGE_PARAMETERS,
+  readPage,
+  tenantsOf,
+  TENANT_PARAMETERS,
+  pageOf,
+  type SearchCall,
+} from './engine-queries.ts';
 import { instanceView } from './instance-view.ts';
-import { route } from './protocol.ts';
+import { route, command } from './protocol.ts';
 import { readConditions, type VariableCondition } from './variable-conditions.ts';
 
 /** Instances that are read whole to be compared by their variables, which are in no index. A guess: some megabytes. */
 export const MAX_COMPARED = 500;
-
-export function instanceRoutes(services: Services): readonly Route[] {
-  const [grant, path] = ['read', 'process-instance'] as const;
-  return [
-    route('GET', path, { grant, query: queryFields([...LIST, ...PAGE_PARAMETERS]) }, ({ query, scope }) =>
-      list(services, { fields: query, page: query, scope }),
-    ),
-    // The filter is in the body, the page in the query.
-    route(
-      'POST',
-      path,
-      { grant, query: queryFields(PAGE_PARAMETERS), body: bodyFields(LIST) },
-      ({ query, body, scope }) => list(services, { fields: body, page: query, scope }),
-    ),
-    route('GET', `${path}/count`, { grant, query: queryFields(FILTERS) }, ({ query, scope }) =>
-      count(services, { fields: query, page: query, scope }),
-    ),
-    route(
-      'POST',
-      `${path}/count`,
-      { grant, query: queryFields([]), body: bodyFields(FILTERS) },
-      ({ query, body, scope }) => count(services, { fields: body, page: query, scope }),
-    ),
-    route('GET', `${path}/{id}`, { grant }, ({ params }) => get(services, params)),
-    route(
-      'DELETE',
-      `${path}/{id}`,
-      { grant: 'instances:write', checksScope: true, query: queryFields(REMOVE) },
-      (call) => remove(services, call),
-    ),
-  ];
-}
 
 /** The live instance. `scope` is for a route that checks it itself. @throws EngineError SUTRA.COMPAT.NOT_FOUND */
 export async function requireLive(
@@ -120,12 +95,6 @@ const FILTERS = [
 ];
 const LIST = [...FILTERS, 'sorting', 'sortBy', 'sortOrder'];
 
-interface Query {
-  readonly fields: CamundaFields;
-  readonly page: CamundaFields;
-  readonly scope: Scope;
-}
-
 interface Search {
   /** Null: nothing can match. */
   readonly filter: LiveInstanceFilter | null;
@@ -174,15 +143,14 @@ function inAll(lists: readonly (readonly string[] | null)[]): readonly string[] 
   }, null);
 }
 
-async function list(services: Services, { fields, page: pageFields, scope }: Query): Promise<Answer> {
-  const { offset, limit } = readPage(pageFields);
+async function list(services: Services, { query, body: fields = query, scope }: SearchCall): Promise<Answer> {
+  const { offset, limit } = readPage(query);
   const { filter, conditions } = readSearch(fields, scope);
   const orders = readOrders(fields);
   if (filter === null) return jsonAnswer(200, []);
   if (conditions.length > 0) {
     const found = await compared(services, filter, conditions, orders);
-    const page = found.slice(offset, limit === null ? undefined : offset + limit);
-    return jsonAnswer(200, await instanceViews(services, page));
+    return jsonAnswer(200, await instanceViews(services, pageOf({ offset, limit }, found)));
   }
   const page = { orders, offset, limit: limit ?? MAX_RESULTS + 1 };
   const found = await listLiveInstances(services.database, filter, page);
@@ -194,7 +162,10 @@ async function list(services: Services, { fields, page: pageFields, scope }: Que
   return jsonAnswer(200, await instanceViews(services, found));
 }
 
-async function count(services: Services, { fields, scope }: Query): Promise<Answer> {
+async function count(
+  services: Services,
+  { query, body: fields = query, scope }: SearchCall,
+): Promise<Answer> {
   const { filter, conditions } = readSearch(fields, scope);
   const number =
     filter === null
@@ -259,7 +230,7 @@ function isOrder(text: string): text is LiveInstanceOrder['by'] {
   return Object.hasOwn(LIVE_INSTANCE_ORDERS, text);
 }
 
-async function get(services: Services, { id = '' }: PathParams): Promise<Answer> {
+async function get(services: Services, { params: { id = '' } }: CamundaCall): Promise<Answer> {
   const { summary } = await requireLive(services, id);
   const [view] = await instanceViews(services, [summary]);
   return jsonAnswer(200, view);
@@ -270,7 +241,7 @@ const REMOVE = ['skipCustomListeners', 'skipIoMappings', 'skipSubprocesses', 'fa
 async function remove(
   services: Services,
   { caller, params: { id = '' }, query: fields, scope }: CamundaCall<unknown, CamundaFields>,
-): Promise<Answer> {
+): Promise<void> {
   try {
     const { summary } = await requireLive(services, id, 'Process instance', scope);
     const reason = 'deleted by a client of Camunda 7';
@@ -279,7 +250,6 @@ async function remove(
     const isGone = error instanceof EngineError && GONE.has(error.code);
     if (!isGone || fields.flag('failIfNotExists') !== false) throw error;
   }
-  return noContent;
 }
 
 const GONE: ReadonlySet<string> = new Set([
@@ -287,3 +257,19 @@ const GONE: ReadonlySet<string> = new Set([
   'SUTRA.INSTANCE.NOT_FOUND',
   'SUTRA.CORE.INSTANCE_ENDED',
 ]);
+
+const [grant, path] = ['read', 'process-instance'] as const;
+
+export const instanceRoutes = [
+  route('GET', path, { grant, query: queryFields([...LIST, ...PAGE_PARAMETERS]) }, list),
+  route('POST', path, { grant, query: queryFields(PAGE_PARAMETERS), body: bodyFields(LIST) }, list),
+  route('GET', `${path}/count`, { grant, query: queryFields(FILTERS) }, count),
+  route('POST', `${path}/count`, { grant, query: queryFields([]), body: bodyFields(FILTERS) }, count),
+  route('GET', `${path}/{id}`, { grant }, get),
+  command(
+    'DELETE',
+    `${path}/{id}`,
+    { grant: 'instances:write', checksScope: true, query: queryFields(REMOVE) },
+    remove,
+  ),
+];

@@ -20,7 +20,6 @@ import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
@@ -57,13 +56,12 @@ type Result = {
   readonly tenant: string;
 };
 
-export function messageRoutes(services: Services): readonly Route[] {
-  return [
-    route('POST', 'message', { grant: 'messages:send', body: bodyFields(FIELDS) }, (call) =>
-      correlate(services, call),
-    ),
-  ];
-}
+export const messageRoute = route(
+  'POST',
+  'message',
+  { grant: 'messages:send', body: bodyFields(FIELDS) },
+  correlate,
+);
 
 async function correlate(
   services: Services,

@@ -1,6 +1,11 @@
+import type { Scope } from '../../../../engine/ports/scope.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import type { CamundaRoute, CamundaCall } from '../shared/camunda-route.ts';
 /** The parameters that all queries share: tenants, paging and sorting. */
-import type { CamundaFields } from './camunda-request.ts';
+import { queryFields, type CamundaFields } from './camunda-request.ts';
 import { NO_TENANT } from './engine-ids.ts';
+import { route } from './protocol.ts';
 
 export const TENANT_PARAMETERS = ['tenantIdIn', 'withoutTenantId'] as const;
 export const PAGE_PARAMETERS = ['firstResult', 'maxResults'] as const;
@@ -30,33 +35,52 @@ export function readPage(fields: CamundaFields): CamundaPage {
   };
 }
 
-/** Of rows that are all at hand. */
-export function pageOf<Row>(fields: CamundaFields, rows: readonly Row[]): readonly Row[] {
-  const { offset, limit } = readPage(fields);
+export function pageOf<Row>({ offset, limit }: CamundaPage, rows: readonly Row[]): readonly Row[] {
   return rows.slice(offset, limit === null ? undefined : offset + limit);
 }
 
+/** A search has its filter in the query of a GET, or in the body of a POST. The page is always in the query. */
+export type SearchCall = CamundaCall<CamundaFields | undefined, CamundaFields>;
+
 export const SORT_PARAMETERS = ['sortBy', 'sortOrder'] as const;
 
-/** Of rows that are all at hand, by the key that `sortBy` names; as they are without one. */
-export function sorted<Row>(
-  fields: CamundaFields,
-  rows: readonly Row[],
-  keys: Readonly<Record<string, (row: Row) => string | number>>,
-): readonly Row[] {
+export type SortKeys<Row> = Readonly<Record<string, (row: Row) => string | number>>;
+
+/** By the key that `sortBy` names; as they are without one. */
+function sorted<Row>(fields: CamundaFields, rows: readonly Row[], keys: SortKeys<Row>): readonly Row[] {
   const [by, order] = [fields.text('sortBy'), fields.text('sortOrder')];
   if (by === null && order === null) return rows;
   const keyOf = by !== null && Object.hasOwn(keys, by) ? keys[by] : undefined;
   if (keyOf === undefined) throw fields.refuse('sortBy', `must be one of ${Object.keys(keys).join(', ')}`);
-  const sign = signOf(fields, order);
+  if (order !== 'asc' && order !== 'desc') throw fields.refuse('sortOrder', 'must be asc or desc');
+  const sign = order === 'asc' ? 1 : -1;
   return rows.toSorted((one, other) => {
     const [left, right] = [keyOf(one), keyOf(other)];
     return left === right ? 0 : left < right ? -sign : sign;
   });
 }
 
-function signOf(fields: CamundaFields, order: string | null): 1 | -1 {
-  if (order === 'asc') return 1;
-  if (order === 'desc') return -1;
-  throw fields.refuse('sortOrder', 'must be asc or desc');
+/** The list and the count of what is deployed, whose rows are all at hand. */
+export function listRoutes<Row>(
+  path: string,
+  filters: readonly string[],
+  matching: (services: Services, fields: CamundaFields, scope: Scope) => Promise<readonly Row[]>,
+  sortKeys: SortKeys<Row>,
+  view: (row: Row) => unknown,
+): readonly CamundaRoute[] {
+  const grant = 'deployments:read';
+  const listQuery = queryFields([...filters, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]);
+  return [
+    route('GET', path, { grant, query: listQuery }, async (services, { query, scope }) => {
+      const rows = sorted(query, await matching(services, query, scope), sortKeys);
+      return jsonAnswer(200, pageOf(readPage(query), rows).map(view));
+    }),
+    route(
+      'GET',
+      `${path}/count`,
+      { grant, query: queryFields(filters) },
+      async (services, { query, scope }) =>
+        jsonAnswer(200, { count: (await matching(services, query, scope)).length }),
+    ),
+  ];
 }

@@ -8,9 +8,7 @@
  */
 import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
-import type { Caller } from '../../http/access.ts';
-import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
+import { bytesAnswer, jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { formParts, notFound, type CamundaCall, type PathParams } from '../shared/camunda-route.ts';
 import type { InstanceReading } from '../shared/instance-reading.ts';
@@ -24,7 +22,7 @@ import {
   type CamundaFields,
 } from './camunda-request.ts';
 import { requireLive } from './engine-instances.ts';
-import { route } from './protocol.ts';
+import { route, command } from './protocol.ts';
 import { shiftLoopCounter, countsFromZero } from './task-model.ts';
 import { fileOf, isNote, noteOf, readVariables, writeVariableOf, writeVariables } from './variables.ts';
 
@@ -36,35 +34,35 @@ const PLACES = [
   'execution/{id}/variables',
 ];
 
-export function variableRoutes(services: Services): readonly Route[] {
-  const [read, grant] = ['read', 'instances:write'] as const;
-  return PLACES.flatMap((path) => [
-    route('GET', path, { grant: read, query: queryFields(['deserializeValues']) }, ({ params, query }) =>
-      getAll(services, params, query.flag('deserializeValues') === true),
-    ),
-    route('POST', path, { grant, body: bodyFields(MODIFY) }, (call) => modify(services, call)),
-    route(
-      'GET',
-      `${path}/{name}`,
-      { grant: read, query: queryFields(['deserializeValue']) },
-      ({ params, query }) => getOne(services, params, query.flag('deserializeValue') === true),
-    ),
-    route('PUT', `${path}/{name}`, { grant, body: anyJson }, (call) => putOne(services, call)),
-    route('DELETE', `${path}/{name}`, { grant }, (call) => deleteOne(services, call)),
-    route('GET', `${path}/{name}/data`, { grant: read }, ({ params, headers }) =>
-      getData(services, params, headers['sec-fetch-dest']),
-    ),
-    route('POST', `${path}/{name}/data`, { grant, body: formParts }, (call) => postData(services, call)),
-  ]);
-}
+const MODIFY = ['modifications', 'deletions', 'workerId'];
+const [read, grant] = ['read', 'instances:write'] as const;
 
-async function getAll(services: Services, { id = '' }: PathParams, deserialises: boolean): Promise<Answer> {
+export const variableRoutes = PLACES.flatMap((path) => [
+  route('GET', path, { grant: read, query: queryFields(['deserializeValues']) }, getAll),
+  command('POST', path, { grant, body: bodyFields(MODIFY) }, writing(modified)),
+  route('GET', `${path}/{name}`, { grant: read, query: queryFields(['deserializeValue']) }, getOne),
+  command('PUT', `${path}/{name}`, { grant, body: anyJson }, writing(put)),
+  command(
+    'DELETE',
+    `${path}/{name}`,
+    { grant },
+    writing((_body, name) => deleted(name)),
+  ),
+  route('GET', `${path}/{name}/data`, { grant: read }, getData),
+  command('POST', `${path}/{name}/data`, { grant, body: formParts }, writing(uploaded)),
+]);
+
+type ReadCall = CamundaCall<unknown, CamundaFields>;
+
+async function getAll(services: Services, { params: { id = '' }, query }: ReadCall): Promise<Answer> {
+  const deserialises = query.flag('deserializeValues') === true;
   const reading = await requireLive(services, id, 'Execution');
   const variables = reading.withoutCopies(ofProcess(reading));
   return jsonAnswer(200, writeVariables(variables, null, deserialises && canDeserialise(reading)));
 }
 
-async function getOne(services: Services, params: PathParams, deserialises: boolean): Promise<Answer> {
+async function getOne(services: Services, { params, query }: ReadCall): Promise<Answer> {
+  const deserialises = query.flag('deserializeValue') === true;
   const { name, variables, reading } = await requireVariable(services, params);
   return jsonAnswer(200, writeVariableOf(variables, name, deserialises && canDeserialise(reading)));
 }
@@ -73,14 +71,15 @@ function canDeserialise({ process }: InstanceReading): boolean {
   return hasBehaviour(process, 'camunda7-deserialised-values');
 }
 
-/** @param destination what a browser wants the answer for: its `Sec-Fetch-Dest` */
-async function getData(services: Services, params: PathParams, destination: unknown): Promise<Answer> {
-  const { name, variables } = await requireVariable(services, params);
+async function getData(services: Services, call: CamundaCall): Promise<Answer> {
+  const { name, variables } = await requireVariable(services, call.params);
   const file = fileOf(ownProperty(variables, name));
   if (file === null) throw requestInvalid(name, 'is neither a file nor bytes: its value is in its JSON');
   const { bytes, mimetype, encoding, filename } = file;
   const type = `${mimetype ?? 'application/octet-stream'}${encoding === null ? '' : `; charset=${encoding}`}`;
   const headers = { 'content-disposition': filename === null ? 'attachment' : dispositionOf(filename) };
+  // What a browser wants the answer for.
+  const destination = call.headers['sec-fetch-dest'];
   // Whoever stored the file chose its type. No browser is to run it as a script or a style sheet of our origin.
   const isActive = /script|css/i.test(type) && destination !== undefined && destination !== 'empty';
   return bytesAnswer(200, (isActive ? null : headerText(type)) ?? 'application/octet-stream', bytes, headers);
@@ -100,12 +99,8 @@ function dispositionOf(filename: string): string {
   return `attachment; filename="${plain}"; filename*=UTF-8''${escaped}`;
 }
 
-async function putOne(
-  services: Services,
-  { caller, params: { id = '', name = '' }, body }: CamundaCall,
-): Promise<Answer> {
-  const { summary } = await requireLive(services, id, 'Execution');
-  return write(services, caller, summary.id, readVariables({ [checkName(name)]: body ?? {} }, 'the body'));
+function put(body: unknown, name: string): Context {
+  return readVariables({ [checkName(name)]: body ?? {} }, 'the body');
 }
 
 /** As long as Camunda's column is. */
@@ -119,37 +114,19 @@ function checkName(name: string): string {
 }
 
 /** A deleted variable is null from then on, which is all that an expression can tell. */
-async function deleteOne(
-  services: Services,
-  { caller, params: { id = '', name = '' } }: CamundaCall,
-): Promise<Answer> {
-  const { summary } = await requireLive(services, id, 'Execution');
-  return write(services, caller, summary.id, deleted(name));
-}
-
 function deleted(name: string): Context {
   checkName(name);
   return { [name]: null, [noteOf(name)]: null };
 }
 
-const MODIFY = ['modifications', 'deletions', 'workerId'];
-
-async function modify(
-  services: Services,
-  { caller, params: { id = '' }, body: fields }: CamundaCall<CamundaFields>,
-): Promise<Answer> {
-  const { summary } = await requireLive(services, id, 'Execution');
+function modified(fields: CamundaFields): Context {
   const gone = (fields.texts('deletions') ?? []).flatMap((name) => Object.entries(deleted(name)));
-  const modified = readVariables(fields.raw('modifications') ?? {}, 'modifications');
-  return write(services, caller, summary.id, { ...Object.fromEntries(gone), ...modified });
+  const changed = readVariables(fields.raw('modifications') ?? {}, 'modifications');
+  return { ...Object.fromEntries(gone), ...changed };
 }
 
 /** A file or bytes as a form's part `data`, with its type in the part `valueType`. */
-async function postData(
-  services: Services,
-  { caller, params: { id = '', name = '' }, body: parts }: CamundaCall<readonly FormPart[]>,
-): Promise<Answer> {
-  const { summary } = await requireLive(services, id, 'Execution');
+function uploaded(parts: readonly FormPart[], name: string): Context {
   const data = parts.find((part) => part.name === 'data');
   const valueType = parts.find((part) => part.name === 'valueType');
   if (data === undefined || parts.length > (valueType === undefined ? 1 : 2)) {
@@ -160,23 +137,25 @@ async function postData(
   const valueInfo = { filename: data.fileName ?? name, mimetype: mediaTypeOf(data.contentType) };
   const typed = /^file$/i.test(type) ? { type, value, valueInfo } : { type, value };
   if (!/^(?:file|bytes)$/i.test(type)) throw requestInvalid('valueType', 'must be File or Bytes');
-  return write(services, caller, summary.id, readVariables({ [checkName(name)]: typed }, 'data'));
+  return readVariables({ [checkName(name)]: typed }, 'data');
 }
 
 function mediaTypeOf(contentType: string | null): string {
   return contentType?.split(';')[0]?.trim() ?? 'application/octet-stream';
 }
 
-async function write(
-  services: Services,
-  caller: Caller,
-  instanceId: string,
-  variables: Context,
-): Promise<Answer> {
-  const command = { kind: 'setVariables', tokenId: null, variables } as const;
-  if (Object.keys(variables).length > 0)
-    await services.instances.by(caller.principal).run(instanceId, command, REASON);
-  return noContent;
+/** The handler of a route that sets variables. @param changesOf gets the name in the path, if it has one */
+function writing<Body>(changesOf: (body: Body, name: string) => Context) {
+  return async (
+    services: Services,
+    { caller, params: { id = '', name = '' }, body }: CamundaCall<Body>,
+  ): Promise<void> => {
+    const { summary } = await requireLive(services, id, 'Execution');
+    const variables = changesOf(body, name);
+    if (Object.keys(variables).length === 0) return;
+    const stimulus = { kind: 'setVariables', tokenId: null, variables } as const;
+    await services.instances.by(caller.principal).run(summary.id, stimulus, REASON);
+  };
 }
 
 interface FoundVariable {

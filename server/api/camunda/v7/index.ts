@@ -2,11 +2,12 @@
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
+import type { CamundaRoute } from '../shared/camunda-route.ts';
 import { queryFields } from './camunda-request.ts';
 import { definitionRoutes } from './engine-definitions.ts';
 import { deploymentRoutes } from './engine-deployments.ts';
 import { instanceRoutes } from './engine-instances.ts';
-import { messageRoutes } from './engine-messages.ts';
+import { messageRoute } from './engine-messages.ts';
 import { variableRoutes } from './engine-variables.ts';
 import { route } from './protocol.ts';
 import { fetchRoute } from './task-fetch.ts';
@@ -17,23 +18,25 @@ import { userTaskRoutes } from './user-tasks.ts';
 /** Clients ask whether the server is new enough for them. Camunda has served these routes so since that version. */
 const CAMUNDA_VERSION = '7.22.0';
 
+function constant(path: string, value: unknown): CamundaRoute {
+  return route('GET', path, { grant: 'authenticated', query: queryFields([]) }, () =>
+    Promise.resolve(jsonAnswer(200, value)),
+  );
+}
+
 export function camunda7Routes(services: Services): readonly Route[] {
-  const constant = (path: string, value: unknown): Route =>
-    route('GET', path, { grant: 'authenticated', query: queryFields([]) }, () =>
-      Promise.resolve(jsonAnswer(200, value)),
-    );
   return [
-    fetchRoute(services),
-    ...workerRoutes(services),
-    ...operatorRoutes(services),
-    ...taskQueryRoutes(services),
+    fetchRoute,
+    ...workerRoutes,
+    ...operatorRoutes,
+    ...taskQueryRoutes,
     constant('version', { version: CAMUNDA_VERSION }),
     constant('engine', [{ name: 'default' }]),
-    ...deploymentRoutes(services),
-    ...definitionRoutes(services),
-    ...messageRoutes(services),
-    ...instanceRoutes(services),
-    ...variableRoutes(services),
-    ...userTaskRoutes(services),
-  ];
+    ...deploymentRoutes,
+    ...definitionRoutes,
+    messageRoute,
+    ...instanceRoutes,
+    ...variableRoutes,
+    ...userTaskRoutes,
+  ].map((bind) => bind(services));
 }

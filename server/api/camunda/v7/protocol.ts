@@ -6,7 +6,7 @@ import { camundaProblem } from './camunda-problem.ts';
 
 const prefix = '/engine-rest';
 
-export const route = routesOf({
+export const { route, command } = routesOf({
   prefix,
   refuse: camundaProblem,
   noRoute: (_method, path, allow) => {

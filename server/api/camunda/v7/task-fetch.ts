@@ -17,9 +17,9 @@ import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
 import { tasksFor, tokenRequired, type CallerTasks } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
-import type { Call, Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import { requiredFields } from './camunda-request.ts';
+import type { CamundaCall } from '../shared/camunda-route.ts';
+import { requiredFields, type CamundaFields } from './camunda-request.ts';
 import { route } from './protocol.ts';
 import { FETCH_FIELDS, readTopicFetch, type TopicFetchRequest } from './task-fetch-request.ts';
 import { findBarren, isMatch } from './task-filters.ts';
@@ -33,17 +33,12 @@ import {
 import { taskView } from './task-view.ts';
 import { writeVariables } from './variables.ts';
 
-export function fetchRoute(services: Services): Route {
-  const options = {
-    grant: 'tasks:work',
-    isHot: true,
-    isAudited: false,
-    body: requiredFields(FETCH_FIELDS),
-  } as const;
-  return route('POST', 'external-task/fetchAndLock', options, (call) =>
-    fetchAndLock(services, readTopicFetch(call.body, services.tasks.limits), call),
-  );
-}
+export const fetchRoute = route(
+  'POST',
+  'external-task/fetchAndLock',
+  { grant: 'tasks:work', isHot: true, isAudited: false, body: requiredFields(FETCH_FIELDS) },
+  fetchAndLock,
+);
 
 /** A lock that this API takes could never be used. */
 export function refuseIfTokenRequired({ settings }: Services): void {
@@ -51,7 +46,8 @@ export function refuseIfTokenRequired({ settings }: Services): void {
   throw tokenRequired('the Camunda 7 API has no lock tokens, so its workers cannot take tasks');
 }
 
-async function fetchAndLock(services: Services, request: TopicFetchRequest, call: Call): Promise<Answer> {
+async function fetchAndLock(services: Services, call: CamundaCall<CamundaFields>): Promise<Answer> {
+  const request = readTopicFetch(call.body, services.tasks.limits);
   refuseIfTokenRequired(services);
   const { workerId, maxTasks, waitMs, topics } = request;
   for (const { topicName } of topics) requireChannel(call.scope, topicName);

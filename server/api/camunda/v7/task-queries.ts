@@ -15,12 +15,12 @@ import {
   type CompatTaskOrder,
 } from '../../../../engine/store/queries/compat-tasks.ts';
 import { bytesAnswer, jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { readSensitiveData } from '../../views/sensitive-data.ts';
+import type { CamundaCall } from '../shared/camunda-route.ts';
 import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { NO_TENANT, parseDefinitionId } from './engine-ids.ts';
-import { MAX_RESULTS, PAGE_PARAMETERS, readPage } from './engine-queries.ts';
+import { MAX_RESULTS, PAGE_PARAMETERS, readPage, type SearchCall } from './engine-queries.ts';
 import { route } from './protocol.ts';
 import { taskModels } from './task-model.ts';
 import { taskIdOf } from './task-request.ts';
@@ -57,46 +57,22 @@ const FILTERS = [
 const QUERY_ORDER = ['sortBy', 'sortOrder'];
 const PRIORITIES = { min: -(2 ** 31), max: 2 ** 31 - 1 };
 
-export function taskQueryRoutes(services: Services): readonly Route[] {
-  const grant = 'read';
-  const filter = bodyFields([...FILTERS, 'sorting']);
-  const listQuery = queryFields([...FILTERS, ...QUERY_ORDER, ...PAGE_PARAMETERS]);
-  const topicQuery = queryFields(['withLockedTasks', 'withUnlockedTasks', 'withRetriesLeft']);
-  return [
-    route('GET', 'external-task/{id}/errorDetails', { grant }, ({ params }) =>
-      getErrorDetails(services, taskIdOf(params)),
-    ),
-    route('GET', 'external-task/{id}', { grant }, ({ params, scope }) =>
-      getTask(services, taskIdOf(params), scope),
-    ),
-    route('GET', 'external-task', { grant, query: listQuery }, ({ query, scope }) =>
-      answerList(services, query, query, ordersOfQuery(query), scope),
-    ),
-    // The filter is in the body, the page in the query.
-    route(
-      'POST',
-      'external-task',
-      { grant, query: queryFields(PAGE_PARAMETERS), body: filter },
-      ({ query, body, scope }) => answerList(services, body, query, ordersOfBody(body), scope),
-    ),
-    route(
-      'GET',
-      'external-task/count',
-      { grant, query: queryFields([...FILTERS, ...QUERY_ORDER]) },
-      ({ query, scope }) => answerCount(services, query, scope),
-    ),
-    route('POST', 'external-task/count', { grant, body: filter }, ({ body, scope }) =>
-      answerCount(services, body, scope),
-    ),
-    route('GET', 'external-task/topic-names', { grant, query: topicQuery }, ({ query, scope }) =>
-      listTopicNames(services, query, scope),
-    ),
-  ];
-}
+const [grant, path] = ['read', 'external-task'] as const;
+const filterBody = bodyFields([...FILTERS, 'sorting']);
+const topicQuery = queryFields(['withLockedTasks', 'withUnlockedTasks', 'withRetriesLeft']);
 
-async function getTask(services: Services, id: string, scope: Scope): Promise<Answer> {
-  const task = await readTask(services, id, scope);
-  const [view] = await views(services, [task]);
+export const taskQueryRoutes = [
+  route('GET', `${path}/{id}/errorDetails`, { grant }, getErrorDetails),
+  route('GET', `${path}/{id}`, { grant }, getTask),
+  route('GET', path, { grant, query: queryFields([...FILTERS, ...QUERY_ORDER, ...PAGE_PARAMETERS]) }, list),
+  route('POST', path, { grant, query: queryFields(PAGE_PARAMETERS), body: filterBody }, list),
+  route('GET', `${path}/count`, { grant, query: queryFields([...FILTERS, ...QUERY_ORDER]) }, count),
+  route('POST', `${path}/count`, { grant, body: filterBody }, count),
+  route('GET', `${path}/topic-names`, { grant, query: topicQuery }, listTopicNames),
+];
+
+async function getTask(services: Services, { params, scope }: CamundaCall): Promise<Answer> {
+  const [view] = await views(services, [await readTask(services, taskIdOf(params), scope)]);
   return jsonAnswer(200, view);
 }
 
@@ -108,15 +84,17 @@ export async function readTask({ database }: Services, id: string, scope: Scope)
     { orders: [], offset: 0, limit: 1 },
   );
   if (task !== undefined) return task;
-  throw new EngineError('SUTRA.EXTERNAL_TASK.NOT_FOUND', `External task with id ${id} does not exist`);
+  throw taskUnknown(id);
 }
 
-async function getErrorDetails(services: Services, id: string): Promise<Answer> {
-  const { database } = services;
-  const errors = (await readTaskErrors(database, [id])).get(id);
-  if (errors === undefined) {
-    throw new EngineError('SUTRA.EXTERNAL_TASK.NOT_FOUND', `External task with id ${id} does not exist`);
-  }
+function taskUnknown(id: string): EngineError {
+  return new EngineError('SUTRA.EXTERNAL_TASK.NOT_FOUND', `External task with id ${id} does not exist`);
+}
+
+async function getErrorDetails(services: Services, { params }: CamundaCall): Promise<Answer> {
+  const id = taskIdOf(params);
+  const errors = (await readTaskErrors(services.database, [id])).get(id);
+  if (errors === undefined) throw taskUnknown(id);
   const { lastErrorDetails } = errors;
   if (lastErrorDetails === null) return noContent;
   const { instanceId, deploymentId } = await readTask(services, id, null);
@@ -124,7 +102,7 @@ async function getErrorDetails(services: Services, id: string): Promise<Answer> 
   return bytesAnswer(200, 'text/plain; charset=utf-8', Buffer.from(sensitive.text(lastErrorDetails)));
 }
 
-async function listTopicNames({ database }: Services, fields: CamundaFields, scope: Scope): Promise<Answer> {
+async function listTopicNames({ database }: Services, { query: fields, scope }: SearchCall): Promise<Answer> {
   const [isLocked, isUnlocked] = [
     fields.flag('withLockedTasks') === true,
     fields.flag('withUnlockedTasks') === true,
@@ -141,15 +119,10 @@ async function listTopicNames({ database }: Services, fields: CamundaFields, sco
 }
 
 /** Over `MAX_RESULTS` without a page is refused: a list that ends where nobody said is a wrong one. */
-async function answerList(
-  services: Services,
-  fields: CamundaFields,
-  pageFields: CamundaFields,
-  orders: readonly CompatTaskOrder[],
-  scope: Scope,
-): Promise<Answer> {
-  const { offset, limit } = readPage(pageFields);
-  const filter = readFilter(fields, scope);
+async function list(services: Services, { query, body, scope }: SearchCall): Promise<Answer> {
+  const orders = body === undefined ? ordersOfQuery(query) : ordersOfBody(body);
+  const { offset, limit } = readPage(query);
+  const filter = readFilter(body ?? query, scope);
   if (filter === null || limit === 0) return jsonAnswer(200, []);
   const tasks = await listCompatTasks(services.database, filter, {
     orders,
@@ -165,8 +138,8 @@ async function answerList(
   return jsonAnswer(200, await views(services, tasks));
 }
 
-async function answerCount({ database }: Services, fields: CamundaFields, scope: Scope): Promise<Answer> {
-  const filter = readFilter(fields, scope);
+async function count({ database }: Services, { query, body, scope }: SearchCall): Promise<Answer> {
+  const filter = readFilter(body ?? query, scope);
   return jsonAnswer(200, { count: filter === null ? 0 : await countCompatTasks(database, filter) });
 }
 

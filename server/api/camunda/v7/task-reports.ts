@@ -13,13 +13,11 @@ import type { LockProof, TaskBpmnError, TaskCompletion } from '../../../../engin
 import { readTaskHolder } from '../../../../engine/store/queries/compat-jobs.ts';
 import { readTaskErrors } from '../../../../engine/store/queries/compat-tasks.ts';
 import { authorizeRepair, requireTask, tasksFor, type CallerTasks } from '../../caller-tasks.ts';
-import { noContent, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
 import { jsonResult } from '../../json-result.ts';
 import type { Services } from '../../services.ts';
-import type { CamundaCall } from '../shared/camunda-route.ts';
+import type { CamundaCall, CamundaRoute } from '../shared/camunda-route.ts';
 import { bodyFields, requiredFields, type CamundaFields } from './camunda-request.ts';
-import { route } from './protocol.ts';
+import { command } from './protocol.ts';
 import { refuseIfTokenRequired } from './task-fetch.ts';
 import { hasLoopCounter, shiftLoopCounter, taskModels } from './task-model.ts';
 import { readTask } from './task-queries.ts';
@@ -30,61 +28,59 @@ interface ScopedLock extends LockProof {
   readonly scope: Scope;
 }
 
-export function workerRoutes(services: Services): readonly Route[] {
-  const { limits } = services.tasks;
-  const report = (
-    name: string,
-    fields: readonly string[],
-    act: (tasks: CallerTasks, lock: ScopedLock, body: CamundaFields) => Promise<unknown>,
-  ): Route => {
-    const body = requiredFields(['workerId', ...fields], name === 'failure');
-    return route(
-      'POST',
-      `external-task/{id}/${name}`,
-      // All but `lock` are calls on a lock, to which `tasksFor` applies the scope.
-      { grant: 'tasks:work', isHot: true, body, ...(name === 'lock' ? {} : { checksScope: true }) },
-      async (call) => {
-        const workerId = requiredText(call.body, 'workerId').trim();
-        const lock = {
-          taskId: taskIdOf(call.params),
-          workerId,
-          lockToken: null,
-          isTokenless: true as const,
-          scope: call.scope,
-        };
-        await act(tasksFor(services, call), lock, call.body);
-        return noContent;
-      },
-    );
-  };
-  return [
-    report('complete', ['variables', 'localVariables'], async (tasks, lock, body) =>
-      tasks.complete(await completionOf(services, lock, body)),
-    ),
-    report(
-      'failure',
-      ['errorMessage', 'errorDetails', 'retries', 'retryTimeout', 'variables', 'localVariables'],
-      (tasks, lock, body) => tasks.fail(failureOf(lock, body, limits)),
-    ),
-    report('bpmnError', ['errorCode', 'errorMessage', 'variables'], async (tasks, lock, body) =>
-      tasks.raiseError(bpmnErrorOf(lock, body, await reported(services, lock, body, 'variables'))),
-    ),
-    report('lock', ['lockDuration'], (tasks, { taskId, workerId }, body) => {
-      refuseIfTokenRequired(services);
-      return tasks.lock(taskId, workerId, requiredInteger(body, 'lockDuration', limits.lockDuration));
-    }),
-    report('extendLock', ['newDuration'], (tasks, lock, body) =>
-      tasks.extend(lock, requiredInteger(body, 'newDuration', limits.lockDuration)),
-    ),
-    // Clients send nothing, or the text `null`.
-    route(
-      'POST',
-      'external-task/{id}/unlock',
-      { grant: 'tasks:work', isHot: true, body: bodyFields([]) },
-      (call) => unlock(services, call),
-    ),
-  ];
+/** A worker's call on one task. */
+function report(
+  name: string,
+  fields: readonly string[],
+  act: (tasks: CallerTasks, lock: ScopedLock, body: CamundaFields, services: Services) => Promise<unknown>,
+): CamundaRoute {
+  const body = requiredFields(['workerId', ...fields], name === 'failure');
+  // All but `lock` are calls on a lock, to which `tasksFor` applies the scope.
+  const options = {
+    grant: 'tasks:work',
+    isHot: true,
+    body,
+    ...(name === 'lock' ? {} : { checksScope: true as const }),
+  } as const;
+  return command('POST', `external-task/{id}/${name}`, options, (services, call) => {
+    const workerId = requiredText(call.body, 'workerId').trim();
+    const taskId = taskIdOf(call.params);
+    const lock = { taskId, workerId, lockToken: null, isTokenless: true as const, scope: call.scope };
+    return act(tasksFor(services, call), lock, call.body, services);
+  });
 }
+
+export const workerRoutes = [
+  report('complete', ['variables', 'localVariables'], async (tasks, lock, body, services) =>
+    tasks.complete(await completionOf(services, lock, body)),
+  ),
+  report(
+    'failure',
+    ['errorMessage', 'errorDetails', 'retries', 'retryTimeout', 'variables', 'localVariables'],
+    (tasks, lock, body, services) => tasks.fail(failureOf(lock, body, services.tasks.limits)),
+  ),
+  report('bpmnError', ['errorCode', 'errorMessage', 'variables'], async (tasks, lock, body, services) =>
+    tasks.raiseError(bpmnErrorOf(lock, body, await reported(services, lock, body, 'variables'))),
+  ),
+  report('lock', ['lockDuration'], (tasks, { taskId, workerId }, body, services) => {
+    refuseIfTokenRequired(services);
+    return tasks.lock(
+      taskId,
+      workerId,
+      requiredInteger(body, 'lockDuration', services.tasks.limits.lockDuration),
+    );
+  }),
+  report('extendLock', ['newDuration'], (tasks, lock, body, services) =>
+    tasks.extend(lock, requiredInteger(body, 'newDuration', services.tasks.limits.lockDuration)),
+  ),
+  // Clients send nothing, or the text `null`.
+  command(
+    'POST',
+    'external-task/{id}/unlock',
+    { grant: 'tasks:work', isHot: true, body: bodyFields([]) },
+    unlock,
+  ),
+];
 
 /** The result is the variables and nothing else: an empty one is `{}`, not the request again. */
 async function completionOf(
@@ -146,7 +142,7 @@ function bpmnErrorOf(lock: LockProof, fields: CamundaFields, variables: Context)
 }
 
 /** Names no worker: whichever worker of this principal holds the task loses it. */
-async function unlock(services: Services, call: CamundaCall): Promise<Answer> {
+async function unlock(services: Services, call: CamundaCall): Promise<void> {
   const taskId = taskIdOf(call.params);
   const { workerId } = await readTaskHolder(services.database, taskId);
   // A task that nobody holds only has to exist.
@@ -155,7 +151,6 @@ async function unlock(services: Services, call: CamundaCall): Promise<Answer> {
     await tasksFor(services, call)
       .unlock({ taskId, workerId, lockToken: null, isTokenless: true })
       .catch(ignoreLostLock);
-  return noContent;
 }
 
 /** The lock has ended since it was read. */
@@ -170,46 +165,42 @@ const TASK_QUERIES = [
   'historicProcessInstanceQuery',
 ];
 
-export function operatorRoutes({ tasks, database }: Services): readonly Route[] {
-  const grant = 'instances:write';
-  /** One after the other: those before a task that cannot be changed are changed. */
-  const setRetries = async (
-    { body, caller, scope }: CamundaCall<CamundaFields>,
-    ids: readonly string[],
-  ): Promise<Answer> => {
-    const retries = requiredInteger(body, 'retries', tasks.limits.retries);
-    for (const id of ids) {
-      await requireTask(database, scope, id);
-      if ((await readTaskHolder(database, id)).isTerminal) await authorizeRepair(database, caller, id);
-      await tasks.adjust(id, { retries, priority: null, lockDurationMs: null });
-    }
-    return noContent;
-  };
-  return [
-    route(
-      'PUT',
-      'external-task/{id}/retries',
-      { grant, checksScope: true, body: requiredFields(['retries']) },
-      (call) => setRetries(call, [taskIdOf(call.params)]),
-    ),
-    route(
-      'PUT',
-      'external-task/retries',
-      { grant, body: requiredFields(['retries', 'externalTaskIds', ...TASK_QUERIES]) },
-      (call) => setRetries(call, taskIdsOf(call.body, tasks.limits.maxTasks.max)),
-    ),
-    route(
-      'PUT',
-      'external-task/{id}/priority',
-      { grant, body: requiredFields(['priority']) },
-      async ({ params, body }) => {
-        const id = taskIdOf(params);
-        const priority = requiredInteger(body, 'priority', tasks.limits.priority);
-        await tasks.adjust(id, { retries: null, priority, lockDurationMs: null });
-        return noContent;
-      },
-    ),
-  ];
+const grant = 'instances:write';
+
+export const operatorRoutes = [
+  command(
+    'PUT',
+    'external-task/{id}/retries',
+    { grant, checksScope: true, body: requiredFields(['retries']) },
+    (services, call) => setRetries(services, call, [taskIdOf(call.params)]),
+  ),
+  command(
+    'PUT',
+    'external-task/retries',
+    { grant, body: requiredFields(['retries', 'externalTaskIds', ...TASK_QUERIES]) },
+    (services, call) => setRetries(services, call, taskIdsOf(call.body, services.tasks.limits.maxTasks.max)),
+  ),
+  command('PUT', 'external-task/{id}/priority', { grant, body: requiredFields(['priority']) }, setPriority),
+];
+
+/** One after the other: those before a task that cannot be changed are changed. */
+async function setRetries(
+  { tasks, database }: Services,
+  { body, caller, scope }: CamundaCall<CamundaFields>,
+  ids: readonly string[],
+): Promise<void> {
+  const retries = requiredInteger(body, 'retries', tasks.limits.retries);
+  for (const id of ids) {
+    await requireTask(database, scope, id);
+    if ((await readTaskHolder(database, id)).isTerminal) await authorizeRepair(database, caller, id);
+    await tasks.adjust(id, { retries, priority: null, lockDurationMs: null });
+  }
+}
+
+async function setPriority({ tasks }: Services, { params, body }: CamundaCall<CamundaFields>): Promise<void> {
+  const id = taskIdOf(params);
+  const priority = requiredInteger(body, 'priority', tasks.limits.priority);
+  await tasks.adjust(id, { retries: null, priority, lockDurationMs: null });
 }
 
 function taskIdsOf(fields: CamundaFields, maxCount: number): readonly string[] {

@@ -7,11 +7,10 @@ import type {
   UserTaskPageRequest,
   UserTaskRow,
 } from '../../../../engine/store/queries/user-tasks.ts';
-import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
-import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
+import { notFound, type CamundaCall, type CamundaRoute } from '../shared/camunda-route.ts';
 import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { camundaDate, definitionIdOf, parseDefinitionId, tenantIdOf } from './engine-ids.ts';
 import {
@@ -21,8 +20,9 @@ import {
   SORT_PARAMETERS,
   TENANT_PARAMETERS,
   tenantsOf,
+  type SearchCall,
 } from './engine-queries.ts';
-import { route } from './protocol.ts';
+import { route, command } from './protocol.ts';
 import { isNote, readVariables, writeVariables } from './variables.ts';
 
 const FILTERS = [
@@ -46,108 +46,86 @@ const FILTERS = [
   ...['dueBefore', 'dueAfter', 'active', ...TENANT_PARAMETERS],
 ];
 
-export function userTaskRoutes(services: Services): readonly Route[] {
-  const grant = 'user-tasks:read';
-  const count = async (call: CamundaCall, fields: CamundaFields): Promise<Answer> =>
-    jsonAnswer(200, { count: await new UserTasks(services, call).count(readFilter(fields), null) });
-  return [
-    route(
-      'GET',
-      'task',
-      { grant, query: queryFields([...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]) },
-      (call) => list(services, call, call.query, call.query),
-    ),
-    route(
-      'POST',
-      'task',
-      { grant, query: queryFields(PAGE_PARAMETERS), body: bodyFields([...FILTERS, 'sorting']) },
-      (call) => list(services, call, call.body, sortingOf(call.body)),
-    ),
-    route('GET', 'task/count', { grant, query: queryFields(FILTERS) }, (call) => count(call, call.query)),
-    route('POST', 'task/count', { grant, body: bodyFields(FILTERS) }, (call) => count(call, call.body)),
-    ...readRoutes(services),
-    ...changeRoutes(services),
-  ];
+const grant = 'user-tasks:read';
+
+export const userTaskRoutes = [
+  route(
+    'GET',
+    'task',
+    { grant, query: queryFields([...FILTERS, ...PAGE_PARAMETERS, ...SORT_PARAMETERS]) },
+    list,
+  ),
+  route(
+    'POST',
+    'task',
+    { grant, query: queryFields(PAGE_PARAMETERS), body: bodyFields([...FILTERS, 'sorting']) },
+    list,
+  ),
+  route('GET', 'task/count', { grant, query: queryFields(FILTERS) }, count),
+  route('POST', 'task/count', { grant, body: bodyFields(FILTERS) }, count),
+  get('', [], async (task, tasks, _query, services) =>
+    taskView(services, task, (await tasks.read(task)).description),
+  ),
+  get('/variables', ['deserializeValues'], variablesOf),
+  get('/form-variables', ['deserializeValues', 'variableNames'], variablesOf),
+  get('/form', [], ({ formKey }) => ({ key: formKey, camundaFormRef: null, contextPath: null })),
+  get('/deployed-form', [], async (task, tasks) => {
+    const { form } = await tasks.read(task);
+    if (form === null) throw notFound(`The task ${task.id} has no form in its deployment`);
+    return form.schema;
+  }),
+  get('/identity-links', [], ({ assignee, candidateUsers, candidateGroups }) => [
+    ...(assignee === null ? [] : [{ userId: assignee, groupId: null, type: 'assignee' }]),
+    ...candidateUsers.map((userId) => ({ userId, groupId: null, type: 'candidate' })),
+    ...candidateGroups.map((groupId) => ({ userId: null, groupId, type: 'candidate' })),
+  ]),
+  post('claim', ['userId'], (tasks, id, body) =>
+    body.has('userId') ? tasks.claim(id, userOf(body)) : tasks.unclaim(id),
+  ),
+  post('assignee', ['userId'], (tasks, id, body) =>
+    body.has('userId') ? tasks.assign(id, userOf(body)) : tasks.unclaim(id),
+  ),
+  post('unclaim', [], (tasks, id) => tasks.unclaim(id)),
+  post('complete', ['variables', 'withVariablesInReturn'], complete),
+  post('submit-form', ['variables', 'withVariablesInReturn'], complete),
+];
+
+function get(
+  path: string,
+  known: readonly string[],
+  answer: (task: UserTaskRow, tasks: UserTasks, query: CamundaFields, services: Services) => unknown,
+): CamundaRoute {
+  const options = { grant, checksScope: true, query: queryFields(known) } as const;
+  return route('GET', `task/{id}${path}`, options, async (services, call) => {
+    const tasks = new UserTasks(services, call);
+    return jsonAnswer(200, await answer(await tasks.find(idOf(call)), tasks, call.query, services));
+  });
 }
 
-function readRoutes(services: Services): readonly Route[] {
-  const get = (
-    path: string,
-    known: readonly string[],
-    answer: (task: UserTaskRow, tasks: UserTasks, query: CamundaFields) => Promise<unknown>,
-  ): Route =>
-    route(
-      'GET',
-      `task/{id}${path}`,
-      { grant: 'user-tasks:read', checksScope: true, query: queryFields(known) },
-      async (call) => {
-        const tasks = new UserTasks(services, call);
-        return jsonAnswer(200, await answer(await tasks.find(idOf(call)), tasks, call.query));
-      },
-    );
-  const variables = (path: string, known: readonly string[]): Route =>
-    get(path, known, async (task, tasks, query) => {
-      const names = query.texts('variableNames');
-      const { shown } = await tasks.read(task);
-      return writeVariables(shown, names && new Set(names), query.flag('deserializeValues') === true);
-    });
-  return [
-    get('', [], async (task, tasks) => taskView(services, task, (await tasks.read(task)).description)),
-    variables('/variables', ['deserializeValues']),
-    variables('/form-variables', ['deserializeValues', 'variableNames']),
-    get('/form', [], ({ formKey }) =>
-      Promise.resolve({ key: formKey, camundaFormRef: null, contextPath: null }),
-    ),
-    get('/deployed-form', [], async (task, tasks) => {
-      const { form } = await tasks.read(task);
-      if (form === null) throw notFound(`The task ${task.id} has no form in its deployment`);
-      return form.schema;
-    }),
-    get('/identity-links', [], ({ assignee, candidateUsers, candidateGroups }) =>
-      Promise.resolve([
-        ...(assignee === null ? [] : [{ userId: assignee, groupId: null, type: 'assignee' }]),
-        ...candidateUsers.map((userId) => ({ userId, groupId: null, type: 'candidate' })),
-        ...candidateGroups.map((groupId) => ({ userId: null, groupId, type: 'candidate' })),
-      ]),
-    ),
-  ];
+function post(
+  path: string,
+  known: readonly string[],
+  act: (tasks: UserTasks, id: string, body: CamundaFields) => Promise<unknown>,
+): CamundaRoute {
+  const options = { grant: 'user-tasks:work', checksScope: true, body: bodyFields(known) } as const;
+  return command('POST', `task/{id}/${path}`, options, (services, call) =>
+    act(new UserTasks(services, call), idOf(call), call.body),
+  );
 }
 
-function changeRoutes(services: Services): readonly Route[] {
-  const post = (
-    path: string,
-    known: readonly string[],
-    act: (tasks: UserTasks, id: string, body: CamundaFields) => Promise<unknown>,
-  ): Route =>
-    route(
-      'POST',
-      `task/{id}/${path}`,
-      { grant: 'user-tasks:work', checksScope: true, body: bodyFields(known) },
-      async (call) => {
-        await act(new UserTasks(services, call), idOf(call), call.body);
-        return noContent;
-      },
-    );
-  const complete = (path: string): Route =>
-    post(path, ['variables', 'withVariablesInReturn'], (tasks, id, body) => {
-      if (body.flag('withVariablesInReturn') === true)
-        throw body.refuse('withVariablesInReturn', 'is not supported; read the variables of the instance');
-      const variables = readVariables(body.raw('variables'), 'variables');
-      const notes = Object.fromEntries(Object.entries(variables).filter(([name]) => isNote(name)));
-      const values = Object.fromEntries(Object.entries(variables).filter(([name]) => !isNote(name)));
-      return tasks.complete(id, { variables: values, notes, isFormOptional: true });
-    });
-  return [
-    post('claim', ['userId'], (tasks, id, body) =>
-      body.has('userId') ? tasks.claim(id, userOf(body)) : tasks.unclaim(id),
-    ),
-    post('assignee', ['userId'], (tasks, id, body) =>
-      body.has('userId') ? tasks.assign(id, userOf(body)) : tasks.unclaim(id),
-    ),
-    post('unclaim', [], (tasks, id) => tasks.unclaim(id)),
-    complete('complete'),
-    complete('submit-form'),
-  ];
+async function variablesOf(task: UserTaskRow, tasks: UserTasks, query: CamundaFields): Promise<object> {
+  const names = query.texts('variableNames');
+  const { shown } = await tasks.read(task);
+  return writeVariables(shown, names && new Set(names), query.flag('deserializeValues') === true);
+}
+
+function complete(tasks: UserTasks, id: string, body: CamundaFields): Promise<unknown> {
+  if (body.flag('withVariablesInReturn') === true)
+    throw body.refuse('withVariablesInReturn', 'is not supported; read the variables of the instance');
+  const variables = readVariables(body.raw('variables'), 'variables');
+  const notes = Object.fromEntries(Object.entries(variables).filter(([name]) => isNote(name)));
+  const values = Object.fromEntries(Object.entries(variables).filter(([name]) => !isNote(name)));
+  return tasks.complete(id, { variables: values, notes, isFormOptional: true });
 }
 
 function idOf({ params: { id = '' } }: CamundaCall): string {
@@ -162,12 +140,14 @@ function userOf(body: CamundaFields): string {
   return name;
 }
 
-async function list(
-  services: Services,
-  call: CamundaCall<unknown, CamundaFields>,
-  fields: CamundaFields,
-  sorting: CamundaFields,
-): Promise<Answer> {
+async function count(services: Services, call: SearchCall): Promise<Answer> {
+  const filter = readFilter(call.body ?? call.query);
+  return jsonAnswer(200, { count: await new UserTasks(services, call).count(filter, null) });
+}
+
+async function list(services: Services, call: SearchCall): Promise<Answer> {
+  const [fields, sorting] =
+    call.body === undefined ? [call.query, call.query] : [call.body, sortingOf(call.body)];
   const { offset, limit } = readPage(call.query);
   const page = { offset, limit: limit ?? MAX_RESULTS, cursor: null, ...readOrder(sorting) };
   const { rows, nextCursor } = await new UserTasks(services, call).list(readFilter(fields), page);

@@ -19,10 +19,9 @@ import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { STEP_ELEMENT } from '../../../../engine/store/runs/steps.ts';
 import { tasksFor, tokenRequired } from '../../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
-import { definitionOfStep, type Definitions } from './definitions.ts';
+import { definitionOfStep, definitionOf } from './definitions.ts';
 import { jobJson } from './job-json.ts';
 import { route } from './protocol.ts';
 import { invalidRequest, requiredBody, type RequestBody } from './request-body.ts';
@@ -46,16 +45,11 @@ export const NAMELESS_WORKER = 'camunda8';
 /** A guess: more variables, or tenants, than anyone names one by one. */
 const MAX_NAMES = 1_000;
 
-export function activateJobsRoute(services: Services, definitions: Definitions): Route {
-  const options = { grant: 'tasks:work', isHot: true, isAudited: false, body: requiredBody(FIELDS) } as const;
-  return route('POST', 'jobs/activation', options, (call) => activateJobs(services, definitions, call));
-}
+const options = { grant: 'tasks:work', isHot: true, isAudited: false, body: requiredBody(FIELDS) } as const;
 
-async function activateJobs(
-  services: Services,
-  definitions: Definitions,
-  call: CamundaCall<RequestBody>,
-): Promise<Answer> {
+export const activateJobsRoute = route('POST', 'jobs/activation', options, activateJobs);
+
+async function activateJobs(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
   const { body, scope, signal } = call;
   const type = body.text('type');
   const demand = demandOf(body, type, services.tasks.limits);
@@ -73,7 +67,7 @@ async function activateJobs(
   const { tasks, release } = await tasksFor(services, call).fetch(demand, signal);
   try {
     if (tenants !== null && tasks.some(({ tenant }) => !tenants.includes(tenant))) throw otherTenants(type);
-    const jobs = await Promise.all(tasks.map((task) => worded(definitions, task, wording)));
+    const jobs = await Promise.all(tasks.map((task) => worded(services, task, wording)));
     return {
       undelivered: release,
       ...bytesAnswer(200, 'application/json', Buffer.from(`{"jobs":[${jobs.join(',')}]}`)),
@@ -99,14 +93,12 @@ function demandOf(body: RequestBody, type: string, limits: TaskLimits): Omit<Fet
 }
 
 async function worded(
-  definitions: Definitions,
+  services: Services,
   task: LockedTask,
   wording: Omit<Parameters<typeof jobJson>[1], 'definition'>,
 ): Promise<string> {
   const definition =
-    task.elementId === STEP_ELEMENT
-      ? definitionOfStep(task)
-      : await definitions.of(task.deploymentId, task.processId);
+    task.elementId === STEP_ELEMENT ? definitionOfStep(task) : await definitionOf(services, task);
   return jobJson(task, { ...wording, definition });
 }
 

@@ -23,52 +23,49 @@ export interface Definition {
 /** A guess: long enough that busy workers cost no statement a poll, short enough that nobody waits for a new number. */
 const NUMBERS_KEPT_MS = 5_000;
 
-export class Definitions {
-  readonly #services: Pick<Services, 'database' | 'deployments'>;
-  #numbers: ReadonlyMap<string, number> = new Map();
-  #readAtMs = -Infinity;
+/** Of each server, by deployment. */
+const keptNumbers = new WeakMap<Services, { numbers: ReadonlyMap<string, number>; readAtMs: number }>();
 
-  constructor(services: Pick<Services, 'database' | 'deployments'>) {
-    this.#services = services;
+/** The version number of all that the deployment has. */
+export async function versionNumberOf(services: Services, deploymentId: string): Promise<number> {
+  let kept = keptNumbers.get(services);
+  if (kept?.numbers.has(deploymentId) !== true || performance.now() - kept.readAtMs > NUMBERS_KEPT_MS) {
+    const numbers = versionNumbers(await allDeployments(services.database, null));
+    kept = { numbers, readAtMs: performance.now() };
+    keptNumbers.set(services, kept);
   }
+  // What has a model and no row was deployed by nobody: only a deployment that is being removed.
+  return kept.numbers.get(deploymentId) ?? 1;
+}
 
-  /** @throws SUTRA.COMPAT.NOT_FOUND when this replica cannot read the deployment; it can read all that is live. */
-  async of(deploymentId: string, processId: string): Promise<Definition> {
-    const model = await this.#services.deployments.model(deploymentId);
-    if (model === null)
-      throw notFound(`The deployment ${deploymentId} of process ${processId} cannot be read.`);
-    return definitionIn(model, processId, await this.numberOf(deploymentId));
-  }
+/** @throws SUTRA.COMPAT.NOT_FOUND when this replica cannot read the deployment; it can read all that is live. */
+export async function definitionOf(
+  services: Services,
+  { deploymentId, processId }: Pick<OutgoingRow, 'deploymentId' | 'processId'>,
+): Promise<Definition> {
+  const model = await services.deployments.model(deploymentId);
+  if (model === null)
+    throw notFound(`The deployment ${deploymentId} of process ${processId} cannot be read.`);
+  return definitionIn(model, processId, await versionNumberOf(services, deploymentId));
+}
 
-  /** All processes of the package, in the order of their ids. */
-  async in(model: PackageModel): Promise<readonly Definition[]> {
-    const version = await this.numberOf(model.deploymentId);
-    return processIdsOf(model).map((processId) => definitionIn(model, processId, version));
-  }
+/** All processes of the package, in the order of their ids. */
+export function definitionsIn(model: PackageModel, version: number): readonly Definition[] {
+  return processIdsOf(model).map((processId) => definitionIn(model, processId, version));
+}
 
-  /** The deployment and the process that a key is of. @throws SUTRA.COMPAT.NOT_FOUND */
-  async ofKey(
-    key: string,
-    scope: Scope,
-  ): Promise<{ readonly model: PackageModel; readonly processId: string }> {
-    const place = definitionPlaceOf(key);
-    const model = place === null ? null : await this.#services.deployments.model(place.deploymentId);
-    const processId = model === null || place === null ? undefined : processIdsOf(model)[place.index - 1];
-    if (model !== null && processId !== undefined && isInScope(scope, model.identity))
-      return { model, processId };
-    throw notFound(`Expected to find a process definition with key ${key.slice(0, 50)}, but none was found.`);
-  }
-
-  /** The version number of all that the deployment has. */
-  async numberOf(deploymentId: string): Promise<number> {
-    const isOld = performance.now() - this.#readAtMs > NUMBERS_KEPT_MS;
-    if (isOld || !this.#numbers.has(deploymentId)) {
-      this.#numbers = versionNumbers(await allDeployments(this.#services.database, null));
-      this.#readAtMs = performance.now();
-    }
-    // What has a model and no row was deployed by nobody: only a deployment that is being removed.
-    return this.#numbers.get(deploymentId) ?? 1;
-  }
+/** The deployment and the process that a key is of. @throws SUTRA.COMPAT.NOT_FOUND */
+export async function processOfKey(
+  { deployments }: Services,
+  key: string,
+  scope: Scope,
+): Promise<{ readonly model: PackageModel; readonly processId: string }> {
+  const place = definitionPlaceOf(key);
+  const model = place === null ? null : await deployments.model(place.deploymentId);
+  const processId = model === null || place === null ? undefined : processIdsOf(model)[place.index - 1];
+  if (model !== null && processId !== undefined && isInScope(scope, model.identity))
+    return { model, processId };
+  throw notFound(`Expected to find a process definition with key ${key.slice(0, 50)}, but none was found.`);
 }
 
 /** A step of a run has no process, and a job needs one. It gets its run's name, and the key of its deployment. */

@@ -3,59 +3,37 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
-import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import { formParts } from '../shared/camunda-route.ts';
+import { formParts, type CamundaCall } from '../shared/camunda-route.ts';
 import { deployUpload, differencesOf } from '../shared/deploy-upload.ts';
 import { textOf, type FormPart } from '../shared/multipart.ts';
-import { packagePathOf, type UploadedFile } from '../shared/package-of-files.ts';
-import type { Definitions } from './definitions.ts';
+import { packagePathOf, type UploadedFile, type PackageRequest } from '../shared/package-of-files.ts';
+import { definitionsIn, versionNumberOf } from './definitions.ts';
 import { definitionKeyOf, deploymentKeyOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { invalidRequest } from './request-body.ts';
 import { tenantIdOf, tenantOfRequest } from './tenants.ts';
 
-export function deploymentsRoute(services: Services, definitions: Definitions): Route {
-  return route('POST', 'deployments', { grant: 'deploy', body: formParts }, (call) => {
-    const upload = readUpload(call.body);
-    call.releaseBody();
-    return deploy(services, definitions, upload, call.scope);
-  });
-}
+export const deploymentsRoute = route('POST', 'deployments', { grant: 'deploy', body: formParts }, deploy);
 
-interface Upload {
-  readonly files: readonly UploadedFile[];
-  readonly tenant: string;
-}
-
-async function deploy(
-  services: Services,
-  definitions: Definitions,
-  { files, tenant }: Upload,
-  scope: Scope,
-): Promise<Answer> {
-  const {
-    deployed,
-    model,
-    warnings: notes,
-  } = await deployUpload(services, { files, tenant, deploymentName: null }, scope, (upload) => {
-    requireProcesses(files, upload);
-  });
+async function deploy(services: Services, call: CamundaCall<readonly FormPart[]>): Promise<Answer> {
+  const request = readUpload(call.body);
+  call.releaseBody();
+  const { files, tenant } = request;
+  const upload = await deployUpload(services, request, call.scope, (model) => requireProcesses(files, model));
+  const { deployed, model } = upload;
+  const version = await afterCommit(versionNumberOf(services, model.deploymentId));
   const byPath = new Map(files.map(({ fileName }) => [packagePathOf(fileName), fileName]));
-  const processes = (await afterCommit(definitions.in(model))).flatMap((definition) => {
+  const processes = definitionsIn(model, version).flatMap((definition) => {
     const resourceName = byPath.get(model.processes.get(definition.processDefinitionId)?.place.file ?? '');
     return resourceName === undefined ? [] : [{ processDefinition: { ...definition, resourceName } }];
   });
-  const deployments = [
-    ...processes,
-    ...decisionViews(model, byPath, await afterCommit(definitions.numberOf(model.deploymentId))),
-  ];
+  const deployments = [...processes, ...decisionViews(model, byPath, version)];
   const { deploymentId } = deployed;
   const answer = { deploymentKey: deploymentKeyOf(deploymentId), tenantId: tenantIdOf(tenant), deployments };
-  const warnings = [...notes, ...differencesOf(deployed)];
+  const warnings = [...upload.warnings, ...differencesOf(deployed)];
   return jsonAnswer(200, warnings.length === 0 ? answer : { ...answer, warnings });
 }
 
@@ -113,7 +91,7 @@ function decisionViews(
 }
 
 /** @throws SUTRA.COMPAT.REQUEST_INVALID, UPLOAD_REFUSED */
-function readUpload(parts: readonly FormPart[]): Upload {
+function readUpload(parts: readonly FormPart[]): PackageRequest {
   const files: UploadedFile[] = [];
   let tenantId: string | null = null;
   for (const part of parts) {
@@ -130,7 +108,7 @@ function readUpload(parts: readonly FormPart[]): Upload {
     }
   }
   if (files.length === 0) throw invalidRequest('resources', 'At least one part resources is required.');
-  return { files, tenant: tenantOfRequest(tenantId) };
+  return { files, tenant: tenantOfRequest(tenantId), deploymentName: null };
 }
 
 /** A file that the package cannot hold would be missed, so it is refused. */

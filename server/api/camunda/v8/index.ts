@@ -2,7 +2,6 @@
 import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { activateJobsRoute } from './activate-jobs.ts';
-import { Definitions } from './definitions.ts';
 import { deploymentsRoute } from './deployments.ts';
 import { messageRoutes } from './messages.ts';
 import { processInstanceRoutes } from './process-instances.ts';
@@ -12,15 +11,14 @@ import { topologyRoute } from './topology.ts';
 import { userTaskRoutes } from './user-tasks.ts';
 
 export function camunda8Routes(services: Services): readonly Route[] {
-  const definitions = new Definitions(services);
   return [
-    activateJobsRoute(services, definitions),
-    ...reportJobsRoutes(services),
-    startProcessRoute(services, definitions),
-    ...processInstanceRoutes(services, definitions),
-    ...userTaskRoutes(services, definitions),
-    ...messageRoutes(services),
-    deploymentsRoute(services, definitions),
+    activateJobsRoute,
+    ...reportJobsRoutes,
+    startProcessRoute,
+    ...processInstanceRoutes,
+    ...userTaskRoutes,
+    ...messageRoutes,
+    deploymentsRoute,
     topologyRoute,
-  ];
+  ].map((bind) => bind(services));
 }

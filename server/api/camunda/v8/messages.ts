@@ -23,7 +23,6 @@ import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/t
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { keyOf } from './keys.ts';
@@ -51,21 +50,14 @@ interface Message {
   readonly requestHeaders: CamundaCall['headers'];
 }
 
-export function messageRoutes(services: Services): readonly Route[] {
-  const grant = 'messages:send';
-  const fields = ['name', 'correlationKey', 'variables', 'tenantId'];
-  return [
-    route(
-      'POST',
-      'messages/publication',
-      { grant, body: requiredBody([...fields, 'timeToLive', 'messageId']) },
-      (call) => publish(services, call),
-    ),
-    route('POST', 'messages/correlation', { grant, body: requiredBody(fields) }, (call) =>
-      correlate(services, call),
-    ),
-  ];
-}
+const grant = 'messages:send';
+const FIELDS = ['name', 'correlationKey', 'variables', 'tenantId'];
+const PUBLICATION_FIELDS = [...FIELDS, 'timeToLive', 'messageId'];
+
+export const messageRoutes = [
+  route('POST', 'messages/publication', { grant, body: requiredBody(PUBLICATION_FIELDS) }, publish),
+  route('POST', 'messages/correlation', { grant, body: requiredBody(FIELDS) }, correlate),
+];
 
 async function publish(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
   const { body } = call;

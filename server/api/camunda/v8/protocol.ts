@@ -3,7 +3,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { routesOf } from '../shared/camunda-route.ts';
 import { problemAnswer } from './problems.ts';
 
-export const route = routesOf({
+export const { route, command } = routesOf({
   prefix: '/v2',
   refuse: problemAnswer,
   noRoute: (method, path, allow) => {

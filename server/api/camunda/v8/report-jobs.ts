@@ -18,15 +18,13 @@ import { readTaskHolder, type TaskHolder } from '../../../../engine/store/querie
 import { isRegistrationId } from '../../../../engine/store/workers/registration-id.ts';
 import { taskRefusal } from '../../../../engine/tasks/refusals.ts';
 import { authorizeRepair, callerOf, requireTask, tasksFor } from '../../caller-tasks.ts';
-import { noContent } from '../../http/answer.ts';
-import type { BodyReader, Method, Route } from '../../http/route.ts';
 import { jsonResult } from '../../json-result.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall, PathParams } from '../shared/camunda-route.ts';
 import { NAMELESS_WORKER } from './activate-jobs.ts';
 import { idOf } from './keys.ts';
 import { completionPayload } from './listener-jobs.ts';
-import { route } from './protocol.ts';
+import { command } from './protocol.ts';
 import { invalidRequest, optionalBody, requiredBody, type RequestBody } from './request-body.ts';
 
 /** One report a job and outcome: the job itself is what a repetition is recognised by. */
@@ -35,38 +33,21 @@ const COMPLETION_ID = 'camunda8';
 /** Optional in Camunda 8, but an incident without a message tells nothing. */
 const NO_MESSAGE = 'The worker gave no errorMessage.';
 
-type Report = (services: Services, call: CamundaCall<RequestBody>) => Promise<unknown>;
+const PATH = 'jobs/{jobKey}';
+const access = { grant: 'tasks:work', isHot: true, checksScope: true } as const;
+const completion = optionalBody(['variables', 'result', 'leaseToken']);
+const failure = optionalBody(['retries', 'errorMessage', 'retryBackOff', 'variables', 'leaseToken'], true);
+const error = requiredBody(['errorCode', 'errorMessage', 'variables', 'leaseToken']);
+const update = requiredBody(['changeset', 'operationReference', 'leaseToken']);
 
-export function reportJobsRoutes(services: Services): readonly Route[] {
-  const report = (method: Method, below: string, body: BodyReader<RequestBody>, act: Report): Route =>
-    route(
-      method,
-      `jobs/{jobKey}${below}`,
-      { grant: 'tasks:work', isHot: true, checksScope: true, body },
-      async (call) => {
-        await act(services, call);
-        return noContent;
-      },
-    );
-  return [
-    report('POST', '/completion', optionalBody(['variables', 'result', 'leaseToken']), completeJob),
-    report(
-      'POST',
-      '/failure',
-      optionalBody(['retries', 'errorMessage', 'retryBackOff', 'variables', 'leaseToken'], true),
-      failJob,
-    ),
-    report(
-      'POST',
-      '/error',
-      requiredBody(['errorCode', 'errorMessage', 'variables', 'leaseToken']),
-      throwError,
-    ),
-    report('PATCH', '', requiredBody(['changeset', 'operationReference', 'leaseToken']), updateJob),
-  ];
-}
+export const reportJobsRoutes = [
+  command('POST', `${PATH}/completion`, { ...access, body: completion }, completeJob),
+  command('POST', `${PATH}/failure`, { ...access, body: failure }, failJob),
+  command('POST', `${PATH}/error`, { ...access, body: error }, throwError),
+  command('PATCH', PATH, { ...access, body: update }, updateJob),
+];
 
-const completeJob: Report = async (services, call) => {
+async function completeJob(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const { params, body } = call;
   const { lock, holder } = await heldTask(services, taskIdOf(params), body);
   // Always a result: without one the request's own variables would be written back over newer ones.
@@ -75,9 +56,9 @@ const completeJob: Report = async (services, call) => {
     result: jsonResult(await completionPayload(services, holder, body)),
     ...lock,
   });
-};
+}
 
-const failJob: Report = async (services, call) => {
+async function failJob(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const { params, body } = call;
   const { tasks } = services;
   body.refuseUnlessEmpty('variables', 'cannot be set by a failure here: send them with the completion');
@@ -87,9 +68,9 @@ const failJob: Report = async (services, call) => {
   checkField('retries', countViolation(retries, tasks.limits.retries));
   checkField('retryBackOff', durationViolation(retryTimeoutMs, tasks.limits.retryTimeout));
   return tasksFor(services, call).fail({ message, details: null, retries, retryTimeoutMs, ...lock });
-};
+}
 
-const throwError: Report = async (services, call) => {
+async function throwError(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const { params, body } = call;
   const taskId = taskIdOf(params);
   return tasksFor(services, call).raiseError({
@@ -99,9 +80,9 @@ const throwError: Report = async (services, call) => {
     variables: body.has('variables') ? jsonResult(body.variables()).body : null,
     ...(await lockOf(services, taskId, body)),
   });
-};
+}
 
-const updateJob: Report = async (services, call) => {
+async function updateJob(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
   const { params, body, caller } = call;
   const { tasks, database } = services;
   body.optionalReference('operationReference');
@@ -139,7 +120,7 @@ const updateJob: Report = async (services, call) => {
   )
     return tasksFor(services, call).extend(await lockOf(services, id, body), timeoutMs);
   return tasks.adjust(id, { retries, priority, lockDurationMs: timeoutMs });
-};
+}
 
 /** In whose name the report is made (P1). */
 async function lockOf(services: Services, taskId: string, body: RequestBody): Promise<LockProof> {

@@ -13,13 +13,12 @@ import { readInstanceStanding } from '../../../../engine/store/queries/compat-jo
 import { readDeployment } from '../../../../engine/store/queries/deployments.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
-import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { readInstanceStates } from '../shared/instance-reading.ts';
 import { liveDefinitions, type LiveDefinition } from '../shared/live-definitions.ts';
 import { awaitEnd } from './await-end.ts';
-import type { Definition, Definitions } from './definitions.ts';
+import { definitionOf, processOfKey, type Definition } from './definitions.ts';
 import { keyOf } from './keys.ts';
 import { route } from './protocol.ts';
 import { invalidRequest, requiredBody, type RequestBody } from './request-body.ts';
@@ -59,18 +58,15 @@ interface Begun {
   readonly fetchVariables: readonly string[];
 }
 
-export function startProcessRoute(services: Services, definitions: Definitions): Route {
-  return route('POST', 'process-instances', { grant: 'messages:send', body: requiredBody(FIELDS) }, (call) =>
-    start(services, definitions, call),
-  );
-}
+export const startProcessRoute = route(
+  'POST',
+  'process-instances',
+  { grant: 'messages:send', body: requiredBody(FIELDS) },
+  start,
+);
 
-async function start(
-  services: Services,
-  definitions: Definitions,
-  call: CamundaCall<RequestBody>,
-): Promise<Answer> {
-  const { instanceId, definition, waitMs, fetchVariables } = await begin(services, definitions, call);
+async function start(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
+  const { instanceId, definition, waitMs, fetchVariables } = await begin(services, call);
   if (waitMs === null) return started(instanceId, definition, {});
   call.releaseBody();
   await afterCommit(awaitEnd(services, instanceId, waitMs, call.signal));
@@ -80,7 +76,6 @@ async function start(
 /** A function of its own, so that a request that waits for the end does not keep its variables in the heap. */
 async function begin(
   services: Services,
-  definitions: Definitions,
   { body, caller, headers, scope }: CamundaCall<RequestBody>,
 ): Promise<Begun> {
   refuseWhatIsNotDone(body);
@@ -88,10 +83,10 @@ async function begin(
   const waitMs = waitOf(services, body);
   const fetchVariables = body.optionalTexts('fetchVariables', MAX_VARIABLES) ?? [];
   const wanted = body.has('processDefinitionKey')
-    ? await byKey(services, definitions, body, scope)
+    ? await byKey(services, body, scope)
     : await byId(services, body, scope);
   const instanceId = await startWanted(services, wanted, variables, requesterOf({ caller, headers }));
-  const definition = await afterCommit(definitionStarted(services, definitions, wanted, instanceId));
+  const definition = await afterCommit(definitionStarted(services, wanted, instanceId));
   return { instanceId, definition, waitMs, fetchVariables };
 }
 
@@ -129,17 +124,12 @@ async function byId(services: Services, body: RequestBody, scope: Scope): Promis
   throw notLatest('processDefinitionVersion', `version ${version}`, latest.versionNumber);
 }
 
-async function byKey(
-  services: Services,
-  definitions: Definitions,
-  body: RequestBody,
-  scope: Scope,
-): Promise<Wanted> {
+async function byKey(services: Services, body: RequestBody, scope: Scope): Promise<Wanted> {
   for (const other of ['processDefinitionId', 'processDefinitionVersion']) {
     if (body.has(other)) throw body.refusal(other, 'and processDefinitionKey exclude each other');
   }
   const key = body.text('processDefinitionKey');
-  const { model, processId } = await definitions.ofKey(key, scope);
+  const { model, processId } = await processOfKey(services, key, scope);
   const { tenant, module } = model.identity;
   const tenantId = body.optionalText('tenantId');
   if (tenantId !== null && tenantOf('tenantId', tenantId) !== tenant) {
@@ -190,7 +180,6 @@ function notLatest(field: string, asked: string, latest: number | null): EngineE
 /** That of the instance itself; of the wanted when it has ended and gone already. */
 async function definitionStarted(
   services: Services,
-  definitions: Definitions,
   wanted: Wanted,
   instanceId: string,
 ): Promise<Definition> {
@@ -198,7 +187,7 @@ async function definitionStarted(
   const deploymentId = standing?.deploymentId ?? (await latestOf(services, wanted))?.deployment.id;
   if (deploymentId === undefined)
     throw new Error(`process ${wanted.processId} was started and is not deployed`);
-  return definitions.of(deploymentId, wanted.processId);
+  return definitionOf(services, { deploymentId, processId: wanted.processId });
 }
 
 /** The variables of the ended process. @throws SUTRA.COMPAT.NOT_COMPLETED when they have gone with it */

@@ -9,13 +9,13 @@ import type {
   UserTaskRow,
 } from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
-import type { Route } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
+import type { TaskReading } from '../../user-tasks/task-reading.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
-import type { Definitions } from './definitions.ts';
+import { definitionOf, processOfKey, versionNumberOf } from './definitions.ts';
 import { idOf, keyOf } from './keys.ts';
-import { route } from './protocol.ts';
+import { route, command } from './protocol.ts';
 import { optionalBody, RequestBody, requiredBody } from './request-body.ts';
 import { tenantIdOf, tenantOf } from './tenants.ts';
 
@@ -28,95 +28,71 @@ const FILTERS = [
 export const MAX_COUNTED_TASKS = 10_000;
 export const MAX_TASKS_PER_PAGE = 1_000;
 
-export function userTaskRoutes(services: Services, definitions: Definitions): readonly Route[] {
-  const access = { grant: 'user-tasks:read', checksScope: true } as const;
-  const read = async (call: CamundaCall): Promise<[UserTaskRow, Awaited<ReturnType<UserTasks['read']>>]> => {
-    const tasks = new UserTasks(services, call);
-    const task = await tasks.find(taskIdOf(call));
-    return [task, await tasks.read(task)];
-  };
-  return [
-    route(
-      'POST',
-      'user-tasks/search',
-      { ...access, body: optionalBody(['filter', 'sort', 'page']) },
-      (call) => search(new UserTasks(services, call), definitions, call),
-    ),
-    route('GET', PATH, access, async (call) =>
-      jsonAnswer(200, await taskView(definitions, (await read(call))[0])),
-    ),
-    route('GET', `${PATH}/form`, access, async (call) => {
-      const [{ tenant, deploymentId }, { form }] = await read(call);
-      if (form === null) return noContent;
-      const version = await definitions.numberOf(deploymentId);
-      return jsonAnswer(200, {
-        tenantId: tenantIdOf(tenant),
-        formId: form.id,
-        schema: toPlainJson(form.schema),
-        version,
-      });
-    }),
-    route(
-      'POST',
-      `${PATH}/variables/search`,
-      { ...access, body: optionalBody(['filter', 'sort', 'page']) },
-      async (call) => {
-        for (const name of ['filter', 'sort', 'page'])
-          call.body.refuseUnlessEmpty(name, 'is not supported: the response has all variables');
-        const [{ tenant, instanceId }, { shown }] = await read(call);
-        const common = {
-          tenantId: tenantIdOf(tenant),
-          processInstanceKey: keyOf(instanceId),
-          isTruncated: false,
-        };
-        const items = Object.entries(shown).map(([name, value]) => ({
-          name,
-          value: toPlainJson(value),
-          ...common,
-        }));
-        return jsonAnswer(200, { items, page: { totalItems: items.length } });
-      },
-    ),
-    ...changeRoutes(services),
-  ];
+const reading = { grant: 'user-tasks:read', checksScope: true } as const;
+const working = { grant: 'user-tasks:work', checksScope: true } as const;
+const SEARCH = ['filter', 'sort', 'page'];
+const assignment = requiredBody(['assignee', 'allowOverride', 'action']);
+
+export const userTaskRoutes = [
+  route('POST', 'user-tasks/search', { ...reading, body: optionalBody(SEARCH) }, search),
+  route('GET', PATH, reading, async (services, call) =>
+    jsonAnswer(200, await taskView(services, (await read(services, call))[0])),
+  ),
+  route('GET', `${PATH}/form`, reading, getForm),
+  route('POST', `${PATH}/variables/search`, { ...reading, body: optionalBody(SEARCH) }, searchVariables),
+  command('POST', `${PATH}/assignment`, { ...working, body: assignment }, assign),
+  command('DELETE', `${PATH}/assignee`, working, (services, call) =>
+    new UserTasks(services, call).unclaim(taskIdOf(call)),
+  ),
+  command(
+    'POST',
+    `${PATH}/completion`,
+    { ...working, body: optionalBody(['variables', 'action']) },
+    complete,
+  ),
+];
+
+async function read(services: Services, call: CamundaCall): Promise<[UserTaskRow, TaskReading]> {
+  const tasks = new UserTasks(services, call);
+  const task = await tasks.find(taskIdOf(call));
+  return [task, await tasks.read(task)];
 }
 
-function changeRoutes(services: Services): readonly Route[] {
-  const access = { grant: 'user-tasks:work', checksScope: true } as const;
-  return [
-    route(
-      'POST',
-      `${PATH}/assignment`,
-      { ...access, body: requiredBody(['assignee', 'allowOverride', 'action']) },
-      async (call) => {
-        const [tasks, assignee] = [new UserTasks(services, call), call.body.text('assignee')];
-        if (!isUserName(assignee))
-          throw call.body.refusal(
-            'assignee',
-            'must be at most 255 printable characters, without spaces around them',
-          );
-        const isClaim = call.body.optionalBoolean('allowOverride') === false;
-        await (isClaim ? tasks.claim(taskIdOf(call), assignee) : tasks.assign(taskIdOf(call), assignee));
-        return noContent;
-      },
-    ),
-    route('DELETE', `${PATH}/assignee`, access, async (call) => {
-      await new UserTasks(services, call).unclaim(taskIdOf(call));
-      return noContent;
-    }),
-    route(
-      'POST',
-      `${PATH}/completion`,
-      { ...access, body: optionalBody(['variables', 'action']) },
-      async (call) => {
-        await new UserTasks(services, call).complete(taskIdOf(call), {
-          variables: call.body.variables(),
-          isFormOptional: true,
-        });
-        return noContent;
-      },
-    ),
-  ];
+async function getForm(services: Services, call: CamundaCall): Promise<Answer> {
+  const [{ tenant, deploymentId }, { form }] = await read(services, call);
+  if (form === null) return noContent;
+  const version = await versionNumberOf(services, deploymentId);
+  const schema = toPlainJson(form.schema);
+  return jsonAnswer(200, { tenantId: tenantIdOf(tenant), formId: form.id, schema, version });
+}
+
+async function searchVariables(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
+  for (const name of SEARCH)
+    call.body.refuseUnlessEmpty(name, 'is not supported: the response has all variables');
+  const [{ tenant, instanceId }, { shown }] = await read(services, call);
+  const common = { tenantId: tenantIdOf(tenant), processInstanceKey: keyOf(instanceId), isTruncated: false };
+  const items = Object.entries(shown).map(([name, value]) => ({
+    name,
+    value: toPlainJson(value),
+    ...common,
+  }));
+  return jsonAnswer(200, { items, page: { totalItems: items.length } });
+}
+
+function assign(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
+  const [tasks, assignee] = [new UserTasks(services, call), call.body.text('assignee')];
+  if (!isUserName(assignee))
+    throw call.body.refusal(
+      'assignee',
+      'must be at most 255 printable characters, without spaces around them',
+    );
+  const isClaim = call.body.optionalBoolean('allowOverride') === false;
+  return isClaim ? tasks.claim(taskIdOf(call), assignee) : tasks.assign(taskIdOf(call), assignee);
+}
+
+function complete(services: Services, call: CamundaCall<RequestBody>): Promise<unknown> {
+  const tasks = new UserTasks(services, call);
+  return tasks.complete(taskIdOf(call), { variables: call.body.variables(), isFormOptional: true });
 }
 
 function taskIdOf({ params: { userTaskKey = '' } }: CamundaCall): string {
@@ -125,20 +101,18 @@ function taskIdOf({ params: { userTaskKey = '' } }: CamundaCall): string {
   return id;
 }
 
-async function search(
-  tasks: UserTasks,
-  definitions: Definitions,
-  { body, scope }: CamundaCall<RequestBody>,
-): Promise<Answer> {
+async function search(services: Services, call: CamundaCall<RequestBody>): Promise<Answer> {
+  const { body, scope } = call;
+  const tasks = new UserTasks(services, call);
   const filter = await readFilter(
-    definitions,
+    services,
     scope,
     new RequestBody(body.raw('filter') ?? {}, FILTERS, 'filter'),
   );
   const { rows, nextCursor } = await tasks.list(filter, readPage(body));
   const count = await tasks.count(filter, MAX_COUNTED_TASKS + 1);
   const items = [];
-  for (const task of rows) items.push(await taskView(definitions, task));
+  for (const task of rows) items.push(await taskView(services, task));
   const page = {
     totalItems: Math.min(count, MAX_COUNTED_TASKS),
     hasMoreTotalItems: count > MAX_COUNTED_TASKS,
@@ -171,11 +145,7 @@ function readPage(body: RequestBody): UserTaskPageRequest {
   };
 }
 
-async function readFilter(
-  definitions: Definitions,
-  scope: Scope,
-  filter: RequestBody,
-): Promise<UserTaskFilter> {
+async function readFilter(services: Services, scope: Scope, filter: RequestBody): Promise<UserTaskFilter> {
   const operators = (name: string, known: readonly string[]): RequestBody => {
     const given = filter.raw(name) ?? {};
     return new RequestBody(typeof given === 'string' ? { $eq: given } : given, known, `filter.${name}`);
@@ -198,7 +168,7 @@ async function readFilter(
     equal('processDefinitionId'),
     equal('tenantId'),
   ];
-  const definition = definitionKey === null ? null : await definitions.ofKey(definitionKey, scope);
+  const definition = definitionKey === null ? null : await processOfKey(services, definitionKey, scope);
   const isOtherProcess = definition !== null && processId !== null && processId !== definition.processId;
   const due = operators('dueDate', ['$gt', '$gte', '$lt', '$lte']);
   return {
@@ -229,7 +199,7 @@ function boundOf(due: RequestBody, operator: string, shiftMs: number): Date | nu
   return new Date(at.atMs + shiftMs);
 }
 
-async function taskView(definitions: Definitions, task: UserTaskRow): Promise<object> {
+async function taskView(services: Services, task: UserTaskRow): Promise<object> {
   const { name, assignee, elementId, candidateGroups, candidateUsers, priority, dueAt, followUpAt, formKey } =
     task;
   const optional = {
@@ -243,7 +213,7 @@ async function taskView(definitions: Definitions, task: UserTaskRow): Promise<ob
     userTaskKey: keyOf(task.id),
     elementInstanceKey: keyOf(task.id),
     processInstanceKey: keyOf(task.instanceId),
-    ...(await definitions.of(task.deploymentId, task.processId)),
+    ...(await definitionOf(services, task)),
     state: 'CREATED',
     elementId,
     candidateGroups,
