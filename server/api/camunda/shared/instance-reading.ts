@@ -1,12 +1,12 @@
 /** Instances as the Camunda APIs read them: shown by the rules of `instance-view.ts`. */
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { Context } from '../../../../definitions/values/value.ts';
-import type { Scope, Snapshot, Token } from '../../../../engine/core/state/snapshot.ts';
+import type { Scope, Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import { readInstances } from '../../../../engine/store/queries/compat-instances.ts';
 import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
 import { wholeInstance, type WholeInstance } from '../../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../../services.ts';
-import { copyFilter, snapshotView } from '../../views/instance-view.ts';
+import { copyFilter, snapshotView, type ScopeView } from '../../views/instance-view.ts';
 import { processesOf, withParts } from '../../views/sensitive-data.ts';
 
 /** One instance at its last commit. */
@@ -16,35 +16,15 @@ export interface InstanceReading {
   readonly process: ProcessDefinition | undefined;
   /** Of the process itself, without those that the model calls sensitive. Null: withheld, the model cannot be read. */
   readonly variables: Context | null;
-  readonly hiddenVariables: readonly string[];
   /** For a view: drops the variables that hold a sensitive value. Correlation and a starter's result need them. */
   readonly withoutCopies: (variables: Context) => Context;
   /** In sub-processes, loops and called processes, those of parts that are shown included. */
-  readonly scopes: readonly ScopeReading[];
-  readonly tokens: readonly TokenReading[];
+  readonly scopes: readonly ScopeView[];
   /** Message waits only: one entry a wait. */
   readonly messageWaits: readonly MessageWaitReading[];
 }
 
-export interface ScopeReading {
-  readonly id: number;
-  readonly parentId: number | null;
-  readonly elementId: string;
-  /** As of an instance. */
-  readonly variables: Context | null;
-}
-
-export interface TokenReading {
-  readonly id: number;
-  readonly scopeId: number;
-  readonly elementId: string;
-}
-
-export interface MessageWaitReading {
-  readonly id: number;
-  /** Null: that of an event sub-process. */
-  readonly tokenId: number | null;
-  readonly elementId: string;
+interface MessageWaitReading {
   readonly channel: string;
   /** Whose process it is in: the instance's own, or one that it has called. */
   readonly deploymentId: string;
@@ -55,14 +35,10 @@ type ReadingDeps = Pick<Services, 'database' | 'deployments'>;
 /** Bounds the text that one statement reads. */
 const INSTANCES_PER_READ = 25;
 
-/** The instances of those ids that there are, in no order. For many, use `instanceStates`. */
-export async function readInstanceStates(
-  deps: ReadingDeps,
-  instanceIds: readonly string[],
-): Promise<readonly InstanceReading[]> {
-  const readings: InstanceReading[] = [];
-  for await (const reading of instanceStates(deps, instanceIds)) readings.push(reading);
-  return readings;
+/** Undefined: there is none of that id. */
+export async function readInstanceState(deps: ReadingDeps, id: string): Promise<InstanceReading | undefined> {
+  for await (const reading of instanceStates(deps, [id])) return reading;
+  return undefined;
 }
 
 /** One instance at a time, so that the variables of a thousand are not in the heap together. */
@@ -84,36 +60,26 @@ async function readingOf(
 ): Promise<InstanceReading> {
   const snapshot = await withParts(deps, main);
   const processOf = await processesOf(deps, snapshot);
-  const { variables, hiddenVariables, scopes } = snapshotView(snapshot, processOf, 'kept');
-  const tokens = allTokens(snapshot);
+  const { variables, scopes } = snapshotView(snapshot, processOf, 'kept');
   return {
     summary,
     process: processOf(summary.deploymentId, summary.processId) ?? undefined,
     variables,
-    hiddenVariables,
     withoutCopies: (shown) => copyFilter(snapshot, processOf)(shown),
     scopes,
-    tokens: tokens.map(({ id, scopeId, elementId }) => ({ id, scopeId, elementId })),
-    messageWaits: messageWaits(snapshot, tokens),
+    messageWaits: messageWaits(snapshot),
   };
 }
 
-function allTokens({ tokens, parts = [] }: Snapshot): readonly Token[] {
-  return [...tokens, ...parts.flatMap((part) => part.tokens)];
-}
-
-function messageWaits(snapshot: Snapshot, tokens: readonly Token[]): readonly MessageWaitReading[] {
-  const { parts = [] } = snapshot;
-  const scopes = new Map(
-    [...snapshot.scopes, ...parts.flatMap((part) => part.scopes)].map((scope) => [scope.id, scope]),
-  );
-  const scopeIdOf = new Map(tokens.map((token) => [token.id, token.scopeId]));
-  return [...snapshot.waits, ...parts.flatMap((part) => part.waits)].flatMap((wait) => {
-    if (wait.kind !== 'message') return [];
-    const { id, tokenId, elementId, channel } = wait;
-    const scopeId = tokenId === null ? wait.scopeId : scopeIdOf.get(tokenId);
-    return [{ id, tokenId, elementId, channel, deploymentId: deploymentOf(snapshot, scopes, scopeId) }];
-  });
+function messageWaits(snapshot: Snapshot): readonly MessageWaitReading[] {
+  const all = [snapshot, ...(snapshot.parts ?? [])];
+  const scopes = new Map(all.flatMap((each) => each.scopes).map((scope) => [scope.id, scope]));
+  const scopeIdOf = new Map(all.flatMap(({ tokens }) => tokens).map(({ id, scopeId }) => [id, scopeId]));
+  const waits = all.flatMap((each) => each.waits).filter((wait) => wait.kind === 'message');
+  return waits.map(({ channel, tokenId, scopeId }) => ({
+    channel,
+    deploymentId: deploymentOf(snapshot, scopes, tokenId === null ? scopeId : scopeIdOf.get(tokenId)),
+  }));
 }
 
 /** Whose process runs in the scope. */

@@ -6,7 +6,7 @@ import { requesterOf } from '../../http/requester.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
-import { readInstanceStates } from '../shared/instance-reading.ts';
+import { readInstanceState } from '../shared/instance-reading.ts';
 import {
   latestDefinitions,
   liveDefinitions,
@@ -183,7 +183,7 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
     request.scope,
     requesterOf(request),
   );
-  const [reading] = await afterCommit(readInstanceStates(services, [instanceId]));
+  const reading = await afterCommit(readInstanceState(services, instanceId));
   const definitionId = definitionIdOf({ processId: process.id, deploymentId: deployment.id }, model.identity);
   const businessKey = variables[BUSINESS_KEY] ?? null;
   return jsonAnswer(200, {

@@ -13,6 +13,7 @@ import { formParts, notFound, type CamundaCall } from '../shared/camunda-route.t
 import { deployUpload, type DeployedUpload } from '../shared/deploy-upload.ts';
 import { allDeployments, liveDefinitions } from '../shared/live-definitions.ts';
 import { textOf, type FormPart } from '../shared/multipart.ts';
+import type { UploadedFile } from '../shared/package-of-files.ts';
 import { requestInvalid, type CamundaFields } from './camunda-request.ts';
 import { decisionViews, definitionView, type DefinitionView } from './definition-view.ts';
 import { camundaDate, hrefOf, tenantIdOf, tenantOf } from './engine-ids.ts';
@@ -36,38 +37,26 @@ async function create(services: Services, request: CamundaCall<readonly FormPart
   const fields = new UploadFields(request.body);
   request.releaseBody();
   const name = fields.text('deployment-name');
-  const source = fields.text('deployment-source');
-  const isFiltering = fields.flag('enable-duplicate-filtering') || fields.flag('deploy-changed-only');
   if (fields.text('deployment-activation-time') !== null) {
     throw requestInvalid(
       'deployment-activation-time',
       'is not supported: a deployment is active when it is stored',
     );
   }
+  const tenant = tenantOf(fields.text('tenant-id'));
   const upload = await deployUpload(
     services,
-    {
-      files: fields.files,
-      tenant: tenantOf(fields.text('tenant-id')),
-      deploymentName: name,
-    },
+    { files: fields.files, tenant, deploymentName: name },
     request.scope,
   );
-  return jsonAnswer(
-    200,
-    await afterCommit(createdView(services, request, upload, { name, source, isFiltering })),
-  );
+  return jsonAnswer(200, await afterCommit(createdView(services, request, upload, fields)));
 }
 
 async function createdView(
   services: Services,
   request: CamundaCall,
   upload: DeployedUpload,
-  {
-    name,
-    source,
-    isFiltering,
-  }: { readonly name: string | null; readonly source: string | null; readonly isFiltering: boolean },
+  fields: UploadFields,
 ): Promise<Record<string, unknown>> {
   const { deployed, model, paths } = upload;
   const row = await requireDeployment(services, deployed.deploymentId);
@@ -79,7 +68,7 @@ async function createdView(
   )?.versionNumber;
   const decisions = decisionViews(model, paths, number ?? 1);
   // As there: what a filter has found to be deployed already is not deployed by this request.
-  const isNothingNew = isFiltering && !deployed.isNew;
+  const isNothingNew = fields.isFiltering && !deployed.isNew;
   const byId = (views: readonly DefinitionView[]): object | null =>
     isNothingNew || views.length === 0 ? null : Object.fromEntries(views.map((view) => [view.id, view]));
   const warnings = [
@@ -89,8 +78,8 @@ async function createdView(
   return {
     links: [{ method: 'GET', href: hrefOf(request, `deployment/${row.id}`), rel: 'self' }],
     ...deploymentView(row),
-    name: name ?? row.module,
-    source,
+    name: fields.text('deployment-name') ?? row.module,
+    source: fields.text('deployment-source'),
     deployedProcessDefinitions: byId(definitions.map((definition) => definitionView(definition))),
     deployedCaseDefinitions: null,
     deployedDecisionDefinitions: byId(decisions),
@@ -149,11 +138,11 @@ async function requireDeployment({ database }: Services, id: string): Promise<De
 
 /** The fields and the files of an upload. */
 class UploadFields {
-  readonly files: readonly { readonly fileName: string; readonly content: Uint8Array }[];
+  readonly files: UploadedFile[] = [];
+  readonly isFiltering: boolean;
   readonly #texts = new Map<Field, string>();
 
   constructor(parts: readonly FormPart[]) {
-    const files: { fileName: string; content: Uint8Array }[] = [];
     for (const part of parts) {
       const field = FIELDS.find((name) => name === part.name);
       if (field !== undefined) this.#take(field, part);
@@ -162,9 +151,9 @@ class UploadFields {
           part.name.slice(0, 100),
           'is neither a field of a deployment nor a file: it has no file name',
         );
-      } else files.push({ fileName: part.fileName, content: part.content });
+      } else this.files.push({ fileName: part.fileName, content: part.content });
     }
-    this.files = files;
+    this.isFiltering = this.#flag('enable-duplicate-filtering') || this.#flag('deploy-changed-only');
   }
 
   /** Null: absent, or left empty, as forms do. */
@@ -172,7 +161,7 @@ class UploadFields {
     return this.#texts.get(field) ?? null;
   }
 
-  flag(field: Field): boolean {
+  #flag(field: Field): boolean {
     const text = this.text(field);
     if (text === null || text.toLowerCase() === 'false') return false;
     if (text.toLowerCase() === 'true') return true;

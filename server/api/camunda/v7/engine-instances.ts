@@ -16,7 +16,7 @@ import {
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
-import { instanceStates, readInstanceStates, type InstanceReading } from '../shared/instance-reading.ts';
+import { instanceStates, readInstanceState, type InstanceReading } from '../shared/instance-reading.ts';
 import { BUSINESS_KEY } from './business-key.ts';
 import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { definitionIdOf, parseDefinitionId } from './engine-ids.ts';
@@ -27,6 +27,7 @@ import {
   tenantsOf,
   TENANT_PARAMETERS,
   pageOf,
+  inAll,
   type SearchCall,
 } from './engine-queries.ts';
 import { instanceView } from './instance-view.ts';
@@ -43,7 +44,7 @@ export async function requireLive(
   what = 'Process instance',
   scope: Scope = null,
 ): Promise<InstanceReading> {
-  const [reading] = isUuid(id) ? await readInstanceStates(services, [id.toLowerCase()]) : [];
+  const reading = isUuid(id) ? await readInstanceState(services, id.toLowerCase()) : undefined;
   if (reading !== undefined && reading.summary.endedAt === null && isInScope(scope, reading.summary))
     return reading;
   throw notFound(`${what} with id ${id.slice(0, 100)} does not exist`);
@@ -104,17 +105,12 @@ interface Search {
 function readSearch(fields: CamundaFields, scope: Scope): Search {
   const definition = fields.text('processDefinitionId');
   const wanted = definition === null ? null : parseDefinitionId(definition);
-  const key = fields.text('processDefinitionKey');
-  const keys = [
-    key === null ? null : [key],
+  const processIds = inAll(
+    fields.text('processDefinitionKey'),
     fields.texts('processDefinitionKeyIn'),
-    wanted === null ? null : [wanted.processId],
-  ];
-  const deploymentId = fields.text('deploymentId');
-  const deployments = [
-    deploymentId === null ? null : [deploymentId],
-    wanted === null ? null : [wanted.deploymentId],
-  ];
+    wanted?.processId,
+  );
+  const deploymentIds = inAll(fields.text('deploymentId'), wanted?.deploymentId);
   const ids = fields.texts('processInstanceIds');
   const conditions = readConditions(fields, 'variables');
   // All are roots: a called process runs in its caller's instance.
@@ -126,21 +122,13 @@ function readSearch(fields: CamundaFields, scope: Scope): Search {
     ...anyLiveInstance,
     ids: ids === null ? null : ids.filter((id) => isUuid(id)).map((id) => id.toLowerCase()),
     tenants: tenantsOf(fields),
-    processIds: inAll(keys),
+    processIds,
     notProcessIds: fields.texts('processDefinitionKeyNotIn'),
-    deploymentIds: inAll(deployments),
+    deploymentIds,
     businessKey: fields.text(BUSINESS_KEY),
     hasIncident: fields.flag('withIncident') === true ? true : null,
   };
   return { filter: isImpossible ? null : filter, conditions };
-}
-
-/** What is in every list that there is; null: there is none. */
-function inAll(lists: readonly (readonly string[] | null)[]): readonly string[] | null {
-  return lists.reduce<readonly string[] | null>((found, next) => {
-    if (found === null || next === null) return found ?? next;
-    return found.filter((item) => next.includes(item));
-  }, null);
 }
 
 async function list(services: Services, { query, body: fields = query, scope }: SearchCall): Promise<Answer> {
@@ -196,7 +184,7 @@ async function compared(
   const ids = candidates.map(({ id }) => id);
   const fitting = new Set<string>();
   for await (const { summary, variables } of instanceStates(services, ids)) {
-    if (conditions.every((condition) => condition.holds(variables ?? {}))) fitting.add(summary.id);
+    if (conditions.every((holds) => holds(variables ?? {}))) fitting.add(summary.id);
   }
   return candidates.filter(({ id }) => fitting.has(id));
 }

@@ -23,7 +23,7 @@ import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
-import { readInstanceStates } from '../shared/instance-reading.ts';
+import { readInstanceState } from '../shared/instance-reading.ts';
 import { businessKeyOf, withBusinessKey } from './business-key.ts';
 import { bodyFields, requestInvalid, type CamundaFields } from './camunda-request.ts';
 import { NO_TENANT, tenantIdOf } from './engine-ids.ts';
@@ -245,7 +245,7 @@ async function resultView(
   { kind, instanceId, tenant }: Result,
   shownIn: { readonly scope: Scope } | null,
 ): Promise<Record<string, unknown>> {
-  const [reading] = await readInstanceStates(services, [instanceId]);
+  const reading = await readInstanceState(services, instanceId);
   const isEnded = reading === undefined || reading.summary.endedAt !== null;
   const isShown = reading !== undefined && shownIn !== null && isInScope(shownIn.scope, reading.summary);
   const [instance = null] =

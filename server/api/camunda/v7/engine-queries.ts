@@ -2,10 +2,10 @@ import type { Scope } from '../../../../engine/ports/scope.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaRoute, CamundaCall } from '../shared/camunda-route.ts';
-/** The parameters that all queries share: tenants, paging and sorting. */
 import { queryFields, type CamundaFields } from './camunda-request.ts';
 import { NO_TENANT } from './engine-ids.ts';
 import { route } from './protocol.ts';
+/** The parameters that all queries share: tenants, paging and sorting. */
 
 export const TENANT_PARAMETERS = ['tenantIdIn', 'withoutTenantId'] as const;
 export const PAGE_PARAMETERS = ['firstResult', 'maxResults'] as const;
@@ -15,11 +15,23 @@ export const MAX_RESULTS = 1_000;
 const MAX_OFFSET = 1_000_000;
 
 /** Null: of any tenant. */
-export function tenantsOf(fields: CamundaFields): readonly string[] | null {
-  const [tenants, isWithout] = [fields.texts('tenantIdIn'), fields.flag('withoutTenantId')];
-  if (isWithout !== true) return tenants;
+export function tenantsOf(
+  fields: CamundaFields,
+  tenants = fields.texts('tenantIdIn'),
+): readonly string[] | null {
+  if (fields.flag('withoutTenantId') !== true) return tenants;
   if (tenants !== null) throw fields.refuse('withoutTenantId', 'cannot be given together with tenantIdIn');
   return [NO_TENANT];
+}
+
+/** What every one of the filters allows. Null: none of them is given. */
+export function inAll(
+  ...filters: (string | readonly string[] | null | undefined)[]
+): readonly string[] | null {
+  const [first = null, ...others] = filters.flatMap((each) =>
+    typeof each === 'string' ? [[each]] : each ? [each] : [],
+  );
+  return first && first.filter((item) => others.every((list) => list.includes(item)));
 }
 
 export interface CamundaPage {

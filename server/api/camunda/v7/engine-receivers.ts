@@ -1,3 +1,4 @@
+import { isUuid } from '../../../../base/new-id.ts';
 /** Finds the possible receivers of a message: the waits of live instances, and message start events. */
 import type { TraceContext } from '../../../../base/trace-context.ts';
 import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/model.ts';
@@ -12,7 +13,7 @@ import {
   listLiveInstances,
 } from '../../../../engine/store/queries/compat-instances.ts';
 import type { Services } from '../../services.ts';
-import { instanceStates, type InstanceReading } from '../shared/instance-reading.ts';
+import { instanceStates } from '../shared/instance-reading.ts';
 import { MAX_COMPARED, tooWide } from './engine-instances.ts';
 import { equalToAll } from './variable-conditions.ts';
 import { isNote } from './variables.ts';
@@ -91,19 +92,24 @@ function waitsOn({ model }: LiveModel, channel: string): boolean {
 export async function findWaits(
   services: Services,
   models: readonly LiveModel[],
-  { channel, processInstanceId, businessKey, keys, isForAll, areVariablesWanted }: Correlation,
+  wanted: Correlation,
 ): Promise<readonly FoundWait[]> {
-  const waiting = models.filter((live) => waitsOn(live, channel));
+  const { channel, processInstanceId, keys, isForAll, areVariablesWanted } = wanted;
+  const waiting = models.filter((live) => waitsOn(live, channel)).map(({ row }) => row);
   if (waiting.length === 0 || (processInstanceId !== null && !isUuid(processInstanceId))) return [];
-  const ids = await candidatesOf(
-    services,
-    waiting.map(({ row }) => row),
-    { processInstanceId, businessKey },
-  );
-  const moduleOf = new Map(waiting.map(({ row }) => [row.id, row.module]));
+  const ids = await candidatesOf(services, waiting, wanted);
+  const moduleOf = new Map(waiting.map(({ id, module }) => [id, module]));
+  const conditions = equalToAll(withoutNotes(keys));
   const found: FoundWait[] = [];
-  for await (const reading of instanceStates(services, ids))
-    found.push(...waitsOf(reading, { channel, keys, moduleOf, isMeasured: isForAll && areVariablesWanted }));
+  for await (const { summary, variables, messageWaits } of instanceStates(services, ids)) {
+    if (summary.status !== 'running' || !conditions.every((holds) => holds(variables ?? {}))) continue;
+    for (const wait of messageWaits) {
+      const module = moduleOf.get(wait.deploymentId);
+      if (wait.channel !== channel || module === undefined) continue;
+      const shownBytes = isForAll && areVariablesWanted ? toPlainJson(variables ?? {}).length : 0;
+      found.push({ instanceId: summary.id, tenant: summary.tenant, module, shownBytes });
+    }
+  }
   return found;
 }
 
@@ -141,35 +147,7 @@ async function candidatesOf(
   );
 }
 
-interface WaitRequest {
-  readonly channel: string;
-  readonly keys: Context;
-  /** By deployment. */
-  readonly moduleOf: ReadonlyMap<string, string>;
-  readonly isMeasured: boolean;
-}
-
-/** Of an instance whose variables are equal. */
-function waitsOf(
-  { summary, variables, messageWaits }: InstanceReading,
-  request: WaitRequest,
-): readonly FoundWait[] {
-  if (summary.status !== 'running') return [];
-  if (!equalToAll(withoutNotes(request.keys)).every((condition) => condition.holds(variables ?? {})))
-    return [];
-  return messageWaits.flatMap(({ channel, deploymentId }) => {
-    const module = request.moduleOf.get(deploymentId);
-    if (channel !== request.channel || module === undefined) return [];
-    const shownBytes = request.isMeasured ? toPlainJson(variables ?? {}).length : 0;
-    return [{ instanceId: summary.id, tenant: summary.tenant, module, shownBytes }];
-  });
-}
-
 /** Values are equal whatever types clients have given them. */
 function withoutNotes(keys: Context): Context {
   return Object.fromEntries(Object.entries(keys).filter(([name]) => !isNote(name)));
-}
-
-function isUuid(text: string): boolean {
-  return /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/.test(text);
 }

@@ -51,13 +51,7 @@ async function fetchAndLock(services: Services, call: CamundaCall<CamundaFields>
   refuseIfTokenRequired(services);
   const { workerId, maxTasks, waitMs, topics } = request;
   for (const { topicName } of topics) requireChannel(call.scope, topicName);
-  const barren = await findBarren(
-    services,
-    topics.flatMap(({ topicName, fields, filter }) =>
-      filter === null ? [] : [{ topicName, fields, filter }],
-    ),
-    call.scope,
-  );
+  const barren = await findBarren(services, topics, call.scope);
   const terms = new Map<string, ChannelTerms | null>();
   for (const { topicName, lockDurationMs } of topics) {
     if (!barren.has(topicName)) terms.set(topicName, { lockDurationMs, maxTasks: null });
@@ -122,13 +116,7 @@ async function lockedViews(
       hasChosenRetries = false,
       isCalled = false,
     } = reports.get(task.id) ?? {};
-    const locked = {
-      workerId,
-      lockExpirationTime: task.lockExpiresAt,
-      isHeld: false,
-      lastError,
-      hasChosenRetries,
-    };
+    const locked = { lockOwner: workerId, isHeld: false, lastError, hasChosenRetries };
     const [model, topic] = [modelOf(task), asked.get(task.channel)];
     const sent = variablesOf(task);
     const all = hasLoopCounter(model, task.elementId, isCalled) ? shiftLoopCounter(sent, -1) : sent;
@@ -138,7 +126,7 @@ async function lockedViews(
     const deserialises =
       topic?.wantsDeserialised === true && hasBehaviour(model.process, 'camunda7-deserialised-values');
     return {
-      ...taskView({ ...task, ...locked, businessKey: keys.get(task.instanceId) ?? null }, model),
+      ...taskView({ ...task, ...locked }, model, keys.get(task.instanceId)),
       errorDetails: lastErrorDetails,
       variables: writeVariables(variables, topic?.variables, deserialises),
       // The only strings besides the variables that Camunda's clients hand to a handler.

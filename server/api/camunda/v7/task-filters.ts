@@ -16,18 +16,15 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { TurnBudget } from '../../../../definitions/feel.ts';
 import type { FlowNode, ProcessDefinition, SendDefinition } from '../../../../definitions/model/model.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
+import type { CompatTask } from '../../../../engine/store/queries/compat-tasks.ts';
 import type { Services } from '../../services.ts';
 import { liveDefinitions } from '../shared/live-definitions.ts';
 import type { CamundaFields } from './camunda-request.ts';
-import { NO_TENANT, definitionIdOf } from './engine-ids.ts';
+import { definitionIdOf } from './engine-ids.ts';
+import { inAll, tenantsOf } from './engine-queries.ts';
 
 /** Where a task, or a definition that can make one, is from. */
-export interface TaskOrigin {
-  readonly tenant: string;
-  readonly version: string;
-  readonly deploymentId: string;
-  readonly processId: string;
-}
+type TaskOrigin = Pick<CompatTask, 'tenant' | 'version' | 'deploymentId' | 'processId'>;
 
 /** Null: not filtered by. Each that is not must match. */
 export interface TopicFilter {
@@ -56,7 +53,7 @@ export function readTopicFilter(fields: CamundaFields): TopicFilter | null {
     );
   }
   const filter: TopicFilter = {
-    tenants: tenantsOf(fields),
+    tenants: tenantsOf(fields, listOf(fields, 'tenantIdIn')),
     definitionIds: either(fields, 'processDefinitionId', 'processDefinitionIdIn'),
     processIds: either(fields, 'processDefinitionKey', 'processDefinitionKeyIn'),
     version: textOf(fields, 'processDefinitionVersionTag'),
@@ -80,23 +77,17 @@ export function isMatch(
   );
 }
 
-export interface FilteredTopic {
-  readonly topicName: string;
-  /** Names it in messages: `topics[0].`. */
-  readonly fields: CamundaFields;
-  readonly filter: TopicFilter;
-}
-
 /** The topics of which nothing can come now. @throws EngineError SUTRA.COMPAT.REQUEST_INVALID when some of it could. */
 export async function findBarren(
   services: Services,
-  topics: readonly FilteredTopic[],
+  topics: readonly { topicName: string; fields: CamundaFields; filter: TopicFilter | null }[],
   scope: Scope,
 ): Promise<ReadonlySet<string>> {
   const barren = new Set<string>();
-  if (topics.length === 0) return barren;
+  const filtered = topics.filter(({ filter }) => filter !== null);
+  if (filtered.length === 0) return barren;
   const definitions = await liveDefinitions(services, null);
-  for (const { topicName, fields, filter } of topics) {
+  for (const { topicName, fields, filter } of filtered) {
     const origins = definitions
       .filter(({ deployment: { tenant, module } }) =>
         isInScope(scope, { tenant, module, channel: topicName }),
@@ -153,17 +144,8 @@ function targetOf({ channel, destination }: SendDefinition): string | null {
   return typeof value === 'string' ? value : null;
 }
 
-function tenantsOf(fields: CamundaFields): readonly string[] | null {
-  const tenants = listOf(fields, 'tenantIdIn');
-  if (fields.flag('withoutTenantId') !== true) return tenants;
-  if (tenants !== null) throw fields.refuse('withoutTenantId', 'cannot be given together with tenantIdIn');
-  return [NO_TENANT];
-}
-
 function either(fields: CamundaFields, name: string, listName: string): readonly string[] | null {
-  const [one, list] = [textOf(fields, name), listOf(fields, listName)];
-  if (one === null) return list;
-  return list === null || list.includes(one) ? [one] : [];
+  return inAll(textOf(fields, name), listOf(fields, listName));
 }
 
 /** An empty text or list is how clients leave it out. */

@@ -3,15 +3,11 @@ import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { isActivity, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { ownProperty, type Context } from '../../../../definitions/values/value.ts';
+import type { CompatTask } from '../../../../engine/store/queries/compat-tasks.ts';
 import type { Services } from '../../services.ts';
 import { noteOf } from './variables.ts';
 
-interface TaskPlace {
-  readonly deploymentId: string;
-  readonly processId: string;
-  readonly elementId: string;
-  readonly channel: string;
-}
+type TaskPlace = Pick<CompatTask, 'deploymentId' | 'processId' | 'channel'>;
 
 export interface TaskModel {
   /** Undefined: this replica cannot read the deployment. */

@@ -20,7 +20,7 @@ import { readSensitiveData } from '../../views/sensitive-data.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
 import { bodyFields, CamundaFields, queryFields } from './camunda-request.ts';
 import { NO_TENANT, parseDefinitionId } from './engine-ids.ts';
-import { MAX_RESULTS, PAGE_PARAMETERS, readPage, type SearchCall } from './engine-queries.ts';
+import { MAX_RESULTS, PAGE_PARAMETERS, readPage, inAll, type SearchCall } from './engine-queries.ts';
 import { route } from './protocol.ts';
 import { taskModels } from './task-model.ts';
 import { taskIdOf } from './task-request.ts';
@@ -148,17 +148,7 @@ async function views(services: Services, tasks: readonly CompatTask[]): Promise<
   const keys = await businessKeysOf(services.database, [
     ...new Set(tasks.map(({ instanceId }) => instanceId)),
   ]);
-  return tasks.map((task) =>
-    taskView(
-      {
-        ...task,
-        workerId: task.lockOwner,
-        lockExpirationTime: task.lockExpiresAt,
-        businessKey: keys.get(task.instanceId) ?? null,
-      },
-      modelOf(task),
-    ),
-  );
+  return tasks.map((task) => taskView(task, modelOf(task), keys.get(task.instanceId)));
 }
 
 /** Null: nothing can match. */
@@ -172,8 +162,8 @@ function readFilter(fields: CamundaFields, scope: Scope): CompatTaskFilter | nul
     ids: uuids(ids),
     instanceIds: uuids(instances),
     elementIds: both(fields, 'activityId', 'activityIdIn'),
-    processIds: definition === null ? processIds : common(processIds, [definition?.processId ?? '']),
-    deploymentId: definition === null ? null : (definition?.deploymentId ?? ''),
+    processIds: inAll(processIds, definition?.processId),
+    deploymentId: definition?.deploymentId ?? null,
     tenants: nonEmpty(fields.texts('tenantIdIn')),
     channel: fields.text('topicName'),
     lockOwner: fields.text('workerId'),
@@ -202,22 +192,14 @@ function definitionOf(fields: CamundaFields): ReturnType<typeof parseDefinitionI
 
 /** What is in all of the fields that say something. Null: none does. */
 function both(fields: CamundaFields, ...names: readonly string[]): readonly string[] | null {
-  return names
-    .map((name) => (name.endsWith('In') ? nonEmpty(fields.texts(name)) : wrapped(fields.text(name))))
-    .reduce((one, other) => (one === null ? other : other === null ? one : common(one, other)), null);
-}
-
-function wrapped(text: string | null): readonly string[] | null {
-  return text === null ? null : [text];
+  return inAll(
+    ...names.map((name) => (name.endsWith('In') ? nonEmpty(fields.texts(name)) : fields.text(name))),
+  );
 }
 
 /** An empty list says nothing, as in Camunda. */
 function nonEmpty(list: readonly string[] | null): readonly string[] | null {
   return list === null || list.length === 0 ? null : list;
-}
-
-function common(one: readonly string[] | null, other: readonly string[]): readonly string[] {
-  return one === null ? other : one.filter((item) => other.includes(item));
 }
 
 /** Without what can be the id of nothing. */

@@ -1,39 +1,20 @@
+import type { CompatTask } from '../../../../engine/store/queries/compat-tasks.ts';
 /** An external task as clients of Camunda 7 read it. */
 import { shownVersionTag } from './definition-view.ts';
 import { camundaDate, definitionIdOf, tenantIdOf } from './engine-ids.ts';
 import type { TaskModel } from './task-model.ts';
 
-export interface CamundaTask {
-  readonly id: string;
-  readonly deploymentId: string;
-  readonly tenant: string;
-  readonly version: string;
-  readonly processId: string;
-  readonly channel: string;
-  readonly instanceId: string;
-  readonly elementId: string;
-  readonly retries: number;
-  readonly hasChosenRetries: boolean;
-  readonly priority: number;
-  readonly createdAt: Date;
-  /** Of its last lock, also when that has expired; null: it has none. */
-  readonly workerId: string | null;
-  readonly lockExpirationTime: Date | null;
-  readonly isHeld: boolean;
-  readonly lastError: string | null;
-  readonly businessKey: string | null;
-}
-
 /** What fetched and listed tasks have in common. */
 export function taskView(
-  task: CamundaTask,
+  task: CompatTask,
   { process, defaultRetries }: TaskModel,
+  businessKey: string | null = null,
 ): Readonly<Record<string, unknown>> {
   return {
     id: task.id,
     topicName: task.channel,
-    workerId: task.workerId,
-    lockExpirationTime: task.lockExpirationTime === null ? null : camundaDate(task.lockExpirationTime),
+    workerId: task.lockOwner,
+    lockExpirationTime: task.lockExpiresAt === null ? null : camundaDate(task.lockExpiresAt),
     createTime: camundaDate(task.createdAt),
     processInstanceId: task.instanceId,
     executionId: task.instanceId,
@@ -43,7 +24,7 @@ export function taskView(
     processDefinitionKey: task.processId,
     processDefinitionVersionTag: shownVersionTag(process) ?? task.version,
     tenantId: tenantIdOf(task.tenant),
-    businessKey: task.businessKey,
+    businessKey,
     // Workers know the first failure by null, and choose their own number then.
     retries: task.hasChosenRetries || task.retries !== defaultRetries ? task.retries : null,
     priority: task.priority,

@@ -20,6 +20,7 @@ import {
   SORT_PARAMETERS,
   TENANT_PARAMETERS,
   tenantsOf,
+  inAll,
   type SearchCall,
 } from './engine-queries.ts';
 import { route, command } from './protocol.ts';
@@ -190,15 +191,16 @@ function readFilter(fields: CamundaFields): UserTaskFilter {
   if (isImpossible) return { processIds: [] };
   const group = fields.text('candidateGroup');
   const groups = [...(group === null ? [] : [group]), ...(fields.texts('candidateGroups') ?? [])];
-  const keys = [definition?.processId ?? null, fields.text('processDefinitionKey')].filter(
-    (key) => key !== null,
+  const processIds = inAll(
+    definition?.processId,
+    fields.text('processDefinitionKey'),
+    fields.texts('processDefinitionKeyIn'),
   );
-  const someKeys = fields.texts('processDefinitionKeyIn') ?? (keys.length === 0 ? null : keys);
   return {
     id,
     instanceId,
     deploymentId: definition?.deploymentId ?? null,
-    processIds: someKeys?.filter((key) => keys.every((wanted) => wanted === key)) ?? null,
+    processIds,
     elementId: fields.text('taskDefinitionKey'),
     tenants: tenantsOf(fields),
     assignee: fields.text('assignee'),

@@ -8,9 +8,7 @@ import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { ownProperty, Temporal, type Context, type Value } from '../../../../definitions/values/value.ts';
 import { CamundaFields } from './camunda-request.ts';
 
-export interface VariableCondition {
-  readonly holds: (variables: Context) => boolean;
-}
+export type VariableCondition = (variables: Context) => boolean;
 
 type Comparison = (actual: Value, wanted: Value) => boolean;
 
@@ -56,7 +54,7 @@ function ofText(fields: CamundaFields, name: string, text: string): VariableCond
       'is written name_operator_value, with one of eq, neq, gt, gteq, lt, lteq, like',
     );
   }
-  return checked(fields, name, { variable, operator, comparison, value: valueOf(value) });
+  return checked(fields, name, variable, comparison, valueOf(value));
 }
 
 /** What a URL can say of a type: a number, a boolean, else a text. */
@@ -75,20 +73,17 @@ function ofObject(item: unknown, name: string): VariableCondition {
   if (variable === null) throw fields.refuse('name', 'is required');
   // What an exact JSON reader accepts is a plain value.
   const value = fields.raw('value') as Value;
-  return checked(fields, 'value', { variable, operator, comparison, value });
+  return checked(fields, 'value', variable, comparison, value);
 }
 
 function checked(
   fields: CamundaFields,
   name: string,
-  {
-    variable,
-    operator,
-    comparison,
-    value,
-  }: { variable: string; operator: string; comparison: Comparison; value: Value },
+  variable: string,
+  comparison: Comparison,
+  value: Value,
 ): VariableCondition {
-  if (operator !== 'like') return condition(variable, comparison, value);
+  if (comparison !== COMPARISONS['like']) return condition(variable, comparison, value);
   const pattern = isFeelNumber(value) ? numberLiteral(value) : value;
   if (typeof pattern === 'string' && pattern.length <= MAX_PATTERN_CHARACTERS) {
     return condition(variable, comparison, pattern);
@@ -98,11 +93,9 @@ function checked(
 
 /** A variable that is not there fits nothing, not even what is not equal, as there. */
 function condition(variable: string, comparison: Comparison, wanted: Value): VariableCondition {
-  return {
-    holds: (variables) => {
-      const actual = ownProperty(variables, variable);
-      return actual !== undefined && comparison(actual, wanted);
-    },
+  return (variables) => {
+    const actual = ownProperty(variables, variable);
+    return actual !== undefined && comparison(actual, wanted);
   };
 }
 

@@ -12,8 +12,6 @@ import { isContext, ownProperty, type Context, type Value } from '../../../../de
 import { requestInvalid } from './camunda-request.ts';
 import { markOf, readTyped, writeTyped, type CamundaVariable } from './typed-values.ts';
 
-export type { CamundaVariable } from './typed-values.ts';
-
 const MAX_TYPE_LENGTH = 255;
 const FIELDS: ReadonlySet<string> = new Set(['type', 'value', 'valueInfo']);
 
@@ -63,11 +61,6 @@ export function writeVariableOf(
   deserialises: boolean,
 ): CamundaVariable | null {
   return writeVariables(variables, new Set([name]), deserialises)[name] ?? null;
-}
-
-/** A value that nothing stands beside. */
-export function writeVariable(value: Value): CamundaVariable {
-  return writeTyped(value, undefined);
 }
 
 export interface FileContent {

@@ -15,7 +15,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
-import { readInstanceStates } from '../shared/instance-reading.ts';
+import { readInstanceState } from '../shared/instance-reading.ts';
 import { liveDefinitions, type LiveDefinition } from '../shared/live-definitions.ts';
 import { awaitEnd } from './await-end.ts';
 import { definitionOf, processOfKey, type Definition } from './definitions.ts';
@@ -196,7 +196,7 @@ async function resultOf(
   instanceId: string,
   fetchVariables: readonly string[],
 ): Promise<Context> {
-  const [reading] = await readInstanceStates(services, [instanceId]);
+  const reading = await readInstanceState(services, instanceId);
   const variables = reading?.variables ?? null;
   if (variables === null) {
     throw new EngineError(

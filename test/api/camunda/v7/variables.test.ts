@@ -6,12 +6,8 @@ import { compileExpression, TurnBudget } from '../../../../definitions/feel.ts';
 import { parseExactJsonText } from '../../../../definitions/values/exact-json.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { Temporal, type Context } from '../../../../definitions/values/value.ts';
-import {
-  fileOf,
-  readVariables,
-  writeVariable,
-  writeVariables,
-} from '../../../../server/api/camunda/v7/variables.ts';
+import { writeTyped } from '../../../../server/api/camunda/v7/typed-values.ts';
+import { fileOf, readVariables, writeVariables } from '../../../../server/api/camunda/v7/variables.ts';
 import { compatCodes } from '../../../../server/api/errors/camunda-codes.ts';
 
 function parsed(text: string): unknown {
@@ -182,12 +178,12 @@ describe('variables of Camunda 7', () => {
   });
 
   test('values of the process that no client sets: dates and durations are texts', () => {
-    assert.deepEqual(writeVariable(new Temporal('days-time-duration', 'PT5M')), {
+    assert.deepEqual(writeTyped(new Temporal('days-time-duration', 'PT5M'), undefined), {
       type: 'String',
       value: 'PT5M',
       valueInfo: {},
     });
-    assert.deepEqual(writeVariable([1]), { type: 'Json', value: '[1]', valueInfo: {} });
+    assert.deepEqual(writeTyped([1], undefined), { type: 'Json', value: '[1]', valueInfo: {} });
   });
 
   test('what is not of its type is refused, with its name and without its value', () => {
