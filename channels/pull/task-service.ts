@@ -23,6 +23,7 @@ import {
   type TaskResolution,
   type TaskStanding,
 } from '../../engine/ports/task-completion.ts';
+import { reopenDeployments } from '../../engine/store/deployments.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { discardTask } from '../../engine/store/instances/withdrawals.ts';
 import { adjustTask, type TaskAdjustment } from '../../engine/store/tasks/adjust.ts';
@@ -289,9 +290,16 @@ export class TaskService {
    * @throws EngineError NOT_FOUND, WITHDRAWN, NOT_TERMINAL
    */
   async rearm(taskId: string, asked: number | null): Promise<TaskPlace & { readonly retries: number }> {
-    const { calls, dispatcher, settings, log } = this.#options;
+    const { database, calls, dispatcher, settings, log } = this.#options;
     const retries = asked ?? Math.max(settings.retries, 1);
-    const { channel, instanceId } = await calls.call(byNoWorker(taskId, { kind: 'rearm', retries }));
+    const {
+      channel,
+      instanceId,
+      deploymentId = '',
+    } = await calls.call(byNoWorker(taskId, { kind: 'rearm', retries }));
+    // A terminal task does not keep its deployment from retiring. If this fails, the retention sweep reopens it.
+    if (dispatcher.queueOf({ channel, deploymentId }) === undefined)
+      await reopenDeployments(database).catch(() => []);
     log.info('external-task.rearmed', { taskId, retries });
     dispatcher.parked(new Map([[channel, 1]]));
     return { channel, instanceId, retries };
