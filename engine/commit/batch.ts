@@ -15,9 +15,7 @@
  */
 import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
-import type { CostLimits } from '../../definitions/feel.ts';
 import { bufferingOf } from '../deployments/buffering.ts';
-import type { LiveDeployment } from '../deployments/routing.ts';
 import { isOfNewerRelease } from '../deployments/stored-edition.ts';
 import type { Parking } from '../ports/transport.ts';
 import { hasIdledTooLong, isRepeatable } from '../store/driver/connection-errors.ts';
@@ -33,23 +31,20 @@ import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.t
 import { applyTurns, type Applied } from './apply/apply.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
 import { BatchSize, BatchTooLarge, turnTooLarge } from './batch-size.ts';
-import type { BufferLimits } from './read/buffer-state.ts';
-import type { LargeValues } from './read/large-values.ts';
 import { knownOf, readSetOf, type Known } from './read/read-set.ts';
 import {
   BatchState,
   lockSettlements,
   onlyTasks,
-  type LoadModel,
+  type BatchStateOptions,
   type LockedSettlements,
 } from './read/read.ts';
 import type { RowCache } from './read/row-cache.ts';
 import { traceInstance, type OpenSpan } from './tracing.ts';
 import { afterTurn, Triage } from './triage.ts';
-import type { OutboxRowOf } from './write/outbox-row.ts';
 import type { DirectSinks } from './write/outgoing.ts';
 import { WriteConflict } from './write/write-conflict.ts';
-import { allAnswered, writeBatch, type Written } from './write/write.ts';
+import { allAnswered, writeBatch, type WriteOptions, type Written } from './write/write.ts';
 
 /** How often a batch runs again because another commit took a key; each time it sees one more. */
 const maxConflicts = 5;
@@ -74,23 +69,14 @@ class CarriedAlone extends Error {
   }
 }
 
-export interface BatchOptions {
+export interface BatchOptions
+  extends
+    BatchStateOptions,
+    Pick<WriteOptions, 'outboxRowOf' | 'dropsEnded' | 'keepsHistory' | 'maxAuditBytes' | 'maxDeadLetters'> {
   readonly database: Database;
-  readonly loadModel: LoadModel;
-  readonly liveDeployments: () => readonly LiveDeployment[];
   readonly planCompletion: PlanCompletion;
-  readonly outboxRowOf: OutboxRowOf;
   readonly sinks: () => DirectSinks;
-  readonly dropsEnded: boolean;
-  readonly keepsHistory: boolean;
-  readonly maxAuditBytes: number;
-  readonly largeValues: LargeValues;
   readonly remembered: RowCache;
-  readonly maxDeadLetters: number;
-  readonly bufferLimits: BufferLimits;
-  readonly costLimits: CostLimits;
-  /** The ceiling for the retries that a model gives a task. */
-  readonly maxRetries: number;
   readonly graceMs: number;
   readonly retryDefaults: RetryDefaults;
   readonly committed: (written: Written, instances: readonly InstanceAfterTurn[]) => void;

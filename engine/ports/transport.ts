@@ -11,19 +11,28 @@ import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { Service } from './service.ts';
 import type { StatementRunner } from './statement-runner.ts';
 
-/** One row of the outbox on its way out. */
-export interface Delivery {
+/** A row that an element has sent to a channel: a delivery in the outbox, or a task. */
+export interface Sent {
   readonly id: string;
   readonly deploymentId: string;
   readonly tenant: string;
   readonly module: string;
+  readonly version: string;
+  readonly processId: string;
   readonly channel: string;
   readonly instanceId: string;
   readonly elementId: string;
   readonly idempotencyKey: string;
+}
+
+export interface SentContent {
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string;
   readonly body: Uint8Array;
+}
+
+/** One row of the outbox on its way out. */
+export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentContent {
   /** The attempt that this dial is; the first is 1. */
   readonly attempt: number;
   readonly expectsAnswer: boolean;
@@ -54,21 +63,8 @@ export interface NetworkSink {
 }
 
 /** What a turn sends, on its way into the outbox, or straight to where a transactional sink keeps it. */
-export interface OutgoingRow {
-  readonly id: string;
+export interface OutgoingRow extends Sent, SentContent {
   readonly transport: string;
-  readonly deploymentId: string;
-  readonly tenant: string;
-  readonly module: string;
-  readonly version: string;
-  readonly channel: string;
-  readonly processId: string;
-  readonly instanceId: string;
-  readonly elementId: string;
-  readonly idempotencyKey: string;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly contentType: string;
-  readonly body: Uint8Array;
   readonly expectsAnswer: boolean;
   readonly retries: number;
   readonly priority: number;

@@ -149,6 +149,7 @@ export interface BatchStateOptions {
   readonly largeValues: LargeValues;
   readonly costLimits: CostLimits;
   readonly bufferLimits: BufferLimits;
+  /** The ceiling for the retries that a model gives a task. */
   readonly maxRetries: number;
 }
 

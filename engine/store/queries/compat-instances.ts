@@ -50,14 +50,10 @@ export interface LiveInstanceOrder {
   readonly direction: 'asc' | 'desc';
 }
 
-export interface LiveInstance {
-  readonly id: string;
-  readonly deploymentId: string;
-  readonly tenant: string;
-  readonly module: string;
-  readonly processId: string;
-  readonly status: InstanceSummary['status'];
-}
+export type LiveInstance = Pick<
+  InstanceSummary,
+  'id' | 'deploymentId' | 'tenant' | 'module' | 'processId' | 'status'
+>;
 
 /**
  * LIST_LIVE_INSTANCES, at most `limit` after the first `offset`. Uses the primary key for ids and as the order,
@@ -69,14 +65,7 @@ export function listLiveInstances(
   page: { readonly orders: readonly LiveInstanceOrder[]; readonly offset: number; readonly limit: number },
 ): Promise<readonly LiveInstance[]> {
   const builder = live(database, filter)
-    .select({
-      id: 'instance.id',
-      deploymentId: 'instance.deployment_id',
-      tenant: 'instance.tenant',
-      module: 'instance.module',
-      processId: 'instance.process_id',
-      status: 'instance.status',
-    })
+    .select('id', 'tenant', 'module', 'status', { deploymentId: 'deployment_id', processId: 'process_id' })
     .limit(page.limit)
     .offset(page.offset);
   for (const { by, direction } of page.orders) builder.orderBy(LIVE_INSTANCE_ORDERS[by], direction);

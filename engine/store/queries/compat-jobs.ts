@@ -1,4 +1,5 @@
 /** Who holds an external task: for facades whose clients report on a job without saying who they are. */
+import type { Sent } from '../../ports/transport.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { returningFirst } from '../driver/returning.ts';
 import { principalIdOf, workerIdOf } from '../tasks/lock-owner.ts';
@@ -15,11 +16,7 @@ export interface TaskHolder {
   readonly element: TaskElement | null;
 }
 
-interface TaskElement {
-  readonly deploymentId: string;
-  readonly processId: string;
-  readonly elementId: string;
-}
+type TaskElement = Pick<Sent, 'deploymentId' | 'processId' | 'elementId'>;
 
 /** Uses the primary key. An expired lock is nobody's. */
 export const READ_TASK_HOLDER: Statement = {

@@ -6,6 +6,7 @@
  * I2 An offset is of the list as it is now: rows that come or go between pages shift it.
  */
 import type { Knex } from 'knex';
+import type { Sent } from '../../ports/transport.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
@@ -69,15 +70,7 @@ export interface CompatTaskOrder {
   readonly direction: 'asc' | 'desc';
 }
 
-export interface CompatTask {
-  readonly id: string;
-  readonly deploymentId: string;
-  readonly tenant: string;
-  readonly version: string;
-  readonly processId: string;
-  readonly channel: string;
-  readonly instanceId: string;
-  readonly elementId: string;
+export interface CompatTask extends Omit<Sent, 'module' | 'idempotencyKey'> {
   readonly retries: number;
   /** A worker has reported a failure, or an operator has set the retries. */
   readonly hasChosenRetries: boolean;

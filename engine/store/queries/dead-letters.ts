@@ -1,5 +1,5 @@
 /** What operators read of dead letters: no body and no header in a list, which are whatever somebody has sent. */
-import type { DeadLetterKind } from '../dead-letters.ts';
+import type { DeadLetterWrite } from '../dead-letters.ts';
 import type { Database } from '../driver/database.ts';
 import { headOf, opening, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import { readPageById, whereCreated, whereEqual, type Created, type Page, type PageRequest } from './list.ts';
@@ -14,21 +14,11 @@ export interface DeadLetterFilter extends Scoped, Created {
   readonly code: string | null;
 }
 
-export interface DeadLetterSummary {
-  readonly id: string;
-  readonly kind: DeadLetterKind;
-  readonly tenant: string;
-  readonly module: string;
-  readonly channel: string | null;
-  readonly messageKey: string | null;
-  readonly signalName: string | null;
+export interface DeadLetterSummary extends Omit<DeadLetterWrite, 'start' | 'headers' | 'body'> {
   readonly deploymentId: string | null;
   readonly processId: string | null;
   readonly startEventId: string | null;
-  readonly contentType: string | null;
   readonly bodyBytes: number;
-  readonly code: string;
-  readonly message: string;
   readonly attempts: number;
   readonly createdAt: Date;
   readonly updatedAt: Date;

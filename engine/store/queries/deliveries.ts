@@ -1,4 +1,5 @@
 /** What operators read of deliveries on their way: never a body or a header, which may hold what is secret. */
+import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { readPageById, whereEqual, type Page, type PageRequest } from './list.ts';
@@ -14,18 +15,8 @@ export interface DeliveryFilter extends Scoped {
   readonly elementId: string | null;
 }
 
-export interface DeliveryRow {
-  readonly id: string;
-  readonly deploymentId: string;
-  readonly tenant: string;
-  readonly module: string;
-  readonly version: string;
-  readonly channel: string;
+export interface DeliveryRow extends Sent {
   readonly transport: string;
-  readonly processId: string;
-  readonly instanceId: string;
-  readonly elementId: string;
-  readonly idempotencyKey: string;
   readonly expectsAnswer: boolean;
   readonly state: (typeof DELIVERY_STATES)[number];
   readonly attempts: number;

@@ -1,4 +1,5 @@
 /** What operators read of deployments, and the probe by which readiness asks the database. */
+import type { LiveDeploymentRow } from '../deployments.ts';
 import type { Database } from '../driver/database.ts';
 import { returningFirst, returningOne, returningRows } from '../driver/returning.ts';
 import { decodeCursor, DIGITS_PART, readPage, whereEqual, type Page, type PageRequest } from './list.ts';
@@ -13,13 +14,8 @@ export interface DeploymentFilter extends Scoped {
   readonly module: string | null;
 }
 
-export interface DeploymentRow {
-  readonly id: string;
-  readonly tenant: string;
-  readonly module: string;
-  readonly version: string;
+export interface DeploymentRow extends Omit<LiveDeploymentRow, 'state'> {
   readonly state: (typeof DEPLOYMENT_STATES)[number];
-  readonly deployedAt: Date;
   /** Null: it is active. */
   readonly drainedAt: Date | null;
   readonly retiredAt: Date | null;

@@ -1,5 +1,6 @@
 /** What operators read of external tasks: never a lock token or its hash, and no body in a list. */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
+import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
@@ -21,17 +22,7 @@ export interface TaskFilter extends Scoped {
   readonly locked: boolean | null;
 }
 
-export interface TaskSummary {
-  readonly id: string;
-  readonly deploymentId: string;
-  readonly tenant: string;
-  readonly module: string;
-  readonly version: string;
-  readonly processId: string;
-  readonly channel: string;
-  readonly instanceId: string;
-  readonly elementId: string;
-  readonly idempotencyKey: string;
+export interface TaskSummary extends Sent {
   readonly attempts: number;
   /** The holder of an unexpired lock, else null. */
   readonly lockOwner: string | null;

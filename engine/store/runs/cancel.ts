@@ -1,6 +1,6 @@
 /** Finds the steps that a cancellation ends. */
-import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
+import { returningIds } from '../driver/returning.ts';
 
 /** Uses `external_task_instance`, `run_step_pkey`. */
 export const FIND_CANCELLABLE_STEPS: Statement = {
@@ -14,11 +14,5 @@ WHERE t.instance_id = $1::uuid
 };
 
 /** The ids of the run's tasks that are not cancelled yet. @param stepId null: of all steps */
-export async function findCancellableSteps(
-  runner: StatementRunner,
-  runId: string,
-  stepId: string | null,
-): Promise<readonly string[]> {
-  const rows = await runner.run<{ readonly id: string }>(FIND_CANCELLABLE_STEPS, [runId, stepId]);
-  return rows.map(({ id }) => id);
-}
+export const findCancellableSteps =
+  returningIds<[runId: string, stepId: string | null]>(FIND_CANCELLABLE_STEPS);

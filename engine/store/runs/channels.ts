@@ -2,6 +2,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { DeploymentFile } from '../deployments.ts';
 import type { Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 
 export interface RunChannelRow {
   readonly id: string;
@@ -96,6 +97,4 @@ ORDER BY "deployedAt", id`,
 };
 
 /** Everything whose channels a replica serves, the oldest first. */
-export function listServedDeployments(runner: StatementRunner): Promise<ServedRow[]> {
-  return runner.run<ServedRow>(LIST_SERVED_DEPLOYMENTS, []);
-}
+export const listServedDeployments = returningRows<ServedRow>(LIST_SERVED_DEPLOYMENTS);

@@ -9,6 +9,7 @@ import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { TaskResult } from '../../ports/task-completion.ts';
 import type { Statement } from '../driver/database.ts';
+import { returningNothing, returningRows } from '../driver/returning.ts';
 import { RowParameters } from '../driver/row-parameters.ts';
 
 /** The element of a step's task. No element of a model has such an id. */
@@ -70,12 +71,7 @@ FROM run_step AS s
 WHERE s.id = ANY ($1::uuid[])`,
 };
 
-export function readStepOutcomes(
-  runner: StatementRunner,
-  ids: readonly string[],
-): Promise<readonly StepStanding[]> {
-  return runner.run<StepStanding>(READ_STEP_OUTCOMES, [ids]);
-}
+export const readStepOutcomes = returningRows<StepStanding, [ids: readonly string[]]>(READ_STEP_OUTCOMES);
 
 export interface NewStep extends KnownStep {
   readonly position: number;
@@ -137,9 +133,7 @@ FROM held
 ON CONFLICT DO NOTHING`,
 };
 
-export function holdSteps(runner: StatementRunner, ids: readonly string[]): Promise<unknown> {
-  return runner.run(HOLD_STEPS, [ids]);
-}
+export const holdSteps = returningNothing<[ids: readonly string[]]>(HOLD_STEPS);
 
 export interface EndedStep {
   readonly id: string;
@@ -251,6 +245,4 @@ WHERE s.id = $1::uuid AND t.id = $1::uuid`,
 };
 
 /** Brings a step up to date behind the statements that have replayed its task. */
-export function reopenStep(runner: StatementRunner, id: string): Promise<unknown> {
-  return runner.run(REOPEN_STEP, [id]);
-}
+export const reopenStep = returningNothing<[id: string]>(REOPEN_STEP);

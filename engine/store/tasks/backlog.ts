@@ -1,5 +1,6 @@
 /** Exact counts of the tasks that wait for a worker or are with one. Unlike `topics.ts`, it reads every one of them. */
-import type { Connection, Statement } from '../driver/database.ts';
+import type { Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 
 export interface BacklogRow {
   readonly deploymentId: string;
@@ -45,10 +46,6 @@ LIMIT $2::integer`,
 };
 
 /** The `limit` channels with the most ready tasks. One without open tasks is absent. */
-export function countBacklog(
-  connection: Connection,
-  deploymentIds: readonly string[],
-  limit: number,
-): Promise<readonly BacklogRow[]> {
-  return connection.run<BacklogRow>(COUNT_BACKLOG, [deploymentIds, limit]);
-}
+export const countBacklog = returningRows<BacklogRow, [deploymentIds: readonly string[], limit: number]>(
+  COUNT_BACKLOG,
+);

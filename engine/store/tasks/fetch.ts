@@ -19,6 +19,7 @@
  *
  * Within a group: priority first, then turn by turn across deployments, then the longest waiting.
  */
+import type { Sent, SentContent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import {
@@ -103,22 +104,9 @@ export interface FetchRequest {
 }
 
 /** A task with everything that its worker is told. */
-export interface FetchedTask {
+export interface FetchedTask extends Sent, SentContent {
   readonly group: number;
   readonly position: number;
-  readonly id: string;
-  readonly channel: string;
-  readonly tenant: string;
-  readonly module: string;
-  readonly version: string;
-  readonly deploymentId: string;
-  readonly processId: string;
-  readonly elementId: string;
-  readonly instanceId: string;
-  readonly idempotencyKey: string;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly contentType: string;
-  readonly body: Uint8Array;
   /** The attempt that this lock is; the first is 1. */
   readonly generation: number;
   readonly retries: number;

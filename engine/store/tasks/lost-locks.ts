@@ -1,6 +1,7 @@
 /** Finds the expired locks of tasks that are under a contract. No fetch takes such a task before a turn has settled its lock. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
+import { returningIds } from '../driver/returning.ts';
 import { HAS_CONTRACT } from './contract-rules.ts';
 
 /** The predicate of `external_task_expiry`. */
@@ -18,10 +19,7 @@ FOR UPDATE SKIP LOCKED`,
 };
 
 /** The ids of at most `limit` tasks, the longest expired first. */
-export async function dueLostLocks(runner: StatementRunner, limit: number): Promise<readonly string[]> {
-  const rows = await runner.run<{ readonly id: string }>(DUE_LOST_LOCKS, [limit]);
-  return rows.map(({ id }) => id);
-}
+export const dueLostLocks = returningIds<[limit: number]>(DUE_LOST_LOCKS);
 
 /** Uses `external_task_expiry`, twice. */
 export const NEXT_LOCK_EXPIRY: Statement = {

@@ -2,9 +2,9 @@
  * What was answered to workers. `receipt` has one row for each task that has gone, and `task_attempt` one for each attempt
  * whose worker gets a receipt. Running replicas of earlier releases read both, so a completion can have a row in each.
  */
-import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { FailureKind, ReceiptStatus } from '../../ports/task-completion.ts';
 import type { Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 
 export interface Attempt {
@@ -85,12 +85,9 @@ ORDER BY task_id, r.of DESC, generation DESC`,
 const openReceipts = opening<FoundReceipt>((receipt) => receipt.taskId, ['bodyHash']);
 
 /** For each task: how it ended or that it was cancelled, and then its attempts, the latest first. */
-export async function findReceipts(
-  runner: StatementRunner,
-  taskIds: readonly string[],
-): Promise<FoundReceipt[]> {
-  return openReceipts(runner.cipher, await runner.run<FoundReceipt>(FIND_RECEIPTS, [taskIds]));
-}
+export const findReceipts = returningRows<FoundReceipt, [taskIds: readonly string[]]>(FIND_RECEIPTS, {
+  open: openReceipts,
+});
 
 const openAttempts = opening<Attempt>((attempt) => attempt.taskId, ['bodyHash', 'error']);
 
@@ -108,11 +105,7 @@ LIMIT $2::integer`,
 };
 
 /** The latest `limit` attempts, the latest first. */
-export async function listInstanceAttempts(
-  runner: StatementRunner,
-  instanceId: string,
-  limit: number,
-): Promise<readonly Attempt[]> {
-  const rows = await runner.run<Attempt>(LIST_INSTANCE_ATTEMPTS, [instanceId, limit]);
-  return openAttempts(runner.cipher, rows);
-}
+export const listInstanceAttempts = returningRows<Attempt, [instanceId: string, limit: number]>(
+  LIST_INSTANCE_ATTEMPTS,
+  { open: openAttempts },
+);

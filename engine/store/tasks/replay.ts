@@ -2,18 +2,11 @@
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { TaskUpgrade } from '../../ports/task-completion.ts';
+import type { Sent } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 
-export interface ReplayableTask {
-  readonly id: string;
-  readonly deploymentId: string;
-  readonly tenant: string;
-  readonly module: string;
-  readonly channel: string;
-  readonly instanceId: string;
-  readonly processId: string;
-  readonly elementId: string;
+export interface ReplayableTask extends Omit<Sent, 'version' | 'idempotencyKey'> {
   readonly expectsAnswer: boolean;
   readonly state: 'open' | 'failed' | 'blocked';
   readonly attempts: number;

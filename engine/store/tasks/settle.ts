@@ -8,6 +8,7 @@
  * S3 One statement a function, whatever the number of rows.
  */
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
+import type { Sent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { lockEnd } from './contract-rules.ts';
@@ -22,15 +23,7 @@ export interface StoredPolicy {
 }
 
 /** A task as the end of an attempt must judge it. Times are the database's. */
-export interface TaskRecord {
-  readonly id: string;
-  readonly deploymentId: string;
-  readonly tenant: string;
-  readonly module: string;
-  readonly channel: string;
-  readonly instanceId: string;
-  readonly elementId: string;
-  readonly idempotencyKey: string;
+export interface TaskRecord extends Omit<Sent, 'version' | 'processId'> {
   readonly expectsAnswer: boolean;
   readonly generation: number;
   readonly lockOwner: string | null;
