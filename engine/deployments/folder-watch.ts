@@ -23,7 +23,6 @@ import { packageIdOf } from '../../definitions/package/package.ts';
 import { standardFileName, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import type { Service } from '../ports/service.ts';
 import type { Log } from '../telemetry/observe.ts';
-import type { DeploymentCode } from './codes.ts';
 import type { Deployer } from './deployer.ts';
 import { compareVersions } from './version-order.ts';
 
@@ -179,9 +178,8 @@ async function listPackages(dir: string): Promise<Listing> {
     }
     return (await isItselfPackage(dir, names)) ? { names: ['.'], fileNames: [] } : { names, fileNames };
   } catch (cause) {
-    const code: DeploymentCode = 'SUTRA.DEPLOYMENT.DIR_UNREADABLE';
     throw new EngineError(
-      code,
+      'SUTRA.DEPLOYMENT.DIR_UNREADABLE',
       `sutra.deployments.dir ${JSON.stringify(dir)} cannot be read: ${reasonOf(cause)}.`,
       { cause },
     );

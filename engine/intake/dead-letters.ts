@@ -20,7 +20,7 @@ import { readDeadLetter, type DeadLetterRow } from '../store/queries/dead-letter
 import type { Log, Meter } from '../telemetry/observe.ts';
 import { isMessageForGood, keyOfRefused, messageLetter, reasonOf } from '../turns/dead-letter.ts';
 import { busyError } from '../turns/turn-answers.ts';
-import type { SubmitTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
+import { turnFor, type SubmitTurn, type TurnAnswer, type TurnRequest } from '../turns/turn.ts';
 import { commandCause, type Actor } from './command-cause.ts';
 import { DeadLetterReport } from './dead-letter-report.ts';
 import { startOf, startTarget } from './process-starts.ts';
@@ -193,14 +193,7 @@ export class DeadLetters {
       );
     }
     const signal = signalName === null ? {} : { signal: parseWithValues(body.toString('utf8')) as Value };
-    const target = startTarget(start, startOf(start.startEventId, { trigger: start.trigger, ...signal }));
-    return {
-      shardKey: target.instanceId,
-      dedup: null,
-      settles: null,
-      targets: [target],
-      isBroadcast: false,
-    };
+    return turnFor(startTarget(start, startOf(start.startEventId, { trigger: start.trigger, ...signal })));
   }
 
   #count(outcome: 'applied' | 'duplicate' | 'refused'): void {

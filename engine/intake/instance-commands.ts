@@ -7,7 +7,13 @@ import type { Snapshot } from '../core/state/snapshot.ts';
 import type { Stimulus, UserTaskStimulus } from '../core/state/stimulus.ts';
 import { busyError, instanceTarget } from '../turns/turn-answers.ts';
 import { previewOf, type DryTurn, type TurnPreview } from '../turns/turn-preview.ts';
-import type { InstanceAfterTurn, SubmitTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
+import {
+  turnFor,
+  type InstanceAfterTurn,
+  type SubmitTurn,
+  type TurnAnswer,
+  type TurnRequest,
+} from '../turns/turn.ts';
 import { commandCause, type Actor } from './command-cause.ts';
 
 export class InstanceCommands {
@@ -60,14 +66,7 @@ export class InstanceCommands {
     stimulus: CommandStimulus,
     options: Pick<TurnRequest, 'isDry' | 'cause'>,
   ): Promise<TurnAnswer> {
-    return this.#submit({
-      shardKey: instanceId,
-      dedup: null,
-      settles: null,
-      targets: [instanceTarget(instanceId, stimulus)],
-      isBroadcast: false,
-      ...options,
-    });
+    return this.#submit({ ...turnFor(instanceTarget(instanceId, stimulus)), ...options });
   }
 }
 

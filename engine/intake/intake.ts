@@ -47,14 +47,15 @@ import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
 import { TurnQueue } from '../turns/turn-queue.ts';
-import type {
-  BufferedAnswer,
-  CallFailure,
-  InstanceTarget,
-  SubmitTurn,
-  Target,
-  TurnAnswer,
-  TurnRequest,
+import {
+  turnFor,
+  type BufferedAnswer,
+  type CallFailure,
+  type InstanceTarget,
+  type SubmitTurn,
+  type Target,
+  type TurnAnswer,
+  type TurnRequest,
 } from '../turns/turn.ts';
 import { planCompletion } from './completion-plan.ts';
 import { connectorStimulus } from './connector-answer.ts';
@@ -268,27 +269,17 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.admit();
     const { tenant, module, channel } = route;
     const message = withKey(this.#decode(route, delivery), null);
-    const answer = await this.#queue.submit({
-      shardKey: instanceId,
-      dedup: null,
-      settles: null,
-      isBroadcast: false,
-      targets: [
-        {
-          kind: 'instance',
-          instanceId,
-          scope: { tenant, module },
-          stimulus: {
-            kind: 'message',
-            channel: channel.name,
-            key: null,
-            aliases: [],
-            isAddressed: true,
-            message,
-          },
-        },
-      ],
-    });
+    const stimulus = {
+      kind: 'message',
+      channel: channel.name,
+      key: null,
+      aliases: [],
+      isAddressed: true,
+      message,
+    } as const;
+    const answer = await this.#queue.submit(
+      turnFor({ kind: 'instance', instanceId, scope: { tenant, module }, stimulus }),
+    );
     return this.#outcome(answer, channel.ackMode);
   }
 
@@ -296,13 +287,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     { id, instanceId, idempotencyKey: key }: Delivery,
     { code, message }: CallFailure,
   ): Promise<boolean> {
-    const answer = await this.#queue.submit({
-      shardKey: instanceId,
-      dedup: null,
-      settles: { kind: 'outbox', id },
-      targets: [instanceTarget(instanceId, { kind: 'callFailed', key, code, message })],
-      isBroadcast: false,
-    });
+    const target = instanceTarget(instanceId, { kind: 'callFailed', key, code, message });
+    const answer = await this.#queue.submit(turnFor(target, { kind: 'outbox', id }));
     if (answer.kind === 'busy') throw busyError(instanceId);
     if (answer.kind !== 'refused') return true;
     if (notTakenOver.has(answer.error.code)) return false;
@@ -310,14 +296,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   async fireTimer({ instanceId, waitId }: Parameters<TimerPort['fireTimer']>[0]): Promise<SettledTurn> {
-    const answer = await this.#queue.submit({
-      shardKey: instanceId,
-      dedup: null,
-      settles: { kind: 'timer', instanceId, waitId },
-      targets: [instanceTarget(instanceId, { kind: 'timer', waitId })],
-      isBroadcast: false,
-    });
-    return settledTurn(answer);
+    const target = instanceTarget(instanceId, { kind: 'timer', waitId });
+    return settledTurn(await this.#queue.submit(turnFor(target, { kind: 'timer', instanceId, waitId })));
   }
 
   async deliverFromOutbox(
@@ -457,13 +437,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
             () => this.#decode({ ...route, channel: own, deploymentId }, inbound).payload,
             this.#budget(),
           );
-    return {
-      shardKey: instanceId,
-      dedup: { tenant, module, channel, dedupKey: idempotencyKey },
-      settles: null,
-      targets: [instanceTarget(instanceId, stimulus)],
-      isBroadcast: false,
-    };
+    const dedup = { tenant, module, channel, dedupKey: idempotencyKey };
+    return { ...turnFor(instanceTarget(instanceId, stimulus)), dedup };
   }
 
   #outcome(answer: TurnAnswer, ackMode: InboundOutcome['ackMode']): InboundOutcome {

@@ -14,7 +14,7 @@ import type { DueSignal } from '../store/triggers/signals.ts';
 import type { DueStartTimer } from '../store/triggers/start-timers.ts';
 import type { SettledSignal, SettledTurn, SignalPort, StartTimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
-import type { StartTarget, SubmitTurn, Target, TurnAnswer } from '../turns/turn.ts';
+import { turnFor, type StartTarget, type SubmitTurn, type Target, type TurnAnswer } from '../turns/turn.ts';
 import { commandCause, type Actor } from './command-cause.ts';
 
 /** Refusals of a signal that say that the instance does not wait for it any more. */
@@ -124,14 +124,16 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
   async fireStartTimer(timer: DueStartTimer): Promise<SettledTurn> {
     const { tenant, module, deploymentId, processId, startEventId, trigger } = timer;
     const target = startTarget(timer, startOf(startEventId, { trigger }));
-    const answer = await this.#submit({
-      shardKey: target.instanceId,
-      dedup: null,
-      settles: { kind: 'startTimer', tenant, module, deploymentId, processId, startEventId, trigger },
-      targets: [target],
-      isBroadcast: false,
-    });
-    return settledTurn(answer);
+    const settles = {
+      kind: 'startTimer',
+      tenant,
+      module,
+      deploymentId,
+      processId,
+      startEventId,
+      trigger,
+    } as const;
+    return settledTurn(await this.#submit(turnFor(target, settles)));
   }
 
   async deliverSignal(signal: DueSignal): Promise<SettledSignal> {

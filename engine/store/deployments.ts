@@ -6,7 +6,6 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import type { StoreCode } from './driver/codes.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
 import { returningIds, returningRows } from './driver/returning.ts';
 import {
@@ -198,8 +197,10 @@ async function succeed(
   const active = await connection.run<IdRow>(LIST_ACTIVE_OF_TENANT, [id]);
   const seen = new Set(seenIds);
   if (active.length !== seen.size || !active.every((row) => seen.has(row.id))) {
-    const code: StoreCode = 'SUTRA.STORE.DEPLOYMENTS_CHANGED';
-    throw new EngineError(code, 'other deployments of the tenant were made at the same time');
+    throw new EngineError(
+      'SUTRA.STORE.DEPLOYMENTS_CHANGED',
+      'other deployments of the tenant were made at the same time',
+    );
   }
   for (const superseded of supersededIds) await drain(connection, superseded);
 }
@@ -216,8 +217,9 @@ async function activate(
   await connection.run(DRAIN_OTHER_DEPLOYMENTS, [id]);
   const [activated] = await connection.run<{ hasChanged: boolean; nowMs: number }>(ACTIVATE_DEPLOYMENT, [id]);
   if (activated === undefined) {
-    const code: StoreCode = 'SUTRA.STORE.DEPLOYMENT_UNKNOWN';
-    throw new EngineError(code, `there is no stored deployment ${id}`, { attributes: { deploymentId: id } });
+    throw new EngineError('SUTRA.STORE.DEPLOYMENT_UNKNOWN', `there is no stored deployment ${id}`, {
+      attributes: { deploymentId: id },
+    });
   }
   if (!activated.hasChanged) return;
   await disarmModule(connection, id);

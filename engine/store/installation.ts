@@ -115,6 +115,5 @@ export async function checkPrivileges(connection: Connection, tables: readonly s
 }
 
 function denied(message: string): EngineError {
-  const code: StoreCode = 'SUTRA.STORE.PERMISSION_DENIED';
-  return new EngineError(code, message);
+  return new EngineError('SUTRA.STORE.PERMISSION_DENIED', message);
 }

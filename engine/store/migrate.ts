@@ -205,8 +205,7 @@ class MigrationRun {
         }
         const holder = this.#current === null ? "another engine's migration" : 'a session that uses a table';
         if (elapsedMs() >= lockWaitMs) {
-          const code: StoreCode = 'SUTRA.STORE.MIGRATION_BUSY';
-          throw new EngineError(code, `waited ${elapsedMs()} ms for ${holder}`);
+          throw new EngineError('SUTRA.STORE.MIGRATION_BUSY', `waited ${elapsedMs()} ms for ${holder}`);
         }
         if (this.#current === null) continue;
         this.#log.warn('migration.blocked', { name: this.#current.name, by: holder });
@@ -289,18 +288,24 @@ function checkApplied(applied: Installation['applied'], known: readonly Migratio
   for (const row of applied) {
     const migration = byVersion.get(row.version);
     if (migration === undefined) {
-      const code: StoreCode = 'SUTRA.STORE.MIGRATION_UNKNOWN';
       throw new EngineError(
-        code,
+        'SUTRA.STORE.MIGRATION_UNKNOWN',
         `the database has migration ${row.version} (${row.name}); this engine knows none after ${known.at(-1)?.version ?? 0}`,
         { attributes: { version: row.version } },
       );
     }
     if (checksumOf(migration) !== row.checksum) {
-      const code: StoreCode = 'SUTRA.STORE.MIGRATION_CHANGED';
-      throw new EngineError(code, `migration ${row.version} (${row.name}) was applied with another text`, {
-        attributes: { version: row.version, appliedChecksum: row.checksum, checksum: checksumOf(migration) },
-      });
+      throw new EngineError(
+        'SUTRA.STORE.MIGRATION_CHANGED',
+        `migration ${row.version} (${row.name}) was applied with another text`,
+        {
+          attributes: {
+            version: row.version,
+            appliedChecksum: row.checksum,
+            checksum: checksumOf(migration),
+          },
+        },
+      );
     }
   }
 }

@@ -1,7 +1,6 @@
 /** Chooses the database: a PostgreSQL server when there is a URL for one, else the embedded one. */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Log } from '../telemetry/observe.ts';
-import type { StoreCode } from './driver/codes.ts';
 import type { Database } from './driver/database.ts';
 import { openPgDatabase } from './driver/pg-database.ts';
 import { openEmbeddedDatabase } from './embedded/database.ts';
@@ -31,9 +30,11 @@ export function openDatabase(options: OpenDatabaseOptions): Promise<Database> {
   if (url !== null) return openPgDatabase({ url, poolMax, schema, idleInTransactionMs, log });
   // Not a rule of the configuration: `sutra lint` reads the file without the environment, which usually has the URL.
   if (schema !== null) {
-    const code: StoreCode = 'SUTRA.STORE.URL_INVALID';
     return Promise.reject(
-      new EngineError(code, 'sutra.datasource.schema is set, but sutra.datasource.url is not'),
+      new EngineError(
+        'SUTRA.STORE.URL_INVALID',
+        'sutra.datasource.schema is set, but sutra.datasource.url is not',
+      ),
     );
   }
   return openEmbeddedDatabase({ directory: dataDir === IN_MEMORY ? null : dataDir, log });

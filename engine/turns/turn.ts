@@ -184,3 +184,11 @@ export type TurnAnswer =
   /** Locked elsewhere: try again later. */
   | { readonly kind: 'busy' }
   | { readonly kind: 'refused'; readonly error: EngineError };
+
+/** A turn with one target and no dedup key. */
+export function turnFor(
+  target: StartTarget | InstanceTarget,
+  settles: Settlement | null = null,
+): TurnRequest {
+  return { shardKey: target.instanceId, dedup: null, settles, targets: [target], isBroadcast: false };
+}

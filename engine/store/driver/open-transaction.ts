@@ -6,7 +6,6 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { PayloadCipher } from '../../ports/payload-cipher.ts';
-import type { StoreCode } from './codes.ts';
 import {
   asStoreError,
   IDLE_TOO_LONG,
@@ -129,10 +128,13 @@ export class OpenTransaction implements Transaction {
     if (isConnectionLost(cause) || (!wasPassedOver && cause !== undefined)) {
       throw asStoreError(cause, this.#outcome());
     }
-    const code: StoreCode = 'SUTRA.STORE.TRANSACTION_ABORTED';
-    throw new EngineError(code, 'a statement of the transaction failed, so nothing of it was committed', {
-      cause,
-    });
+    throw new EngineError(
+      'SUTRA.STORE.TRANSACTION_ABORTED',
+      'a statement of the transaction failed, so nothing of it was committed',
+      {
+        cause,
+      },
+    );
   }
 
   /** Rolls back, unless a `COMMIT` that was sent has ended the transaction. Never rejects. */

@@ -2,7 +2,6 @@
 import { parseDatabaseUrl, type DatabaseUrl } from '../../../base/database-url.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
-import type { StoreCode } from './codes.ts';
 
 const SESSION_ATTRIBUTES = [
   'any',
@@ -87,6 +86,5 @@ function schemasIn(searchPath: string): string[] {
 }
 
 function urlInvalid(why: string): EngineError {
-  const code: StoreCode = 'SUTRA.STORE.URL_INVALID';
-  return new EngineError(code, `the datasource URL ${why}`);
+  return new EngineError('SUTRA.STORE.URL_INVALID', `the datasource URL ${why}`);
 }

@@ -1,5 +1,4 @@
 import { EngineError } from '../../../base/engine-error.ts';
-import type { StoreCode } from './codes.ts';
 
 /** By SQLSTATE. The server's own message is not passed on: it quotes the value. */
 const REASONS: Readonly<Record<string, string>> = {
@@ -18,9 +17,8 @@ const REASONS: Readonly<Record<string, string>> = {
 export function valueRefusal(error: unknown): EngineError | null {
   const sqlState = error instanceof Error && 'code' in error ? String(error.code) : '';
   if (!Object.hasOwn(REASONS, sqlState)) return null;
-  const code: StoreCode = 'SUTRA.STORE.VALUE_REFUSED';
   return new EngineError(
-    code,
+    'SUTRA.STORE.VALUE_REFUSED',
     `the database cannot take a value of this request: ${REASONS[sqlState] ?? ''}`,
     {
       attributes: { causeCode: sqlState, retryable: false },

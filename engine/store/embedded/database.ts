@@ -24,7 +24,6 @@ import { asError } from '../../../base/as-error.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { silentLog } from '../../telemetry/observe.ts';
 import type { Log } from '../../telemetry/observe.ts';
-import type { StoreCode } from '../driver/codes.ts';
 import { resultTypes } from '../driver/database-values.ts';
 import type { Database } from '../driver/database.ts';
 import { KnexDatabase } from '../driver/knex-database.ts';
@@ -251,11 +250,14 @@ async function usable<Value>(directory: string, attempt: Promise<Value>): Promis
     return await attempt;
   } catch (error) {
     if (error instanceof EngineError) throw error;
-    const code: StoreCode = 'SUTRA.STORE.DIRECTORY_UNUSABLE';
     const why = asError(error).message;
-    throw new EngineError(code, `the embedded database in ${directory} cannot be opened: ${why}`, {
-      attributes: { directory },
-      cause: error,
-    });
+    throw new EngineError(
+      'SUTRA.STORE.DIRECTORY_UNUSABLE',
+      `the embedded database in ${directory} cannot be opened: ${why}`,
+      {
+        attributes: { directory },
+        cause: error,
+      },
+    );
   }
 }

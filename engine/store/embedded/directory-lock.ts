@@ -18,7 +18,6 @@ import { join } from 'node:path';
 import process from 'node:process';
 import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
-import type { StoreCode } from '../driver/codes.ts';
 
 const HEARTBEAT_MS = 2_000;
 /** Three beats missed. Only ever waited for when the holder's process cannot be asked for. */
@@ -146,9 +145,8 @@ async function livingHolder(directory: string, top: Top, silenceMs: number): Pro
 }
 
 function lockedError(directory: string, { pid, hostname: host }: Holder): EngineError {
-  const code: StoreCode = 'SUTRA.STORE.DIRECTORY_LOCKED';
   return new EngineError(
-    code,
+    'SUTRA.STORE.DIRECTORY_LOCKED',
     `the embedded database in ${directory} is in use by process ${String(pid)} on ${host}`,
     { attributes: { directory, pid, hostname: host } },
   );

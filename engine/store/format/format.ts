@@ -6,7 +6,6 @@
  * F3 The database refuses the writes of an older replica (migration 25). That covers one that F2 did not see.
  */
 import { EngineError } from '../../../base/engine-error.ts';
-import type { StoreCode } from '../driver/codes.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
 import { NEWEST_FORMAT } from '../driver/session-settings.ts';
 import { findOldReplicas } from './old-releases.ts';
@@ -52,9 +51,8 @@ export async function refreshFormat(database: Database): Promise<number> {
   const format = await readFormat(database);
   known.set(database, Math.max(format, knownFormat(database)));
   if (format <= NEWEST_FORMAT) return format;
-  const code: StoreCode = 'SUTRA.STORE.FORMAT_UNKNOWN';
   const message = `the database has format ${format}; this engine knows none after ${NEWEST_FORMAT}`;
-  throw new EngineError(code, message, { attributes: { format } });
+  throw new EngineError('SUTRA.STORE.FORMAT_UNKNOWN', message, { attributes: { format } });
 }
 
 /**
@@ -94,9 +92,8 @@ export async function mustRaiseFormat(
     ...(await findOldReplicas(connection, isInTheWay)),
   ].map(describeReplica);
   if (replicas.length === 0) return true;
-  const code: StoreCode = 'SUTRA.STORE.OLD_REPLICA_RUNNING';
   throw new EngineError(
-    code,
+    'SUTRA.STORE.OLD_REPLICA_RUNNING',
     `${feature} cannot be used yet: it needs format ${format}, and older replicas would ignore or misread it. ` +
       `Upgrade or stop them first: ${replicas.join(', ')}`,
     { attributes: { feature, format, replicaCount: replicas.length, replicas } },

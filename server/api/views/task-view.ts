@@ -7,6 +7,7 @@ import type { Value } from '../../../definitions/values/value.ts';
 import type { TaskRow, TaskSummary } from '../../../engine/store/queries/tasks.ts';
 import { bodyFormOf } from '../http/media-type.ts';
 import type { SensitiveData } from './sensitive-data.ts';
+import { backoffView } from './service-view.ts';
 
 /** The note of progress as the JSON value that it is; null without one, and `progressAt` too. */
 export function taskSummaryView({ terms, ...task }: TaskSummary): Record<string, unknown> {
@@ -24,13 +25,7 @@ function contractView({ effect, timeoutMs, lostLock, badResult, onTerminal, back
     lostLock,
     badResult,
     onTerminal,
-    backoff: backoff && {
-      maxAttempts: backoff.maxAttempts,
-      initialDelay: formatDuration(backoff.initialMs),
-      multiplier: backoff.multiplier,
-      maxDelay: formatDuration(backoff.maxMs),
-      jitterPercent: backoff.jitterPercent,
-    },
+    backoff: backoff && backoffView(backoff),
   };
 }
 

@@ -9,6 +9,7 @@ import {
   object,
   oneOf,
   orNull,
+  page,
   schemaRef,
   text,
   uuid,
@@ -32,7 +33,7 @@ export const identitySchemas: Readonly<Record<string, Schema>> = {
     createdAt: instant,
     updatedAt: instant,
   }),
-  PrincipalPage: object({ principals: listOf(schemaRef('Principal')), nextCursor: orNull(text) }),
+  PrincipalPage: page('principals', 'Principal'),
   Key: object(key),
   KeyList: object({ keys: listOf(schemaRef('Key')) }),
   NewKey: object({
@@ -73,5 +74,5 @@ export const identitySchemas: Readonly<Record<string, Schema>> = {
     code: orNull(text),
     detail: { type: 'object' },
   }),
-  AuditPage: object({ entries: listOf(schemaRef('AuditEntry')), nextCursor: orNull(text) }),
+  AuditPage: page('entries', 'AuditEntry'),
 };

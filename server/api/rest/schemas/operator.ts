@@ -8,6 +8,7 @@ import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { identitySchemas } from './identity.ts';
 import {
   anyJson,
+  backoffFields,
   count,
   flag,
   instant,
@@ -15,6 +16,7 @@ import {
   object,
   oneOf,
   orNull,
+  page,
   schemaRef,
   stringMap,
   text,
@@ -27,10 +29,6 @@ import { serviceSchemas } from './services.ts';
 import { statisticsSchemas } from './statistics.ts';
 import { userTaskSchemas } from './user-tasks.ts';
 import { workerSchemas } from './worker.ts';
-
-function page(field: string, item: string): Schema {
-  return object({ [field]: listOf(schemaRef(item)), nextCursor: orNull(text) });
-}
 
 const place = object({ 'file?': text, 'line?': count, 'column?': count, 'elementId?': text });
 
@@ -373,15 +371,7 @@ const taskFields: Readonly<Record<string, Schema>> = {
       lostLock: oneOf(['free', 'spends']),
       badResult: oneOf(['refuse', 'terminal']),
       onTerminal: oneOf(['wait', 'suspend']),
-      backoff: orNull(
-        object({
-          maxAttempts: count,
-          initialDelay: text,
-          multiplier: { type: 'number' },
-          maxDelay: text,
-          jitterPercent: { type: 'number' },
-        }),
-      ),
+      backoff: orNull(object(backoffFields(text))),
     }),
     description: 'As it was when the task was parked. Absent: its channel had none.',
   },
@@ -405,6 +395,8 @@ const tasks: Readonly<Record<string, Schema>> = {
   }),
 };
 
+const repaired = { deliveryId: uuid, channel: text, transport: text, instanceId: uuid };
+
 const deliveries: Readonly<Record<string, Schema>> = {
   Delivery: object({
     id: uuid,
@@ -427,20 +419,8 @@ const deliveries: Readonly<Record<string, Schema>> = {
     createdAt: instant,
   }),
   DeliveryPage: page('deliveries', 'Delivery'),
-  RequeueDeliveryAnswer: object({
-    deliveryId: uuid,
-    channel: text,
-    transport: text,
-    instanceId: uuid,
-    status: { const: 'OPEN' },
-  }),
-  DiscardDeliveryAnswer: object({
-    deliveryId: uuid,
-    channel: text,
-    transport: text,
-    instanceId: uuid,
-    status: { const: 'DISCARDED' },
-  }),
+  RequeueDeliveryAnswer: object({ ...repaired, status: { const: 'OPEN' } }),
+  DiscardDeliveryAnswer: object({ ...repaired, status: { const: 'DISCARDED' } }),
 };
 
 const deadLetterFields = {

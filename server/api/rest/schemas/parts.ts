@@ -38,3 +38,19 @@ export function object(properties: Readonly<Record<string, Schema>>, description
     additionalProperties: false,
   };
 }
+
+export function page(field: string, item: string): Schema {
+  return object({ [field]: listOf(schemaRef(item)), nextCursor: orNull(text) });
+}
+
+/** The fields of a retry policy. */
+export function backoffFields(delay: Schema): Readonly<Record<string, Schema>> {
+  const number = { type: 'number' };
+  return {
+    maxAttempts: count,
+    initialDelay: delay,
+    multiplier: number,
+    maxDelay: delay,
+    jitterPercent: number,
+  };
+}

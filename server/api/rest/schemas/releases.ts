@@ -10,7 +10,7 @@ import {
   object,
   oneOf,
   orNull,
-  schemaRef,
+  page,
   stringMap,
   text,
   uuid,
@@ -34,7 +34,7 @@ export const releaseSchemas: Readonly<Record<string, Schema>> = {
     admittedAt: instant,
     withdrawnAt: orNull(instant),
   }),
-  ReleasePage: object({ releases: listOf(schemaRef('Release')), nextCursor: orNull(text) }),
+  ReleasePage: page('releases', 'Release'),
   Worker: object(
     {
       id: text,
@@ -57,7 +57,7 @@ export const releaseSchemas: Readonly<Record<string, Schema>> = {
     },
     'What only a registration knows is null for a worker of the kind `polling` or `streaming`.',
   ),
-  WorkerPage: object({ workers: listOf(schemaRef('Worker')), nextCursor: orNull(text) }),
+  WorkerPage: page('workers', 'Worker'),
   Backlog: object({
     total: { ...count, description: 'Ready and locked tasks.' },
     ...backlog,

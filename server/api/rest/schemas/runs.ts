@@ -4,6 +4,7 @@ import { RUN_STATUSES, STEP_STATUSES } from '../../../../engine/store/queries/ru
 import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
 import {
   anyJson,
+  backoffFields,
   count,
   flag,
   instant,
@@ -11,6 +12,7 @@ import {
   object,
   oneOf,
   orNull,
+  page,
   schemaRef,
   text,
   uuid,
@@ -20,21 +22,12 @@ import {
 export const REPLAY_SAFETIES = ['ALLOWED', 'FORBIDDEN'] as const;
 
 const duration: Schema = { type: 'string', format: 'duration' };
-const number: Schema = { type: 'number' };
 const nextCursor = orNull(text);
 
 const safety = { effect: orNull(oneOf(TASK_EFFECTS)), replaySafety: oneOf(REPLAY_SAFETIES) };
 
 const policy = {
-  retryPolicy: orNull(
-    object({
-      maxAttempts: count,
-      initialDelay: duration,
-      multiplier: number,
-      maxDelay: duration,
-      jitterPercent: number,
-    }),
-  ),
+  retryPolicy: orNull(object(backoffFields(duration))),
   timeout: orNull(duration),
   ...safety,
 };
@@ -66,7 +59,7 @@ const executions = listOf(
 export const runSchemas: Readonly<Record<string, Schema>> = {
   RunSummary: object(run),
   CreatedRun: object({ ...run, duplicate: flag }),
-  RunPage: object({ runs: listOf(schemaRef('RunSummary')), nextCursor }),
+  RunPage: page('runs', 'RunSummary'),
   Run: object({ ...run, steps: listOf(schemaRef('Step')), nextCursor }),
   AddedStep: object({ id: uuid, duplicate: flag, idempotencyKey: text }),
   Step: object({
@@ -99,7 +92,7 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
     outputSchema: anyJson,
     ...policy,
   }),
-  ContractPage: object({ contracts: listOf(schemaRef('Contract')), nextCursor }),
+  ContractPage: page('contracts', 'Contract'),
   ContractTest: object({ runId: uuid, stepId: uuid }),
   ReplayPreview: object({
     taskId: uuid,

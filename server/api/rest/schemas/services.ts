@@ -1,27 +1,26 @@
 /** JSON Schemas of the responses about services. */
 import { GATE_STATUSES } from '../../../../channels/pull/services/allowance.ts';
 import { POLICY_PRESETS } from '../../../../definitions/model/service-policy.ts';
-import { count, instant, listOf, object, oneOf, orNull, schemaRef, text, type Schema } from './parts.ts';
+import {
+  backoffFields,
+  count,
+  instant,
+  listOf,
+  object,
+  oneOf,
+  orNull,
+  schemaRef,
+  text,
+  type Schema,
+} from './parts.ts';
 
-const number: Schema = { type: 'number' };
 const duration: Schema = { type: 'string', format: 'duration' };
 const name = { tenant: text, module: text, name: text };
 
 const policy = {
   policyVersion: count,
   policyPreset: orNull(oneOf(POLICY_PRESETS)),
-  retryPolicy: orNull(
-    object(
-      {
-        maxAttempts: count,
-        initialDelay: duration,
-        multiplier: number,
-        maxDelay: duration,
-        jitterPercent: number,
-      },
-      'Only of the preset CUSTOM.',
-    ),
-  ),
+  retryPolicy: orNull(object(backoffFields(duration), 'Only of the preset CUSTOM.')),
   defaultTimeout: orNull(duration),
   maxConcurrent: orNull(count),
   rateLimitPerMinute: orNull(count),

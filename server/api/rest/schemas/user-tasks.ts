@@ -1,16 +1,5 @@
 /** The JSON Schemas of the responses about user tasks. */
-import {
-  count,
-  instant,
-  listOf,
-  object,
-  oneOf,
-  orNull,
-  schemaRef,
-  text,
-  uuid,
-  type Schema,
-} from './parts.ts';
+import { count, instant, listOf, object, oneOf, orNull, page, text, uuid, type Schema } from './parts.ts';
 
 const task = {
   id: uuid,
@@ -37,7 +26,7 @@ const task = {
 
 export const userTaskSchemas: Readonly<Record<string, Schema>> = {
   UserTask: object(task),
-  UserTaskPage: object({ userTasks: listOf(schemaRef('UserTask')), nextCursor: orNull(text) }),
+  UserTaskPage: page('userTasks', 'UserTask'),
   UserTaskDetail: object({
     ...task,
     description: orNull(text),
