@@ -12,7 +12,10 @@ export type PathParams = Readonly<Record<string, string>>;
 
 export type CamundaCall<Body = unknown, Query = unknown> = Call<PathParams, Query, Body>;
 
-interface RowOptions<Body, Query> extends Pick<Route, 'grant' | 'checksScope' | 'isHot' | 'isAudited'> {
+export interface RowOptions<Body, Query> extends Pick<
+  Route,
+  'grant' | 'checksScope' | 'isHot' | 'isAudited'
+> {
   /** Default: query parameters are passed over. */
   readonly query?: z.ZodType<Query>;
   readonly body?: BodyReader<Body>;
@@ -21,7 +24,7 @@ interface RowOptions<Body, Query> extends Pick<Route, 'grant' | 'checksScope' | 
 export type CamundaRoute = (services: Services) => Route;
 
 /** @param path below the protocol's prefix, without a `/` first */
-type DefineRoute<Result> = <Body, Query>(
+export type DefineRoute<Result> = <Body, Query>(
   method: Method,
   path: string,
   options: RowOptions<Body, Query>,
