@@ -93,7 +93,8 @@ export class Triage {
       settlesOnly: false,
       // A stored message is no delivery of a call: what it answers is withdrawn as for any other.
       settlesDelivery: settles !== null && !isStoredMessage(settles),
-      partId: settles?.kind === 'timer' ? (this.#locked.timers.get(timerText(settles)) ?? null) : null,
+      partId:
+        settles?.kind === 'timer' ? (this.#locked.timers.get(timerText(settles))?.partId ?? null) : null,
       cause: turn.cause ?? null,
       isDry: turn.isDry === true,
       buffer: turn.buffer ?? null,

@@ -1,31 +1,12 @@
 /** The dead letters of a batch: those that its turns replay, and those that it creates for refused starts. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
-  deadLettersExist,
   deleteDeadLetters,
   insertDeadLetters,
-  lockDeadLetters,
   resolveDeadLetterIncidents,
   type DeadLetterKind,
   type DeadLetterWrite,
 } from '../../store/dead-letters.ts';
-import type { Settlement } from '../../turns/turn.ts';
-
-/** The ids that are locked now; those that are locked elsewhere are skipped and put into `lockedElsewhere`. */
-export async function lockLetters(
-  runner: StatementRunner,
-  settlements: readonly Settlement[],
-  lockedElsewhere: Set<string>,
-): Promise<ReadonlySet<string>> {
-  const keys = settlements.flatMap((settles) => (settles.kind === 'deadLetter' ? [settles] : []));
-  if (keys.length === 0) return new Set();
-  const locked = new Set(await lockDeadLetters(runner, keys));
-  const missing = keys.filter(({ id }) => !locked.has(id));
-  if (missing.length > 0) {
-    for (const id of await deadLettersExist(runner, missing)) lockedElsewhere.add(id);
-  }
-  return locked;
-}
 
 /** A kind for each letter. */
 export interface LetterCounts {

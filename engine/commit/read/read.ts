@@ -12,6 +12,7 @@ import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { lockBufferedMessages } from '../../store/buffer/messages.ts';
+import { deadLettersExist, lockDeadLetters, type LetterKey } from '../../store/dead-letters.ts';
 import { findInstancesByAlias, findUniqueConflicts, type AliasKey } from '../../store/instances/aliases.ts';
 import { lockAndCountPlaces } from '../../store/instances/channel-places.ts';
 import { readRecords, recordText, type RecordRequest } from '../../store/instances/data-records.ts';
@@ -26,7 +27,9 @@ import { findMigrationTargets } from '../../store/instances/migrated-instances.t
 import { readAllParts, readParts, type PartKey, type PartRow } from '../../store/instances/parts.ts';
 import { lockOutboxRows, outboxRowsExist } from '../../store/outbox/outbox.ts';
 import type { TaskRecord } from '../../store/tasks/settle.ts';
-import { lockTimers, timersExist, type TimerKey } from '../../store/triggers/timers.ts';
+import { lockSignalDeliveries, signalDeliveriesExist } from '../../store/triggers/signals.ts';
+import { lockStartTimers, startTimersDue } from '../../store/triggers/start-timers.ts';
+import { lockTimers, timersExist, type LockedTimer, type TimerKey } from '../../store/triggers/timers.ts';
 import type { KnownTasks } from '../../tasks/known-tasks.ts';
 import type { PartsRead, StoredPart } from '../../turns/instance-parts.ts';
 import type { Settlement, BufferPlan } from '../../turns/turn.ts';
@@ -38,10 +41,10 @@ import type { ReadRecord } from '../apply/record-view.ts';
 import { TurnTime } from '../apply/turn-time.ts';
 import type { BatchSize } from '../batch-size.ts';
 import { BufferState, type BufferLimits } from './buffer-state.ts';
-import { lockLetters } from './dead-letter-settlements.ts';
 import type { LargeValues } from './large-values.ts';
+import { lockRows } from './lock-rows.ts';
 import { lockTasks, NO_TASKS } from './task-settlements.ts';
-import { lockTriggers, type LockedTriggers } from './trigger-settlements.ts';
+import { signalText, startTimerText, type LockedTriggers } from './trigger-settlements.ts';
 
 /** Bounds the snapshot text that one statement brings. Only messages that reach many instances need a second one. */
 const INSTANCES_PER_LOCK = 1_024;
@@ -50,10 +53,10 @@ const INSTANCES_PER_LOCK = 1_024;
 export type LoadModel = (deploymentId: string, runner: StatementRunner) => Promise<PackageModel | null>;
 
 export interface LockedSettlements extends LockedTriggers, KnownTasks {
-  /** By `timerText`: the part of the snapshot that holds the wait, or null. */
-  readonly timers: ReadonlyMap<string, number | null>;
-  readonly outboxIds: ReadonlySet<string>;
-  readonly deadLetterIds: ReadonlySet<string>;
+  /** By `timerText`. */
+  readonly timers: ReadonlyMap<string, LockedTimer>;
+  readonly outboxIds: ReadonlyMap<string, unknown>;
+  readonly deadLetterIds: ReadonlyMap<string, unknown>;
   /** By id: how many processes have received each buffered message. */
   readonly buffered: ReadonlyMap<string, number>;
   /** Tasks, timers (`timerText`), outbox rows, dead letters and triggers that exist but are locked by another commit. */
@@ -63,6 +66,16 @@ export interface LockedSettlements extends LockedTriggers, KnownTasks {
 export function timerText(key: TimerKey): string {
   return `${key.instanceId}/${String(key.waitId)}`;
 }
+
+const TIMERS = { lock: lockTimers, find: timersExist, textOf: timerText };
+const OUTBOX = { lock: lockOutboxRows, find: outboxRowsExist, textOf: (id: string) => id };
+const SIGNALS = { lock: lockSignalDeliveries, find: signalDeliveriesExist, textOf: signalText };
+const START_TIMERS = { lock: lockStartTimers, find: startTimersDue, textOf: startTimerText };
+const LETTERS = {
+  lock: lockDeadLetters,
+  find: deadLettersExist,
+  textOf: (key: LetterKey | string) => (typeof key === 'string' ? key : key.id),
+};
 
 /**
  * Locks the rows that the turns settle; rows locked elsewhere are skipped and named. The first statement of each kind is
@@ -74,15 +87,21 @@ export async function lockSettlements(
 ): Promise<LockedSettlements> {
   const lockedElsewhere = new Set<string>();
   const others = settlements.filter((settles) => settles.kind !== 'task');
-  const [tasks, timers, outboxIds, triggers, deadLetterIds, buffered] = await Promise.all([
+  const timerKeys = others.filter((settles) => settles.kind === 'timer');
+  const rowIds = unique(others.flatMap((settles) => (settles.kind === 'outbox' ? [settles.id] : [])));
+  const signalIds = others.flatMap((settles) => (settles.kind === 'signal' ? [settles.id] : []));
+  const startKeys = others.filter((settles) => settles.kind === 'startTimer');
+  const letters = others.filter((settles) => settles.kind === 'deadLetter');
+  const [tasks, timers, outboxIds, signals, startTimers, deadLetterIds, buffered] = await Promise.all([
     lockTasks(runner, settlements, lockedElsewhere),
-    lockDueTimers(runner, others, lockedElsewhere),
-    lockOutbox(runner, others, lockedElsewhere),
-    lockTriggers(runner, others, lockedElsewhere),
-    lockLetters(runner, others, lockedElsewhere),
+    lockRows(runner, TIMERS, timerKeys, lockedElsewhere),
+    lockRows(runner, OUTBOX, rowIds, lockedElsewhere),
+    lockRows(runner, SIGNALS, signalIds, lockedElsewhere),
+    lockRows(runner, START_TIMERS, startKeys, lockedElsewhere),
+    lockRows(runner, LETTERS, letters, lockedElsewhere),
     lockBuffered(runner, others),
   ]);
-  return { timers, outboxIds, deadLetterIds, buffered, lockedElsewhere, ...tasks, ...triggers };
+  return { timers, outboxIds, signals, startTimers, deadLetterIds, buffered, lockedElsewhere, ...tasks };
 }
 
 /** Of a batch that settles these tasks and nothing else. */
@@ -95,43 +114,14 @@ export function onlyTasks(tasks: readonly TaskRecord[]): LockedSettlements {
 
 const NOTHING_LOCKED: LockedSettlements = {
   timers: new Map(),
-  outboxIds: new Set(),
-  deadLetterIds: new Set(),
+  outboxIds: new Map(),
+  deadLetterIds: new Map(),
   buffered: new Map(),
   lockedElsewhere: new Set(),
-  signals: new Set(),
+  signals: new Map(),
   startTimers: new Map(),
   ...NO_TASKS,
 };
-
-async function lockDueTimers(
-  runner: StatementRunner,
-  settlements: readonly Settlement[],
-  lockedElsewhere: Set<string>,
-): Promise<LockedSettlements['timers']> {
-  const timers = new Map<string, number | null>();
-  const keys = settlements.flatMap((settles) => (settles.kind === 'timer' ? [settles] : []));
-  if (keys.length === 0) return timers;
-  for (const timer of await lockTimers(runner, keys)) timers.set(timerText(timer), timer.partId);
-  const missing = keys.filter((key) => !timers.has(timerText(key)));
-  if (missing.length === 0) return timers;
-  for (const key of await timersExist(runner, missing)) lockedElsewhere.add(timerText(key));
-  return timers;
-}
-
-async function lockOutbox(
-  runner: StatementRunner,
-  settlements: readonly Settlement[],
-  lockedElsewhere: Set<string>,
-): Promise<ReadonlySet<string>> {
-  const ids = unique(settlements.flatMap((settles) => (settles.kind === 'outbox' ? [settles.id] : [])));
-  if (ids.length === 0) return new Set();
-  const locked = new Set(await lockOutboxRows(runner, ids));
-  const missing = ids.filter((id) => !locked.has(id));
-  if (missing.length === 0) return locked;
-  for (const id of await outboxRowsExist(runner, missing)) lockedElsewhere.add(id);
-  return locked;
-}
 
 /** One that is locked elsewhere counts as gone: in both cases its check is handled again. */
 async function lockBuffered(

@@ -12,16 +12,8 @@ import type { EngineError } from '../../../base/engine-error.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { startScheduleOf } from '../../deployments/start-points.ts';
 import { timesAfter } from '../../deployments/start-timer-times.ts';
-import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { DeadLetterWrite } from '../../store/dead-letters.ts';
-import { lockSignalDeliveries, signalDeliveriesExist } from '../../store/triggers/signals.ts';
-import {
-  lockStartTimers,
-  startTimersDue,
-  type LockedStartTimer,
-  type StartTimerKey,
-  type StartTimerRow,
-} from '../../store/triggers/start-timers.ts';
+import type { LockedStartTimer, StartTimerKey, StartTimerRow } from '../../store/triggers/start-timers.ts';
 import { isForGood, startLetter } from '../../turns/dead-letter.ts';
 import type { Settlement, SignalSettlement, StartTimerSettlement } from '../../turns/turn.ts';
 
@@ -29,7 +21,7 @@ export type TriggerSettlement = SignalSettlement | StartTimerSettlement;
 
 export interface LockedTriggers {
   /** By `triggerText`. */
-  readonly signals: ReadonlySet<string>;
+  readonly signals: ReadonlyMap<string, unknown>;
   readonly startTimers: ReadonlyMap<string, LockedStartTimer>;
 }
 
@@ -42,39 +34,12 @@ export function triggerText(settles: TriggerSettlement): string {
   return settles.kind === 'signal' ? signalText(settles.id) : startTimerText(settles);
 }
 
-function signalText(id: number): string {
+export function signalText(id: number): string {
   return `signal ${String(id)}`;
 }
 
-function startTimerText({ deploymentId, processId, startEventId, trigger }: StartTimerKey): string {
+export function startTimerText({ deploymentId, processId, startEventId, trigger }: StartTimerKey): string {
   return JSON.stringify([deploymentId, processId, startEventId, trigger]);
-}
-
-/** Locks the rows; those that are locked elsewhere are skipped and put into `lockedElsewhere`. */
-export async function lockTriggers(
-  runner: StatementRunner,
-  settlements: readonly Settlement[],
-  lockedElsewhere: Set<string>,
-): Promise<LockedTriggers> {
-  const ids = settlements.flatMap((settles) => (settles.kind === 'signal' ? [settles.id] : []));
-  const keys = settlements.flatMap((settles) => (settles.kind === 'startTimer' ? [settles] : []));
-  const signals = new Set<string>();
-  if (ids.length > 0) {
-    for (const id of await lockSignalDeliveries(runner, ids)) signals.add(signalText(id));
-    const missing = ids.filter((id) => !signals.has(signalText(id)));
-    if (missing.length > 0) {
-      for (const id of await signalDeliveriesExist(runner, missing)) lockedElsewhere.add(signalText(id));
-    }
-  }
-  const startTimers = new Map<string, LockedStartTimer>();
-  if (keys.length > 0) {
-    for (const row of await lockStartTimers(runner, keys)) startTimers.set(startTimerText(row), row);
-    const missing = keys.filter((key) => !startTimers.has(startTimerText(key)));
-    if (missing.length > 0) {
-      for (const key of await startTimersDue(runner, missing)) lockedElsewhere.add(startTimerText(key));
-    }
-  }
-  return { signals, startTimers };
 }
 
 export function holdsTrigger(settles: TriggerSettlement, locked: LockedTriggers): boolean {

@@ -1,0 +1,27 @@
+/** Locks the rows that turns settle, of any one kind. */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+
+export interface Lockable<Key, Row, Present> {
+  /** Skips the rows that are locked elsewhere. */
+  readonly lock: (runner: StatementRunner, keys: readonly Key[]) => Promise<Iterable<Row>>;
+  /** Tells those from the rows that are gone. */
+  readonly find: (runner: StatementRunner, keys: readonly Key[]) => Promise<Iterable<Present>>;
+  /** Names a row among everything that turns settle. */
+  readonly textOf: (row: Key | Row | Present) => string;
+}
+
+const NONE: ReadonlyMap<string, never> = new Map<string, never>();
+
+/** The rows that are locked now, by their texts. Those that another commit has locked are put into `lockedElsewhere`. */
+export async function lockRows<Key, Row, Present>(
+  runner: StatementRunner,
+  { lock, find, textOf }: Lockable<Key, Row, Present>,
+  keys: readonly Key[],
+  lockedElsewhere: Set<string>,
+): Promise<ReadonlyMap<string, Row>> {
+  if (keys.length === 0) return NONE;
+  const locked = new Map(Array.from(await lock(runner, keys), (row) => [textOf(row), row]));
+  const missing = keys.filter((key) => !locked.has(textOf(key)));
+  if (missing.length > 0) for (const row of await find(runner, missing)) lockedElsewhere.add(textOf(row));
+  return locked;
+}
