@@ -110,7 +110,6 @@ export function assemble(deps: EngineDeps): Components {
   const deployer = createDeployer(deps, access, registry, transports, () => startTimerLoop.wake());
   const services: Services = {
     settings,
-    packageAccess: access,
     database,
     identity: new Identity({ settings, database, fetch: proxiedFetch(deps.secrets), log }),
     policies: serviceCommands({ database, registry, log }),

@@ -94,10 +94,7 @@ export function conditionalStartsOf(
 }
 
 /** A start event at which a signal, or a timer, starts a process. */
-export interface StartOfTrigger {
-  readonly tenant: string;
-  readonly module: string;
-  readonly processId: string;
+export interface StartOfTrigger extends Omit<ProcessAddress, 'deploymentId'> {
   readonly startEventId: string;
   readonly trigger: number;
   /** Null: a timer. */

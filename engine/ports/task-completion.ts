@@ -1,5 +1,5 @@
 /** The port through which the pull transport ends the attempts of tasks. */
-import type { OutgoingRow } from './transport.ts';
+import type { OutgoingRow, Sent } from './transport.ts';
 
 export interface TaskResult {
   readonly contentType: string;
@@ -153,20 +153,8 @@ export interface TaskAnswer extends TaskFacts {
 }
 
 /** A task as it was locked for a worker. Times are the database's. */
-export interface HandedTask extends Pick<
-  OutgoingRow,
-  | 'id'
-  | 'deploymentId'
-  | 'tenant'
-  | 'module'
-  | 'channel'
-  | 'instanceId'
-  | 'elementId'
-  | 'idempotencyKey'
-  | 'contentType'
-  | 'retries'
-  | 'policy'
-> {
+export interface HandedTask
+  extends Omit<Sent, 'version' | 'processId'>, Pick<OutgoingRow, 'contentType' | 'retries' | 'policy'> {
   readonly generation: number;
   readonly tokenHash: Uint8Array;
   readonly lockExpiresAt: Date;

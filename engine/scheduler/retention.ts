@@ -37,22 +37,6 @@ export interface RetentionOptions {
   readonly random?: () => number;
 }
 
-/** What one sweep deleted. */
-export interface Swept {
-  readonly instances: number;
-  /** Turns. */
-  readonly historyRows: number;
-  readonly inboxRows: number;
-  readonly receipts: number;
-  readonly deadLetters: number;
-  readonly incidents: number;
-  readonly auditEntries?: number;
-  /** Runs and their steps. */
-  readonly runRows?: number;
-  readonly workers: number;
-  readonly releases: number;
-}
-
 /** An instance brings along what else is its own, a dead letter its body. Guesses: some ten milliseconds a batch. */
 const INSTANCE_BATCH = 200;
 const ROW_BATCH = 1_000;
@@ -94,8 +78,8 @@ export class Retention implements Service {
     await this.#loop.stop();
   }
 
-  /** One sweep, to its end or to `stop`. */
-  async sweep(): Promise<Swept> {
+  /** One sweep, to its end or to `stop`. Returns how many rows of each kind it deleted. */
+  async sweep(): Promise<Readonly<Record<string, number>>> {
     const { inbox, instance, run, history, deadLetter, audit } = this.#options.settings;
     const { database } = this.#options;
     const swept = {
@@ -126,8 +110,7 @@ export class Retention implements Service {
       return this.#random() * Math.min(intervalMs, FIRST_SWEEP_MAX_MS);
     }
     const swept = await this.sweep();
-    if (Object.values(swept).some((count) => count > 0))
-      this.#options.log.info('retention.swept', { ...swept });
+    if (Object.values(swept).some((count) => count > 0)) this.#options.log.info('retention.swept', swept);
     // A tenth of the interval as jitter: replicas that were started together drift apart.
     return intervalMs * (0.9 + this.#random() / 10);
   }
@@ -138,13 +121,9 @@ export class Retention implements Service {
       const count = await purge(this.#options.database, retentionMs, limit);
       total += count;
       if (count < limit) break;
-      await this.#pause();
+      // Rejects only when it is aborted, by `stop`.
+      await delay(PAUSE_MS, undefined, { signal: this.#stopping.signal }).catch(() => {});
     }
     return total;
-  }
-
-  async #pause(): Promise<void> {
-    // Rejects only when it is aborted, by `stop`.
-    await delay(PAUSE_MS, undefined, { signal: this.#stopping.signal }).catch(() => {});
   }
 }

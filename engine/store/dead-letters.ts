@@ -127,27 +127,22 @@ function keyColumns(keys: readonly LetterKey[]): readonly unknown[] {
   return [keys.map((key) => key.id), keys.map((key) => key.attempts)];
 }
 
+const SELECT_DEAD_LETTERS = `
+SELECT d.id
+FROM dead_letter AS d
+JOIN unnest($1::uuid[], $2::integer[]) AS k (id, attempts) ON d.id = k.id AND d.attempts = k.attempts`;
+
 /** Uses the primary key. */
 export const LOCK_DEAD_LETTERS = {
   name: 'lock_dead_letters',
-  text: `
-SELECT d.id
-FROM dead_letter AS d
-JOIN unnest($1::uuid[], $2::integer[]) AS k (id, attempts) ON d.id = k.id AND d.attempts = k.attempts
-FOR UPDATE OF d SKIP LOCKED`,
+  text: `${SELECT_DEAD_LETTERS} FOR UPDATE OF d SKIP LOCKED`,
 };
 
 /** The ids of those that are now locked by this transaction. */
 export const lockDeadLetters = returningIds(LOCK_DEAD_LETTERS, { bind: keyColumns });
 
 /** Uses the primary key. Tells a letter that is locked elsewhere (present) from one that has gone or changed. */
-export const DEAD_LETTERS_EXIST = {
-  name: 'dead_letters_exist',
-  text: `
-SELECT d.id
-FROM dead_letter AS d
-JOIN unnest($1::uuid[], $2::integer[]) AS k (id, attempts) ON d.id = k.id AND d.attempts = k.attempts`,
-};
+export const DEAD_LETTERS_EXIST = { name: 'dead_letters_exist', text: SELECT_DEAD_LETTERS };
 
 export const deadLettersExist = returningIds(DEAD_LETTERS_EXIST, { bind: keyColumns });
 

@@ -9,7 +9,6 @@ import type { Streams } from '../../channels/pull/streams/streams.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
 import type { CredentialLeases } from '../../channels/pull/workers/credential-leases.ts';
 import type { WorkerRegistry } from '../../channels/pull/workers/worker-registry.ts';
-import type { PackageAccess } from '../../config/package-access.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { ServicePolicy } from '../../definitions/model/service-policy.ts';
@@ -123,7 +122,6 @@ export interface ServiceCommands {
 
 export interface Services {
   readonly settings: Settings;
-  readonly packageAccess: PackageAccess;
   readonly database: Database;
   readonly identity: Identity;
   readonly tasks: Pick<TaskService, keyof TaskService>;

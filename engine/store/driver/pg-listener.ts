@@ -7,6 +7,7 @@
  * L2 `listen` resolves after the first attempt, whether it connected or not; attempts go on until `close`.
  * L3 Between two attempts nothing keeps the process alive. After `close` there is neither a connection nor a timer.
  */
+import { EventEmitter } from 'node:events';
 import type pg from 'pg';
 import { equalJitter, growingDelayMs } from '../../../base/backoff.ts';
 import type { Log } from '../../telemetry/observe.ts';
@@ -20,7 +21,7 @@ const MAX_DELAY_MS = 2_000;
 export class PgListener {
   readonly #openClient: () => Promise<pg.Client | null>;
   readonly #log: Log;
-  readonly #listeners = new Map<string, Set<OnNotification>>();
+  readonly #listeners = new EventEmitter<Record<string, [payload: string]>>().setMaxListeners(0);
   /** The channels that `#client` listens on. */
   #listened = new Set<string>();
   #client: pg.Client | null = null;
@@ -36,9 +37,7 @@ export class PgListener {
   }
 
   async listen(channel: string, onNotification: OnNotification): Promise<() => Promise<void>> {
-    const known = this.#listeners.get(channel);
-    if (known === undefined) this.#listeners.set(channel, new Set([onNotification]));
-    else known.add(onNotification);
+    this.#listeners.on(channel, onNotification);
     if (this.#client === null || this.#connecting !== null) await this.#connect();
     if (this.#client !== null) await this.#listenOn(this.#client, channel);
     return () => this.#forget(channel, onNotification);
@@ -53,9 +52,7 @@ export class PgListener {
   }
 
   async #forget(channel: string, onNotification: OnNotification): Promise<void> {
-    const listeners = this.#listeners.get(channel);
-    if (listeners === undefined || !listeners.delete(onNotification) || listeners.size > 0) return;
-    this.#listeners.delete(channel);
+    if (this.#listeners.off(channel, onNotification).listenerCount(channel) > 0) return;
     this.#listened.delete(channel);
     if (this.#client !== null) await this.#send(this.#client, `UNLISTEN ${quoteIdentifier(channel)}`);
   }
@@ -73,14 +70,12 @@ export class PgListener {
   async #attempt(): Promise<void> {
     const client = await this.#openClient().catch(() => this.#retryLater());
     if (client === null) return;
-    client.on('notification', ({ channel, payload }) => {
-      for (const onNotification of this.#listeners.get(channel) ?? []) onNotification(payload ?? '');
-    });
+    client.on('notification', ({ channel, payload }) => this.#listeners.emit(channel, payload ?? ''));
     client.on('error', () => this.#lost(client));
     client.on('end', () => this.#lost(client));
     this.#client = client;
     this.#listened = new Set();
-    for (const channel of this.#listeners.keys()) await this.#listenOn(client, channel);
+    for (const channel of this.#listeners.eventNames()) await this.#listenOn(client, channel);
     if (this.#client !== client) return;
     if (this.#failedCount > 0) this.#log.info('doorbell.reconnected', { attempts: this.#failedCount });
     this.#failedCount = 0;
@@ -110,7 +105,7 @@ export class PgListener {
   }
 
   #retryLater(): null {
-    if (this.#isClosed || this.#listeners.size === 0) return null;
+    if (this.#isClosed || this.#listeners.eventNames().length === 0) return null;
     if (this.#failedCount === 0) this.#log.warn('doorbell.lost');
     this.#failedCount += 1;
     const delayMs = growingDelayMs(this.#failedCount, FIRST_DELAY_MS, MAX_DELAY_MS);

@@ -1,5 +1,6 @@
 /** Where each backfill has got to (`engine/scheduler/backfill-loop.ts`). A migration inserts its row, and its last pass deletes it. */
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningFirst, returningRows } from '../driver/returning.ts';
 
 /** A pass over a table, by its ids. */
 export interface BackfillPass {
@@ -29,9 +30,7 @@ WHERE name = (
 RETURNING name, after_id AS "afterId", since, next_since AS "nextSince", is_last AS "isLast"`,
 };
 
-export async function takeBackfill(connection: Connection, names: string[]): Promise<BackfillPass | null> {
-  return (await connection.run<BackfillPass>(TAKE_BACKFILL, [names]))[0] ?? null;
-}
+export const takeBackfill = returningFirst<BackfillPass, [names: string[]]>(TAKE_BACKFILL);
 
 /**
  * $4: the last id of the batch, or null at the end of the pass. $5: false if a row was missed, which the next pass must then cover.
@@ -84,6 +83,4 @@ FROM backfill
 ORDER BY name`,
 };
 
-export function listBackfills(connection: Connection): Promise<PendingBackfill[]> {
-  return connection.run<PendingBackfill>(LIST_BACKFILLS, []);
-}
+export const listBackfills = returningRows<PendingBackfill>(LIST_BACKFILLS);

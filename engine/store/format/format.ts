@@ -7,6 +7,7 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
+import { returningNothing } from '../driver/returning.ts';
 import { NEWEST_FORMAT } from '../driver/session-settings.ts';
 import { findOldReplicas } from './old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from './replicas.ts';
@@ -101,6 +102,4 @@ export async function mustRaiseFormat(
 }
 
 /** The second half of `requireFormat`. */
-export function raiseFormat(transaction: Connection, format: Format): Promise<unknown> {
-  return transaction.run(RAISE_FORMAT, [format]);
-}
+export const raiseFormat = returningNothing<[format: Format]>(RAISE_FORMAT);

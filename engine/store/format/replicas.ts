@@ -1,5 +1,6 @@
 /** The replicas that use the database, by their heartbeats. */
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningNothing, returningRows } from '../driver/returning.ts';
 
 export const HEARTBEAT_MS = 5_000;
 /** A replica that has missed this many is taken for dead. If it is only frozen, the database refuses its writes. */
@@ -46,9 +47,7 @@ DELETE FROM replica
 WHERE id = $1::uuid`,
 };
 
-export async function forgetReplica(connection: Connection, id: string): Promise<void> {
-  await connection.run(FORGET_REPLICA, [id]);
-}
+export const forgetReplica = returningNothing<[id: string]>(FORGET_REPLICA);
 
 /** A scan: there is a row for each replica. */
 export const LIST_REPLICAS: Statement = {
@@ -60,9 +59,7 @@ WHERE ${IS_ALIVE}
 ORDER BY host, pid`,
 };
 
-export function listReplicas(connection: Connection): Promise<Replica[]> {
-  return connection.run<Replica>(LIST_REPLICAS, []);
-}
+export const listReplicas = returningRows<Replica>(LIST_REPLICAS);
 
 /** As in `0.3.0 on web-1 (pid 7)`. */
 export function describeReplica({ release, host, pid, sessionPid }: Replica): string {

@@ -16,13 +16,7 @@ export interface AliasRow extends AliasKey {
 /** A turn locks every instance that holds its value, so their number is bounded. */
 export const MAX_ALIAS_HOLDERS = 2_000;
 
-/**
- * Uses `alias_pkey`; an order inside the lateral part would offer all of `alias_instance` as well. It reads one
- * instance more than the limit, so that the caller can tell "too many" without reading them all.
- */
-export const FIND_INSTANCES_BY_ALIAS = {
-  name: 'find_instances_by_alias',
-  text: `
+const selectHolders = (ending: string): string => `
 SELECT k.tenant, k.module, k.name, k.value, a.instance_id AS "instanceId"
 FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS k (tenant, module, name, value)
 CROSS JOIN LATERAL (
@@ -30,9 +24,16 @@ CROSS JOIN LATERAL (
   FROM alias
   WHERE alias.tenant = k.tenant AND alias.module = k.module
     AND alias.name = k.name AND alias.value = k.value
-  LIMIT ${MAX_ALIAS_HOLDERS + 1}
-) AS a
-ORDER BY a.instance_id`,
+  ${ending}
+) AS a`;
+
+/**
+ * Uses `alias_pkey`; an order inside the lateral part would offer all of `alias_instance` as well. It reads one
+ * instance more than the limit, so that the caller can tell "too many" without reading them all.
+ */
+export const FIND_INSTANCES_BY_ALIAS = {
+  name: 'find_instances_by_alias',
+  text: `${selectHolders(`LIMIT ${MAX_ALIAS_HOLDERS + 1}`)} ORDER BY a.instance_id`,
 };
 
 export const findInstancesByAlias = returningRows<AliasRow, [keys: readonly AliasKey[]]>(
@@ -43,17 +44,7 @@ export const findInstancesByAlias = returningRows<AliasRow, [keys: readonly Alia
 /** Uses `alias_unique`. */
 export const FIND_UNIQUE_CONFLICTS = {
   name: 'find_unique_conflicts',
-  text: `
-SELECT k.tenant, k.module, k.name, k.value, a.instance_id AS "instanceId"
-FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS k (tenant, module, name, value)
-CROSS JOIN LATERAL (
-  SELECT alias.instance_id
-  FROM alias
-  WHERE alias.tenant = k.tenant AND alias.module = k.module
-    AND alias.name = k.name AND alias.value = k.value
-    AND alias.is_unique
-  OFFSET 0
-) AS a`,
+  text: selectHolders('AND alias.is_unique OFFSET 0'),
 };
 
 /** Who holds which of these unique values already. */

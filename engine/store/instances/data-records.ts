@@ -10,6 +10,7 @@
  * What a record holds is text here: a value with its types, by `definitions/values/value-codec.ts`.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Statement } from '../driver/database.ts';
 import { firstChunkOf } from './values.ts';
 
 /** Names a record: of which store of which tenant. */
@@ -41,10 +42,7 @@ export interface RecordWrite extends RecordName {
   readonly exists: boolean;
 }
 
-interface RecordColumns {
-  readonly tenant: string;
-  readonly store: string;
-  readonly key: string;
+interface RecordColumns extends RecordName {
   /** Null: the rows before it were long. */
   readonly value: string | null;
 }
@@ -61,32 +59,18 @@ function keyColumns(names: readonly RecordName[]): [string[], string[], string[]
 }
 
 /** Uses `data_record_pkey`. */
-export const READ_RECORDS = {
-  name: 'read_records',
-  text: `
+const selectRecords = (ending: string): string => `
 SELECT k.tenant, k.store, k.key, ${firstChunkOf('r.value')} AS value
 FROM unnest($1::text[], $2::text[], $3::text[]) AS k (tenant, store, key)
 CROSS JOIN LATERAL (
   SELECT data_record.value
   FROM data_record
   WHERE data_record.tenant = k.tenant AND data_record.store = k.store AND data_record.key = k.key
-  OFFSET 0
-) AS r`,
-};
+  ${ending}
+) AS r`;
 
-/** Uses `data_record_pkey`. */
-export const LOCK_RECORDS = {
-  name: 'lock_records',
-  text: `
-SELECT k.tenant, k.store, k.key, ${firstChunkOf('r.value')} AS value
-FROM unnest($1::text[], $2::text[], $3::text[]) AS k (tenant, store, key)
-CROSS JOIN LATERAL (
-  SELECT data_record.value
-  FROM data_record
-  WHERE data_record.tenant = k.tenant AND data_record.store = k.store AND data_record.key = k.key
-  FOR UPDATE SKIP LOCKED
-) AS r`,
-};
+export const READ_RECORDS = { name: 'read_records', text: selectRecords('OFFSET 0') };
+export const LOCK_RECORDS = { name: 'lock_records', text: selectRecords('FOR UPDATE SKIP LOCKED') };
 
 /** The state of each record asked for, in their order, without those that must be asked for again. Names must differ. */
 export async function readRecords(
@@ -116,7 +100,7 @@ export async function readRecords(
 
 async function find(
   runner: StatementRunner,
-  statement: { readonly name: string; readonly text: string },
+  statement: Statement,
   names: readonly RecordName[],
 ): Promise<Found> {
   if (names.length === 0) return new Map();
@@ -194,7 +178,7 @@ export async function writeRecords(
 /** Whether every one of the writes changed a row. */
 async function change(
   runner: StatementRunner,
-  statement: { readonly name: string; readonly text: string },
+  statement: Statement,
   writes: readonly RecordWrite[],
 ): Promise<boolean> {
   if (writes.length === 0) return true;

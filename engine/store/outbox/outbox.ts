@@ -54,30 +54,25 @@ export async function insertOutboxRows(runner: StatementRunner, rows: readonly O
   ]);
 }
 
+const SELECT_OUTBOX_ROWS = `
+SELECT id
+FROM outbox
+WHERE id = ANY($1::uuid[]) AND state <> 'poisoned'`;
+
 /**
  * Uses `outbox_pkey`. Skips rows that another turn or another replica holds, and poisoned ones.
  * For the turn that settles a row in its own commit.
  */
 export const LOCK_OUTBOX_ROWS = {
   name: 'lock_outbox_rows',
-  text: `
-SELECT id
-FROM outbox
-WHERE id = ANY($1::uuid[]) AND state <> 'poisoned'
-FOR UPDATE SKIP LOCKED`,
+  text: `${SELECT_OUTBOX_ROWS} FOR UPDATE SKIP LOCKED`,
 };
 
 /** The ids that are now locked by this transaction. */
 export const lockOutboxRows = returningIdSet(LOCK_OUTBOX_ROWS);
 
 /** Uses `outbox_pkey`. Tells a row that is locked elsewhere (present) from one that was settled. */
-export const OUTBOX_ROWS_EXIST = {
-  name: 'outbox_rows_exist',
-  text: `
-SELECT id
-FROM outbox
-WHERE id = ANY($1::uuid[]) AND state <> 'poisoned'`,
-};
+export const OUTBOX_ROWS_EXIST = { name: 'outbox_rows_exist', text: SELECT_OUTBOX_ROWS };
 
 export const outboxRowsExist = returningIdSet(OUTBOX_ROWS_EXIST);
 

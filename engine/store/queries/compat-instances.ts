@@ -15,28 +15,18 @@ import { rowsInScope, type Scoped } from './scope.ts';
 /** The alias under which an instance has its business key. */
 export const BUSINESS_KEY_ALIAS = 'businessKey';
 
-/** Null: not filtered by. An empty list is matched by nothing. */
+/** Absent or null: not filtered by. An empty list is matched by nothing. */
 export interface LiveInstanceFilter extends Scoped {
-  readonly ids: readonly string[] | null;
-  readonly tenants: readonly string[] | null;
-  readonly processIds: readonly string[] | null;
-  readonly notProcessIds: readonly string[] | null;
+  readonly ids?: readonly string[] | null;
+  readonly tenants?: readonly string[] | null;
+  readonly processIds?: readonly string[] | null;
+  readonly notProcessIds?: readonly string[] | null;
   /** Of these deployments. */
-  readonly deploymentIds: readonly string[] | null;
-  readonly businessKey: string | null;
+  readonly deploymentIds?: readonly string[] | null;
+  readonly businessKey?: string | null;
   /** With an open incident, or without any. */
-  readonly hasIncident: boolean | null;
+  readonly hasIncident?: boolean | null;
 }
-
-export const anyLiveInstance: Omit<LiveInstanceFilter, 'scope'> = {
-  ids: null,
-  tenants: null,
-  processIds: null,
-  notProcessIds: null,
-  deploymentIds: null,
-  businessKey: null,
-  hasIncident: null,
-};
 
 export const LIVE_INSTANCE_ORDERS = {
   instanceId: 'instance.id',
@@ -84,7 +74,7 @@ export async function countLiveInstances(database: Database, filter: LiveInstanc
 function live(database: Database, filter: LiveInstanceFilter): Knex.QueryBuilder {
   const builder = rowsInScope(database, 'instance', filter.scope).whereNull('instance.ended_at');
   // One parameter for any number of values: the statement is the same.
-  const any = (sql: string, values: readonly string[] | null): void => {
+  const any = (sql: string, values: readonly string[] | null = null): void => {
     if (values !== null) builder.whereRaw(sql, [[...values]]);
   };
   any('instance.id = ANY (?::uuid[])', filter.ids);
@@ -92,7 +82,7 @@ function live(database: Database, filter: LiveInstanceFilter): Knex.QueryBuilder
   any('instance.process_id = ANY (?::text[])', filter.processIds);
   any('instance.process_id <> ALL (?::text[])', filter.notProcessIds);
   any('instance.deployment_id = ANY (?::text[])', filter.deploymentIds);
-  const { businessKey, hasIncident } = filter;
+  const { businessKey = null, hasIncident = null } = filter;
   if (businessKey !== null) {
     // As an array and from the inside out: joined, a planner that expects few keys reads all instances or all aliases.
     const sql = `instance.id = ANY (ARRAY(

@@ -13,43 +13,25 @@ import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { runComposed } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
-/** Null: not filtered by. Of several fields a task must match each. An empty list is matched by nothing. */
+/** Absent or null: not filtered by. Of several fields a task must match each. An empty list is matched by nothing. */
 export interface CompatTaskFilter extends Scoped {
-  readonly ids: readonly string[] | null;
-  readonly channel: string | null;
+  readonly ids?: readonly string[] | null;
+  readonly channel?: string | null;
   /** The owner of the last lock, also when that has expired. */
-  readonly lockOwner: string | null;
-  readonly isLocked: boolean | null;
-  readonly hasRetries: boolean | null;
-  readonly lockExpiresAfter: Date | null;
-  readonly lockExpiresBefore: Date | null;
-  readonly elementIds: readonly string[] | null;
-  readonly instanceIds: readonly string[] | null;
-  readonly processIds: readonly string[] | null;
-  readonly deploymentId: string | null;
-  readonly tenants: readonly string[] | null;
-  readonly isHeld: boolean | null;
-  readonly minPriority: number | null;
-  readonly maxPriority: number | null;
+  readonly lockOwner?: string | null;
+  readonly isLocked?: boolean | null;
+  readonly hasRetries?: boolean | null;
+  readonly lockExpiresAfter?: Date | null;
+  readonly lockExpiresBefore?: Date | null;
+  readonly elementIds?: readonly string[] | null;
+  readonly instanceIds?: readonly string[] | null;
+  readonly processIds?: readonly string[] | null;
+  readonly deploymentId?: string | null;
+  readonly tenants?: readonly string[] | null;
+  readonly isHeld?: boolean | null;
+  readonly minPriority?: number | null;
+  readonly maxPriority?: number | null;
 }
-
-export const anyTask: Omit<CompatTaskFilter, 'scope'> = {
-  ids: null,
-  channel: null,
-  lockOwner: null,
-  isLocked: null,
-  hasRetries: null,
-  lockExpiresAfter: null,
-  lockExpiresBefore: null,
-  elementIds: null,
-  instanceIds: null,
-  processIds: null,
-  deploymentId: null,
-  tenants: null,
-  isHeld: null,
-  minPriority: null,
-  maxPriority: null,
-};
 
 const LOCK_EXPIRY = 'CASE WHEN lock_owner IS NOT NULL THEN visible_at END';
 
@@ -131,14 +113,14 @@ export async function listCompatTopics(
 function tasks(database: Database, filter: CompatTaskFilter): Knex.QueryBuilder {
   const builder = rowsInScope(database, 'external_task', filter.scope);
   // One parameter for any number of values: the statement is the same.
-  const any = (sql: string, values: readonly string[] | null): void => {
+  const any = (sql: string, values: readonly string[] | null = null): void => {
     if (values !== null) builder.whereRaw(sql, [[...values]]);
   };
-  const one = (sql: string, value: string | number | Date | null): void => {
+  const one = (sql: string, value: string | number | Date | null = null): void => {
     if (value !== null) builder.whereRaw(sql, [value]);
   };
-  const either = (value: boolean | null, whenTrue: string, whenFalse: string): void => {
-    if (value !== null) builder.whereRaw(value ? whenTrue : whenFalse);
+  const either = (value: boolean | null | undefined, whenTrue: string, whenFalse: string): void => {
+    if (typeof value === 'boolean') builder.whereRaw(value ? whenTrue : whenFalse);
   };
   any('id = ANY (?::uuid[])', filter.ids);
   any('instance_id = ANY (?::uuid[])', filter.instanceIds);

@@ -1,5 +1,6 @@
 /** What operators see and change of the records of data stores. */
 import type { Database } from '../driver/database.ts';
+import { onlyRow } from '../driver/returning.ts';
 import { headOf, withOpenSize, type WithHead } from '../encryption/open-rows.ts';
 import type { RecordName } from '../instances/data-records.ts';
 import { decodeCursor, readPage, type Page, type PageRequest } from './list.ts';
@@ -43,11 +44,7 @@ export async function listDataRecords(
   return { rows: rows.map((row) => withOpenSize(database.cipher, 'sizeBytes', row)), nextCursor };
 }
 
-interface RecordColumns {
-  readonly value: string;
-  readonly createdAt: Date;
-  readonly updatedAt: Date;
-}
+type RecordColumns = Omit<DataRecord, keyof RecordName>;
 
 /** Uses `data_record_pkey`. */
 export const READ_DATA_RECORD = {
@@ -83,13 +80,8 @@ export async function putDataRecord(
   value: string,
 ): Promise<DataRecord> {
   const { tenant, store, key } = name;
-  const [row] = await database.run<Omit<RecordColumns, 'value'>>(PUT_DATA_RECORD, [
-    tenant,
-    store,
-    key,
-    database.cipher.seal(value, tenant),
-  ]);
-  if (row === undefined) throw new Error('an upsert gave no row');
+  const values = [tenant, store, key, database.cipher.seal(value, tenant)];
+  const row = onlyRow(await database.run<Omit<RecordColumns, 'value'>>(PUT_DATA_RECORD, values));
   return { tenant, store, key, value, ...row };
 }
 

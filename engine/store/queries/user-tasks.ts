@@ -8,7 +8,9 @@ import type { Knex } from 'knex';
 import type { Scope } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../driver/database.ts';
+import { returningFirst } from '../driver/returning.ts';
 import { SET_SETTINGS } from '../driver/session-settings.ts';
+import { opening } from '../encryption/open-rows.ts';
 import type { UserTaskWrite } from '../instances/user-tasks.ts';
 import { decodeCursor, readPage, runComposed, UUID_PART, type Page, type PageRequest } from './list.ts';
 import { inScopeSql } from './scope.ts';
@@ -117,6 +119,8 @@ const COLUMNS = `id, title AS name, element_id AS "elementId", process_id AS "pr
   candidate_users AS "candidateUsers", candidate_groups AS "candidateGroups", due_at AS "dueAt",
   follow_up_at AS "followUpAt", priority, form_key AS "formKey", created_at AS "createdAt"`;
 
+const open = opening<UserTaskRow>((row) => row.instanceId, ['name']);
+
 /** LIST_USER_TASKS. */
 export async function listUserTasks(
   database: Database,
@@ -139,10 +143,7 @@ export async function listUserTasks(
     );
   }
   const keyOf = (row: UserTaskRow): string[] => (order === null ? [row.id] : [order.keyOf(row), row.id]);
-  const { rows, nextCursor } = await planned(database, (runner) =>
-    readPage(runner, { list, builder, page }, keyOf),
-  );
-  return { rows: rows.map((row) => opened(database, row)), nextCursor };
+  return planned(database, (runner) => readPage(runner, { list, builder, page, open }, keyOf));
 }
 
 /** COUNT_USER_TASKS. @param limit it stops counting there; null: never */
@@ -169,14 +170,7 @@ FROM user_task
 WHERE id = $1::uuid`,
 };
 
-export async function readUserTask(database: Database, id: string): Promise<UserTaskRow | null> {
-  const [row] = await database.run<UserTaskRow>(READ_USER_TASK, [id]);
-  return row === undefined ? null : opened(database, row);
-}
-
-function opened({ cipher }: Database, row: UserTaskRow): UserTaskRow {
-  return { ...row, name: cipher.open(row.name, row.instanceId) };
-}
+export const readUserTask = returningFirst<UserTaskRow, [id: string]>(READ_USER_TASK, { open });
 
 function matching({ knex }: Database, access: UserTaskAccess, filter: UserTaskFilter): Knex.QueryBuilder {
   const builder = knex('user_task');

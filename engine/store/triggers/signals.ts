@@ -114,30 +114,25 @@ export async function throwSignals(
   return reach ?? { instances: 0, starts: 0 };
 }
 
+const SELECT_SIGNAL_DELIVERIES = `
+SELECT id
+FROM signal_delivery
+WHERE id = ANY($1::bigint[]) AND NOT held`;
+
 /**
  * Uses `signal_delivery_due` or the primary key: a held delivery is not to be had. Its payload was read before: it
  * never changes.
  */
 export const LOCK_SIGNAL_DELIVERIES = {
   name: 'lock_signal_deliveries',
-  text: `
-SELECT id
-FROM signal_delivery
-WHERE id = ANY($1::bigint[]) AND NOT held
-FOR UPDATE SKIP LOCKED`,
+  text: `${SELECT_SIGNAL_DELIVERIES} FOR UPDATE SKIP LOCKED`,
 };
 
 /** The ids that are now locked by this transaction. */
 export const lockSignalDeliveries = returningIds<[ids: readonly number[]], number>(LOCK_SIGNAL_DELIVERIES);
 
 /** As above. Tells one that is locked elsewhere (present) from one that is settled or held. */
-export const SIGNAL_DELIVERIES_EXIST = {
-  name: 'signal_deliveries_exist',
-  text: `
-SELECT id
-FROM signal_delivery
-WHERE id = ANY($1::bigint[]) AND NOT held`,
-};
+export const SIGNAL_DELIVERIES_EXIST = { name: 'signal_deliveries_exist', text: SELECT_SIGNAL_DELIVERIES };
 
 export const signalDeliveriesExist = returningIds<[ids: readonly number[]], number>(SIGNAL_DELIVERIES_EXIST);
 

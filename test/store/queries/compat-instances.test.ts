@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Database, Statement } from '../../../engine/store/driver/database.ts';
 import {
-  anyLiveInstance,
   countLiveInstances,
   LIST_INVOLVED_INSTANCES,
   listInvolvedInstances,
@@ -67,7 +66,7 @@ for (const target of testDatabases()) {
 
     for (const [filter, indexes] of filters) {
       test(`a list by ${Object.keys(filter).join(' and ')} uses ${indexes.join(' and ')}`, async () => {
-        const plan = await planOfList(database, { scope: null, ...anyLiveInstance, ...filter });
+        const plan = await planOfList(database, { scope: null, ...filter });
         for (const index of indexes) assert.ok(plan.includes(index), plan);
       });
     }
@@ -75,7 +74,7 @@ for (const target of testDatabases()) {
     test('what has ended is in no list, and is counted in none', async () => {
       const list = await listLiveInstances(
         database,
-        { scope: null, ...anyLiveInstance, ids: [id(1), id(2), id(3), id(4)] },
+        { scope: null, ids: [id(1), id(2), id(3), id(4)] },
         { orders: [{ by: 'instanceId', direction: 'desc' }], offset: 0, limit: 10 },
       );
       assert.deepEqual(
@@ -84,21 +83,17 @@ for (const target of testDatabases()) {
       );
       const found = await countLiveInstances(database, {
         scope: null,
-        ...anyLiveInstance,
         businessKey: 'k2',
       });
       assert.equal(found, 1);
-      assert.equal(
-        await countLiveInstances(database, { scope: null, ...anyLiveInstance, businessKey: 'k1' }),
-        0,
-      );
-      assert.equal(await countLiveInstances(database, { scope: null, ...anyLiveInstance, ids: [] }), 0);
+      assert.equal(await countLiveInstances(database, { scope: null, businessKey: 'k1' }), 0);
+      assert.equal(await countLiveInstances(database, { scope: null, ids: [] }), 0);
     });
 
     test('instances that are involved are those of the deployment and those that have called it', async () => {
       const own = await listLiveInstances(
         database,
-        { scope: null, ...anyLiveInstance, deploymentIds: ['dep-1'] },
+        { scope: null, deploymentIds: ['dep-1'] },
         { orders: [], offset: 0, limit: 100_000 },
       );
       const { length } = await listInvolvedInstances(database, ['dep-1'], 100_000);

@@ -4,7 +4,6 @@ import { isUuid } from '../../../../base/new-id.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import {
-  anyLiveInstance,
   businessKeysOf,
   countLiveInstances,
   listLiveInstances,
@@ -119,7 +118,6 @@ function readSearch(fields: CamundaFields, scope: Scope): Search {
   const isImpossible = fields.flag('suspended') === true || (definition !== null && wanted === null);
   const filter: LiveInstanceFilter = {
     scope,
-    ...anyLiveInstance,
     ids: ids === null ? null : ids.filter((id) => isUuid(id)).map((id) => id.toLowerCase()),
     tenants: tenantsOf(fields),
     processIds,

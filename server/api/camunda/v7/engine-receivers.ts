@@ -1,5 +1,5 @@
-import { isUuid } from '../../../../base/new-id.ts';
 /** Finds the possible receivers of a message: the waits of live instances, and message start events. */
+import { isUuid } from '../../../../base/new-id.ts';
 import type { TraceContext } from '../../../../base/trace-context.ts';
 import { messageTriggersOf, startPointsOf } from '../../../../definitions/model/model.ts';
 import { channelsOfMessage, type PackageModel } from '../../../../definitions/model/package-model.ts';
@@ -8,7 +8,6 @@ import type { Context } from '../../../../definitions/values/value.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { listLiveDeployments, type LiveDeploymentRow } from '../../../../engine/store/deployments.ts';
 import {
-  anyLiveInstance,
   listInvolvedInstances,
   listLiveInstances,
 } from '../../../../engine/store/queries/compat-instances.ts';
@@ -133,7 +132,6 @@ async function candidatesOf(
             {
               // The waits are matched with the deployments, which are in scope.
               scope: null,
-              ...anyLiveInstance,
               ids: processInstanceId === null ? null : [processInstanceId],
               tenants: deployments.map(({ tenant }) => tenant),
               businessKey,

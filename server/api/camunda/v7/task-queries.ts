@@ -4,7 +4,6 @@ import { isUuid } from '../../../../base/new-id.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { businessKeysOf } from '../../../../engine/store/queries/compat-instances.ts';
 import {
-  anyTask,
   COMPAT_TASK_ORDERS,
   countCompatTasks,
   listCompatTasks,
@@ -78,11 +77,7 @@ async function getTask(services: Services, { params, scope }: CamundaCall): Prom
 
 /** @throws EngineError SUTRA.EXTERNAL_TASK.NOT_FOUND */
 export async function readTask({ database }: Services, id: string, scope: Scope): Promise<CompatTask> {
-  const [task] = await listCompatTasks(
-    database,
-    { scope, ...anyTask, ids: [id] },
-    { orders: [], offset: 0, limit: 1 },
-  );
+  const [task] = await listCompatTasks(database, { scope, ids: [id] }, { orders: [], offset: 0, limit: 1 });
   if (task !== undefined) return task;
   throw taskUnknown(id);
 }
@@ -111,7 +106,6 @@ async function listTopicNames({ database }: Services, { query: fields, scope }: 
   if (isLocked && isUnlocked) return jsonAnswer(200, []);
   const topics = await listCompatTopics(database, {
     scope,
-    ...anyTask,
     isLocked: isLocked ? true : isUnlocked ? false : null,
     hasRetries: fields.flag('withRetriesLeft') === true ? true : null,
   });
@@ -181,7 +175,7 @@ function readFilter(fields: CamundaFields, scope: Scope): CompatTaskFilter | nul
     isContradiction(fields, 'withRetriesLeft', 'noRetriesLeft') ||
     isContradiction(fields, 'suspended', 'active') ||
     [filter.ids, filter.instanceIds, filter.elementIds, filter.processIds].some((list) => list?.length === 0);
-  return isImpossible ? null : { ...filter, tenants: withoutDefault(filter.tenants) };
+  return isImpossible ? null : { ...filter, tenants: withoutDefault(filter.tenants ?? null) };
 }
 
 /** Undefined: the id is of no definition. */

@@ -176,6 +176,12 @@ const waitFields: Readonly<Record<string, Schema>> = {
   partId,
 };
 
+const dryRunFields = {
+  status: { ...oneOf(INSTANCE_STATUSES), description: 'Of a dry run: what it would be.' },
+  isDryRun: flag,
+  'preview?': schemaRef('TurnPreview'),
+};
+
 const instances: Readonly<Record<string, Schema>> = {
   Instance: object(instanceFields),
   InstancePage: page('instances', 'Instance'),
@@ -285,19 +291,8 @@ const instances: Readonly<Record<string, Schema>> = {
     'isDryRun?': flag,
     'preview?': schemaRef('TurnPreview'),
   }),
-  MoveAnswer: object({
-    instanceId: uuid,
-    status: { ...oneOf(INSTANCE_STATUSES), description: 'Of a dry run: what it would be.' },
-    isDryRun: flag,
-    'preview?': schemaRef('TurnPreview'),
-  }),
-  MigrateAnswer: object({
-    instanceId: uuid,
-    deploymentId: text,
-    status: { ...oneOf(INSTANCE_STATUSES), description: 'Of a dry run: what it would be.' },
-    isDryRun: flag,
-    'preview?': schemaRef('TurnPreview'),
-  }),
+  MoveAnswer: object({ instanceId: uuid, ...dryRunFields }),
+  MigrateAnswer: object({ instanceId: uuid, deploymentId: text, ...dryRunFields }),
   TurnPreview: object(
     {
       failure: orNull(object({ code: text, message: text, elementId: text })),

@@ -1,11 +1,10 @@
 /** A worker reports how its work ended: completed, failed, or in a BPMN error; for one task or for many. */
 import { z } from 'zod';
-import { invalidField } from '../../../../channels/pull/task-limits.ts';
+import { invalidField, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import type { Failure, FailureOutcome } from '../../../../channels/pull/task-service.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import {
   FAILURE_KINDS,
-  type FailureKind,
   type TaskAnswer,
   type TaskCompletion,
   type TaskReceipt,
@@ -116,18 +115,20 @@ function receiptView({ isUnavailable, outputHash, ...receipt }: TaskReceipt): un
   return isUnavailable === true ? { ...receipt, unavailable: true } : { ...receipt, outputHash };
 }
 
-interface FailureFields {
-  readonly lockToken: string | null;
-  readonly errorMessage: string;
-  readonly errorDetails: string | null;
-  readonly retries: number | null;
-  readonly retryTimeout: number | null;
-  readonly retryable: boolean | null;
-  readonly retryAfter: number | null;
-  readonly completionId: string | null;
-  readonly code: string | null;
-  readonly outcome: FailureKind | null;
-}
+const failureFields = (limits: TaskLimits) => ({
+  lockToken,
+  errorMessage: z.string(),
+  errorDetails: orNull(z.string()),
+  retries: orNull(count(limits.retries)),
+  retryTimeout: orNull(duration(limits.retryTimeout)),
+  retryable: orNull(z.boolean()).describe('False makes the task terminal at once.'),
+  retryAfter: orNull(duration(limits.retryAfter)),
+  completionId: orNull(name),
+  code: orNull(name),
+  outcome: orNull(z.enum(FAILURE_KINDS)).describe('What the attempt did at its target. Default: unknown.'),
+});
+
+type FailureFields = z.output<z.ZodObject<ReturnType<typeof failureFields>>>;
 
 function failureOf(id: string, worker: string, given: FailureFields): Failure {
   const scheduling = (['retryAfter', 'retryTimeout', 'retries'] as const).find(
@@ -153,18 +154,7 @@ function failureOf(id: string, worker: string, given: FailureFields): Failure {
 
 function failureRoutes(deps: Deps): readonly RestRoute[] {
   const { tasks, log } = deps;
-  const fields = {
-    lockToken,
-    errorMessage: z.string(),
-    errorDetails: orNull(z.string()),
-    retries: orNull(count(tasks.limits.retries)),
-    retryTimeout: orNull(duration(tasks.limits.retryTimeout)),
-    retryable: orNull(z.boolean()).describe('False makes the task terminal at once.'),
-    retryAfter: orNull(duration(tasks.limits.retryAfter)),
-    completionId: orNull(name),
-    code: orNull(name),
-    outcome: orNull(z.enum(FAILURE_KINDS)).describe('What the attempt did at its target. Default: unknown.'),
-  };
+  const fields = failureFields(tasks.limits);
   const entry = object({ id: listedTaskId, ...fields });
   return [
     defineRoute({
