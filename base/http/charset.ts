@@ -1,5 +1,5 @@
 /** The `charset` parameter of a content type: a body is read in it or refused, and one that we write is what it says. */
-import { isAscii } from 'node:buffer';
+import { isUtf8 } from 'node:buffer';
 
 const CHARSET = /(;\s*charset\s*=\s*)"?([^";\s]*)"?/i;
 /** ASCII is a part of UTF-8, and senders that name it often mean that. */
@@ -22,7 +22,8 @@ export type Transcoded =
 export function toUtf8(bytes: Uint8Array, contentType: string | null | undefined): Transcoded {
   const charset = charsetOf(contentType);
   const hasUtf8Mark = bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf;
-  if (charset === null || hasUtf8Mark) return { ok: true, bytes };
+  if (charset === null || hasUtf8Mark || isMislabelledJson(bytes, contentType ?? '', charset))
+    return { ok: true, bytes };
   const shown = JSON.stringify(charset.slice(0, 40));
   // Without a byte order mark, a first byte of zero shows the order: text begins with an ASCII character.
   const isBigEndian = charset === 'utf-16' && (bytes[0] === 0xfe || bytes[0] === 0);
@@ -30,8 +31,8 @@ export function toUtf8(bytes: Uint8Array, contentType: string | null | undefined
   try {
     decoder = new TextDecoder(isBigEndian ? 'utf-16be' : charset, { fatal: true });
   } catch {
-    // Only the seven-bit encodings of other alphabets give ASCII bytes another meaning.
-    if (isAscii(bytes) && !/utf-?7|2022|^hz|646/.test(charset)) return { ok: true, bytes };
+    // Such as `binary` or `utf8mb4`. Of other encodings, only the seven-bit ones are commonly valid UTF-8 too.
+    if (isUtf8(bytes) && !/utf-?7|2022|^hz|646/.test(charset)) return { ok: true, bytes };
     return { ok: false, isUnknown: true, reason: `has the unknown charset ${shown}; send UTF-8` };
   }
   try {
@@ -40,6 +41,12 @@ export function toUtf8(bytes: Uint8Array, contentType: string | null | undefined
   } catch {
     return { ok: false, isUnknown: false, reason: `is not in the charset ${shown} that it declares` };
   }
+}
+
+/** JSON is UTF-8 (RFC 8259, section 8.1), and some clients add their platform's default charset to every content type. */
+function isMislabelledJson(bytes: Uint8Array, contentType: string, charset: string): boolean {
+  const isDefault = LATIN1.has(charset) || charset.startsWith('utf-16');
+  return isDefault && /^[^;]*[/+]json\s*;/i.test(contentType) && isUtf8(bytes) && !bytes.includes(0);
 }
 
 /** In Latin-1 if the content type asks for that and it holds the text. Otherwise in UTF-8, and the content type says so. */

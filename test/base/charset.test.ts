@@ -17,10 +17,24 @@ describe('a body with a declared charset', () => {
     ['utf-16', '004b00e4', 'Kä'],
     ['utf-16le', '4b00e400', 'Kä'],
     ['cp437', '4b', 'K'],
+    ['binary', '4bc3a4', 'Kä'],
+    ['utf8mb4', '4bc3a4', 'Kä'],
   ] as const) {
     it(`${charset} ${hex} is read`, () => {
       const read = toUtf8(Buffer.from(hex, 'hex'), `text/csv; header=present; charset=${charset}`);
       assert.equal(read.ok && Buffer.from(read.bytes).toString(), text);
+    });
+  }
+
+  for (const [charset, encoding] of [
+    ['ISO-8859-1', 'utf8'],
+    ['ISO-8859-1', 'latin1'],
+    ['utf-16', 'utf8'],
+    ['utf-16', 'utf16le'],
+  ] as const) {
+    it(`JSON in ${encoding} that declares ${charset} is read`, () => {
+      const read = toUtf8(Buffer.from('"Käse!"', encoding), `application/json; charset=${charset}`);
+      assert.equal(read.ok && Buffer.from(read.bytes).toString(), '"Käse!"');
     });
   }
 
