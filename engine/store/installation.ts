@@ -67,10 +67,10 @@ export async function readInstallation(connection: Connection): Promise<Installa
 }
 
 /**
- * Refuses to set up a database that cannot store every text. One that holds data already must still open, so it gets a warning.
+ * Refuses a server that is too old. A database that cannot store every text is only logged, because release 0.1.0 ran on it.
  * @throws SUTRA.STORE.DATABASE_UNSUITABLE
  */
-export function checkSuitable({ database, encoding, serverVersion, applied }: Installation, log: Log): void {
+export function checkSuitable({ database, encoding, serverVersion }: Installation, log: Log): void {
   const code: StoreCode = 'SUTRA.STORE.DATABASE_UNSUITABLE';
   if (serverVersion < MIN_SERVER_VERSION) {
     const major = Math.floor(serverVersion / 10_000);
@@ -78,9 +78,6 @@ export function checkSuitable({ database, encoding, serverVersion, applied }: In
   }
   if (encoding === 'UTF8') return;
   const problem = `the database ${database} has the encoding ${encoding}, and the engine needs UTF8`;
-  if (applied.length === 0) {
-    throw new EngineError(code, `${problem}: create one with ENCODING 'UTF8' TEMPLATE template0`);
-  }
   log.error('database.encoding', {
     notice: `${problem}: a request with a character that the encoding lacks fails. Dump it and restore it into a UTF8 database`,
   });

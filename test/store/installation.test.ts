@@ -7,6 +7,7 @@ import { postgresqlOnly, type TestDatabase } from '../support/database.ts';
 import { collectingLog } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
 import { sql } from '../support/own-servers.ts';
+import { simpleOrder } from '../support/packages.ts';
 import { beginOrder, finishOrder, runOrder, withEngine } from './on-url.ts';
 
 const IN_WF = '?options=-c%20search_path%3Dwf';
@@ -92,23 +93,17 @@ for (const target of postgresqlOnly()) {
   describe('a database that is not UTF8', () => {
     withStore();
 
-    it('is refused, unless it has the tables already', async () => {
+    it('is used, and the start says what it cannot store', async () => {
       const latin = `${url}_latin`;
       const name = new URL(latin).pathname.slice(1);
       await sql(url, `CREATE DATABASE ${name} ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0`);
       try {
-        await assert.rejects(withEngine(latin, runOrder), {
-          code: 'SUTRA.STORE.DATABASE_UNSUITABLE',
-          message: /LATIN1.*UTF8/,
+        const lines = await withEngine(latin, async (engine, logged) => {
+          await engine.deploy(simpleOrder());
+          assert.equal((await engine.post('/channels/orders', { city: 'Köln' })).status, 202);
+          assert.deepEqual((await engine.fetchTask('work')).body, { payload: { city: 'Köln' } });
+          return logged;
         });
-        const [first] = await sql(url, 'SELECT name, checksum FROM schema_migration WHERE version = 1');
-        await sql(
-          latin,
-          migrations[0]?.sql ?? '',
-          `CREATE TABLE schema_migration AS SELECT 1 AS version, '${String(first?.['name'])}' AS name,
-            '${String(first?.['checksum'])}' AS checksum, now() AS applied_at`,
-        );
-        const lines = await withEngine(latin, (_, logged) => Promise.resolve(logged));
         assert.match(lines.join(), /error database\.encoding/);
       } finally {
         await sql(url, `DROP DATABASE ${name} WITH (FORCE)`);

@@ -47,10 +47,8 @@ export const storeCodes = {
   'SUTRA.STORE.DATABASE_UNSUITABLE': {
     httpStatus: 503,
     retry: 'after-change',
-    meaning:
-      'The engine cannot run on this database: its encoding is not UTF8, the server is too old, or it refused a statement.',
-    remedy:
-      "Nothing was changed. The message has the reason. Use PostgreSQL 13 or later, and a database created with ENCODING 'UTF8'.",
+    meaning: 'The engine cannot run on this database: the server is too old, or it refused a statement.',
+    remedy: 'Nothing was changed. The message has the reason. Use PostgreSQL 13 or later.',
   },
   'SUTRA.STORE.PERMISSION_DENIED': {
     httpStatus: 503,

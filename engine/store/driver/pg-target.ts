@@ -42,9 +42,14 @@ export function readTarget(text: string, log: Log): PgTarget {
     const value = parameters.get(name);
     if (value !== undefined) settings.set(name, value);
   }
+  // Release 0.1.0 ignored the parameter. With one host there is nothing to choose, unless that host must be writable.
+  const hasChoice =
+    parsed.url.hosts.length > 1 ||
+    /^(?:read-write|primary)$/.test(parameters.get('target_session_attrs') ?? '');
   const pooled = oneOf(parameters, 'pgbouncer', ['true', 'false']);
   return {
-    sessionAttributes: oneOf(parameters, 'target_session_attrs', SESSION_ATTRIBUTES) ?? 'any',
+    sessionAttributes:
+      (hasChoice ? oneOf(parameters, 'target_session_attrs', SESSION_ATTRIBUTES) : null) ?? 'any',
     isPooled: pooled === null ? null : pooled === 'true',
     settings,
     searchPath: schemasIn(settings.get('search_path') ?? ''),

@@ -170,6 +170,9 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
         assert.equal((await connect(`${list}?target_session_attrs=${attributes}`))?.port, port, attributes);
       }
       await refused(`${standby.url()}?target_session_attrs=read-write`, /read-only/);
+      for (const ignored of ['read-only', 'master'])
+        assert.equal((await connect(`${server.url()}?target_session_attrs=${ignored}`))?.port, server.port);
+      await assert.rejects(connect(`${list}?target_session_attrs=master`), /none of any/);
     });
 
     it('is used with the database of dbname, unless the tables are in that of the path', async () => {
