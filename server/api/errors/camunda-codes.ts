@@ -45,7 +45,7 @@ export const compatCodes = {
     httpStatus: 400,
     retry: 'after-change',
     meaning:
-      'The files of a deployment cannot be made a package: none is a model, one has a name that no package can hold, or a BPMN file for Camunda 8 has no executable process.',
+      'The files of a deployment cannot be made a package: none is a model, or one has a name that no package can hold.',
     remedy:
       'Nothing was deployed. The message names the file; .bpmn, .bpmn20.xml, .dmn and .dmn11.xml are taken.',
   },

@@ -33,15 +33,11 @@ const MAX_ATTEMPTS = 20;
 /** The last upload of each server. Those of one server take turns, so that they do not overtake each other. */
 const lastUploads = new WeakMap<object, Promise<unknown>>();
 
-/**
- * @param vet throws if the API refuses an upload that compiles; nothing is deployed then
- * @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED, SUTRA.COMPAT.PROCESS_SHARED, SUTRA.DEPLOYMENT.*
- */
+/** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED, SUTRA.COMPAT.PROCESS_SHARED, SUTRA.DEPLOYMENT.* */
 export async function deployUpload(
   services: DeployServices,
   request: PackageRequest,
   scope: Scope,
-  vet?: (upload: PackageModel) => void,
 ): Promise<DeployedUpload> {
   // An upload may replace any package of its tenant.
   requireWholeTenant(scope, request.tenant);
@@ -60,7 +56,6 @@ export async function deployUpload(
     await services.deployments.deploy(files, folderName, null, scope);
     throw new Error('an upload that does not compile was deployed');
   }
-  vet?.(upload);
   const before = lastUploads.get(services.database) ?? Promise.resolve();
   const deploying = before.then(() => deployJoined(services, upload, scope, 1));
   lastUploads.set(services.database, Promise.allSettled([deploying]));

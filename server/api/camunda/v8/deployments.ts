@@ -22,7 +22,7 @@ async function deploy(services: Services, call: CamundaCall<readonly FormPart[]>
   const request = readUpload(call.body);
   call.releaseBody();
   const { files, tenant } = request;
-  const upload = await deployUpload(services, request, call.scope, (model) => requireProcesses(files, model));
+  const upload = await deployUpload(services, request, call.scope);
   const { deployed, model } = upload;
   const version = await afterCommit(versionNumberOf(services, model.deploymentId));
   const byPath = new Map(files.map(({ fileName }) => [packagePathOf(fileName), fileName]));
@@ -34,20 +34,10 @@ async function deploy(services: Services, call: CamundaCall<readonly FormPart[]>
   const { deploymentId } = deployed;
   const answer = { deploymentKey: deploymentKeyOf(deploymentId), tenantId: tenantIdOf(tenant), deployments };
   const warnings = [...upload.warnings, ...differencesOf(deployed)];
+  // Camunda 8 refuses such an upload, but release 0.1.0 took it.
+  if (processes.length === 0 && [...byPath.keys()].some((path) => path?.endsWith('.bpmn')))
+    warnings.push('The upload has no executable process, so none can be started; set isExecutable="true".');
   return jsonAnswer(200, warnings.length === 0 ? answer : { ...answer, warnings });
-}
-
-/** An upload that deploys no process would succeed, and the first start would fail. Beside a process, release 0.1.0 took such a file. */
-function requireProcesses(files: readonly UploadedFile[], { processes }: PackageModel): void {
-  if (processes.size > 0) return;
-  for (const { fileName } of files) {
-    const path = packagePathOf(fileName);
-    if (path === null || !path.endsWith('.bpmn')) continue;
-    throw new EngineError(
-      'SUTRA.COMPAT.UPLOAD_REFUSED',
-      `The file ${quoteText(fileName)} must contain at least one executable process; set isExecutable="true".`,
-    );
-  }
 }
 
 /** Of the uploaded files. Their keys follow those of the processes. */

@@ -174,14 +174,16 @@ for (const target of testDatabases()) {
       assert.deepEqual([deployed.processes.length, deployed.forms.length], [1, 0]);
     });
 
-    test('a file without an executable process is refused', async () => {
+    test('a file without an executable process is taken with a warning', async () => {
       const { name, xml } = oneJob('drawn', 'drawn');
       const drawn = xml.replace('isExecutable="true"', 'isExecutable="false"');
       const form = new FormData();
       form.append('resources', new File([drawn], name));
       const answer = await fetch(`${engine.url}/v2/deployments`, { method: 'POST', body: form });
-      assert.equal(answer.status, 400);
-      assert.match(await answer.text(), /at least one executable process/);
+      assert.equal(answer.status, 200);
+      const { deployments, warnings } = await answer.json();
+      assert.deepEqual(deployments, []);
+      assert.match(warnings.join(), /no executable process/);
     });
 
     test('deploying the same again is the same deployment', async () => {
