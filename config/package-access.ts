@@ -3,7 +3,8 @@
  * so is each use, because a package outlives the settings under which it was deployed.
  *
  * P1 No setting gives a package one of the engine's own secrets. They are recognised by reference and by value, so a
- *    second variable, a link or another spelling of the name does not help.
+ *    second variable, a link or another spelling of the name does not help. A deployed channel may still compare a sender's
+ *    credential with one while authentication is off, as in release 0.1.0: that shows the secret to nobody.
  * P2 Without a list, everything else is allowed when authentication is off, and nothing when it is required.
  * P3 No message has a secret, or the path or query of a URL.
  */
@@ -20,8 +21,11 @@ export type PackageSecret =
   | { readonly ok: false; readonly isForbidden: boolean; readonly message: string };
 
 export interface PackageAccess {
-  /** Reads the secret at each call. */
-  secret(owner: Owner, reference: string): PackageSecret;
+  /**
+   * Reads the secret at each call.
+   * @param isOnlyCompared it is never sent, and nothing is signed with it (P1)
+   */
+  secret(owner: Owner, reference: string, isOnlyCompared?: boolean): PackageSecret;
   /**
    * Why the package must not connect or write there. Null: it may.
    * @param isFromData an instance's data has chosen the host, so the operator must have listed it, whatever the mode
@@ -54,12 +58,14 @@ export function packageAccess(settings: Settings, source: SecretSource): Package
   const atStart = ownSecrets(settings, source, ownReferences);
   const forbid = (message: string): PackageSecret => ({ ok: false, isForbidden: true, message });
   return {
-    secret: (owner, reference) => {
+    secret: (owner, reference, isOnlyCompared = false) => {
+      const mayBeOwn = isOnlyCompared && settings.auth?.mode !== 'required';
       const own = `${reference} is or holds one of the engine's own secrets; give the package a secret of its own`;
-      if (ownReferences.includes(reference)) return forbid(own);
+      if (!mayBeOwn && ownReferences.includes(reference)) return forbid(own);
       if (!isListed(owner, reference)) return forbid(`${reference} is not listed in sutra.secrets.allow`);
       const found = resolve(source, reference);
       if (!found.ok) return { isForbidden: false, ...found };
+      if (mayBeOwn) return found;
       // A file may have been replaced since the start; its content is the key of the next start.
       const secrets = [...atStart, ...ownSecrets(settings, source, ownReferences)];
       const parts = [found.secret.trim(), ...databasePasswords(found.secret)];

@@ -40,7 +40,7 @@ export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAcc
   const { auth } = endpoint;
   if (auth === null) return { kind: 'none', headerName: null };
   const headerName = ((auth.kind === 'basic' ? null : auth.name) ?? HEADERS[auth.kind]).toLowerCase();
-  const found = access.secret(endpoint, auth.reference);
+  const found = access.secret(endpoint, auth.reference, endpoint.direction === 'inbound');
   if (!found.ok)
     return { kind: 'unresolved', headerName, isForbidden: found.isForbidden, reason: found.message };
   const { secret } = found;

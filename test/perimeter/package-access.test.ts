@@ -19,6 +19,18 @@ function accessOf(env, folder = import.meta.dirname) {
   return packageAccess(settings, secrets);
 }
 
+/** For a replica that stops before the next one starts. */
+function keptOpen(database) {
+  return new Proxy(database, {
+    get: (target, key) =>
+      key === 'close'
+        ? async () => {}
+        : key === 'knex'
+          ? target.knex
+          : (target[key]?.bind?.(target) ?? target[key]),
+  });
+}
+
 function newFolder(t) {
   const folder = mkdtempSync(join(tmpdir(), 'sutra-secrets-'));
   t.after(() => rmSync(folder, { recursive: true }));
@@ -64,6 +76,22 @@ describe('the secrets of a package', () => {
     for (const reference of ['secret:link', 'env:COPY'])
       assert.equal(access.secret(shop, reference).isForbidden, true);
     assert.deepEqual(access.secret(shop, 'env:OWN'), { ok: true, secret: 'p@ss-is-a-part' });
+  });
+
+  it("may be the engine's own in a deployed channel that only receives", async (t) => {
+    const database = await anyDatabase()[0].open();
+    const auth = "auth: { kind: bearer, reference: 'env:KEY' }";
+    const files = flowPackage([`name: in, transport: http, bind: 'POST /in', ${auth}`], {
+      all: 'steps: [{ start: in }]',
+    });
+    const earlier = await TestEngine.start({ database: keptOpen(database), env: { KEY } });
+    await earlier.deploy(files);
+    await earlier.stop();
+    const engine = await TestEngine.start({ database, env: { KEY, PGPASSWORD: KEY } });
+    t.after(() => engine.stop());
+    assert.equal((await engine.post('/in', {}, { authorization: 'Bearer guess' })).status, 401);
+    assert.equal((await engine.post('/in', {}, { authorization: `Bearer ${KEY}` })).status, 200);
+    await assert.rejects(engine.deploy(files), /own secrets/);
   });
 
   it('are those that the list gives to its tenant and module', (t) => {
@@ -158,16 +186,8 @@ describe('the destinations of a package', () => {
       { all: `steps: [${names.map((name) => `{ send: ${name} }`).join()}]` },
     );
     const database = await anyDatabase()[0].open();
-    // Two replicas with different settings. The first stops before the second sends; it leaves the database open.
-    const kept = new Proxy(database, {
-      get: (target, key) =>
-        key === 'close'
-          ? async () => {}
-          : key === 'knex'
-            ? target.knex
-            : (target[key]?.bind?.(target) ?? target[key]),
-    });
-    const lenient = await TestEngine.start({ database: kept, env: { TOKEN: 'token' } });
+    // Two replicas with different settings. The first stops before the second sends.
+    const lenient = await TestEngine.start({ database: keptOpen(database), env: { TOKEN: 'token' } });
     await lenient.deploy(files);
     await lenient.stop();
     const env = {
