@@ -23,6 +23,8 @@ export interface EngineClientOptions {
   readonly url: URL;
   /** Undefined: the engine is expected to need none. */
   readonly key: string | ClientCredentials | undefined;
+  /** Sent instead if the engine has no principals and refuses `key`, which is then meant for something else. */
+  readonly adminKey?: string | undefined;
   /** Of every call. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly fetch: typeof fetch;
@@ -62,15 +64,19 @@ const MAX_ANSWER_DEPTH = 400;
 
 export class EngineClient {
   readonly #url: URL;
-  readonly #key: string | Authorizer | undefined;
+  readonly #adminKey: string | undefined;
   readonly #headers: Readonly<Record<string, string>>;
   readonly #fetch: typeof fetch;
   readonly #sleep: (ms: number) => Promise<void>;
+  #key: string | Authorizer | undefined;
+  #prefix: string;
   #nowMs = Date.now();
   #isAuthRequired: boolean;
 
-  constructor({ url, key, headers = {}, fetch, sleep = pause }: EngineClientOptions) {
+  constructor({ url, key, adminKey, headers = {}, fetch, sleep = pause }: EngineClientOptions) {
     this.#url = url;
+    this.#prefix = url.pathname.replace(/\/$/, '');
+    this.#adminKey = adminKey;
     this.#key = typeof key === 'object' ? new Authorizer(key, fetch) : key;
     this.#isAuthRequired = typeof key === 'object';
     this.#headers = headers;
@@ -111,17 +117,41 @@ export class EngineClient {
     for (let sends = 1; ; sends += 1) {
       const isSignedIn = this.#isAuthRequired || request.path.startsWith('/admin/');
       const response = await this.#send(request, isSignedIn ? await this.#credential() : undefined);
-      const answer = await this.#read(response);
-      if (response.ok) return answer;
-      if (!isSignedIn && this.#key !== undefined && answer['code'] === 'SUTRA.AUTH.UNAUTHENTICATED') {
-        this.#isAuthRequired = true;
+      if (await this.#isPrefixUnknown(response)) {
+        this.#prefix = '';
         return this.#request(request);
       }
+      const answer = await this.#read(response);
+      if (response.ok) return answer;
+      if (this.#adapts(answer['code'], isSignedIn)) return this.#request(request);
       if (response.status !== 429 || sends === MAX_SENDS) throw this.#refusal(response.status, answer);
       await this.#sleep(
         Math.min(parseRetryAfter(response.headers.get('retry-after'), this.#nowMs) ?? 1000, MAX_WAIT_MS),
       );
     }
+  }
+
+  /** A URL such as `…/engine-rest` names no proxy: the engine itself gets the path, and has no such route. */
+  async #isPrefixUnknown(response: Response): Promise<boolean> {
+    if (response.status !== 404 || this.#prefix === '') return false;
+    const text = await response
+      .clone()
+      .text()
+      .catch(() => '');
+    // The engine's own words, in each of its APIs. A proxy's 404 must not send the command elsewhere.
+    const path = /(?:there is no (?:route \\")?|is not served below )(\/[^\s"]*)/i.exec(text)?.[1];
+    return path !== undefined && `${path}/`.startsWith(`${this.#prefix}/`);
+  }
+
+  /** True: the refusal shows which credential the engine wants, and the request is worth sending again. */
+  #adapts(code: unknown, isSignedIn: boolean): boolean {
+    if (code === 'SUTRA.AUTH.UNAUTHENTICATED' && !isSignedIn && this.#key !== undefined) {
+      this.#isAuthRequired = true;
+      return true;
+    }
+    if (code !== 'SUTRA.ADMIN.KEY_INVALID' || (this.#adminKey ?? this.#key) === this.#key) return false;
+    this.#key = this.#adminKey;
+    return true;
   }
 
   /** @throws EngineError SUTRA.CLI.TOKEN_UNAVAILABLE */
@@ -147,15 +177,12 @@ export class EngineClient {
       else headers['authorization'] = `Bearer ${key}`;
     }
     try {
-      const response = await this.#fetch(
-        `${this.#url.origin}${this.#url.pathname.replace(/\/$/, '')}${path}`,
-        {
-          method,
-          signal: AbortSignal.timeout(timeoutMs),
-          headers,
-          ...(body === undefined ? {} : { body: toPlainJson(body) }),
-        },
-      );
+      const response = await this.#fetch(`${this.#url.origin}${this.#prefix}${path}`, {
+        method,
+        signal: AbortSignal.timeout(timeoutMs),
+        headers,
+        ...(body === undefined ? {} : { body: toPlainJson(body) }),
+      });
       const date = Date.parse(response.headers.get('date') ?? '');
       this.#nowMs = Number.isNaN(date) ? Date.now() : date;
       return response;

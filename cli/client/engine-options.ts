@@ -72,6 +72,7 @@ export function clientOf(options: EngineOptions): EngineClient {
   return new EngineClient({
     url: options.url,
     key: credentialOf(options, secrets) ?? adminKey(options, secrets),
+    adminKey: adminKey(options, secrets),
     headers: resolveHeaders(headersOf(options), secrets),
     fetch: engineFetch(),
   });

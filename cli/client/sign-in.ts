@@ -47,7 +47,10 @@ export function credentialOf(
   secrets: SecretSource,
 ): string | ClientCredentials | undefined {
   const { apiKeyEnv, tokenUrl, clientId } = options;
-  if (apiKeyEnv === undefined && (tokenUrl ?? clientId) !== undefined)
+  const inherited = secrets.resolve('env:ENGINE_CLIENT_ID');
+  // Without a token endpoint, the variable may be another program's.
+  const isStray = tokenUrl === undefined && inherited.ok && inherited.secret === clientId;
+  if (apiKeyEnv === undefined && (tokenUrl ?? clientId) !== undefined && !isStray)
     return clientCredentials(options, secrets);
   const found = secrets.resolve(`env:${apiKeyEnv ?? KEY_VARIABLE}`);
   return found.ok ? found.secret : undefined;

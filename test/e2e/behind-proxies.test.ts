@@ -64,6 +64,8 @@ for (const target of anyDatabase()) {
         SUTRA_ADMIN_API_KEY: 'env:KEY',
         KEY: key,
         HTTP_PROXY: proxy,
+        SUTRA_COMPAT_CAMUNDA7: 'true',
+        SUTRA_COMPAT_CAMUNDA8: 'true',
       };
       engine = await TestEngine.start({ database: await store.open(), env: settings });
       env = {
@@ -97,6 +99,18 @@ for (const target of anyDatabase()) {
       const { code, stdout, stderr } = await run(['dead-letters', '--json']);
       assert.equal(code, 0, stderr);
       assert.deepEqual(JSON.parse(stdout).deadLetters, []);
+    });
+
+    it('a path that names no proxy, and variables of other programs, do no harm', async () => {
+      const foreign = {
+        ADMIN_API_KEY: env['ADMIN_API_KEY'],
+        ENGINE_API_KEY: 'other',
+        ENGINE_CLIENT_ID: 'other',
+      };
+      for (const path of ['/engine-rest', '/v2/', '/sutra/health']) {
+        const { code, stderr } = await sutra(['dead-letters'], { ...foreign, ENGINE_URL: engine.url + path });
+        assert.equal(code, 0, stderr);
+      }
     });
 
     it('the certificate is checked inside the tunnel, and a refusal of the proxy is named', async () => {
