@@ -56,7 +56,8 @@ function configPage(): string {
 setting with its value and its source.
 
 The file is YAML. The engine reads the file that \`SUTRA_CONFIG\` names, else \`sutra.yaml\` or \`sutra.yml\` in the working
-directory if it exists. Keys can be nested or dotted:
+directory if it exists. A \`sutra.yml\` without settings of the engine, such as a Compose file, is passed over with a warning.
+Keys can be nested or dotted:
 
 \`\`\`yaml
 sutra:
