@@ -2,17 +2,24 @@
  * Limits that follow the size of the JavaScript heap (`--max-old-space-size`). A small heap refuses the input that would
  * end the process, and a large one takes it. docs/reference/limits.md lists them.
  *
- * The shares were found by sending the costliest bodies that fit them to an engine with a heap of 512 MB.
+ * By default they refuse only what would not fit by itself. `sutra.limits.strict` lowers them, so that several of the
+ * largest inputs fit at once and none holds the thread for long. Its shares were found by sending the costliest bodies
+ * that fit them to an engine with a heap of 512 MB.
  */
 import { getHeapStatistics } from 'node:v8';
 
 export interface HeapLimits {
-  /** Objects and lists in one JSON text. A number that needs a decimal counts twice. */
-  readonly jsonNodeCount: number;
-  /** Different keys in one JSON text. Each costs V8 some microseconds, so a million would stall the process. */
+  /** The values of one JSON text, as `jsonSize` estimates them, and its different keys. */
+  readonly jsonBytes: number;
+  /** The same for any text but a message's body. Its values may be held twice, as a request and as what is made of it. */
+  readonly copiedJsonBytes: number;
+  /** Different keys in one JSON text. Each costs V8 some microseconds, so a million stall the process for seconds. */
   readonly jsonKeyCount: number;
+  readonly csvCellCount: number;
   /** The variables of one instance, as `memorySize` estimates them. Also the other instances and the records of one turn. */
   readonly instanceBytes: number;
+  /** What a turn may always hold beside its first instance, however large that is. */
+  readonly spareBytes: number;
   /** The values that one commit of several turns holds, and those that are cached between commits. Also estimated. */
   readonly batchBytes: number;
   /** The bodies of the requests that are being worked on, and the instances that are being shown, as text. */
@@ -21,24 +28,64 @@ export interface HeapLimits {
   readonly waitingBytes: number;
   /** The models and schemas of a new package, weighted by their format. */
   readonly packageBytes: number;
-  /** Characters of all expressions in one model of a new package. Each takes up to 10 microseconds to compile. */
+  /** Characters of all expressions in one model of a new package. Each takes up to 150 bytes, and 10 microseconds to compile. */
   readonly expressionLength: number;
+  /** The time that a message's schema check may take, and as much again for each MiB. */
+  readonly schemaCheckMs: number;
 }
 
 /** The young generation, which V8 counts as heap, and the engine's own objects. Both matter only in a small heap. */
 const RESERVED_BYTES = 80 * 1024 * 1024;
 
-export function heapLimitsOf(heapBytes: number): HeapLimits {
-  return {
-    jsonNodeCount: Math.floor(heapBytes / 512),
+export function heapLimitsOf(heapBytes: number, isStrict = false): HeapLimits {
+  const usable = Math.max(0, heapBytes - RESERVED_BYTES);
+  const strict: HeapLimits = {
+    jsonBytes: Math.floor(heapBytes / 8),
+    copiedJsonBytes: Math.floor(heapBytes / 8),
     jsonKeyCount: Math.floor(heapBytes / 4_096),
+    csvCellCount: Math.floor(heapBytes / 512),
     instanceBytes: Math.floor(heapBytes / 6),
+    spareBytes: Math.floor(heapBytes / 6),
     batchBytes: Math.floor(heapBytes / 16),
-    requestBytes: Math.floor(Math.max(0, heapBytes - RESERVED_BYTES) / 48),
+    requestBytes: Math.floor(usable / 48),
     waitingBytes: Math.floor(heapBytes / 2),
     packageBytes: Math.floor(heapBytes / 64),
     expressionLength: Math.floor(heapBytes / 2_048),
+    schemaCheckMs: 250,
+  };
+  if (isStrict) return strict;
+  // About the sizes at which release 0.1.0 ran out of memory. They leave room for some texts of 10 MiB.
+  const free = usable - 32 * 1024 * 1024;
+  return {
+    ...strict,
+    jsonBytes: Math.floor(Math.max(free * 0.6, strict.jsonBytes)),
+    copiedJsonBytes: Math.floor(Math.max(free * 0.36, strict.jsonBytes)),
+    jsonKeyCount: Infinity,
+    instanceBytes: Math.floor(Math.max(free * 0.6, strict.instanceBytes)),
+    packageBytes: Infinity,
+    expressionLength: Math.floor(heapBytes / 512),
+    schemaCheckMs: 2_000,
   };
 }
 
-export const heapLimits: HeapLimits = heapLimitsOf(getHeapStatistics().heap_size_limit);
+const HEAP_BYTES = getHeapStatistics().heap_size_limit;
+
+export const heapLimits: HeapLimits = heapLimitsOf(HEAP_BYTES);
+
+/** For the whole process and for good, because all engines of a process share its heap. */
+export function useStrictLimits(): void {
+  Object.assign(heapLimits, heapLimitsOf(HEAP_BYTES, true));
+}
+
+/**
+ * For work whose memory cannot be estimated. The function says whether the heap has grown much since this call and is
+ * nearly full. Garbage counts too, but V8 collects it before it takes half of the free space.
+ */
+export function watchHeap(): () => boolean {
+  let lowest = Infinity;
+  return () => {
+    const used = getHeapStatistics().used_heap_size;
+    lowest = Math.min(lowest, used);
+    return used > lowest + HEAP_BYTES / 8 && used > 0.85 * (HEAP_BYTES - RESERVED_BYTES);
+  };
+}

@@ -88,6 +88,8 @@ export interface Settings {
     readonly listSize: number;
     readonly depth: number;
   };
+  /** Absent: not strict. */
+  readonly limits?: { readonly isStrict: boolean };
   readonly codec: { readonly maxPayloadBytes: number };
   readonly admin: {
     /** The resolved key, or null. Never printed. */

@@ -52,6 +52,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
       maxWaitMs: values['sutra.intake.max-wait'],
     },
     feel: costLimits(values),
+    limits: { isStrict: values['sutra.limits.strict'] },
     codec: { maxPayloadBytes: values['sutra.codec.max-payload-bytes'] },
     admin: { apiKey: values['sutra.admin.api-key'], isOpen: values['sutra.admin.open'] },
     compat: compatSettings(values),

@@ -21,7 +21,10 @@ export class ExpressionCount {
   add(text: string): string | null {
     if (this.isOverLimit) return null;
     this.#count += 1;
-    this.#length += text.length;
+    // The content of a string costs little, but only without comments and quoted names is it easy to find.
+    this.#length += /[`'{]|\/[*/]/.test(text)
+      ? text.length
+      : text.replaceAll(/"(?:[^"\\]|\\.)*"?/gs, '""').length;
     if (this.#count > MAX_EXPRESSIONS) {
       return `the file has more than the limit of ${MAX_EXPRESSIONS} expressions; split the model`;
     }

@@ -2,6 +2,7 @@
  * A whole engine in this process. Start order: database, migrations, encryption keys, deployments, transports, intake, relay and timers,
  * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
  */
+import { useStrictLimits } from '../base/heap-limits.ts';
 import { processEnvironment } from '../config/load.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { GivenSettings, Settings } from '../config/settings.ts';
@@ -71,6 +72,7 @@ export async function startEngine(given: GivenOptions): Promise<RunningEngine> {
 
 async function startParts(options: EngineOptions, database: Database, log: Log): Promise<RunningEngine> {
   const { settings, secrets, registered: functions = {} } = options;
+  if (settings.limits?.isStrict === true) useStrictLimits();
   let isStarted = false;
   const isReady = (): boolean => isStarted && !lifecycle.isStopping;
   let components: Components;

@@ -2,6 +2,13 @@
 import { TIMER_MAX_MS, type SettingRows } from './row.ts';
 
 export const limitRows = {
+  'sutra.limits.strict': {
+    kind: 'boolean',
+    default: 'false',
+    meaning:
+      'Lower the limits on bodies, instances and packages, so that several of the largest fit into the heap at once and ' +
+      'none keeps other requests waiting for long. Set it if you do not trust all senders.',
+  },
   'sutra.intake.max-in-flight': {
     kind: 'integer',
     default: '10000',

@@ -32,9 +32,9 @@ export function* csvRows(text: string, delimiter: string, firstLine: number): Ge
       else if (cell !== '') throw new FormatError(`line ${line} has more than ${MAX_COLUMNS} columns`, true);
     } while (scan.passSeparator());
     cellCount += cells.length;
-    if (cellCount > heapLimits.jsonNodeCount)
+    if (cellCount > heapLimits.csvCellCount)
       throw new FormatError(
-        `it has more than ${heapLimits.jsonNodeCount} cells, the limit for this heap`,
+        `it has more than ${heapLimits.csvCellCount} cells, the limit for this heap`,
         true,
       );
     yield { line, cells, filledCount };

@@ -1,21 +1,56 @@
 /** Refuses a new package whose models and schemas would not fit into the heap while they are compiled. */
-import type { Finding } from '../../base/engine-error.ts';
-import { heapLimits } from '../../base/heap-limits.ts';
+import { heapLimits, watchHeap } from '../../base/heap-limits.ts';
+import type { Steps } from '../../base/steps.ts';
 import type { PackageFile } from '../model/package-model.ts';
+import type { CompiledPackage } from './package.ts';
 
 /** The time or memory for a byte of a file, relative to XML, by folder. Measured on the densest files of each format. */
 const FOLDER_WEIGHTS: Readonly<Record<string, number>> = { bpmn: 1, rules: 1, flows: 8, schemas: 8 };
 /** Even the shortest file counts as so many bytes. */
 const MIN_FILE_BYTES = 512;
 
-/** @param files those that the compiler reads */
-export function compileSizeError(files: readonly PackageFile[]): Finding | null {
+/** A schema is compiled in one step, which takes up to so many bytes for each of its keys. */
+const SCHEMA_KEY_BYTES = 2_048;
+
+/**
+ * Runs the compilation, unless or until the package proves too large. What a model takes depends too much on its content
+ * to be estimated, so the heap itself is watched.
+ * @param files those that the compiler reads
+ */
+export function* withinHeap(
+  files: readonly PackageFile[],
+  compile: Steps<CompiledPackage>,
+): Steps<CompiledPackage> {
   let size = 0;
   for (const { path, content } of files) {
     const [folder = ''] = path.split('/');
     size += (FOLDER_WEIGHTS[folder] ?? 0) * Math.max(content.byteLength, MIN_FILE_BYTES);
+    if (folder === 'schemas' && keyCount(content) * SCHEMA_KEY_BYTES > 3 * heapLimits.spareBytes)
+      return tooLarge(`${path} has too many keys for this heap`);
   }
-  if (size <= heapLimits.packageBytes) return null;
-  const message = `The models and schemas have ${size} bytes, with flows and schemas counted 8 times; the limit for this heap is ${heapLimits.packageBytes}. Split the package, or raise --max-old-space-size.`;
-  return { code: 'SUTRA.PACKAGE.TOO_LARGE', severity: 'error', message, place: {} };
+  if (size > heapLimits.packageBytes) {
+    return tooLarge(
+      `The models and schemas have ${size} bytes, with flows and schemas counted 8 times; the limit for this heap is ${heapLimits.packageBytes}`,
+    );
+  }
+  // A smaller package cannot be what fills the heap.
+  const isHeapFull = size > heapLimits.expressionLength ? watchHeap() : null;
+  for (let step = compile.next(); ; step = compile.next()) {
+    if (step.done === true) return step.value;
+    if (isHeapFull?.() === true)
+      return tooLarge('The models and schemas do not fit into the free part of the heap');
+    yield;
+  }
+}
+
+function keyCount(content: Uint8Array): number {
+  return content.reduce((count, byte) => (byte === 0x3a ? count + 1 : count), 0);
+}
+
+function tooLarge(reason: string): CompiledPackage {
+  const message = `${reason}. Split the package, or raise --max-old-space-size.`;
+  return {
+    model: null,
+    findings: [{ code: 'SUTRA.PACKAGE.TOO_LARGE', severity: 'error', message, place: {} }],
+  };
 }

@@ -8,7 +8,7 @@ import type { Finding } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
 import type { PackageFile } from '../model/package-model.ts';
-import { compileSizeError } from './compile-size.ts';
+import { withinHeap } from './compile-size.ts';
 import { PACKAGE_FILE, SCENARIOS_FOLDER } from './identity.ts';
 import { CHANNELS_FILE } from './layout.ts';
 import { packageSteps, type CompiledPackage, type CompileOptions } from './package.ts';
@@ -75,9 +75,12 @@ export function* savedPackageSteps(
 ): Steps<CompiledPackage> {
   const options = { maxExpressionLength: heapLimits.expressionLength, ...given };
   const renamed = withStandardPaths(files);
-  const tooLarge = compileSizeError(renamed.filter(({ path }) => READ_PATH.test(path)));
-  if (tooLarge !== null) return { model: null, findings: [tooLarge] };
-  const compiled = yield* packageSteps(renamed, options);
+  const compile = (named: readonly PackageFile[]): Steps<CompiledPackage> =>
+    withinHeap(
+      named.filter(({ path }) => READ_PATH.test(path)),
+      packageSteps(named, options),
+    );
+  const compiled = yield* compile(renamed);
   if (renamed === files) return compiled;
   const savedPaths = new Map(renamed.map(({ path }, index) => [path, files[index]?.path ?? path]));
   const findings = compiled.findings.map((finding): Finding => {
@@ -86,7 +89,7 @@ export function* savedPackageSteps(
   });
   if (compiled.model !== null) return { model: compiled.model, findings };
   // Release 0.1.0 skipped these files with a warning, and a package that it took must still deploy.
-  const exact = yield* packageSteps(files, options);
+  const exact = yield* compile(files);
   if (exact.model === null) return { model: null, findings };
   const reasons = findings
     .filter(({ severity }) => severity === 'error')

@@ -8,8 +8,7 @@
  *    that parse, and searched after it (json-decimals.ts). Only a body that will be refused, or that looks like it, is
  *    read again by `json-faults.ts`.
  * J3 `__proto__` is an own key like any other. Depth is bounded before anything recursive runs.
- * J4 A text whose values would not fit into the heap is refused before they are made. So is one with too many
- *    different keys.
+ * J4 A text whose values would not fit into the heap is refused before they are made.
  */
 import { decodeFileText } from '../../base/file-text.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
@@ -40,18 +39,40 @@ const NOT_UTF8: ExactJsonResult = {
   column: 1,
 };
 
-const TOO_MANY_VALUES: ExactJsonResult = {
-  ok: false,
-  code: 'SUTRA.CODEC.TOO_MANY_VALUES',
-  message: `it has more than ${heapLimits.jsonNodeCount} objects and lists, the limit for this heap (a number of over 15 digits counts as two)`,
-  line: 1,
-  column: 1,
-};
+/** In bytes, from V8's layout. A decimal passes through a stand-in, and an object with keys such as "30" has a list too. */
+export const JSON_SIZES = { collection: 64, numbered: 256, decimal: 320, key: 128 } as const;
 
-const TOO_MANY_KEYS: ExactJsonResult = {
-  ...TOO_MANY_VALUES,
-  message: `it has more than ${heapLimits.jsonKeyCount} different keys, the limit for this heap; send the keys as values, as in [{"key": "a", "value": 1}]`,
-};
+function tooMany(message: string): ExactJsonResult {
+  return { ok: false, code: 'SUTRA.CODEC.TOO_MANY_VALUES', message, line: 1, column: 1 };
+}
+
+/** J4. Null: the text fits. */
+function sizeRefusal(text: string, traits: Traits, { isOnlyCopy }: JsonLimits): ExactJsonResult | null {
+  const { jsonKeyCount } = heapLimits;
+  const jsonBytes = isOnlyCopy === true ? heapLimits.jsonBytes : heapLimits.copiedJsonBytes;
+  const room = jsonBytes - sizeOf(traits);
+  const maxKeys = Math.min(jsonKeyCount, Math.floor(room / JSON_SIZES.key));
+  if (room >= 0 && (traits.colonCount <= maxKeys || !hasMoreKeys(text, maxKeys))) return null;
+  return tooMany(
+    maxKeys < jsonKeyCount
+      ? `its objects, lists, long numbers and different keys would take more than ${jsonBytes} bytes of memory, the limit for this heap`
+      : `it has more than ${jsonKeyCount} different keys, the limit for this heap; send the keys as values, as in [{"key": "a", "value": 1}]`,
+  );
+}
+
+function sizeOf({ collectionCount, numberedKeyCount, spans }: Traits): number {
+  const { collection, numbered, decimal } = JSON_SIZES;
+  return (
+    collectionCount * collection +
+    Math.min(collectionCount, numberedKeyCount) * numbered +
+    (spans.length / 2) * decimal
+  );
+}
+
+/** The memory that the objects, lists and long numbers of a JSON text would take, estimated without making them. */
+export function jsonSize(text: string): number {
+  return sizeOf(scan(text, defaultJsonLimits));
+}
 
 /** Reads one JSON value (RFC 8259) from UTF-8 bytes. The message never shows the payload. */
 export function parseExactJson(bytes: Uint8Array, limits: JsonLimits = defaultJsonLimits): ExactJsonResult {
@@ -110,8 +131,8 @@ export function parseExactJsonText(text: string, limits: JsonLimits = defaultJso
   const traits = scan(text, limits);
   const { spans } = traits;
   if (traits.isTooDeep) return refused(text, limits);
-  if (traits.collectionCount + spans.length > heapLimits.jsonNodeCount) return TOO_MANY_VALUES;
-  if (traits.colonCount > heapLimits.jsonKeyCount && hasTooManyKeys(text)) return TOO_MANY_KEYS;
+  const tooLarge = sizeRefusal(text, traits, limits);
+  if (tooLarge !== null) return tooLarge;
   let parsed: unknown;
   try {
     parsed = JSON.parse(spans.length === 0 ? text : withStandIns(text, spans));
@@ -143,6 +164,8 @@ interface Traits {
   readonly spans: number[];
   /** Colons outside strings: the number of keys written. */
   colonCount: number;
+  /** Keys that begin with a digit, or with an escape that may spell one. */
+  numberedKeyCount: number;
 }
 
 const QUOTE = 0x22;
@@ -158,16 +181,27 @@ const SAFE_LITERAL_LENGTH = 15;
 
 /** One pass over the characters. On text that is no JSON the answer means nothing, and the parse refuses it. */
 function scan(text: string, { maxDepth, numbers }: JsonLimits): Traits {
-  const traits: Traits = { isSuspect: false, isTooDeep: false, collectionCount: 0, spans: [], colonCount: 0 };
+  const traits: Traits = {
+    isSuspect: false,
+    isTooDeep: false,
+    collectionCount: 0,
+    spans: [],
+    colonCount: 0,
+    numberedKeyCount: 0,
+  };
   const hasEscapes = text.includes('\\');
   let depth = 0;
+  let stringStart = 0;
   for (let at = 0; at < text.length; at += 1) {
     const char = text.charCodeAt(at);
     if (char === QUOTE) {
+      stringStart = at + 1;
       at = hasEscapes ? skipString(text, at, traits) : text.indexOf('"', at + 1);
       if (at === -1) break;
     } else if (char === COLON) {
       traits.colonCount += 1;
+      const first = text.charCodeAt(stringStart);
+      if (isDigit(first) || first === BACKSLASH) traits.numberedKeyCount += 1;
     } else if (char === 0x7b || char === 0x5b) {
       depth += 1;
       traits.collectionCount += 1;
@@ -202,11 +236,11 @@ function skipString(text: string, start: number, traits: Pick<Traits, 'isSuspect
 /** From the first `u` on. Python writes every emoji like this, and such a body must not need the slow reader. */
 const SURROGATE_PAIR = /u[dD][89abAB][\da-fA-F]{2}\\u[dD][c-fC-F][\da-fA-F]{2}/y;
 
-function hasTooManyKeys(text: string): boolean {
+function hasMoreKeys(text: string, maxCount: number): boolean {
   const keys = new Set<string>();
   const unread = { isSuspect: false };
   let [start, end] = [0, 0];
-  for (let at = 0; at < text.length && keys.size <= heapLimits.jsonKeyCount; at += 1) {
+  for (let at = 0; at < text.length && keys.size <= maxCount; at += 1) {
     const char = text.charCodeAt(at);
     if (char === COLON) keys.add(text.slice(start, end));
     if (char !== QUOTE) continue;
@@ -214,7 +248,7 @@ function hasTooManyKeys(text: string): boolean {
     at = skipString(text, at, unread);
     end = at;
   }
-  return keys.size > heapLimits.jsonKeyCount;
+  return keys.size > maxCount;
 }
 
 /** `\u0000`, or what may be a surrogate. */

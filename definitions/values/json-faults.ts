@@ -22,6 +22,8 @@ export interface JsonFault {
 }
 
 export interface JsonLimits {
+  /** The caller makes no copy of the values, so more of them fit into the heap. */
+  readonly isOnlyCopy?: boolean;
   /** How deep lists and objects may nest. */
   readonly maxDepth: number;
   /** `doubles`: those that no double keeps are refused, because whoever is given the value knows no others. */

@@ -2,8 +2,20 @@
 import { Decimal } from 'decimal.js';
 import { Temporal } from './value.ts';
 
-/** In bytes, rounded from V8's layout on 64 bits. Strings and keys add one for each character. */
-export const MEMORY_SIZES = { scalar: 8, string: 24, key: 32, collection: 64, decimal: 128 } as const;
+/** In bytes, rounded from V8's layout on 64 bits. Strings and keys add one for each character, or two (`WIDE`). */
+export const MEMORY_SIZES = {
+  scalar: 8,
+  string: 24,
+  key: 32,
+  collection: 64,
+  numbered: 256,
+  decimal: 128,
+} as const;
+
+/** V8 keeps a string with such a character in two bytes for each. For any other string the test takes no time. */
+const WIDE = /[^\0-\xff]/;
+/** A shorter string is not tested, because its fixed size covers the difference. */
+const TESTED_FROM_LENGTH = 24;
 
 /** Values are immutable, so a large one is measured once. */
 const measured = new WeakMap<object, number>();
@@ -16,7 +28,10 @@ export function knownMemorySize(value: unknown): number {
 
 /** Takes a value, or plain data whose leaves are values. A value that occurs twice counts twice, as it does in JSON. */
 export function memorySize(value: unknown): number {
-  if (typeof value === 'string') return MEMORY_SIZES.string + value.length;
+  if (typeof value === 'string') {
+    const isWide = value.length >= TESTED_FROM_LENGTH && WIDE.test(value);
+    return MEMORY_SIZES.string + value.length * (isWide ? 2 : 1);
+  }
   if (typeof value !== 'object' || value === null) return MEMORY_SIZES.scalar;
   if (value instanceof Decimal || value instanceof Temporal) return MEMORY_SIZES.decimal;
   const known = measured.get(value);
@@ -26,7 +41,11 @@ export function memorySize(value: unknown): number {
     for (const item of value as readonly unknown[]) size += memorySize(item);
   } else {
     const entries = value as Readonly<Record<string, unknown>>;
-    for (const key in entries) size += MEMORY_SIZES.key + key.length + memorySize(entries[key]);
+    for (const key in entries) {
+      // Keys such as "30" come first, and V8 keeps them in a list of their own.
+      if (size === MEMORY_SIZES.collection && key >= '0' && key < ':') size += MEMORY_SIZES.numbered;
+      size += MEMORY_SIZES.key + key.length + memorySize(entries[key]);
+    }
   }
   if (size >= REMEMBERED_FROM_BYTES) measured.set(value, size);
   return size;

@@ -7,8 +7,8 @@
  */
 import { createContext, Script, type Context } from 'node:vm';
 
-/** The time that a check may take: a base, and as much again for each MiB of the body. */
-export const SCHEMA_CHECK_MS = 250;
+/** For a form or a worker's result. */
+const CHECK_MS = 250;
 
 /** Up to these sizes a check runs without the timeout. */
 const SMALL = { bodyBytes: 8_192, depth: 8, stringLength: 1_024 } as const;
@@ -18,13 +18,18 @@ const SAFE_STEPS = 100_000;
 /** Null: the check took too long, or a pattern overflowed its stack. */
 export type BoundedCheck = (data: unknown, bodyBytes: number) => boolean | null;
 
-export function boundedCheck(schema: unknown, check: (data: unknown) => boolean): BoundedCheck {
+/** @param limitMs the time that a check may take, and as much again for each MiB of the body */
+export function boundedCheck(
+  schema: unknown,
+  check: (data: unknown) => boolean,
+  limitMs = CHECK_MS,
+): BoundedCheck {
   const safeLength = safeStringLength(schema);
   if (safeLength === Infinity) return check;
   return (data, bodyBytes) =>
     bodyBytes <= SMALL.bodyBytes && isSmall(data, safeLength, SMALL.depth)
       ? check(data)
-      : withinProcessorTime(SCHEMA_CHECK_MS * (1 + bodyBytes / 2 ** 20), () => check(data));
+      : withinProcessorTime(limitMs * (1 + bodyBytes / 2 ** 20), () => check(data));
 }
 
 /** The longest string on which every pattern of the schema is quick. Infinity: the schema always takes linear time. */

@@ -7,13 +7,14 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { encodeText, toUtf8 } from '../../base/http/charset.ts';
 import { schemaFileOf, type ChannelDefinition, type Codec } from '../../definitions/model/package-model.ts';
-import { parseExactJson } from '../../definitions/values/exact-json.ts';
+import { defaultJsonLimits, parseExactJson } from '../../definitions/values/exact-json.ts';
 import { toPlainJson, toPlainJsonBytes } from '../../definitions/values/plain-json.ts';
 import { isContext, type Context, type Value } from '../../definitions/values/value.ts';
 import { decodeTextFormat } from './text-formats.ts';
 import { yamlToJson } from './yaml-body.ts';
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: false });
+const BODY_LIMITS = { ...defaultJsonLimits, isOnlyCopy: true };
 
 /** What of a channel says how its bodies are read. */
 export type DecodedChannel = Pick<ChannelDefinition, 'name' | 'codec' | 'schemaName' | 'schemas' | 'csv'>;
@@ -91,7 +92,7 @@ export function decodeVariables(json: Uint8Array): Context {
 }
 
 function decodeJson(body: Uint8Array, what: string): Value {
-  const parsed = parseExactJson(body);
+  const parsed = parseExactJson(body, BODY_LIMITS);
   if (parsed.ok) return parsed.value as Value;
   throw new EngineError(parsed.code, `Cannot read ${what}: ${parsed.message}`);
 }

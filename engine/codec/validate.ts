@@ -6,11 +6,12 @@
  */
 import type { ValidateFunction } from 'ajv';
 import { EngineError } from '../../base/engine-error.ts';
+import { heapLimits } from '../../base/heap-limits.ts';
 import { schemaFileOf, type PackageModel } from '../../definitions/model/package-model.ts';
 import { schemaCompiler } from '../../definitions/package/compile-schema.ts';
 import { withDoubles } from '../../definitions/values/plain-json.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
-import { boundedCheck, SCHEMA_CHECK_MS, type BoundedCheck } from './bounded-check.ts';
+import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
 import type { DecodedChannel } from './codec.ts';
 
 interface Validator {
@@ -65,7 +66,7 @@ export class PayloadValidator {
     if (validator === undefined) {
       const schema = folder.get(name);
       const validate = schemaCompiler(schema)();
-      validator = { check: boundedCheck(schema, validate), compiled: validate };
+      validator = { check: boundedCheck(schema, validate, heapLimits.schemaCheckMs), compiled: validate };
       compiled.set(key, validator);
     }
     return validator;
@@ -75,7 +76,7 @@ export class PayloadValidator {
 function tooCostly({ name, schemaName }: DecodedChannel): EngineError {
   return new EngineError(
     'SUTRA.INBOUND.VALIDATION_FAILED',
-    `The payload on channel ${name} cannot be checked against schemas/${schemaName ?? ''} within ${SCHEMA_CHECK_MS} ms and as much for each MiB. Look for a pattern or format that meets a long string, or a recursive oneOf.`,
+    `The payload on channel ${name} cannot be checked against schemas/${schemaName ?? ''} within ${heapLimits.schemaCheckMs} ms and as much for each MiB. Look for a pattern or format that meets a long string, or a recursive oneOf.`,
     { attributes: { channel: name, path: '', keyword: null } },
   );
 }

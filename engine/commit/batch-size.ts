@@ -3,15 +3,19 @@
  *
  * Z1 A batch of several turns that grows too large is split.
  * Z2 One turn cannot be split. Its first instance is not counted, so that an instance of any size can be repaired. If its
- *    other instances and its records are too large, it is refused.
+ *    other instances and its records are too large, it is refused. So it is if they, the first instance and its own
+ *    data are too large together.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
+import { jsonSize } from '../../definitions/values/exact-json.ts';
 import { memorySize } from '../../definitions/values/memory-size.ts';
 import { instanceSize, storedEffectsSize } from '../core/data/instance-size.ts';
 import type { AdvanceResult } from '../core/state/effect.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
+import { outcomeOf } from '../ports/task-completion.ts';
 import { MAX_ALIAS_HOLDERS } from '../store/instances/aliases.ts';
+import type { TurnRequest } from '../turns/turn.ts';
 
 const SMALL_BYTES = 16_384;
 
@@ -28,7 +32,7 @@ export function turnTooLarge(): EngineError {
   const limit = heapLimits.instanceBytes;
   return new EngineError(
     'SUTRA.INTAKE.TURN_TOO_LARGE',
-    `The instances and records of this turn would take more than ${limit} bytes of memory, a sixth of the engine's heap. Nothing was changed.`,
+    `The instances and records of this turn would take more than ${limit} bytes of memory, the limit for this heap. Nothing was changed.`,
     { attributes: { ceiling: 'heap', limit, retryable: false } },
   );
 }
@@ -44,11 +48,16 @@ export function tooManyHolders(aliasName: string): EngineError {
 /** Counts bytes as `memorySize` estimates them. */
 export class BatchSize {
   readonly #canSplit: boolean;
+  readonly #turn: TurnRequest | undefined;
   #firstInstanceId: string | null = null;
+  #firstBytes = 0;
   #bytes = 0;
+  #ownBytes: number | null = null;
 
-  constructor(turnCount: number) {
+  /** @param turn the batch's first, if its own data is to be counted */
+  constructor(turnCount: number, turn?: TurnRequest) {
     this.#canSplit = turnCount > 1;
+    this.#turn = turn;
   }
 
   /** Adds what a turn has made. @throws BatchTooLarge */
@@ -77,13 +86,34 @@ export class BatchSize {
 
   /** @param instanceId whose data it is, if anyone's @throws BatchTooLarge */
   add(bytes: number, instanceId: string | null): void {
-    if (instanceId !== null && this.#isUncounted(instanceId)) return;
-    this.#bytes += bytes;
-    if (this.#bytes > (this.#canSplit ? heapLimits.batchBytes : heapLimits.instanceBytes))
-      throw new BatchTooLarge();
+    if (instanceId !== null && this.#isUncounted(instanceId)) this.#firstBytes += bytes;
+    else this.#bytes += bytes;
+    const { batchBytes, instanceBytes, spareBytes } = heapLimits;
+    if (this.#bytes > (this.#canSplit ? batchBytes : instanceBytes)) throw new BatchTooLarge();
+    if (this.#firstBytes + this.#bytes <= spareBytes) return;
+    const others = this.#bytes + (this.#ownBytes ??= ownBytes(this.#turn));
+    if (others > spareBytes && this.#firstBytes + others > instanceBytes) throw new BatchTooLarge();
+  }
+
+  /** Before a long stored text is decoded, because its values might not fit even once. @throws BatchTooLarge */
+  expect(text: string, instanceId: string): void {
+    if (text.length < UNMEASURED_BYTES) return;
+    const bytes = jsonSize(text);
+    this.add(bytes, instanceId);
+    this.add(-bytes, instanceId);
   }
 
   #isUncounted(instanceId: string): boolean {
     return !this.#canSplit && instanceId === (this.#firstInstanceId ??= instanceId);
   }
+}
+
+/** Of the message, command or result that a turn brings. A result is held twice: in its request, and decoded again. */
+function ownBytes(turn: TurnRequest | undefined): number {
+  const outcome = turn?.settles?.kind === 'task' ? outcomeOf(turn.settles) : null;
+  const result = outcome?.kind === 'completed' ? outcome.result : null;
+  return (
+    memorySize(turn?.targets[0]?.stimulus) +
+    (result ? 2 * jsonSize(new TextDecoder().decode(result.body)) : 0)
+  );
 }

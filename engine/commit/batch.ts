@@ -127,7 +127,7 @@ export async function runBatch(
             transaction,
             turns,
             known,
-            state: new BatchState(transaction, options, new BatchSize(turns.length)),
+            state: new BatchState(transaction, options, new BatchSize(turns.length, turns[0])),
             options,
             parkings,
           };

@@ -29,7 +29,7 @@ export function sizeError(
 }
 
 function exceeds(what: string, size: number, maxBytes: number): string {
-  return `${what} would take ${size} bytes of memory; the limit is ${maxBytes}, a sixth of the engine's heap`;
+  return `${what} would take ${size} bytes of memory; the limit is ${maxBytes} for this heap`;
 }
 
 /** Z2 */

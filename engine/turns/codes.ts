@@ -129,7 +129,7 @@ export const intakeCodes = {
     httpStatus: 413,
     retry: 'after-change',
     meaning:
-      "The instances that one message reaches, or the records that one turn reads, would take more than a sixth of the engine's heap; or over 2,000 instances hold the value of a multi alias. Nothing was changed.",
+      "The instances that one message reaches, or the records that one turn reads, would take too much of the engine's heap; or over 2,000 instances hold the value of a multi alias. Nothing was changed.",
     remedy:
       'Send a smaller message, reach fewer instances or records at once, or give the engine a larger heap (docs/reference/limits.md).',
   },

@@ -34,12 +34,11 @@ import { MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../../definitions/model/ba
 import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../../definitions/model/service-policy.ts';
 import * as userTask from '../../definitions/model/user-task.ts';
 import { packageLimits } from '../../definitions/package/layout.ts';
-import { defaultJsonLimits } from '../../definitions/values/exact-json.ts';
+import { defaultJsonLimits, JSON_SIZES } from '../../definitions/values/exact-json.ts';
 import { MEMORY_SIZES } from '../../definitions/values/memory-size.ts';
 import { Decimal128 } from '../../definitions/values/number.ts';
 import { xmlBounds } from '../../definitions/xml/bounds.ts';
 import * as yamlFile from '../../definitions/yaml/reader.ts';
-import { SCHEMA_CHECK_MS } from '../../engine/codec/bounded-check.ts';
 import { maxKeyLength } from '../../engine/codec/dedup.ts';
 import { MAX_FIELD_ERRORS, MAX_FORM_ROWS } from '../../engine/codec/form-components.ts';
 import * as yamlBody from '../../engine/codec/yaml-body.ts';
@@ -52,7 +51,6 @@ import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
 import { MAX_RUN_CHANNELS } from '../../engine/runs/run-channels.ts';
 import { MAX_STEPS, MAX_WAITING_BYTES } from '../../engine/runs/step-writer.ts';
 import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
-import { MAX_HISTORY_PAGE_BYTES } from '../../engine/store/queries/instances.ts';
 import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
 import { MAX_FAIR_TASKS } from '../../engine/store/tasks/fair-claim.ts';
 import { MAX_DETAILS_LENGTH, MAX_MESSAGE_LENGTH } from '../../engine/tasks/failure-text.ts';
@@ -77,6 +75,7 @@ const page = readFileSync(new URL('../../docs/reference/limits.md', import.meta.
 
 /** V8 adds 48 MiB for young objects to `--max-old-space-size`. */
 const heap = heapLimitsOf((512 + 48) * 2 ** 20);
+const strict = heapLimitsOf((512 + 48) * 2 ** 20, true);
 const count = (...numbers: number[]) => numbers.map((number) => number.toLocaleString('en-US')).join(', ');
 const size = (bytes: number) =>
   bytes < 2 ** 20 ? `${bytes / 1024} KiB` : `${Math.floor(bytes / 2 ** 20)} MiB`;
@@ -88,7 +87,7 @@ const values: Record<string, string> = {
   'Time for a TLS handshake': `${DEFAULT_TIMEOUTS.headersMs / 1000} s`,
   'Sensitive values of an instance': count(MAX_SEARCHED),
   'Characters of the URL that': count(MAX_URL_LENGTH),
-  'Cells of a CSV body': count(heap.jsonNodeCount),
+  'Cells of a CSV body': count(heap.csvCellCount),
   'Columns of a CSV body': count(MAX_COLUMNS),
   'Cells that are written': count(MAX_WRITTEN_CELLS),
   'Nesting of an XML body': count(MAX_XML_BODY_DEPTH),
@@ -107,17 +106,23 @@ const values: Record<string, string> = {
   'Bodies over 1 KiB': size(heap.requestBytes),
   'Bodies over 64 KiB': size(heap.waitingBytes),
   'Parts of a multipart': `${count(multipart.MAX_PARTS)}, ${size(multipart.MAX_HEADER_BYTES)}`,
-  'Text of a history page': size(MAX_HISTORY_PAGE_BYTES),
+  'Memory for a history page': size(heap.spareBytes),
   'Rows read for one count': count(MAX_COUNTED_ROWS),
   'Processes in `GET': count(MAX_LISTED_PROCESSES),
   'Flow nodes of a process that is laid': count(MAX_LAID_OUT_NODES),
   'Depth of JSON': count(defaultJsonLimits.maxDepth),
-  'Objects and lists in JSON': count(heap.jsonNodeCount),
-  'Different keys in JSON': count(heap.jsonKeyCount),
+  '[Memory for a JSON body]': `${size(heap.jsonBytes)}, ${size(heap.copiedJsonBytes)}`,
+  'Strict: memory for a JSON body': size(strict.jsonBytes),
+  'Strict: different keys': count(strict.jsonKeyCount),
+  'Strict: variables': size(strict.instanceBytes),
+  'Strict: models': size(strict.packageBytes),
+  'Strict: characters': count(strict.expressionLength),
+  'Strict: processor time': `${strict.schemaCheckMs} ms`,
+  'In JSON:': count(...Object.values(JSON_SIZES)),
   'Significant digits': count(Decimal128.precision),
   'Characters of a YAML body': count(yamlBody.MAX_CHARACTERS),
   'Depth of a YAML body': count(yamlBody.MAX_DEPTH),
-  'Processor time to check': `${SCHEMA_CHECK_MS} ms`,
+  'Processor time to check': `${heap.schemaCheckMs} ms`,
   'Characters of a `tracestate`': count(MAX_TRACESTATE_CHARACTERS),
   'Characters of a dedup key': count(maxKeyLength),
   'Characters of an alias': count(MAX_ALIAS_LENGTH),
@@ -160,7 +165,6 @@ const values: Record<string, string> = {
   'Grants or groups': count(MAX_ENTRIES),
   'Keys and tokens': count(MAX_SESSIONS),
   'Files, and their size': `${count(packageLimits.maxFiles)}, ${size(packageLimits.maxBytes)}`,
-  'Models and schemas': size(heap.packageBytes),
   'Depth of folders': count(packageLimits.maxFolderDepth),
   'Characters of a path': count(packageLimits.maxPathLength),
   'Size of a YAML file': `${size(yamlFile.MAX_FILE_BYTES)}, ${count(yamlFile.LIMITS.maxDepth, flow.MAX_DEPTH)}`,
@@ -178,6 +182,7 @@ const values: Record<string, string> = {
   String: count(MEMORY_SIZES.string),
   'Key of an object': count(MEMORY_SIZES.key),
   'Object or list': count(MEMORY_SIZES.collection),
+  'Object whose keys': count(MEMORY_SIZES.numbered),
   'Longer number': count(MEMORY_SIZES.decimal),
 };
 

@@ -89,6 +89,10 @@ for (const [what, schema, payload] of [
   });
 }
 
+test('a check that takes long, but ends, is not refused', () => {
+  assert.match(refusal({ pattern: '\\d+x' }, '1'.repeat(22_000)), /must match pattern/);
+});
+
 test('such a pattern still accepts and refuses ordinary strings', () => {
   const schema = { pattern: '^([a-z]+ ?)*$' };
   assert.equal(refusal(schema, 'a few words '.repeat(1_000)), null);

@@ -1,6 +1,6 @@
 /**
  * An engine with a small heap, and the input that used to end it. The heap is 160 MB instead of the documented 512, with
- * sizes to match, so that the tests are quick.
+ * sizes to match, so that the tests are quick. The limits are strict, except in the last tests.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -55,8 +55,10 @@ for (const target of anyDatabase()) {
     let store, engine: EngineProcess;
     let storedId = '';
 
-    const start = async (heapMb: number) => {
+    const start = async (heapMb: number, isStrict = true) => {
       const env = {
+        SUTRA_LIMITS_STRICT: String(isStrict),
+        SUTRA_HISTORY_MAX_PAYLOAD_BYTES: String(MIB),
         NODE_OPTIONS: `--max-old-space-size=${heapMb}`,
         SUTRA_COMPAT_CAMUNDA7: 'true',
         SUTRA_COMPAT_CAMUNDA8: 'true',
@@ -74,8 +76,8 @@ for (const target of anyDatabase()) {
     };
     const startJob = async (variables = {}) =>
       (await call('/sutra/processes/job/start', { variables })).json.instanceId;
-    const fetchWork = async (maxTasks: number) => {
-      const request = { workerId: 'w', channels: ['work'], maxTasks, lockDuration: 'PT10M' };
+    const fetchWork = async (maxTasks: number, channel = 'work') => {
+      const request = { workerId: 'w', channels: [channel], maxTasks, lockDuration: 'PT10M' };
       return (await call('/sutra/external-tasks/fetch-and-lock', request)).json.tasks;
     };
     const complete = (task, result: unknown = 1) =>
@@ -293,6 +295,98 @@ for (const target of anyDatabase()) {
         answers.map(({ status }) => status),
         bodies.map(() => 200),
       );
+    });
+
+    describe('and the default limits', () => {
+      const deploy = (more) =>
+        call('/admin/deployments', {
+          files: Object.entries({
+            'package.yaml': "labels: { tenant: big, module: big, version: '1' }",
+            ...more,
+          }).map(([path, text]) => ({ path, text })),
+        });
+      before(async () => {
+        await engine.kill();
+        await start(160, false);
+        // The tests below must get their own tasks.
+        await fetchWork(100);
+      });
+
+      it('takes and shows JSON that fits, and refuses JSON that does not', async () => {
+        const prices = JSON.stringify(Object.fromEntries(range(150_000).map((n) => [`p${n}`, 1])));
+        for (const body of [prices, list(930_000, '{}')]) {
+          const { instanceId } = (await call('/orders', body)).json;
+          assert.equal(
+            JSON.stringify((await call(`/sutra/instances/${instanceId}`)).json.variables.order),
+            body,
+          );
+        }
+        const ownKeys = JSON.stringify(range(500_000).map((n) => ({ [`k${n}`]: 1 })));
+        for (const body of [list(1_700_000, '1e999'), list(3_400_000, '{}'), list(1e6, '{"30":1}'), ownKeys])
+          assert.equal((await call('/orders', body)).json.code, 'SUTRA.CODEC.TOO_MANY_VALUES');
+      });
+
+      it('lets an instance grow beyond its strict limit, and refuses what does not fit beside it', async () => {
+        const id = await startJob();
+        const statuses = [];
+        for (const n of range(7)) statuses.push((await write(id, n, 9 * MIB)).status);
+        assert.deepEqual(statuses, [...range(6).map(() => 200), 413]);
+        const more = `{"variables":{"more":${list(560_000, '{}')}}}`;
+        assert.equal((await call(`/sutra/instances/${id}/variables`, more)).status, 413);
+        assert.equal(Object.keys((await call(`/sutra/instances/${id}`)).json.variables).length, 6);
+        assert.equal(
+          Object.keys((await call(`/engine-rest/process-instance/${id}/variables`)).json).length,
+          6,
+        );
+        assert.equal((await complete((await fetchWork(1))[0])).status, 200);
+      });
+
+      it("takes a worker's result that fits twice", async () => {
+        await startJob();
+        const [task] = await fetchWork(1);
+        const send = (count) =>
+          call(`/sutra/external-tasks/${task.id}/complete`, `{"workerId":"w","result":${list(count, '{}')}}`);
+        assert.deepEqual([(await send(930_000)).status, (await send(560_000)).status], [413, 200]);
+      });
+
+      it('gives a message to receivers that exceed the strict limit together', async () => {
+        await Promise.all(range(13).map(() => call('/join', { group: 'half' })));
+        assert.equal((await call('/go', { group: 'half', text: 'x'.repeat(4 * MIB) })).status, 202);
+      });
+
+      it('shows a history of over 8 MiB on one page', async () => {
+        const steps = range(11).map((n) => `{ id: s${n}, call: long, input: { a: 1 }, output: result }`);
+        const flow = `audit: true\nsteps: [${steps.join()}]`;
+        await deploy({
+          'channels.yaml': 'channels: [{ name: long, transport: pull }]',
+          'flows/long.yaml': flow,
+        });
+        const { instanceId } = (await call('/sutra/processes/long/start', {})).json;
+        for (const n of range(11))
+          await complete((await fetchWork(1, 'long'))[0], String(n).padEnd(1e6, 'x'));
+        for (const order of ['oldest', 'newest']) {
+          const { json } = await call(`/sutra/instances/${instanceId}/history?order=${order}`);
+          assert.deepEqual([json.nextCursor, JSON.stringify(json).match(/"\d+xxx/g).length], [null, 11]);
+        }
+      });
+
+      it('deploys a large package that fits, and refuses one that does not', async () => {
+        const many = (count, flow) =>
+          Object.fromEntries(range(count).map((n) => [`flows/f${n}.yaml`, flow(n)]));
+        const plain = many(5, () => `# ${'x'.repeat(200_000)}\nsteps: [{ wait: { timer: P1D } }]`);
+        assert.equal((await deploy(plain)).status, 201);
+        const step = (n, at) => `- { id: s${at}, set: { a: "=[${n}, ${at}, ${list(1_000, 'b')}]" } }\n`;
+        const { json } = await deploy(
+          many(
+            60,
+            (n) =>
+              `steps:\n${range(20)
+                .map((at) => step(n, at))
+                .join('')}`,
+          ),
+        );
+        assert.equal(json.attributes.findings[0].code, 'SUTRA.PACKAGE.TOO_LARGE');
+      });
     });
   });
 }

@@ -114,6 +114,7 @@ export class LargeValues {
       [...ids].filter((id) => !this.#find({ instanceId, id }, values)).map((id) => ({ instanceId, id })),
     );
     await forEachValue(runner, missing, ({ instanceId, id, data }) => {
+      size.expect(data, instanceId);
       const value = values.get(id) ?? decodeLargeValue(data, id);
       values.set(id, value);
       this.#remember({ instanceId, id }, value, data.length);

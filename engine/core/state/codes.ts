@@ -135,7 +135,7 @@ export const coreCodes = {
     httpStatus: 413,
     retry: 'after-change',
     meaning:
-      "The variables of an instance, or the records and signals of one turn, would take more than a sixth of the engine's heap.",
+      "The variables of an instance, or the records and signals of one turn, would take too much of the engine's heap.",
     remedy:
       'A refused request changed nothing. An instance that failed is kept: set variables that it no longer needs to null, or give the engine a larger heap (docs/reference/limits.md), then retry it.',
   },

@@ -253,7 +253,7 @@ export interface HistoryTurnRow {
 
 const openHistory = (id: string): OpenRows<HistoryTurnRow> => opening<HistoryTurnRow>(() => id, ['entries']);
 
-/** A page ends with the turn that takes its entries to this size. */
+/** One read ends with the turn that takes its entries to this size. */
 export const MAX_HISTORY_PAGE_BYTES = 8 * 1024 * 1024;
 
 const historyPage = (beyond: '<' | '>', order: 'ASC' | 'DESC'): string => `

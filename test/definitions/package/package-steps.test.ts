@@ -49,6 +49,14 @@ describe('compiling a package in steps', () => {
     assert.notEqual((await next).model, null);
   });
 
+  it('does not count the content of strings towards the length of expressions', () => {
+    const text = Buffer.from(decision[1].content)
+      .toString()
+      .replace(/<text>.*<\/text>/, `<text>"${'a'.repeat(200)}"</text>`);
+    const steps = savedPackageSteps(filesOf('rules/sum.dmn', text), { maxExpressionLength: 100 });
+    assert.notEqual(runAtOnce(steps).model, null);
+  });
+
   for (const [format, files] of Object.entries({ BPMN: chainOf(20), DMN: decision })) {
     it(`refuses a new ${format} file whose expressions are too long together, and still opens a stored one`, () => {
       const { model, findings } = runAtOnce(savedPackageSteps(files, { maxExpressionLength: 100 }));

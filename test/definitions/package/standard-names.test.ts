@@ -70,8 +70,8 @@ test('a package that is valid only without such a file deploys without it, and i
   assert.match(compiled.findings.at(-1).message, /are not read, because .* not well-formed/);
 });
 
-test('a package whose models would not fit into the heap is refused before it is compiled', () => {
-  const schema = Buffer.alloc(heapLimits.packageBytes / 8 + 1, ' ');
+test('a schema that would not fit into the heap is refused before it is compiled', () => {
+  const schema = Buffer.alloc(heapLimits.spareBytes / 512, ':');
   const { findings } = compileSavedPackage(filesOf({ ...standard, 'schemas/r/large.json': schema }));
   assert.deepEqual(
     findings.map(({ code }) => code),

@@ -1,5 +1,7 @@
 /** The route for an instance's history, in either order. It also works after the instance has been deleted. */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { heapLimits } from '../../../../base/heap-limits.ts';
+import { jsonSize } from '../../../../definitions/values/exact-json.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import {
   MAX_HISTORY_PAGE_BYTES,
@@ -83,11 +85,19 @@ async function readTurns(
   page: { readonly isBack: boolean; readonly from: Position | null; readonly limit: number },
 ): Promise<{ readonly turns: readonly HistoryTurnRow[]; readonly hasMore: boolean }> {
   const { isBack, from, limit } = page;
-  const found = isBack
-    ? await readHistoryBack(database, id, from?.turn ?? AFTER_ALL_TURNS, limit + 1)
-    : await readHistory(database, id, from?.turn ?? 0, limit + 1);
-  const bytes = found.reduce((sum, { entries }) => sum + Buffer.byteLength(entries), 0);
-  return { turns: found.slice(0, limit), hasMore: found.length > limit || bytes >= MAX_HISTORY_PAGE_BYTES };
+  const read = isBack ? readHistoryBack : readHistory;
+  const turns: HistoryTurnRow[] = [];
+  // One statement reads a bounded text. The page takes several, while their entries fit into the heap.
+  for (let size = 0; size < heapLimits.spareBytes;) {
+    const after = turns.at(-1)?.turn ?? from?.turn ?? (isBack ? AFTER_ALL_TURNS : 0);
+    const found = await read(database, id, after, limit + 1 - turns.length);
+    turns.push(...found);
+    const bytes = found.reduce((sum, { entries }) => sum + Buffer.byteLength(entries), 0);
+    if (turns.length > limit || bytes < MAX_HISTORY_PAGE_BYTES)
+      return { turns: turns.slice(0, limit), hasMore: turns.length > limit };
+    size += found.reduce((sum, { entries }) => sum + jsonSize(entries), 2 * bytes);
+  }
+  return { turns, hasMore: true };
 }
 
 export function instanceNotFound(instanceId: string): EngineError {
