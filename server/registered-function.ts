@@ -7,6 +7,11 @@ export interface RegisteredTask {
   readonly idempotencyKey: string;
   readonly attempts: number;
   readonly headers: Readonly<Record<string, string>>;
+  /**
+   * Aborted when the task is gone. `signal.reason.why` is `cancelled`, `lost`, `exhausted` or `done`.
+   * The engine always sets it; a test that calls the function itself need not.
+   */
+  readonly signal?: AbortSignal;
 }
 
 /** Gets the call's parameters; what it returns is the answer, as JSON. May throw a `BpmnError`. */

@@ -5,16 +5,21 @@
  * W1 It never fetches more tasks than it may run at once.
  * W2 A function that throws fails its task under the task's own budget; the message is kept, no payload. Where the call
  *    has `q:retry` it is the attempt of the call that has failed instead: the two budgets never overlap.
- *    What it returns is kept until the engine has taken it or refused it for good. A BPMN error that it throws is no
- *    failure but an outcome, and kept likewise.
+ *    A report is repeated until the engine has taken it or refused it for good.
  * W3 A fetch that fails is tried again with a growing delay; `stop` waits for the functions under way.
+ * W4 A task's lock is extended until its report is answered. If the task is gone, the function's signal is aborted.
+ * W5 A function that blocks the event loop loses its lock all the same. When its task comes back, the outcome of that call
+ *    is reported under the new lock. Calling the function again would lose that lock too, and so on for ever.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { asError } from '../base/as-error.ts';
 import { growingDelayMs } from '../base/backoff.ts';
 import { EngineError } from '../base/engine-error.ts';
+import type { LockedTask } from '../channels/pull/dispatch/claim-plan.ts';
 import type { TaskService } from '../channels/pull/task-service.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
-import type { TaskCompletion } from '../engine/ports/task-completion.ts';
+import type { LockProof } from '../engine/ports/task-completion.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { codeRegistry } from './api/errors/code-registry.ts';
 import { jsonResult } from './api/json-result.ts';
@@ -32,21 +37,23 @@ export interface RegisteredWorkerOptions {
   readonly log: Log;
 }
 
-interface FetchedTask extends RegisteredTask {
-  readonly deploymentId: string;
-  readonly processId: string;
-  readonly elementId: string;
-  readonly channel: string;
-  readonly body: unknown;
-  readonly lockToken: string;
+type Outcome = { readonly result: unknown } | { readonly thrown: unknown };
+
+interface Call {
+  readonly outcome: Promise<Outcome>;
+  readonly work: AbortController;
 }
 
 const maxDelayMs = 5_000;
+/** Bounds the outcomes of tasks that never come back to this replica. */
+const MAX_KEPT_CALLS = 64;
 
 export class RegisteredWorker implements Service {
   readonly #options: RegisteredWorkerOptions;
   readonly #channels: readonly string[];
   readonly #running = new Set<Promise<void>>();
+  /** Calls whose outcome the engine has not taken, by task and retries left: a failure that it took changes the key. */
+  readonly #calls = new Map<string, Call>();
   #stopping = new AbortController();
   #loop: Promise<void> | null = null;
 
@@ -89,7 +96,7 @@ export class RegisteredWorker implements Service {
     }
   }
 
-  async #fetch(free: number): Promise<readonly FetchedTask[]> {
+  async #fetch(free: number): Promise<readonly LockedTask[]> {
     const { tasks, workerId } = this.#options;
     const { limits } = tasks;
     const maxTasks = Math.min(free, limits.maxTasks.max);
@@ -101,100 +108,119 @@ export class RegisteredWorker implements Service {
       lockDurationMs: null,
       waitMs: limits.wait.max,
     };
-    const fetched = await tasks.fetch(demand, this.#stopping.signal);
-    // Through JSON, as any worker sees a task: a function can change nothing that is ours.
-    return fetched.tasks.map((task) => ({
-      ...(JSON.parse(encodeTask(task)) as FetchedTask),
-      taskId: task.id,
-    }));
+    return (await tasks.fetch(demand, this.#stopping.signal)).tasks;
   }
 
-  #run(task: FetchedTask): void {
+  #run(task: LockedTask): void {
     const run = this.#execute(task)
       .catch((error: unknown) => {
-        this.#options.log.warn('registered-report-failed', { taskId: task.taskId, error: messageOf(error) });
+        this.#options.log.warn('registered-report-failed', { taskId: task.id, error: messageOf(error) });
       })
       .finally(() => this.#running.delete(run));
     this.#running.add(run);
   }
 
-  async #execute(task: FetchedTask): Promise<void> {
-    const { tasks, deployments, workerId } = this.#options;
-    const fault = await this.#runAndComplete(task);
-    if (fault === null) return;
-    const { taskId, lockToken } = task;
-    if (hasRetry(deployments.loadedModel(task.deploymentId), task)) {
-      const failure = { code: codeOf(fault), message: messageOf(fault) };
-      await tasks.failCall({ taskId, workerId, lockToken }, failure);
-    } else {
-      await tasks.fail({
-        taskId,
-        workerId,
-        lockToken,
-        message: messageOf(fault),
-        details: null,
-        retries: null,
-        retryTimeoutMs: null,
-      });
+  async #execute(task: LockedTask): Promise<void> {
+    const lock = { taskId: task.id, workerId: this.#options.workerId, lockToken: task.lockToken };
+    const key = `${task.id} ${task.retries}`;
+    const call = this.#calls.get(key) ?? this.#call(task);
+    this.#calls.set(key, call);
+    for (const oldest of [...this.#calls.keys()].slice(0, -MAX_KEPT_CALLS)) this.#calls.delete(oldest);
+    const ended = new AbortController();
+    void this.#keepLock(lock, Math.ceil(task.lockMs), call.work, ended.signal);
+    try {
+      await this.#report(task, lock, await call.outcome);
+      this.#calls.delete(key);
+    } finally {
+      ended.abort();
     }
   }
 
-  /** Null, or why the task failed: what the function threw, or why its outcome is refused for good. */
-  async #runAndComplete(task: FetchedTask): Promise<unknown> {
-    const { functions, tasks } = this.#options;
+  #call(task: LockedTask): Call {
+    const work = new AbortController();
     const name = task.channel.slice('registered:'.length);
-    let result: unknown;
-    try {
-      const registered = functions[name];
+    const run = async (): Promise<Outcome> => {
+      const registered = this.#options.functions[name];
       if (registered === undefined) throw new Error(`no function ${name} is registered`);
-      result = await registered(task.body, task);
-    } catch (error) {
-      if (isBpmnError(error))
-        return this.#settle(task, (lock) => tasks.raiseError({ ...lock, ...bpmnErrorOf(error) }));
-      return error ?? new Error(`the function ${name} threw nothing that could be kept`);
+      // Through JSON, as any worker sees a task: a function can change nothing that is ours.
+      const seen = {
+        ...(JSON.parse(encodeTask(task)) as RegisteredTask & { body: unknown }),
+        taskId: task.id,
+      };
+      // Not enumerable, so that a function can still copy or serialise its task.
+      return {
+        result: await registered(seen.body, Object.defineProperty(seen, 'signal', { value: work.signal })),
+      };
+    };
+    return { work, outcome: run().catch((thrown: unknown) => ({ thrown })) };
+  }
+
+  async #keepLock(lock: LockProof, lockMs: number, work: AbortController, ended: AbortSignal): Promise<void> {
+    while (await sleep(lockMs / 3, true, { signal: ended, ref: false }).catch(() => false)) {
+      try {
+        await this.#options.tasks.extend(lock, lockMs);
+      } catch (error) {
+        const why = error instanceof EngineError ? error.attributes['reason'] : undefined;
+        if (why === undefined || ended.aborted) continue;
+        return work.abort(Object.assign(new Error(messageOf(error), { cause: error }), { why }));
+      }
     }
-    return this.#settle(task, (lock) => tasks.complete({ ...lock, result: jsonResult(result ?? {}) }));
+  }
+
+  /** An outcome that the engine refuses for good becomes a failure. @throws what refused that too */
+  async #report(task: LockedTask, lock: LockProof, outcome: Outcome): Promise<void> {
+    const { tasks, deployments } = this.#options;
+    const completion = { ...lock, completionId: `${task.id}-${task.generation}` };
+    const thrown = 'thrown' in outcome ? outcome.thrown : null;
+    let fault: unknown = thrown ?? 'the function threw nothing that could be kept';
+    if ('result' in outcome) {
+      fault = await this.#settle(lock, () =>
+        tasks.complete({ ...completion, result: jsonResult(outcome.result ?? {}) }),
+      );
+    } else if (isBpmnError(thrown)) {
+      fault = await this.#settle(lock, () => tasks.raiseError({ ...completion, ...bpmnErrorOf(thrown) }));
+    }
+    if (fault === null) return;
+    const failure = { code: codeOf(fault), message: messageOf(fault) };
+    const refusal = await this.#settle(lock, () =>
+      hasRetry(deployments.loadedModel(task.deploymentId), task)
+        ? tasks.failCall(lock, failure)
+        : tasks.fail({
+            ...lock,
+            message: failure.message,
+            details: null,
+            retries: null,
+            retryTimeoutMs: null,
+          }),
+    );
+    if (refusal !== null) throw asError(refusal);
   }
 
   /**
-   * The work is done: a refusal that may pass (the instance is busy, the database away) is no reason to do
-   * it again. Ends at the latest when the lock is lost.
+   * The work is done: a refusal that may pass (the instance is busy, the database away) is no reason to do it again.
+   * @returns null, or what refused the report for good
    * @throws what refused it for the moment, when the worker is stopping.
    */
-  async #settle(
-    task: FetchedTask,
-    report: (lock: Omit<TaskCompletion, 'result'>) => Promise<unknown>,
-  ): Promise<unknown> {
-    const { workerId, log } = this.#options;
-    const { taskId, lockToken, attempts } = task;
-    const completionId = `${taskId}-${String(attempts)}`;
+  async #settle({ taskId }: LockProof, report: () => Promise<unknown>): Promise<unknown> {
     for (let failures = 1; ; failures += 1) {
       try {
-        await report({ taskId, workerId, lockToken, completionId });
+        await report();
         return null;
       } catch (error) {
         if (!isPassing(error)) return error;
         if (this.#stopping.signal.aborted) throw error;
-        log.warn('registered-completion-put-off', { taskId, failures, error: messageOf(error) });
+        this.#options.log.warn('registered-completion-put-off', {
+          taskId,
+          failures,
+          error: messageOf(error),
+        });
         await this.#pause(growingDelayMs(failures, 100, maxDelayMs));
       }
     }
   }
 
-  async #pause(delayMs: number): Promise<void> {
-    const { signal } = this.#stopping;
-    if (signal.aborted) return;
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, delayMs);
-      signal.addEventListener(
-        'abort',
-        () => {
-          clearTimeout(timer);
-          resolve();
-        },
-        { once: true },
-      );
-    });
+  #pause(delayMs: number): Promise<void> {
+    return sleep(delayMs, undefined, { signal: this.#stopping.signal }).catch(() => undefined);
   }
 }
 
@@ -209,6 +235,11 @@ function codeOf(error: unknown): string {
   return typeof code === 'string' && code !== '' ? code : FUNCTION_FAILED;
 }
 
+/** Never throws: a failure that could not be reported would use no retry. */
 function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
+  try {
+    return String(error instanceof Error ? error.message : error);
+  } catch {
+    return 'the function threw a value that has no text';
+  }
 }
