@@ -8,6 +8,7 @@
  *    retried or cancelled.
  * E4 Conditions are looked at, and joins that wait for what can still come are asked, only at rest.
  */
+import { redactSecrets } from '../../base/redact-secrets.ts';
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import type { Behaviour, Entered } from './behaviour/behaviour.ts';
 import { behaviourOf } from './behaviour/behaviours.ts';
@@ -177,7 +178,7 @@ function failToken(step: Step, token: LiveToken, code: CoreCode, message: string
   token.state = 'failed';
   step.failures.push({
     code,
-    message,
+    message: redactSecrets(message),
     elementId: token.elementId,
     tokenId: token.id,
     atMs: step.context.nowMs,

@@ -9,6 +9,7 @@
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { newId } from '../../base/new-id.ts';
+import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Delivery } from '../ports/transport.ts';
@@ -91,7 +92,7 @@ export class Settlement {
   async poisoned(delivery: Delivery, code: string, error: string): Promise<void> {
     if (delivery.expectsAnswer) {
       const { loopback } = this.#options;
-      if (await loopback.failFromOutbox(delivery, { code, message: error })) return;
+      if (await loopback.failFromOutbox(delivery, { code, message: redactSecrets(error) })) return;
     }
     await this.#poisonings.submit({
       id: delivery.id,

@@ -1,6 +1,7 @@
 /** Decides which refusals become dead letters, and what is stored for them. */
 import type { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
+import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { dedupKeyOf, idempotencyKeyOf } from '../codec/dedup.ts';
@@ -32,7 +33,8 @@ export function reasonOf({ code, message }: EngineError): {
   readonly code: string;
   readonly message: string;
 } {
-  return { code, message: message.slice(0, maxReasonLength).toWellFormed().replaceAll('\u0000', '\uFFFD') };
+  const text = redactSecrets(message).slice(0, maxReasonLength);
+  return { code, message: text.toWellFormed().replaceAll('\u0000', '\uFFFD') };
 }
 
 export function messageLetter(

@@ -65,7 +65,13 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ],
   },
   'engine/core': {
-    ours: ['base/backoff.ts', 'base/invariant-error.ts', 'base/trace-context.ts', 'definitions'],
+    ours: [
+      'base/backoff.ts',
+      'base/invariant-error.ts',
+      'base/redact-secrets.ts',
+      'base/trace-context.ts',
+      'definitions',
+    ],
     packages: [],
   },
   'engine/store': {

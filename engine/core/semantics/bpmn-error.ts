@@ -1,4 +1,5 @@
 /** Throwing BPMN errors and escalations: to the nearest event that catches the code. */
+import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { Context } from '../../../definitions/values/value.ts';
 import { auditText } from '../data/audit.ts';
 import { holdPayload } from '../data/camunda8-mappings.ts';
@@ -70,7 +71,7 @@ function shownMessage(
 
 /** Half of a surrogate pair at the cut would be no JSON. */
 function cut(text: string): string {
-  return text.slice(0, MAX_HISTORY_CHARACTERS).toWellFormed();
+  return redactSecrets(text).slice(0, MAX_HISTORY_CHARACTERS).toWellFormed();
 }
 
 /**

@@ -3,6 +3,7 @@
  *
  * Looked at when no token can move by itself, and only when a variable was written or a wait began since.
  */
+import { redactSecrets } from '../../../base/redact-secrets.ts';
 import { holds, siteOf } from '../data/evaluate.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Wait } from '../state/snapshot.ts';
@@ -76,7 +77,7 @@ export class ConditionWatch {
       step.history('failed', wait.elementId, { code });
       step.failures.push({
         code,
-        message,
+        message: redactSecrets(message),
         elementId: wait.elementId,
         tokenId: null,
         atMs: step.context.nowMs,

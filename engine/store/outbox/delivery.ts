@@ -14,6 +14,7 @@
  *
  * Where ids are given, rows are asked for as not poisoned and by `= ANY`: see `outbox.ts`.
  */
+import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Delivery } from '../../ports/transport.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
@@ -117,7 +118,7 @@ const MAX_ERROR_CHARACTERS = 2000;
 
 function storableError(error: string): string {
   // PostgreSQL text cannot hold NUL.
-  const text = error.replaceAll('\u0000', '\ufffd');
+  const text = redactSecrets(error).replaceAll('\u0000', '\ufffd');
   if (text.length <= MAX_ERROR_CHARACTERS) return text;
   return `${text.slice(0, MAX_ERROR_CHARACTERS)} [${String(text.length - MAX_ERROR_CHARACTERS)} more characters cut]`;
 }

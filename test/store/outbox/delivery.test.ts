@@ -149,7 +149,7 @@ for (const target of testDatabases()) {
       const poisonings = claimed.map((delivery) => ({
         id: delivery.id,
         attempt: delivery.attempt,
-        error: 'x'.repeat(5_000),
+        error: `token=made-up ${'x'.repeat(4_990)}`,
         code: 'SUTRA.OUTBOX.REFUSED',
         incidentId: randomUUID(),
       }));
@@ -164,7 +164,7 @@ for (const target of testDatabases()) {
         assert.equal(incident.kind, 'delivery-poisoned');
         assert.equal(incident.code, 'SUTRA.OUTBOX.REFUSED');
         assert.equal(incident.element_id, 'Call_Score');
-        assert.match(incident.message, /^x{2000} \[3000 more characters cut\]$/);
+        assert.match(incident.message, /^token=\*{3} x{1990} \[3000 more characters cut\]$/);
       }
       await makeDue(database);
       assert.deepEqual(await claimDeliveries(database, 'net', 10, 60_000), []);
