@@ -1,6 +1,7 @@
 /** What a migration would do to each instance, or what is in its way, for somebody who decides whether to do it. */
 import { rowOf, rowsOf, shown, type Row } from '../client/row.ts';
 import { isUnknown, type ChangeResult } from './changes.ts';
+import { furtherEffects } from './move-view.ts';
 import { formatTable, type Column } from './table.ts';
 
 interface Line {
@@ -46,6 +47,9 @@ function effectsOf(preview: Row): readonly string[] {
     ...each('waits from then on for', rowsOf(preview, 'newWaits')),
     ...each('waits no more for', rowsOf(preview, 'endedWaits')),
     ...each('sends', rowsOf(preview, 'sends')),
+    ...furtherEffects(preview).flatMap(([what, lines]) =>
+      lines.length === 0 ? [] : `${what}: ${lines.join(', ')}`,
+    ),
   ];
 }
 

@@ -4,7 +4,6 @@ import { formatSheet, onOneLine } from './table.ts';
 
 export function formatMovePreview(answer: Row, preview: Row, width: number | null): string {
   const failure = rowOf(preview, 'failure');
-  const at = (row: Row): string => `${shown(row, 'kind')} at ${shown(row, 'elementId')}`;
   return formatSheet(
     [
       ['would be', [textOf(answer, 'status') ?? 'unknown']],
@@ -23,16 +22,34 @@ export function formatMovePreview(answer: Row, preview: Row, width: number | nul
           (send) => `${shown(send, 'elementId')} on channel ${shown(send, 'channel')}`,
         ),
       ],
-      [
-        'signals',
-        rowsOf(preview, 'signals').map(
-          (signal) => `${shown(signal, 'name')} by ${shown(signal, 'elementId')}`,
-        ),
-      ],
-      ['data stores', textsOf(preview, 'stores')],
-      ['in vain', textsOf(preview, 'deadJoins').map((id) => `the join ${id} could never fire`)],
+      ...furtherEffects(preview),
     ],
     width,
+  );
+}
+
+/** What a preview says besides tokens, waits and sends. */
+export function furtherEffects(preview: Row): readonly (readonly [string, readonly string[]])[] {
+  return [
+    [
+      'signals',
+      rowsOf(preview, 'signals').map((signal) => `${shown(signal, 'name')} by ${shown(signal, 'elementId')}`),
+    ],
+    ['data stores', textsOf(preview, 'stores')],
+    ['in vain', textsOf(preview, 'deadJoins').map((id) => `the join ${id} could never fire`)],
+    ['changes', rowsOf(preview, 'changes').map(changeLine)],
+  ];
+}
+
+function at(row: Row): string {
+  return `${shown(row, 'kind')} at ${shown(row, 'elementId')}`;
+}
+
+function changeLine(change: Row): string {
+  const kind = shown(change, 'kind').replaceAll(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);
+  const [name, elementId] = [textOf(change, 'name'), textOf(change, 'elementId')];
+  return onOneLine(
+    `${kind}${name === null ? '' : ` (${name})`}${elementId === null ? '' : ` at ${elementId}`}`,
   );
 }
 

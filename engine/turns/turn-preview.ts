@@ -1,4 +1,5 @@
 /** The preview of a dry run: what a turn would have done. It has locations and kinds, but no bodies or values. */
+import { isDeepStrictEqual } from 'node:util';
 import type { Effect } from '../core/state/effect.ts';
 import type { Snapshot, Wait } from '../core/state/snapshot.ts';
 
@@ -26,7 +27,38 @@ export interface TurnPreview {
   /** Data stores with records that would be written. */
   readonly stores: readonly string[];
   readonly deadJoins: readonly string[];
+  /** Everything else that would change. */
+  readonly changes: readonly Change[];
 }
+
+interface Change {
+  readonly kind: string;
+  readonly elementId: string | null;
+  /** Of the variable, alias or field, or when the timer would be due. */
+  readonly name: string | null;
+}
+
+/** These have a field of their own in the preview, or only record a change. Any other, also a future one, is among `changes`. */
+const SHOWN_EFFECTS: ReadonlySet<Effect['kind']> = new Set([
+  'send',
+  'signalThrown',
+  'recordWritten',
+  'callWithdrawn',
+  'timerCleared',
+  'statusChanged',
+  'history',
+] as const);
+const SHOWN_FIELDS: ReadonlySet<string> = new Set<keyof Snapshot>([
+  'status',
+  'failure',
+  'tokens',
+  'waits',
+  'scopes',
+  'parts',
+  'partsBytes',
+  'nextSequence',
+  'trace',
+]);
 
 export interface WaitPreview {
   readonly kind: Wait['kind'];
@@ -59,7 +91,49 @@ export function previewOf({ before, after, effects, deadJoins }: DryTurn): TurnP
       ...new Set(effects.flatMap((effect) => (effect.kind === 'recordWritten' ? [effect.store] : []))),
     ],
     deadJoins,
+    changes: [
+      ...stateChanges(before, after),
+      ...effects.filter(({ kind }) => !SHOWN_EFFECTS.has(kind)).map(effectChange),
+    ],
   };
+}
+
+function effectChange(effect: Effect): Change {
+  const name =
+    'dueAtMs' in effect ? new Date(effect.dueAtMs).toISOString() : 'name' in effect ? effect.name : null;
+  return { kind: effect.kind, elementId: 'elementId' in effect ? effect.elementId : null, name };
+}
+
+/** Of the instance itself, of the variables in each scope that it would have, and of each wait that would stay. */
+function stateChanges(before: Snapshot, after: Snapshot): readonly Change[] {
+  const scopes = new Map(scopesOf(before).map((scope) => [scope.id, scope]));
+  const waits = new Map(waitsOf(before).map((wait) => [wait.id, wait]));
+  return [
+    ...differences('instanceChanged', null, before, after).filter(
+      ({ name }) => !SHOWN_FIELDS.has(name ?? ''),
+    ),
+    ...scopesOf(after).flatMap(({ id, elementId, variables }) =>
+      differences('variableChanged', elementId, scopes.get(id)?.variables ?? {}, variables),
+    ),
+    ...waitsOf(after).flatMap((wait) =>
+      differences('waitChanged', wait.elementId, waits.get(wait.id) ?? wait, wait),
+    ),
+  ];
+}
+
+function differences(
+  kind: string,
+  elementId: string | null,
+  before: object,
+  after: object,
+): readonly Change[] {
+  return Object.keys({ ...before, ...after })
+    .filter((name) => !isDeepStrictEqual(Reflect.get(before, name), Reflect.get(after, name)))
+    .map((name) => ({ kind, elementId, name }));
+}
+
+function scopesOf({ scopes, parts = [] }: Snapshot): Snapshot['scopes'] {
+  return [...scopes, ...parts.flatMap((part) => part.scopes)];
 }
 
 function waitsOf({ waits, parts = [] }: Snapshot): readonly Wait[] {

@@ -59,6 +59,26 @@ for (const target of testDatabases()) {
         JSON.stringify(incident).includes(id),
       ).length;
 
+    it('name the variables and timers that they would set, and show no value', async () => {
+      const id = await begin('order', { amount: 0, note: 'old', same: [1] });
+      const variables = { note: 'private', same: [1], added: 1 };
+      const dry = await move(id, { moves: [{ from: 'choose', to: 'score' }], variables, dryRun: true });
+      const { changes } = dry.body.preview;
+      assert.deepEqual(
+        changes.map(({ kind, elementId, name }) => [
+          kind,
+          elementId,
+          kind === 'timerSet' ? Date.parse(name) > Date.now() : name,
+        ]),
+        [
+          ['variableChanged', 'order', 'note'],
+          ['variableChanged', 'order', 'added'],
+          ['timerSet', 'score', true],
+        ],
+      );
+      assert.doesNotMatch(JSON.stringify(dry.body), /private/);
+    });
+
     it('say what they would do, write nothing of it, and then do just that', async () => {
       const id = await begin('order', { amount: 5 });
       const task = await engine.fetchTask('work');

@@ -308,6 +308,11 @@ const instances: Readonly<Record<string, Schema>> = {
       signals: listOf(object({ elementId: text, name: text })),
       stores: { ...listOf(text), description: 'Data stores with records that would be written.' },
       deadJoins: { ...listOf(text), description: 'Parallel joins that would wait for ever.' },
+      changes: {
+        ...listOf(object({ kind: text, elementId: orNull(text), name: orNull(text) })),
+        description:
+          'Everything else that would change, such as variables, aliases and timers. It has names, and no values.',
+      },
     },
     'What the instance would be after the command, and what it would have done.',
   ),
