@@ -27,6 +27,7 @@ export function runServices(
     database,
     channels,
     outboxRowOf: intake.outboxRowOf,
+    services: registry.services,
     maxRetries: settings.externalTask.maxRetries,
     released: (counts: ReadonlyMap<string, number>) => pull.dispatcher.parked(counts),
   };

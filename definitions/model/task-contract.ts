@@ -28,6 +28,8 @@ export interface TaskTerms {
   readonly isReplayForbidden?: true;
   /** It is the task of a step of a run, and has no instance. */
   readonly isStep?: true;
+  /** Of a step: the version of its service's policy when it was added or upgraded. 0: the service had none. */
+  readonly policyVersion?: number;
 }
 
 export const DEFAULT_TERMS: TaskTerms = {

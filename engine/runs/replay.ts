@@ -7,8 +7,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { contractDifferences, contractDocumentOf } from '../../definitions/package/contract-document.ts';
+import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import type { Value } from '../../definitions/values/value.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
@@ -23,15 +22,19 @@ import { readReplayableTask, type ReplayableTask } from '../store/tasks/replay.t
 import { explainTask } from '../tasks/known-tasks.ts';
 import { replayRefusal, taskRefusal } from '../tasks/refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
-import { stepTask, taskOn, type TaskMaking } from './step-task.ts';
+import { stepTask, taskOn, type StepTask, type TaskMaking } from './step-task.ts';
+import { upgradeChanges } from './upgrade-changes.ts';
 
 export interface Upgrade {
   readonly served: ServedChannel;
   readonly version: string;
+  /** What the replay writes. */
+  readonly change: TaskUpgrade;
+  readonly terms: TaskTerms;
   /** Why the target's input schema rules the stored input out. Null: it does not. */
   readonly inputError: string | null;
   readonly isForbidden: boolean;
-  /** The parts of the contract that differ from the task's. */
+  /** Everything that would differ for the task. */
   readonly changes: readonly string[];
 }
 
@@ -129,15 +132,7 @@ export class Replays {
     if (target === undefined) throw refused('it is not among the upgrades of the preview');
     if (target.isForbidden) throw refused('that contract forbids replays');
     if (target.inputError !== null) throw refused(target.inputError);
-    const make = task.terms?.isStep === true ? stepTask : taskOn;
-    const wishes = { input: null, idempotencyKey: '', maxAttempts: null, timeoutMs: null, priority: 0 };
-    const made = make(this.#options, target.served, { id: task.instanceId, name: task.processId }, wishes);
-    return {
-      channel: made.channel,
-      deploymentId: made.deploymentId,
-      version: made.version,
-      policy: made.policy,
-    };
+    return target.change;
   }
 
   /** @param only null: all versions */
@@ -156,22 +151,22 @@ export class Replays {
       const { inputSchemaName = null, terms } = channel.task?.contract ?? {};
       const notJson = inputSchemaName === null ? null : 'The stored input is not JSON.';
       const inputError = input.ok ? inputViolation(model, channel.name, input.value as Value) : notJson;
+      const make = task.terms?.isStep === true ? stepTask : taskOn;
+      const wishes = { input: null, idempotencyKey: '', maxAttempts: null, timeoutMs: null, priority: 0 };
+      const made = make(this.#options, served, { id: task.instanceId, name: task.processId }, wishes);
+      const { deploymentId, policy } = made;
       return {
         served,
+        change: { channel: made.channel, deploymentId, version: made.version, policy },
+        terms: (policy as Partial<StepTask['policy']>).contract ?? DEFAULT_TERMS,
         version,
         inputError,
         isForbidden: terms?.isReplayForbidden === true,
-        changes: changesOf(own, task.channel, served),
+        changes: upgradeChanges(
+          { model: own, channel: task.channel, policy: task.policy },
+          { model, channel: channel.name, policy },
+        ),
       };
     });
   }
-}
-
-function changesOf(own: PackageModel | null, name: string, target: ServedChannel): readonly string[] {
-  const channel = own?.channels.get(name);
-  if (own === null || channel === undefined) return [];
-  return contractDifferences(
-    contractDocumentOf(own, channel),
-    contractDocumentOf(target.model, target.channel),
-  );
 }

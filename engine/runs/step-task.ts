@@ -9,6 +9,7 @@ import { BACKOFF_PRESETS } from '../../definitions/model/backoff.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
 import type { Value } from '../../definitions/values/value.ts';
 import type { OutboxRowOf } from '../commit/write/outbox-row.ts';
+import type { ServiceCatalog } from '../deployments/service-catalog.ts';
 import type { OutgoingRow } from '../ports/transport.ts';
 import type { RunHead } from '../store/runs/runs.ts';
 import { STEP_ELEMENT } from '../store/runs/steps.ts';
@@ -27,6 +28,7 @@ export interface TaskWishes extends StepOrder {
 
 export interface TaskMaking {
   readonly outboxRowOf: OutboxRowOf;
+  readonly services: Pick<ServiceCatalog, 'ofChannel'>;
   /** `sutra.external-task.max-retries`. */
   readonly maxRetries: number;
 }
@@ -80,6 +82,7 @@ export function stepTask(
   const fallback = hasRetryPolicy ? null : BACKOFF_PRESETS.standard;
   const contract: TaskTerms = {
     isStep: true,
+    policyVersion: making.services.ofChannel(served.model, served.channel)?.policyVersion ?? 0,
     ...given,
     ...(task?.contract === undefined ? { lostLock: 'spends', badResult: 'terminal' } : {}),
     onTerminal: 'wait',

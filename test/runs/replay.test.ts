@@ -70,6 +70,44 @@ for (const target of testDatabases()) {
       assert.equal(await run.statuses(), 'FAILED SUCCEEDED EXHAUSTED');
     });
 
+    it("names every difference of an upgrade, also from the step's own timeout, and shows the new values", async () => {
+      const tasks = [
+        '',
+        'lock-duration: PT7S, retry-timeout: PT9S, sticky: PT1S, service: other',
+        'effect: idempotent, lost-lock: spends, bad-result: refuse, timeout: PT5S',
+      ];
+      await engine.deploy({
+        'package.yaml': "labels: { tenant: default, module: differ, version: '1' }",
+        'channels.yaml': `channels:\n${tasks.map((task, index) => `  - { name: d@${index}, transport: pull, task: { ${task} } }`).join('\n')}`,
+        'flows/differ.yaml': 'steps: [{ call: d@0 }]',
+      });
+      const id = await (await TestRun.create(engine, { module: 'differ' })).add('d@0', { timeout: 'PT5S' });
+      await exhaust(engine, 'd@0');
+      const { timeout, upgrades } = await preview(id);
+      assert.deepEqual([timeout, ...upgrades.map((each) => each.timeout)], ['PT5S', null, 'PT5S']);
+      assert.deepEqual(
+        upgrades.map(({ changes }) => changes.toSorted()),
+        [
+          ['lock duration', 'retry delay', 'retry policy', 'service', 'sticky', 'timeout'],
+          ['bad-result', 'effect'],
+        ],
+      );
+    });
+
+    it("records in each step the version of its service's policy", async () => {
+      const run = await TestRun.create(engine);
+      const first = await run.add('versioned@1', { input: 1 });
+      const policy = { expectedVersion: 0, preset: 'RELAXED' };
+      const { body } = await engine.call('PUT', '/admin/services/versioned/policy', policy);
+      assert.equal(body.policyVersion, 1, JSON.stringify(body));
+      const second = await run.add('versioned@1', { input: 2 });
+      await succeed(engine, 'versioned@1');
+      assert.deepEqual(
+        [(await run.read(first)).policyVersion, (await run.read(second)).policyVersion],
+        [0, 1],
+      );
+    });
+
     it('refuses a contract that cannot be used', async () => {
       const policy = {
         maxAttempts: 6,
@@ -215,9 +253,9 @@ for (const target of testDatabases()) {
           each.changes,
         ]),
         [
-          ['2', true, true, ['input schema', 'output schema']],
+          ['2', true, true, ['input schema', 'output schema', 'timeout', 'retry policy']],
           ['3', false, false, ['input schema']],
-          ['4', true, false, []],
+          ['4', true, false, ['replay safety']],
         ],
       );
       for (const version of ['3', '4', '5'])

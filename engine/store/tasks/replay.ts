@@ -11,6 +11,7 @@ export interface ReplayableTask extends Omit<Sent, 'version' | 'idempotencyKey'>
   readonly state: 'open' | 'failed' | 'blocked';
   readonly attempts: number;
   readonly terms: TaskTerms | null;
+  readonly policy: object;
   readonly lastError: string | null;
   readonly contentType: string;
   readonly body: Uint8Array;
@@ -21,7 +22,7 @@ export const READ_REPLAYABLE_TASK: Statement = {
   name: 'read_replayable_task',
   text: `
 SELECT id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId", process_id AS "processId",
-  element_id AS "elementId", expects_answer AS "expectsAnswer", state, generation AS attempts, policy -> 'contract' AS terms,
+  element_id AS "elementId", expects_answer AS "expectsAnswer", state, generation AS attempts, policy -> 'contract' AS terms, policy,
   last_error AS "lastError", content_type AS "contentType", body
 FROM external_task
 WHERE id = $1::uuid`,

@@ -20,6 +20,7 @@ export function stepView(
   return {
     ...step,
     policy: policyView(terms),
+    policyVersion: terms.policyVersion ?? null,
     executions: executions.map(executionView),
     ...resultView(contentType, result),
   };
@@ -40,16 +41,13 @@ function resultView(contentType: string | null, result: Uint8Array | null): View
   return { resultBase64: bytes.toString('base64'), resultContentType: contentType };
 }
 
-function policyView({ backoff, timeoutMs, ...terms }: TaskTerms): View {
+function policyView({ backoff, timeoutMs, effect, isReplayForbidden }: TaskTerms): View {
   return {
     retryPolicy: backoff && backoffView(backoff),
     timeout: timeoutMs === null ? null : formatDuration(timeoutMs),
-    ...safetyView(terms),
+    effect,
+    replaySafety: isReplayForbidden === true ? 'FORBIDDEN' : 'ALLOWED',
   };
-}
-
-function safetyView({ effect, isReplayForbidden }: Pick<TaskTerms, 'effect' | 'isReplayForbidden'>): View {
-  return { effect, replaySafety: isReplayForbidden === true ? 'FORBIDDEN' : 'ALLOWED' };
 }
 
 export function contractView({ model, channel, source }: ServedChannel): View {
@@ -85,7 +83,7 @@ export function previewView(
     handlerVersion: version,
     isReplayable: refusal === null,
     reason: refusal?.message ?? null,
-    ...safetyView(task.terms ?? DEFAULT_TERMS),
+    ...policyView(task.terms ?? DEFAULT_TERMS),
     attempts: task.attempts,
     lastError: task.lastError && shown(task.lastError),
     executions: executions.map((each) => executionView({ ...each, error: each.error && shown(each.error) })),
@@ -94,14 +92,14 @@ export function previewView(
 }
 
 function upgradeView(
-  { served, version, inputError, isForbidden, changes }: Upgrade,
+  { served, version, terms, inputError, isForbidden, changes }: Upgrade,
   shown: (text: string) => string,
 ): View {
   return {
     channel: served.channel.name,
     contractVersion: version,
     handlerVersion: version,
-    ...safetyView(served.channel.task?.contract?.terms ?? DEFAULT_TERMS),
+    ...policyView(terms),
     isInputCompatible: inputError === null,
     inputError: inputError && shown(inputError),
     isSelectable: inputError === null && !isForbidden,

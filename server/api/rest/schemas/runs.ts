@@ -24,12 +24,11 @@ export const REPLAY_SAFETIES = ['ALLOWED', 'FORBIDDEN'] as const;
 const duration: Schema = { type: 'string', format: 'duration' };
 const nextCursor = orNull(text);
 
-const safety = { effect: orNull(oneOf(TASK_EFFECTS)), replaySafety: oneOf(REPLAY_SAFETIES) };
-
 const policy = {
   retryPolicy: orNull(object(backoffFields(duration))),
   timeout: orNull(duration),
-  ...safety,
+  effect: orNull(oneOf(TASK_EFFECTS)),
+  replaySafety: oneOf(REPLAY_SAFETIES),
 };
 
 const run = {
@@ -72,6 +71,10 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
     maxAttempts: count,
     dueAt: orNull(instant),
     policy: object(policy),
+    policyVersion: {
+      ...orNull(count),
+      description: "Of the service's policy. 0: it had none. Null: added by 0.2.0.",
+    },
     lastError: orNull(text),
     executions,
     'result?': anyJson,
@@ -101,7 +104,7 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
     handlerVersion: orNull(text),
     isReplayable: flag,
     reason: orNull(text),
-    ...safety,
+    ...policy,
     attempts: count,
     lastError: orNull(text),
     executions,
@@ -110,7 +113,7 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
         channel: text,
         contractVersion: text,
         handlerVersion: text,
-        ...safety,
+        ...policy,
         isInputCompatible: flag,
         inputError: orNull(text),
         isSelectable: flag,

@@ -1,0 +1,58 @@
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { serviceOf } from '../../definitions/model/service-policy.ts';
+import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
+/**
+ * Names what an upgrade would change for a task. It compares the stored policy with the one that the replay would write, and
+ * the two channels, field by field. So a field that is added later is compared too, and is shown by its key until it has a name.
+ */
+import { withSortedKeys } from '../../definitions/package/compile-schema.ts';
+import { contractDocumentOf } from '../../definitions/package/contract-document.ts';
+
+interface Standing {
+  /** Null: its deployment is gone. */
+  readonly model: PackageModel | null;
+  readonly channel: string;
+  readonly policy: object;
+}
+
+/** Null: an upgrade leaves it as it is (`UPGRADE_TASK`), or it is compared through another field. */
+const NAMES: Readonly<Record<string, string | null>> = {
+  input: 'input schema',
+  output: 'output schema',
+  timeoutMs: 'timeout',
+  backoff: 'retry policy',
+  retryTimeoutMs: 'retry delay',
+  lockDurationMs: 'lock duration',
+  lostLock: 'lost-lock',
+  badResult: 'bad-result',
+  onTerminal: 'on-terminal',
+  isReplayForbidden: 'replay safety',
+  policyVersion: 'policy version',
+  stickyMs: 'sticky',
+  contract: null,
+  retries: null,
+  priority: null,
+  fairnessKey: null,
+  terminalWaitId: null,
+  terminalPartId: null,
+};
+
+export function upgradeChanges(now: Standing, upgraded: Standing): readonly string[] {
+  const [before, after] = [fieldsOf(now), fieldsOf(upgraded)];
+  // A step of 0.2.0 has not recorded it.
+  after['policyVersion'] = before['policyVersion'] === undefined ? undefined : after['policyVersion'];
+  return Object.keys({ ...before, ...after })
+    .filter((key) => NAMES[key] !== null && textOf(before[key]) !== textOf(after[key]))
+    .map((key) => NAMES[key] ?? key);
+}
+
+function fieldsOf({ model, channel: name, policy }: Standing): Record<string, unknown> {
+  const channel = model?.channels.get(name);
+  const declared = model &&
+    channel && { ...contractDocumentOf(model, channel), ...channel.task, service: serviceOf(channel) };
+  return { ...declared, ...policy, ...DEFAULT_TERMS, ...(policy as { contract?: object }).contract };
+}
+
+function textOf(value: unknown): string {
+  return JSON.stringify(value instanceof Map ? Object.fromEntries(value) : (value ?? null), withSortedKeys);
+}
