@@ -22,6 +22,17 @@ export class BpmnError extends Error {
   }
 }
 
+// As `worker/share-classes.ts` does, so that this class and the SDK's are one to `instanceof`.
+const MARK = Symbol.for('sutra.BpmnError');
+Object.defineProperty(BpmnError.prototype, MARK, { value: true });
+Object.defineProperty(BpmnError, Symbol.hasInstance, {
+  value(this: object, value: unknown): boolean {
+    return this === BpmnError
+      ? MARK in Object(value)
+      : Function.prototype[Symbol.hasInstance].call(this, value);
+  },
+});
+
 interface Thrown {
   readonly bpmnErrorCode: unknown;
   readonly message?: unknown;

@@ -4,6 +4,7 @@
  * E1 A message is for operators and goes to the engine as it is. Nothing here puts a payload or a lock token into one.
  */
 import type { Step } from './client/client-types.ts';
+import { shareClasses } from './share-classes.ts';
 
 /**
  * What is known about the work's effect. `not_started`: nothing was sent to the target. `failed`: the target refused.
@@ -86,24 +87,50 @@ export class BpmnError extends Error {
 /** What a foreign error may be made into. */
 export type Failure = RetryableError | NonRetryableError | BpmnError;
 
-/** The lock ran out, was released, or somebody else has it. The task is or will be another attempt's. */
+/**
+ * Why a task is no longer this worker's. `cancelled`: nobody wants the work any more. `lost`: the lock ended, and another
+ * attempt may follow. `exhausted`: it has no attempt left, and waits for an operator. `done`: another attempt has completed it.
+ */
+export type WhyGone = 'cancelled' | 'lost' | 'exhausted' | 'done';
+
+interface GoneOptions extends ErrorOptions {
+  readonly why?: WhyGone;
+}
+
+/** The lock ran out, was released, or somebody else has it. */
 export class LockLostError extends Error {
   override readonly name = 'LockLostError';
+  readonly why?: WhyGone;
+
+  constructor(message?: string, options?: GoneOptions) {
+    super(message, options);
+    this.why = options?.why ?? 'lost';
+  }
 }
 
 /** Nobody waits for the task any more: its instance ended, timed out, was cancelled or moved on. Undo what you can. */
 export class WithdrawnError extends Error {
   override readonly name = 'WithdrawnError';
+  readonly why?: WhyGone;
+
+  constructor(message?: string, options?: GoneOptions) {
+    super(message, options);
+    this.why = options?.why ?? 'cancelled';
+  }
 }
 
 /** The call's deadline has passed. */
 export class DeadlineError extends Error {
   override readonly name = 'DeadlineError';
+  /** The worker decided this, not the engine. */
+  declare readonly why?: undefined;
 }
 
 /** The worker stops and its drain time is over. The task is given back, with no retry spent. */
 export class DrainError extends Error {
   override readonly name = 'DrainError';
+  /** The worker decided this, not the engine. */
+  declare readonly why?: undefined;
 }
 
 export type AbortReason = LockLostError | WithdrawnError | DeadlineError | DrainError;
@@ -142,7 +169,7 @@ export class StepFailedError extends Error {
   }
 }
 
-/** A client has stopped waiting. The instance or step goes on. */
+/** A wait is over. The instance, step or worker goes on. */
 export class WaitTimeoutError extends Error {
   override readonly name = 'WaitTimeoutError';
 }
@@ -151,6 +178,20 @@ export class WaitTimeoutError extends Error {
 export class WorkerOptionsError extends Error {
   override readonly name = 'WorkerOptionsError';
 }
+
+shareClasses({
+  RetryableError,
+  NonRetryableError,
+  BpmnError,
+  LockLostError,
+  WithdrawnError,
+  DeadlineError,
+  DrainError,
+  CallError,
+  StepFailedError,
+  WaitTimeoutError,
+  WorkerOptionsError,
+});
 
 /** Never throws: whatever was thrown may throw again when it is looked at. */
 export function messageOf(error: unknown): string {

@@ -5,8 +5,9 @@
  *    between them, until one does.
  * A2 `onUnhealthy` and `onHealthy` are told in turn, each once for a change.
  */
-import { messageOf } from './errors.ts';
-import { monotonicNow } from './timing.ts';
+import { parseDuration } from './duration.ts';
+import { messageOf, WaitTimeoutError } from './errors.ts';
+import { monotonicNow, startTimer } from './timing.ts';
 
 export type WorkerState = 'new' | 'idle' | 'polling' | 'backing-off' | 'draining' | 'stopped';
 
@@ -90,13 +91,38 @@ export class HealthRecord {
     this.#waiting.clear();
   }
 
-  ready(): Promise<void> {
-    return new Promise((resolve, reject) => {
-      if (this.#lastPollAt !== null) resolve();
-      else if (this.#rejection !== null) reject(this.#rejection);
-      else if (this.#isStopped) reject(new Error('the worker has stopped'));
-      else this.#waiting.add({ resolve, reject });
-    });
+  async ready({
+    timeout,
+    signal,
+  }: {
+    readonly timeout?: string;
+    readonly signal?: AbortSignal;
+  }): Promise<void> {
+    const timeoutMs = timeout === undefined ? Infinity : parseDuration(timeout);
+    if (timeoutMs === null) throw new TypeError('timeout takes an ISO-8601 duration such as "PT30S"');
+    if (this.#lastPollAt !== null) return;
+    if (this.#rejection !== null) throw this.#rejection;
+    if (this.#isStopped) throw new Error('the worker has stopped');
+    signal?.throwIfAborted();
+    let cleanUp = (): void => {};
+    await new Promise<void>((resolve, reject) => {
+      const waiter = { resolve, reject };
+      const onAbort = (): void => reject(signal?.reason as Error);
+      const onLate = (): void =>
+        reject(
+          new WaitTimeoutError(
+            `the worker is not ready after ${timeout ?? ''}: ${this.#lastError ?? 'no answer yet'}`,
+          ),
+        );
+      const cancelTimer = timeout === undefined ? null : startTimer(timeoutMs, onLate);
+      signal?.addEventListener('abort', onAbort);
+      this.#waiting.add(waiter);
+      cleanUp = () => {
+        cancelTimer?.();
+        signal?.removeEventListener('abort', onAbort);
+        this.#waiting.delete(waiter);
+      };
+    }).finally(cleanUp);
   }
 
   /** Tells a change. @param stuck why it cannot work although it can fetch; null: it can. */

@@ -42,6 +42,7 @@ export {
   type FailureOutcome,
   type NonRetryableOptions,
   type RetryableOptions,
+  type WhyGone,
 } from './errors.ts';
 export type { HeaderSource } from './http/http-call.ts';
 export type { StandardSchemaV1 } from './standard-schema.ts';

@@ -10,6 +10,7 @@ import { fetchAnyPort } from './http/any-port.ts';
 import { isToken, type Auth } from './http/auth.ts';
 import type { Stringify } from './http/body.ts';
 import type { HeaderSource } from './http/http-call.ts';
+import { wholeJson } from './http/whole-json.ts';
 import type { QueryHandler } from './queries.ts';
 import type { StandardSchemaV1 } from './standard-schema.ts';
 import { openWebSocket, type OpenWebSocket } from './stream/web-socket.ts';
@@ -78,6 +79,8 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly fetch?: typeof fetch;
   /** What foreign errors mean. Default: undefined, which is a failure that may be tried again. */
   readonly classify?: Classify;
+  /** False: a failure's stack is not sent, only its message and its own `details`. Default: true. */
+  readonly sendStacks?: boolean;
   /** Reads every answer of the engine. Default: `JSON.parse`, which rounds numbers beyond 2^53. */
   readonly parseJson?: (text: string) => unknown;
   /** Writes results. Default: `JSON.stringify`. */
@@ -144,6 +147,7 @@ export interface Settings extends Connection, StreamSettings {
   /** The fields of a registration that say where and what. Null: the worker does not register. */
   readonly release: Readonly<Record<string, string>> | null;
   readonly classify: Classify | null;
+  readonly sendsStacks: boolean;
   readonly log: (line: string) => void;
 }
 
@@ -169,6 +173,7 @@ const KEYS = [
   'tenant',
   'module',
   'classify',
+  'sendStacks',
   'log',
 ] as const satisfies readonly (keyof WorkerOptions)[];
 const CHANNEL_KEYS = ['handler', 'schema', 'lockDuration', 'maxTasks'] as const;
@@ -205,6 +210,7 @@ export function readOptions(options: unknown): Settings {
     tokenMarginMs: reader.duration('tokenMargin', 0) ?? 210_000,
     release: reader.release(),
     classify: reader.callable<Classify>('classify'),
+    sendsStacks: reader.flag('sendStacks') ?? true,
     log: reader.callable<(line: string) => void>('log') ?? logToConsole,
   };
   reader.finish();
@@ -219,7 +225,12 @@ export function readClientOptions(options: unknown): ClientSettings {
   const callTimeoutMs = reader.duration('callTimeout', 1) ?? 40_000;
   const retryForMs = reader.duration('retryFor', 0) ?? 30_000;
   reader.finish();
-  return { ...connection, stringify: connection.stringify ?? JSON.stringify, callTimeoutMs, retryForMs };
+  return {
+    ...connection,
+    stringify: connection.stringify ?? ((value) => wholeJson(value, logToConsole)),
+    callTimeoutMs,
+    retryForMs,
+  };
 }
 
 function readConnection(reader: OptionsReader): Connection {
@@ -233,7 +244,7 @@ function readConnection(reader: OptionsReader): Connection {
   };
 }
 
-function logToConsole(line: string): void {
+export function logToConsole(line: string): void {
   // A worker that cannot work and says nothing looks fine: silence is what must be asked for.
   // oxlint-disable-next-line no-console
   console.error(`sutra worker: ${line}`);
@@ -293,10 +304,10 @@ class OptionsReader {
   }
 
   stream(concurrency: number): StreamSettings {
-    const { transport = 'poll', stopOnRejection = false } = this.#values;
+    const { transport = 'poll' } = this.#values;
     if (transport !== 'poll' && transport !== 'stream')
       this.#fault('transport', "must be 'poll' or 'stream'");
-    if (typeof stopOnRejection !== 'boolean') this.#fault('stopOnRejection', 'must be true or false');
+    const stopsOnRejection = this.flag('stopOnRejection') ?? false;
     for (const key of transport === 'poll' ? STREAM_KEYS : []) {
       if (this.has(key)) this.#fault(key, "has an effect only together with transport: 'stream'");
     }
@@ -306,7 +317,7 @@ class OptionsReader {
       isStreaming: transport === 'stream',
       queries,
       reservedSlots: this.count('reservedSlots', queries.size > 0 ? concurrency - 1 : 0, 0) ?? usual,
-      stopsOnRejection: stopOnRejection === true,
+      stopsOnRejection,
       webSocket: this.callable<OpenWebSocket>('webSocket') ?? openWebSocket,
     };
   }
@@ -322,6 +333,13 @@ class OptionsReader {
       );
     }
     return new Map(entries as [string, QueryHandler][]);
+  }
+
+  flag(key: string): boolean | null {
+    const value = this.#values[key];
+    if (typeof value === 'boolean') return value;
+    if (value !== undefined) this.#fault(key, 'must be true or false');
+    return null;
   }
 
   count(key: string, max: number, min = 1): number | null {

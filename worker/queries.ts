@@ -1,6 +1,7 @@
 import { messageOf } from './errors.ts';
 /** Runs the handlers of queries. Whatever a handler does, its query is answered once and the worker goes on. */
 import type { Stringify } from './http/body.ts';
+import { wholeJson } from './http/whole-json.ts';
 import type { StreamConnection } from './stream/stream-connection.ts';
 
 export interface Query<Input = unknown> {
@@ -19,13 +20,14 @@ interface QuerySettings {
   readonly queries: ReadonlyMap<string, QueryHandler>;
   readonly parseJson: (text: string) => unknown;
   readonly stringify: Stringify | null;
+  readonly log: (line: string) => void;
 }
 
 const MAX_MESSAGE_LENGTH = 1_000;
 
 /** Never rejects. */
 export async function runQuery(
-  { queries, parseJson, stringify }: QuerySettings,
+  { queries, parseJson, stringify, log }: QuerySettings,
   query: { readonly name: string; readonly request: string; readonly queryId: string },
   connection: StreamConnection,
 ): Promise<void> {
@@ -33,7 +35,7 @@ export async function runQuery(
     const handler = queries.get(query.name);
     if (handler === undefined) throw new Error('the worker has no such query');
     const result: unknown = await handler(parseJson(query.request) as Query);
-    const json: unknown = (stringify ?? JSON.stringify)(result ?? null);
+    const json: unknown = stringify === null ? wholeJson(result ?? null, log) : stringify(result ?? null);
     if (typeof json !== 'string') throw new Error('the result cannot be written as JSON');
     if (!connection.fits(json)) throw new Error(`the result has more than ${connection.maxBodyBytes} bytes`);
     connection.answerQuery(query.queryId, 'query-result', json);

@@ -170,9 +170,12 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     return this.#stopping;
   }
 
-  /** Resolves once a fetch has succeeded, or its stream is registered. @throws when it stops or is rejected before. */
-  ready(): Promise<void> {
-    return this.#health.ready();
+  /**
+   * Resolves once a fetch has succeeded, or its stream is registered. Without a `timeout` it waits as long as that takes.
+   * @throws when it stops or is rejected before; WaitTimeoutError or the signal's reason, and the worker keeps trying
+   */
+  ready(options: { readonly timeout?: string; readonly signal?: AbortSignal } = {}): Promise<void> {
+    return this.#health.ready(options);
   }
 
   /** For a readiness probe. Stopping does not change it. */
@@ -216,8 +219,8 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       },
       onFailed: (error) => this.#health.failed(error),
       onRejected: (error) => this.#onRejected(error),
-      onCancel: (lockToken, code) => {
-        const reason = lossOf({ code, attributes: {} });
+      onCancel: (lockToken, code, attributes) => {
+        const reason = lossOf({ code, attributes });
         const run = [...this.#slots.runs].find(({ lock }) => lock.lockToken === lockToken);
         // For a run that reports, the reply decides: its own outcome may be what ended the lock.
         if (reason !== null && run?.isReporting === false) run.abort({ reason, code });
@@ -355,13 +358,14 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     const channel = settings.channels.get(task.channel);
     // The fetcher has looked.
     if (channel === undefined) return;
-    const { classify, stringify, callTimeoutMs, maxBackoffMs } = settings;
+    const { classify, stringify, sendsStacks, callTimeoutMs, maxBackoffMs } = settings;
     const run = new TaskRun({
       ...fetched,
       handler: channel.handler,
       schema: channel.schema,
       classify,
       stringify,
+      sendsStacks,
       callTimeoutMs,
       client: this.#client,
       backoff: { maxMs: maxBackoffMs, now: monotonicNow, random: Math.random },

@@ -5,6 +5,7 @@
  * W2 After the first signal nothing is fetched; the promise resolves when nothing is left running.
  */
 import { formatDuration } from '../../base/iso8601.ts';
+import { redactSecrets } from '../../base/redact-secrets.ts';
 import { Worker, type Auth } from '../../worker/index.ts';
 import { engineFetch } from '../client/engine-options.ts';
 import { parseWithBodyBytes } from './body-bytes.ts';
@@ -52,10 +53,11 @@ export async function work(options: WorkOptions): Promise<number> {
   const worker = workerOf(options, handled);
   worker.on('failed', ({ task, error, status, retries }) => {
     const left = status === 'TERMINAL' ? 'permanently' : `${String(retries ?? 'some')} retries left`;
-    note(`task ${task.id} of ${task.channel} has failed (${left}): ${messageOf(error)}`);
+    note(`task ${task.id} of ${task.channel} has failed (${left}): ${redactSecrets(messageOf(error))}`);
   });
   worker.on('lock-lost', ({ task, reason }) => {
-    note(`task ${task.id} of ${task.channel}: its outcome was dropped: ${reason.message}`);
+    const why = reason.why === undefined ? '' : ` (${reason.why})`;
+    note(`task ${task.id} of ${task.channel}: its outcome was dropped: ${reason.message}${why}`);
   });
   const stopAsked = new Promise<void>((resolve) => {
     listenForStop({

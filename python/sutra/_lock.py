@@ -4,21 +4,23 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from math import inf
 from time import monotonic
+from typing import get_args
 from urllib.parse import quote
 
 from ._engine import REVOKED, Engine, Json, is_refusal, strange
 from ._time import Backoff, Signal, iso
-from .errors import AbortedError, CallError, DeadlineError, LockLostError, WithdrawnError
+from .errors import AbortedError, CallError, DeadlineError, LockLostError, WhyGone, WithdrawnError
 
-_LOSSES: dict[str | None, type[AbortedError]] = {
-    "SUTRA.EXTERNAL_TASK.LOCK_LOST": LockLostError,
-    "SUTRA.EXTERNAL_TASK.LOCK_HELD": LockLostError,
-    "SUTRA.EXTERNAL_TASK.TERMINAL": LockLostError,
-    "SUTRA.EXTERNAL_TASK.BLOCKED": LockLostError,
-    "SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT": LockLostError,
-    REVOKED: LockLostError,
-    "SUTRA.EXTERNAL_TASK.WITHDRAWN": WithdrawnError,
-    "SUTRA.EXTERNAL_TASK.NOT_FOUND": WithdrawnError,
+# The code decides the class. Its reason counts with an engine before 0.3.0, which gives none.
+_LOSSES: dict[str | None, tuple[type[AbortedError], WhyGone]] = {
+    "SUTRA.EXTERNAL_TASK.LOCK_LOST": (LockLostError, "lost"),
+    "SUTRA.EXTERNAL_TASK.LOCK_HELD": (LockLostError, "lost"),
+    "SUTRA.EXTERNAL_TASK.TERMINAL": (LockLostError, "exhausted"),
+    "SUTRA.EXTERNAL_TASK.BLOCKED": (LockLostError, "cancelled"),
+    "SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT": (LockLostError, "done"),
+    REVOKED: (LockLostError, "lost"),
+    "SUTRA.EXTERNAL_TASK.WITHDRAWN": (WithdrawnError, "cancelled"),
+    "SUTRA.EXTERNAL_TASK.NOT_FOUND": (WithdrawnError, "done"),
 }
 # The waits after refusals for lack of capacity, for a task with a contract. The last one repeats.
 _CAPACITY_WAITS = (0.05, 0.1, 0.2, 0.25)
@@ -28,8 +30,12 @@ _MAX_REPEAT_SECONDS = 900
 
 def loss_of(error: CallError) -> AbortedError | None:
     """None: the error says nothing about the lock."""
-    kind = WithdrawnError if error.attributes.get("cancelRequested") else _LOSSES.get(error.code)
-    return kind(str(error), error.code) if kind is not None and is_refusal(error) else None
+    loss = _LOSSES.get("SUTRA.EXTERNAL_TASK.WITHDRAWN" if error.attributes.get("cancelRequested") else error.code)
+    if loss is None or not is_refusal(error):
+        return None
+    kind, why = loss
+    given = error.attributes.get("reason", why)
+    return kind(str(error), error.code, given if given in get_args(WhyGone) else why)
 
 
 @dataclass

@@ -26,7 +26,9 @@ class Report:
     error: BaseException | None = None
 
 
-def report_of(handler: Handler, task: Task, context: Context, aborted: Signal, classify: Classify | None) -> Report:
+def report_of(
+    handler: Handler, task: Task, context: Context, aborted: Signal, classify: Classify | None, sends_stacks: bool
+) -> Report:
     try:
         result = handler(task, context)
         if inspect.isawaitable(result):
@@ -36,13 +38,14 @@ def report_of(handler: Handler, task: Task, context: Context, aborted: Signal, c
     except BaseException as error:
         failure = _classified(error, classify)
         if not isinstance(failure, BpmnError):
-            return failure_report(task, failure, error)
+            return failure_report(task, failure, error, sends_stacks)
         fields = present(errorCode=failure.code, errorMessage=failure.message, variables=failure.variables)
         return Report("bpmn-error", {"completionId": _completion_id(task), **fields}, error)
 
 
-def failure_report(task: Task, failure: TaskError, error: BaseException) -> Report:
-    details = "".join(traceback.format_exception(error)) if failure.details is None else failure.details
+def failure_report(task: Task, failure: TaskError, error: BaseException, sends_stacks: bool = False) -> Report:
+    stack = "".join(traceback.format_exception(error)) if sends_stacks else ""
+    details = stack if failure.details is None else failure.details
     delay, retries = (failure.retry_after, failure.retries) if isinstance(failure, RetryableError) else (None, None)
     fields = present(
         # The engine keeps less, and marks what it cut.

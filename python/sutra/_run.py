@@ -29,11 +29,11 @@ from .task import Event, Handler, Task
 class Run:
     """It is also the handler's `Context`."""
 
-    def __init__(self, task: Task, lock: Lock, on_end: Callable[[Event], None]) -> None:
+    def __init__(self, task: Task, lock: Lock, on_end: Callable[[Event], None], sends_stacks: bool) -> None:
         self.task = task
         self.aborted = Signal()
         self.reason: AbortedError | None = None
-        self._lock, self._on_end = lock, on_end
+        self._lock, self._on_end, self._sends_stacks = lock, on_end, sends_stacks
         self._stop_keeping, self._stop_reporting = Signal(), Signal()
         self._state, self._giving_back = threading.Lock(), threading.Lock()
         self._has_ended = self._is_reporting = False
@@ -77,7 +77,7 @@ class Run:
     def work(self, handler: Handler, classify: Classify | None) -> None:
         try:
             spawn("lock", lambda: self._lock.keep(self._stop_keeping, self.abort))
-            report = report_of(handler, self.task, self, self.aborted, classify)
+            report = report_of(handler, self.task, self, self.aborted, classify, self._sends_stacks)
             if self.task.effect is None:
                 self._stop_keeping.set()
             if not self._has_ended:
@@ -125,7 +125,7 @@ class Run:
             body = self._lock.encode(report.fields)
         except Exception as error:
             failure = NonRetryableError(f"the {report.call} cannot be written as JSON: {error}")
-            return self._report(failure_report(self.task, failure, error), is_held)
+            return self._report(failure_report(self.task, failure, error, self._sends_stacks), is_held)
         try:
             self._end(self._event_of(report, self._lock.repeat(report.call, body, self._stop_reporting, is_held)))
         except CallError as error:

@@ -13,6 +13,7 @@ from urllib.parse import quote, urlencode
 from ._auth import Auth
 from ._engine import Engine, Headers, Json, dumps, is_json_type, present, strange
 from ._http import Answer
+from ._report import log
 from ._time import Backoff, Duration, iso, seconds_of
 from .errors import CallError, StepFailedError
 
@@ -67,7 +68,9 @@ class Client:
         """Sends a JSON message to the HTTP channel that is bound to `path`."""
         if not path.startswith("/"):
             raise ValueError("send takes the path of a channel, such as /channels/orders")
-        answer = self._call(path, self._engine.encode(body), {**(headers or {}), **_key_header(idempotency_key)})
+        given = {name.lower(): text for name, text in (headers or {}).items()}
+        key = given.get("idempotency-key") if idempotency_key is None else idempotency_key
+        answer = self._call(path, self._engine.encode(body), {**given, **_key_header(key)})
         if instance_id := answer.headers["sutra-instance-id"]:
             is_json = is_json_type(answer.headers["content-type"] or "")
             reply = self._engine.parse_json(answer.body) if is_json else answer.body
@@ -101,7 +104,7 @@ class Client:
         self, name: str, *, idempotency_key: str | None = None, tenant: str | None = None, module: str | None = None
     ) -> str:
         """Returns the run's id."""
-        body = present(name=name, tenant=tenant, module=module, idempotencyKey=idempotency_key or str(uuid.uuid4()))
+        body = present(name=name, tenant=tenant, module=module, idempotencyKey=_key_or_new(idempotency_key))
         return str(self._json("/sutra/runs", body)["id"])
 
     def enqueue(
@@ -180,7 +183,15 @@ def _run_path(run_id: str) -> str:
 
 
 def _key_header(key: str | None) -> dict[str, str]:
-    return {"idempotency-key": key or str(uuid.uuid4())}
+    """A header holds bytes. A key that Latin-1 cannot write goes as UTF-8."""
+    text = _key_or_new(key)
+    return {"idempotency-key": text if max(text) <= "\xff" else text.encode().decode("latin-1")}
+
+
+def _key_or_new(key: str | None) -> str:
+    if key == "":
+        log.warning("an empty idempotency_key counts as none, so repeating this call does its work again")
+    return key or str(uuid.uuid4())
 
 
 def _poll(read: Callable[[], Json], open_statuses: tuple[str, ...], timeout: Duration) -> Json:

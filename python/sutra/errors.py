@@ -8,6 +8,9 @@ from ._time import Duration, seconds_of
 Outcome = Literal["not_started", "failed", "unknown"]
 """What is known about the work's effect. After `unknown`, a task with `effect: once` is not retried."""
 
+WhyGone = Literal["cancelled", "lost", "exhausted", "done"]
+"""Why a task is gone: it is not wanted, its lock ended, it has no attempt left, or another attempt did it."""
+
 
 class TaskError(Exception):
     """Operators see the message and `details`, or the traceback without those. `code` names the failure for them."""
@@ -52,17 +55,24 @@ class BpmnError(Exception):
 class AbortedError(Exception):
     """The reason why a handler should stop. `code` is the engine's, or None if the worker decided."""
 
-    def __init__(self, message: str, code: str | None = None) -> None:
+    why: WhyGone | None = None
+    """None for a deadline and for a worker that stops."""
+
+    def __init__(self, message: str, code: str | None = None, why: WhyGone | None = None) -> None:
         super().__init__(message)
-        self.code = code
+        self.code, self.why = code, why or self.why
 
 
 class LockLostError(AbortedError):
     """The lock has expired, or another worker has the task."""
 
+    why: WhyGone | None = "lost"
+
 
 class WithdrawnError(AbortedError):
     """The process no longer wants the result. Undo what you can."""
+
+    why: WhyGone | None = "cancelled"
 
 
 class DeadlineError(AbortedError):

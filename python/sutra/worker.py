@@ -59,6 +59,7 @@ class Worker:
         tenant: str | None = None,
         module: str | None = None,
         classify: Classify | None = None,
+        send_stacks: bool = True,
         lock_duration: Duration | None = None,
         poll_timeout: Duration | None = None,
         poll_margin: Duration = "PT5S",
@@ -96,6 +97,7 @@ class Worker:
             else None,
         )
         self._handlers, self._concurrency, self._classify = dict(channels), concurrency, classify
+        self._sends_stacks = send_stacks
         self._unhealthy_after = seconds_of(unhealthy_after, "unhealthy_after")
         self._drain_timeout = seconds_of(drain_timeout, "drain_timeout")
         self._abort_grace = seconds_of(abort_grace, "abort_grace")
@@ -250,7 +252,7 @@ class Worker:
                     for earlier in self._runs:
                         if earlier.task.id == task.id:
                             earlier.abort(LockLostError("it was handed out again", "SUTRA.EXTERNAL_TASK.LOCK_LOST"))
-                    run = Run(task, lock, self._ended)
+                    run = Run(task, lock, self._ended, self._sends_stacks)
                     spawn("task", partial(self._work, run))
                     self._runs.add(run)
                 return

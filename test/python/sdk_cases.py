@@ -10,6 +10,7 @@ import time
 import unittest
 from datetime import timedelta
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from urllib.request import Request, urlopen
 
 import sutra
 
@@ -41,6 +42,15 @@ class SdkTest(unittest.TestCase):
         again = self.client.enqueue("double@1", 1, idempotency_key="J-1")
         self.assertEqual((again.id, again.duplicate), (job.id, True))
         self.assertEqual(self.client.get_run(job.run_id)["status"], "SUCCEEDED")
+
+    def test_sends_a_stack_unless_it_is_told_not_to(self):
+        for channel, options in (("stack", {}), ("no-stack", {"send_stacks": False})):
+            self.work(channel, lambda *_: int("x"), **options)
+            job = self.client.enqueue(channel, None, max_attempts=1)
+            self.assertEqual(self.next("failed").status, "TERMINAL")
+            request = Request(f"{URL}/sutra/external-tasks/{job.id}", headers={"authorization": f"Bearer {KEY}"})
+            with urlopen(request) as answer:
+                self.assertEqual("Traceback" in (json.load(answer)["lastErrorDetails"] or ""), not options)
 
     def test_hands_the_trace_of_a_request_to_the_handler(self):
         trace = {"traceparent": "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"}

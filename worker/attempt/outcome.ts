@@ -1,6 +1,7 @@
 import { BpmnError, messageOf, NonRetryableError, RetryableError, type Failure } from '../errors.ts';
 /** What a handler's end means, before the engine has been told: a result, a failure, or a BPMN error. */
 import { resultFields, type Stringify } from '../http/body.ts';
+import { wholeJson } from '../http/whole-json.ts';
 import { pathsOf, type StandardSchemaV1 } from '../standard-schema.ts';
 import type { Handler, Task, TaskContext } from '../task.ts';
 
@@ -21,6 +22,7 @@ export interface OutcomeOptions {
   readonly schema: StandardSchemaV1 | null;
   readonly classify: Classify | null;
   readonly stringify: Stringify | null;
+  readonly sendsStacks: boolean;
   readonly log: (line: string) => void;
 }
 
@@ -35,7 +37,7 @@ export async function outcomeOf(task: Task, context: TaskContext, options: Outco
   try {
     const body = schema === null ? task.body : await validated(task, schema);
     const result = await handler({ ...task, body } as Task<never>, context);
-    return { call: 'complete', fields: { completionId, ...resultFields(result, stringify) } };
+    return { call: 'complete', fields: { completionId, ...resultFields(result, stringify, options.log) } };
   } catch (error) {
     try {
       return reportOf(task, error, options);
@@ -60,8 +62,13 @@ export function failureId(task: Task): Readonly<Record<string, unknown>> {
 /** The report of what a handler threw. */
 function reportOf(task: Task, error: unknown, options: OutcomeOptions): Report {
   const failure = failureOf(error, options);
-  if (!(failure instanceof BpmnError)) return failureReport(task, failure, error);
-  const { code, errorMessage, variables } = failure;
+  if (!(failure instanceof BpmnError)) return failureReport(task, failure, error, options.sendsStacks);
+  // The class of `sutra-engine` has no `code` and no `errorMessage`.
+  const {
+    bpmnErrorCode: code = '',
+    errorMessage = failure.message || null,
+    variables,
+  } = failure as Partial<BpmnError>;
   const fields = {
     completionId: completionIdOf(task),
     errorCode: code,
@@ -69,10 +76,10 @@ function reportOf(task: Task, error: unknown, options: OutcomeOptions): Report {
     ...(variables === null ? {} : { variables }),
   };
   try {
-    JSON.stringify(fields);
+    wholeJson(fields, options.log);
   } catch (unwritable) {
     const why = `the variables of BPMN error ${code} cannot be written as JSON: ${messageOf(unwritable)}`;
-    return failureReport(task, new NonRetryableError(why), error);
+    return failureReport(task, new NonRetryableError(why), error, options.sendsStacks);
   }
   return { call: 'bpmn-error', fields };
 }
@@ -81,8 +88,9 @@ export function failureReport(
   task: Task,
   failure: RetryableError | NonRetryableError,
   error: unknown,
+  sendsStacks = false,
 ): Report {
-  const details = failure.details ?? stackOf(failure) ?? stackOf(error);
+  const details = failure.details ?? (sendsStacks ? (stackOf(failure) ?? stackOf(error)) : null);
   const common = {
     errorMessage: messageOf(failure).slice(0, MAX_MESSAGE_LENGTH),
     ...(details === null || details === '' ? {} : { errorDetails: details.slice(0, MAX_DETAILS_LENGTH) }),
@@ -102,7 +110,7 @@ export function failureReport(
   return { call: 'failure', fields, error };
 }
 
-function failureOf(error: unknown, { classify, log }: OutcomeOptions): Failure {
+function failureOf(error: unknown, { classify, sendsStacks, log }: OutcomeOptions): Failure {
   if (isFailure(error)) return error;
   try {
     const classified: unknown = classify?.(error);
@@ -110,7 +118,10 @@ function failureOf(error: unknown, { classify, log }: OutcomeOptions): Failure {
   } catch (fault) {
     log(`classify failed: ${messageOf(fault)}`);
   }
-  return new RetryableError(messageOf(error), { details: stackOf(error) ?? '', cause: error });
+  return new RetryableError(messageOf(error), {
+    details: (sendsStacks ? stackOf(error) : null) ?? '',
+    cause: error,
+  });
 }
 
 function isFailure(error: unknown): error is Failure {

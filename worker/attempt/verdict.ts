@@ -1,31 +1,44 @@
-import { CallError, LockLostError, WithdrawnError, type AbortReason } from '../errors.ts';
 /** What the engine's refusals mean for a task that is being worked on. */
+import { CallError, LockLostError, WithdrawnError, type AbortReason, type WhyGone } from '../errors.ts';
 import { describe, REVOKED, type RefusedReply, type UnansweredReply } from '../http/engine-client.ts';
 
-const LOST: Readonly<Record<string, string>> = {
-  'SUTRA.EXTERNAL_TASK.LOCK_LOST': 'the lock ran out or was released',
-  'SUTRA.EXTERNAL_TASK.LOCK_HELD': 'another worker, or a later attempt of this one, holds the lock',
-  'SUTRA.EXTERNAL_TASK.TERMINAL': 'the task has spent its failure budget, or an operator ended it',
-  'SUTRA.EXTERNAL_TASK.BLOCKED': 'an administrator has blocked the instance',
-  [REVOKED]: "the worker's registration was revoked",
-  'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT':
+type Meaning = readonly [kind: typeof LockLostError | typeof WithdrawnError, why: WhyGone, message: string];
+
+/** The code decides the class. Its `why` counts with an engine before 0.3.0, which gives no `reason`. */
+const MEANINGS: Readonly<Record<string, Meaning>> = {
+  'SUTRA.EXTERNAL_TASK.LOCK_LOST': [LockLostError, 'lost', 'the lock ran out or was released'],
+  'SUTRA.EXTERNAL_TASK.LOCK_HELD': [
+    LockLostError,
+    'lost',
+    'another worker, or a later attempt of this one, holds the lock',
+  ],
+  'SUTRA.EXTERNAL_TASK.TERMINAL': [
+    LockLostError,
+    'exhausted',
+    'the task has spent its failure budget, or an operator ended it',
+  ],
+  'SUTRA.EXTERNAL_TASK.BLOCKED': [LockLostError, 'cancelled', 'an administrator has blocked the instance'],
+  [REVOKED]: [LockLostError, 'lost', "the worker's registration was revoked"],
+  'SUTRA.EXTERNAL_TASK.COMPLETION_CONFLICT': [
+    LockLostError,
+    'done',
     'this attempt was ended before with another result, which stands',
+  ],
+  'SUTRA.EXTERNAL_TASK.WITHDRAWN': [WithdrawnError, 'cancelled', 'the task is not wanted any more'],
+  'SUTRA.EXTERNAL_TASK.NOT_FOUND': [WithdrawnError, 'done', 'there is no such task any more'],
 };
-const GONE: Readonly<Record<string, string>> = {
-  'SUTRA.EXTERNAL_TASK.WITHDRAWN': 'the task is not wanted any more',
-  'SUTRA.EXTERNAL_TASK.NOT_FOUND': 'there is no such task any more',
-};
+const STOP_REQUESTED: Meaning = [WithdrawnError, 'cancelled', 'the task is to be stopped'];
+const REASONS: readonly WhyGone[] = ['cancelled', 'lost', 'exhausted', 'done'];
 
 /** @returns the reason to stop the work; null: the refusal says nothing about the lock. */
 export function lossOf({
   code,
   attributes,
 }: Pick<RefusedReply, 'code' | 'attributes'>): LockLostError | WithdrawnError | null {
-  const lost = LOST[code];
-  if (lost !== undefined) return new LockLostError(lost);
-  const gone =
-    GONE[code] ?? (attributes['cancelRequested'] === true ? 'the task is to be stopped' : undefined);
-  return gone === undefined ? null : new WithdrawnError(gone);
+  const meaning = MEANINGS[code] ?? (attributes['cancelRequested'] === true ? STOP_REQUESTED : null);
+  if (meaning === null) return null;
+  const [Kind, why, message] = meaning;
+  return new Kind(message, { why: REASONS.find((reason) => reason === attributes['reason']) ?? why });
 }
 
 export function callErrorOf(reply: RefusedReply | UnansweredReply): CallError {

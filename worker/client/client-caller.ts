@@ -89,6 +89,11 @@ export class ClientCaller {
     }
   }
 
+  /** @throws if the value cannot be sent */
+  stringify(value: unknown): string {
+    return this.#settings.stringify(value);
+  }
+
   /** Undefined: it is no JSON. */
   parse(text: string): unknown {
     try {

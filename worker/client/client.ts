@@ -5,6 +5,7 @@ import { decodeBase64, isJsonType } from '../http/body.ts';
 import type { ClientOptions } from '../options.ts';
 import { isObject } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
+import { checkOptions } from './call-options.ts';
 import { ClientCaller } from './client-caller.ts';
 import type * as T from './client-types.ts';
 
@@ -30,7 +31,9 @@ export class Client {
   ): Promise<T.Sent<Reply>> {
     if (!path.startsWith('/'))
       throw new TypeError('send takes the path of a channel, such as "/channels/orders"');
-    const headers = { ...Object.fromEntries(new Headers(options.headers)), ...keyHeader(options) };
+    checkOptions('send', options);
+    const given = Object.fromEntries(new Headers(options.headers));
+    const headers = { ...given, ...keyHeader(options.idempotencyKey ?? given['idempotency-key']) };
     const answer = await this.#caller.call({ method: 'POST', path, headers, body, signal: options.signal });
     const value = isJsonType(answer.headers.get('content-type') ?? '')
       ? this.#caller.parse(answer.text)
@@ -43,11 +46,12 @@ export class Client {
   }
 
   /** Starts a process at its start event without a trigger. */
-  start(
+  async start(
     processId: string,
     variables: Readonly<Record<string, unknown>> = {},
     options: T.StartOptions = {},
   ): Promise<T.Started> {
+    checkOptions('start', options);
     const { tenant, module, businessKey, signal } = options;
     const path = `/sutra/processes/${encodeURIComponent(processId)}/start`;
     const body = { variables, businessKey };
@@ -55,7 +59,7 @@ export class Client {
       method: 'POST',
       path,
       query: { tenant, module },
-      headers: keyHeader(options),
+      headers: keyHeader(options.idempotencyKey),
       body,
       signal,
     });
@@ -63,8 +67,10 @@ export class Client {
 
   getInstance<Variables = T.Instance['variables']>(
     id: string,
-    { signal }: T.CallOptions = {},
+    options: T.CallOptions = {},
   ): Promise<T.Instance<Variables>> {
+    checkOptions('getInstance', options);
+    const { signal } = options;
     return this.#caller.json({ method: 'GET', path: `/sutra/instances/${encodeURIComponent(id)}`, signal });
   }
 
@@ -73,14 +79,16 @@ export class Client {
     id: string,
     options: T.WaitOptions = {},
   ): Promise<T.Instance<Variables>> {
-    const read = (): Promise<T.Instance<Variables>> => this.getInstance<Variables>(id, options);
+    checkOptions('waitForInstance', options);
+    const read = (): Promise<T.Instance<Variables>> => this.getInstance<Variables>(id, signalOf(options));
     return poll(`instance ${id}`, read, ({ status }) => status !== 'running', options);
   }
 
-  createRun(
+  async createRun(
     name: string,
     options: T.KeyedOptions & T.Place = {},
   ): Promise<T.Run & { readonly duplicate: boolean }> {
+    checkOptions('createRun', options);
     const { tenant, module, idempotencyKey = crypto.randomUUID(), signal } = options;
     return this.#caller.json({
       method: 'POST',
@@ -92,37 +100,45 @@ export class Client {
 
   /** Adds a durable job for the workers of `channel`. */
   async enqueue(channel: string, input: unknown, options: T.EnqueueOptions = {}): Promise<T.Enqueued> {
-    const { idempotencyKey, after, maxAttempts, timeout, priority, signal } = options;
+    checkOptions('enqueue', options);
+    const { idempotencyKey, after, maxAttempts, timeout, priority, tenant, module, signal } = options;
+    const body = { channel, input, idempotencyKey, after, maxAttempts, timeout, priority };
+    // An input that cannot be sent must not leave an empty run behind.
+    if (options.runId === undefined) this.#caller.stringify(body);
     // Jobs of different channels often have the same key, such as an order's id.
     const runKey = idempotencyKey === undefined ? {} : { idempotencyKey: `${channel} ${idempotencyKey}` };
-    const runId = options.runId ?? (await this.createRun(channel, { ...options, ...runKey })).id;
-    const body = { channel, input, idempotencyKey, after, maxAttempts, timeout, priority };
+    const runId =
+      options.runId ??
+      (await this.createRun(channel, { tenant, module, signal, ...runKey } as T.KeyedOptions & T.Place)).id;
     const step = await this.#caller.json<Omit<T.Enqueued, 'runId'>>({
       method: 'POST',
       path: `${runPath(runId)}/steps`,
       body,
       signal,
     });
-    if (options.runId === undefined) await this.finishRun(runId, options);
+    if (options.runId === undefined) await this.finishRun(runId, signalOf(options));
     return { runId, ...step };
   }
 
   /** Says that no further step will come. */
-  finishRun(id: string, { signal }: T.CallOptions = {}): Promise<T.Run> {
+  finishRun(id: string, options: T.CallOptions = {}): Promise<T.Run> {
+    checkOptions('finishRun', options);
+    const { signal } = options;
     return this.#caller.json({ method: 'POST', path: `${runPath(id)}/finish`, body: {}, signal });
   }
 
-  getRun(
-    id: string,
-    { cursor, signal }: T.CallOptions & { readonly cursor?: string } = {},
-  ): Promise<T.RunPage> {
+  getRun(id: string, options: T.CallOptions & { readonly cursor?: string } = {}): Promise<T.RunPage> {
+    checkOptions('getRun', options);
+    const { cursor, signal } = options;
     return this.#caller.json({ method: 'GET', path: runPath(id), query: { cursor }, signal });
   }
 
   getStep<Result = unknown>(
     { runId, id }: T.StepReference,
-    { signal }: T.CallOptions = {},
+    options: T.CallOptions = {},
   ): Promise<T.Step<Result>> {
+    checkOptions('getStep', options);
+    const { signal } = options;
     return this.#caller.json({
       method: 'GET',
       path: `${runPath(runId)}/steps/${encodeURIComponent(id)}`,
@@ -138,7 +154,8 @@ export class Client {
     reference: T.StepReference,
     options: T.WaitOptions = {},
   ): Promise<Result> {
-    const read = (): Promise<T.Step> => this.getStep(reference, options);
+    checkOptions('waitForResult', options);
+    const read = (): Promise<T.Step> => this.getStep(reference, signalOf(options));
     const step = await poll(`step ${reference.id}`, read, ({ status }) => ENDED.includes(status), options);
     if (step.status !== 'SUCCEEDED') throw new StepFailedError(step);
     return (step.resultBase64 === undefined ? step.result : decodeBase64(step.resultBase64)) as Result;
@@ -149,8 +166,14 @@ function runPath(id: string): string {
   return `/sutra/runs/${encodeURIComponent(id)}`;
 }
 
-function keyHeader({ idempotencyKey = crypto.randomUUID() }: T.KeyedOptions): Record<string, string> {
-  return { 'idempotency-key': idempotencyKey };
+function signalOf({ signal }: T.CallOptions): T.CallOptions {
+  return signal === undefined ? {} : { signal };
+}
+
+/** A header holds bytes. A key that Latin-1 cannot write goes as UTF-8. */
+function keyHeader(key: string = crypto.randomUUID()): Record<string, string> {
+  const isLatin1 = !/[\u0100-\uffff]/.test(key);
+  return { 'idempotency-key': isLatin1 ? key : String.fromCharCode(...new TextEncoder().encode(key)) };
 }
 
 async function poll<Value>(

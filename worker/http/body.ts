@@ -1,5 +1,7 @@
 /** Bodies on the wire: JSON values, texts and bytes, in and out. */
 import { NonRetryableError, messageOf } from '../errors.ts';
+import { shareClasses } from '../share-classes.ts';
+import { wholeJson } from './whole-json.ts';
 
 /** A result with a content type of its own. */
 export class TaskResult {
@@ -17,6 +19,8 @@ export class TaskResult {
   }
 }
 
+shareClasses({ TaskResult });
+
 export type Stringify = (value: unknown) => string;
 
 /**
@@ -27,6 +31,7 @@ export type Stringify = (value: unknown) => string;
 export function resultFields(
   result: unknown,
   stringify: Stringify | null,
+  warn: (line: string) => void,
 ): Readonly<Record<string, unknown>> {
   const { body, contentType } =
     result instanceof TaskResult ? result : { body: result, contentType: undefined };
@@ -39,7 +44,7 @@ export function resultFields(
   if (typeof body === 'string' && contentType !== undefined && !isJsonType(contentType)) {
     return { result: body, contentType };
   }
-  const text = writeJson(body, stringify ?? JSON.stringify);
+  const text = writeJson(body, stringify ?? ((value) => wholeJson(value, warn)));
   return stringify === null
     ? { result: body, ...type }
     : {

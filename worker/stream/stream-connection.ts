@@ -19,7 +19,7 @@ type Head = Readonly<Record<string, unknown>>;
 export interface ConnectionListener {
   /** The body of the frame `register`. */
   registration(): unknown;
-  onCancel(lockToken: string, code: string): void;
+  onCancel(lockToken: string, code: string, attributes: Readonly<Record<string, unknown>>): void;
   onQuery(name: string, request: string, connection: StreamConnection, queryId: string): void;
   /** The reply to a fetch that has timed out. */
   onLateReply(text: string): void;
@@ -165,7 +165,11 @@ export class StreamConnection {
       case 'ping':
         return this.send({ type: 'pong' });
       case 'cancel':
-        return this.#listener.onCancel(String(head['lockToken']), String(head['code']));
+        return this.#listener.onCancel(
+          String(head['lockToken']),
+          String(head['code']),
+          isObject(head['attributes']) ? head['attributes'] : {},
+        );
       case 'query':
         this.#queryCount += 1;
         return this.#listener.onQuery(String(head['name']), text, this, String(head['queryId']));
