@@ -89,9 +89,11 @@ function enqueueCommand(): Command {
 
 async function enqueue(client: EngineClient, channel: string, options: EnqueueOptions): Promise<Row> {
   const { tenant, module, input = {}, idempotencyKey, after, maxAttempts, timeout } = options;
+  // As the SDKs do: jobs of different channels often have the same key, such as an order's id.
+  const runKey = idempotencyKey === undefined ? undefined : `${channel} ${idempotencyKey}`;
   const runId =
     options.run ??
-    shown(await client.post('/sutra/runs', { name: channel, tenant, module, idempotencyKey }), 'id');
+    shown(await client.post('/sutra/runs', { name: channel, tenant, module, idempotencyKey: runKey }), 'id');
   const step = await client.post(`/sutra/runs/${runId}/steps`, {
     channel,
     input,

@@ -85,7 +85,11 @@ export function withKey(
 
 /** The key of an `Idempotency-Key` header. @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */
 export function idempotencyKeyOf(header: string | undefined): string | null {
-  return header === undefined ? null : checkKey(header, 'The Idempotency-Key header');
+  if (header === undefined) return null;
+  // A header arrives with one character for each byte. Its length counts in characters, as that of a key in JSON does.
+  const isBytes = header.length > maxKeyLength && !/[\u0100-\uffff]/.test(header);
+  checkKey(isBytes ? Buffer.from(header, 'latin1').toString() : header, 'The Idempotency-Key header');
+  return header;
 }
 
 function textOf(value: Value, channel: string): string {

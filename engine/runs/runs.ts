@@ -3,6 +3,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
+import { sha256 } from '../../base/sha256.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
 import type { TransactionalSink } from '../ports/transport.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
@@ -10,7 +11,15 @@ import type { Database, Transaction } from '../store/driver/database.ts';
 import { withFormat } from '../store/format/format.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { findCancellableSteps } from '../store/runs/cancel.ts';
-import { findRun, insertRun, lockRuns, readRunHead, updateRuns, type RunHead } from '../store/runs/runs.ts';
+import {
+  findRun,
+  insertRun,
+  lockRuns,
+  readRunHead,
+  updateRuns,
+  type RunHead,
+  type RunKeys,
+} from '../store/runs/runs.ts';
 import { endSteps, type StepDependency } from '../store/runs/steps.ts';
 import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
@@ -66,11 +75,12 @@ export class Runs {
   }: NewRun): Promise<{ readonly run: RunRow; readonly isDuplicate: boolean }> {
     const { database } = this.#options;
     const head = { id: newId(), keySecret: randomBytes(32), ...named };
-    // Again only if the retention deletes the earlier run at this very moment.
-    for (;;) {
+    const keys = idempotencyKey === null ? null : runKeys(named.name, idempotencyKey);
+    // Again only if another run has the key, or the retention deletes the earlier run at this very moment.
+    for (let storedKey = idempotencyKey; ; storedKey = keys?.apart ?? null) {
       // Release 0.1.0 would complete a step's task without telling its run.
       const createdAt = await withFormat(database, 2, 'a run', (runner) =>
-        insertRun(runner, head, idempotencyKey),
+        insertRun(runner, head, keys, storedKey),
       );
       if (createdAt !== null) {
         this.#remember(head);
@@ -86,7 +96,7 @@ export class Runs {
       }
       // In a transaction, so that a synchronous standby has the run before it is acknowledged.
       const run = await database.transaction(async (transaction) => {
-        const earlierId = await findRun(transaction, head, idempotencyKey);
+        const earlierId = await findRun(transaction, head, keys);
         return earlierId === null ? null : readRun(transaction, earlierId);
       });
       if (run !== null) return { run, isDuplicate: true };
@@ -159,6 +169,19 @@ export class Runs {
     this.#heads.set(head.id, head);
     return head;
   }
+}
+
+/** The job's own key, if the run's key has the form `<name> <job's key>`. */
+export function jobKeyOf(name: string, key: string): string | null {
+  return key.startsWith(`${name} `) ? key.slice(name.length + 1) : null;
+}
+
+function runKeys(name: string, given: string): RunKeys {
+  return {
+    given,
+    apart: sha256(JSON.stringify([name, given])).toString('hex'),
+    ofJob: jobKeyOf(name, given),
+  };
 }
 
 /** The same operation in the same run has the same key, whatever the order of its input's fields. */

@@ -89,7 +89,7 @@ for (const target of testDatabases()) {
     it('tells a function why its task is gone', async () => {
       const id = await start('waiting');
       await eventually(() => callsOf(id) === 1, 'the function runs');
-      await engine.post(`/admin/instances/${id}/cancel`, {});
+      await engine.post(`/sutra/instances/${id}/cancel`, {});
       await eventually(() => reasons.length > 0, 'the signal is aborted');
       assert.deepEqual(reasons.splice(0), ['cancelled']);
     });

@@ -50,7 +50,7 @@ for (const target of anyDatabase()) {
       [
         'cancelled',
         'WithdrawnError',
-        ({ instanceId }) => engine.post(`/admin/instances/${instanceId}/cancel`, {}),
+        ({ instanceId }) => engine.post(`/sutra/instances/${instanceId}/cancel`, {}),
       ],
       [
         'exhausted',
@@ -83,7 +83,9 @@ for (const target of anyDatabase()) {
           concurrency: 1,
           lockDuration: 'PT10M',
         });
-        const lost = nextEvent(worker, 'lock-lost');
+        const lost = Promise.race(
+          ['lock-lost', 'completed', 'failed'].map((each) => nextEvent(worker, each)),
+        );
         await worker.start();
         await client.send('/channels/orders', {});
         const event = await lost;

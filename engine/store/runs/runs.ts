@@ -17,42 +17,64 @@ export interface RunHead {
   readonly keySecret: Uint8Array;
 }
 
+/**
+ * The keys under which an earlier run may be stored. The run of a single job is named after the job's channel, and its key
+ * is `<channel> <job's key>`. A run of another name may have the same text as its key; the later one is then stored under `apart`.
+ */
+export interface RunKeys {
+  readonly given: string;
+  readonly apart: string;
+  /** The job's own key, which `sutra enqueue` of 0.2.0 gave its run. Null: `given` has not the form of a job's. */
+  readonly ofJob: string | null;
+}
+
+/** Uses `run_key` and `run_step_key`. $1 to $3 are tenant, module and name; $4 to $6 are the `RunKeys`. */
+const EARLIER_RUN = `
+SELECT id
+FROM run
+WHERE tenant = $1::text AND module = $2::text AND idempotency_key = ANY (ARRAY[$4::text, $5::text, $6::text])
+  AND CASE idempotency_key
+    WHEN $4 THEN name = $3::text OR NOT ($6 IS NOT NULL OR (is_finished AND step_count = 1 AND starts_with($4, name || ' ')))
+    WHEN $6 THEN name = $3 AND step_count = 1
+      AND EXISTS (SELECT FROM run_step AS s WHERE s.run_id = run.id AND s.idempotency_key = $6 OFFSET 0)
+    ELSE true
+  END`;
+
 export const INSERT_RUN: Statement = {
   name: 'insert_run',
   text: `
 INSERT INTO run (id, tenant, module, name, idempotency_key, key_secret)
-VALUES ($1::uuid, $2::text, $3::text, $4::text, $5::text, $6::bytea)
+SELECT $7::uuid, $1::text, $2::text, $3::text, $8::text, $9::bytea
+WHERE $4::text IS NULL OR NOT EXISTS (${EARLIER_RUN})
 ON CONFLICT (tenant, module, idempotency_key) WHERE idempotency_key IS NOT NULL DO NOTHING
 RETURNING created_at AS "createdAt"`,
 };
 
-/** Returns when it was made. Null: a run has this key already. */
+/** Returns when it was made. Null: there is an earlier run, or another run has the key `storedKey`. */
 export async function insertRun(
   runner: StatementRunner,
   run: RunHead,
-  key: string | null,
+  keys: RunKeys | null,
+  storedKey: string | null,
 ): Promise<Date | null> {
-  const { id, tenant, module, name, keySecret } = run;
-  const values = [id, tenant, module, name, key, runner.cipher.seal(keySecret, id)];
+  const values = [...keyValues(run, keys), run.id, storedKey, runner.cipher.seal(run.keySecret, run.id)];
   const [row] = await runner.run<{ createdAt: Date }>(INSERT_RUN, values);
   return row?.createdAt ?? null;
 }
 
-/** Uses `run_key`. */
-export const FIND_RUN: Statement = {
-  name: 'find_run',
-  text: `
-SELECT id
-FROM run
-WHERE tenant = $1::text AND module = $2::text AND idempotency_key = $3::text`,
-};
+/** 0.2.0 may have made two runs of one job: one for the command, one for a client. The first counts. */
+export const FIND_RUN: Statement = { name: 'find_run', text: `${EARLIER_RUN}\nORDER BY created_at` };
 
 export async function findRun(
   runner: StatementRunner,
-  { tenant, module }: Pick<RunHead, 'tenant' | 'module'>,
-  key: string | null,
+  run: RunHead,
+  keys: RunKeys | null,
 ): Promise<string | null> {
-  return (await runner.run<{ id: string }>(FIND_RUN, [tenant, module, key]))[0]?.id ?? null;
+  return (await runner.run<{ id: string }>(FIND_RUN, keyValues(run, keys)))[0]?.id ?? null;
+}
+
+function keyValues({ tenant, module, name }: RunHead, keys: RunKeys | null): (string | null)[] {
+  return [tenant, module, name, keys?.given ?? null, keys?.apart ?? null, keys?.ofJob ?? null];
 }
 
 /** Uses the primary key. */

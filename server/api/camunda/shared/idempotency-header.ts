@@ -8,7 +8,12 @@ const MAX_CHARACTERS = 255;
 export function idempotencyHeaderOf(headers: IncomingHttpHeaders): string | null {
   const header = headers['idempotency-key'];
   if (header === undefined) return null;
-  if (typeof header === 'string' && header.trim() !== '' && header.length <= MAX_CHARACTERS) return header;
+  if (
+    typeof header === 'string' &&
+    header.trim() !== '' &&
+    Buffer.from(header, 'latin1').toString().length <= MAX_CHARACTERS
+  )
+    return header;
   throw new EngineError(
     'SUTRA.COMPAT.REQUEST_INVALID',
     `the header Idempotency-Key must have 1 to ${String(MAX_CHARACTERS)} characters`,

@@ -3,9 +3,11 @@ import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import { traceOf } from '../../../../base/trace-context.ts';
+import { nameViolation } from '../../../../channels/pull/task-limits.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { runNotFound, stepNotFound } from '../../../../engine/runs/refusals.ts';
+import { jobKeyOf } from '../../../../engine/runs/runs.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import {
   listExecutions,
@@ -22,7 +24,7 @@ import type { Services } from '../../services.ts';
 import { stepView } from '../../views/run-view.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
-import { object, orNull } from '../request-fields.ts';
+import { object, orNull, refuse } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { count, name } from '../tasks/task-requests.ts';
 import {
@@ -57,6 +59,18 @@ export function runRoutes(deps: Deps): readonly RestRoute[] {
   ];
 }
 
+const newRun = object({
+  name,
+  ...moduleFields,
+  idempotencyKey: orNull(z.string()).describe(
+    "1 to 255 characters. For a single job, write `<name> <the job's key>`; the limit is then that of the job's key.",
+  ),
+}).check((context) => {
+  const { name: runName, idempotencyKey: key } = context.value;
+  const violation = key === null ? null : nameViolation(key) && nameViolation(jobKeyOf(runName, key) ?? key);
+  if (violation !== null) refuse(context, violation, 'idempotencyKey');
+});
+
 function createRoute({ runs }: Deps): RestRoute {
   return defineRoute({
     method: 'POST',
@@ -65,7 +79,7 @@ function createRoute({ runs }: Deps): RestRoute {
     operationId: 'createRun',
     tag: 'runs',
     summary: 'Creates a run, to which steps can be added. Nothing needs to be deployed.',
-    body: jsonBody('CreateRunRequest', object({ name, ...moduleFields, idempotencyKey: orNull(name) })),
+    body: jsonBody('CreateRunRequest', newRun),
     answers: {
       200: jsonDoc('The module has a run with this idempotency key; nothing was created.', 'CreatedRun'),
       201: jsonDoc('Created.', 'CreatedRun'),

@@ -1,0 +1,104 @@
+/** A key means the same in the TypeScript client, the Python client, the command and the API. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { Client } from '../../worker/index.ts';
+import { hasPython, PYTHON_ENV } from '../python/python.ts';
+import { testDatabases } from '../support/database.ts';
+import { TestEngine } from '../support/engine.ts';
+import { simpleOrder } from '../support/packages.ts';
+import { programArguments } from '../support/program.ts';
+import { TestRun } from './run-calls.ts';
+
+const run = promisify(execFile);
+const SUTRA = programArguments(new URL('../../cli/sutra.ts', import.meta.url));
+const LONG = '€'.repeat(255);
+
+for (const target of testDatabases()) {
+  describe(`idempotency keys on ${target.name}`, () => {
+    let engine: TestEngine;
+    let client: Client;
+    before(async () => {
+      engine = await TestEngine.start({ database: await target.open() });
+      await engine.deploy(simpleOrder());
+      client = new Client({ baseUrl: engine.url });
+    });
+    after(() => engine.stop());
+
+    const enqueue = (channel, idempotencyKey) => client.enqueue(channel, {}, { idempotencyKey });
+    const byCommand = async (channel, key) => {
+      const args = ['enqueue', channel, '--idempotency-key', key, '--url', engine.url, '--json'];
+      return JSON.parse((await run(process.execPath, [...SUTRA, ...args])).stdout);
+    };
+    const byPython = async (expression) => {
+      const program = `import sutra, sys\nclient, key = sutra.Client(sys.argv[1]), "\\u20ac" * 255\nprint(${expression})`;
+      return (await run('python3', ['-c', program, engine.url], { env: PYTHON_ENV })).stdout.trim();
+    };
+
+    it('knows a job by its channel and a key of 255 characters, whichever door added it', async () => {
+      const job = await enqueue('mail@1', LONG);
+      assert.equal(job.idempotencyKey, LONG);
+      assert.deepEqual(await enqueue('mail@1', LONG), { ...job, duplicate: true });
+      assert.deepEqual(await byCommand('mail@1', LONG), {
+        runId: job.runId,
+        stepId: job.id,
+        duplicate: true,
+      });
+      assert.equal((await byCommand('sms@1', LONG)).duplicate, false);
+      if (hasPython)
+        assert.equal(await byPython('client.enqueue("mail@1", {}, idempotency_key=key).id'), job.id);
+      await assert.rejects(enqueue('mail@1', `${LONG}x`), /idempotencyKey has 256 characters; at most 255/);
+    });
+
+    it('takes such a key for a message too, and also from the headers of the call', async () => {
+      const send = (options) => client.send('/channels/orders', {}, options);
+      const { instanceId } = await send({ idempotencyKey: LONG });
+      assert.deepEqual(await send({ idempotencyKey: LONG }), { instanceId, duplicate: true });
+      if (hasPython)
+        assert.equal(
+          await byPython('client.send("/channels/orders", {}, idempotency_key=key).instance_id'),
+          instanceId,
+        );
+      await assert.rejects(send({ idempotencyKey: `${LONG}x` }), /has 256 characters; at most 255/);
+      const first = await send({ idempotencyKey: 'A-1' });
+      assert.equal((await send({ headers: { 'Idempotency-Key': 'A-1' } })).instanceId, first.instanceId);
+      if (hasPython)
+        assert.equal(
+          await byPython(
+            'client.send("/channels/orders", {}, headers={"Idempotency-Key": "A-1"}).instance_id',
+          ),
+          first.instanceId,
+        );
+    });
+
+    it('keeps jobs apart whose channel and key join to the same text', async () => {
+      const both = () => Promise.all([enqueue('send mail', 'now'), enqueue('send', 'mail now')]);
+      const jobs = await both();
+      assert.notEqual(jobs[0].runId, jobs[1].runId);
+      assert.deepEqual(
+        await both(),
+        jobs.map((job) => ({ ...job, duplicate: true })),
+      );
+    });
+
+    it("keeps a job out of a run that has the job's key, whichever came first", async () => {
+      const earlier = await client.createRun('batch', { idempotencyKey: 'mail 1' });
+      assert.notEqual((await enqueue('mail', '1')).runId, earlier.id);
+      assert.equal((await client.createRun('renamed', { idempotencyKey: 'mail 1' })).id, earlier.id);
+      await enqueue('mail', '2');
+      const later = await client.createRun('batch', { idempotencyKey: 'mail 2' });
+      assert.deepEqual([later.duplicate, later.isFinished], [false, false]);
+      assert.equal((await client.createRun('batch', { idempotencyKey: 'mail 2' })).id, later.id);
+    });
+
+    it('recognises a job that the command of 0.2.0 stored under its bare key', async () => {
+      const stored = await TestRun.create(engine, { name: 'invoice', idempotencyKey: LONG });
+      const id = await stored.add('invoice', { idempotencyKey: LONG });
+      await stored.post('finish');
+      assert.deepEqual(await byCommand('invoice', LONG), { runId: stored.id, stepId: id, duplicate: true });
+      assert.equal((await enqueue('invoice', LONG)).id, id);
+      assert.equal((await enqueue('reminder', LONG)).duplicate, false);
+    });
+  });
+}
