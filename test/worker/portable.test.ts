@@ -1,13 +1,13 @@
 /** The SDK needs what Node, Deno and Bun share, and nothing else. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import ts from '@typescript/typescript6';
 
 const folder = fileURLToPath(new URL('../../worker/', import.meta.url));
-const files = readdirSync(folder)
+const files = readdirSync(folder, { recursive: true, encoding: 'utf8' })
   .filter((name) => name.endsWith('.ts'))
   .map((name) => join(folder, name));
 
@@ -78,11 +78,15 @@ describe('the SDK', () => {
 
   it('imports nothing but its own files', () => {
     const imported = files.flatMap((file) =>
-      ts.preProcessFile(readFileSync(file, 'utf8')).importedFiles.map(({ fileName }) => fileName),
+      ts
+        .preProcessFile(readFileSync(file, 'utf8'))
+        .importedFiles.map(({ fileName }) =>
+          fileName.startsWith('.') ? join(dirname(file), fileName) : fileName,
+        ),
     );
     assert.ok(imported.length > 20);
     assert.deepEqual(
-      imported.filter((name) => !/^\.\/[a-z-]+\.ts$/.test(name)),
+      imported.filter((name) => !files.includes(name)),
       [],
     );
   });
