@@ -45,7 +45,7 @@ function callsOf({ processes, channels }: PackageModel): readonly PullCall[] {
 /** An author who has given the channel a `retry` too knows the difference. */
 function callOnlyRetry(node: ServiceTask, { name, task }: ChannelDefinition): Finding | null {
   if (node.retry === null || task?.retry !== undefined) return null;
-  const message = `q:retry of ${labelOf(node)} has maxAttempts, so it repeats the call only after a timeout, and does not retry a worker's failure; for that, write attempts in its place, or set task.retry of channel ${quoteText(name)}`;
+  const message = `q:retry of ${labelOf(node)} has maxAttempts, so it repeats the call only after a timeout, and does not retry a worker's failure; for that, write attempts in its place, or give channel ${quoteText(name)} a retry`;
   return warning('SUTRA.LINT.FAILURE_NOT_RETRIED', node.place, message);
 }
 
@@ -57,7 +57,7 @@ function cutRetries(node: ServiceTask, backoff: Backoff): Finding | null {
   for (let attempt = 1; attempt < backoff.maxAttempts; attempt += 1) {
     waitedMs += backoffMs(backoff, attempt, 0.5);
     if (waitedMs < timeoutMs) continue;
-    const message = `q:timeout of ${labelOf(node)} is ${formatDuration(timeoutMs)} for all attempts together, and the delays of its q:retry leave time for only ${attempt} of ${backoff.maxAttempts}; make q:timeout longer, or limit one attempt with task.timeout of its channel`;
+    const message = `q:timeout of ${labelOf(node)} is ${formatDuration(timeoutMs)} for all attempts together, and the delays of its q:retry leave time for only ${attempt} of ${backoff.maxAttempts}; make q:timeout longer, or limit one attempt with a timeout on its channel`;
     return warning('SUTRA.LINT.TIMEOUT_TOO_SHORT', node.place, message);
   }
   return null;

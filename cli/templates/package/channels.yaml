@@ -11,5 +11,4 @@ channels:
     transport: pull
     task:
       lock-duration: PT30S
-      retries: 3
-      retry-timeout: PT5S
+      retry: { attempts: 3, delay: PT3S } # each further delay is twice as long

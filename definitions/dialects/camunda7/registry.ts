@@ -362,7 +362,7 @@ export const camunda7: DialectRegistry = {
       'accepted',
       NODES + ' process timerEventDefinition',
       'failedJobRetryTimeCycle',
-      'no step fails for want of a machine; a task is retried as its channel says (`task: retries, retry-timeout`) or its worker',
+      'no step fails for want of a machine; a task is retried as its channel says (`task: retry`) or its worker',
     ),
     ...rows(
       'element',

@@ -288,7 +288,7 @@ const faults: readonly Row[] = [
   ],
   [http('dead-letters: 1'), 'VALUE_INVALID', 4, 19, /true or false/],
   [pull('task: []'), 'VALUE_INVALID', 4, 11, /must be a mapping/],
-  [pull('task: {retry: 1}'), 'KEY_UNKNOWN', 4, 12, /nearest is retries/],
+  [pull('task: {retires: 1}'), 'KEY_UNKNOWN', 4, 12, /nearest is retries/],
   [pull('task: {lock-duration: 5m}'), 'VALUE_INVALID', 4, 27, /5m/],
   [pull('task: {lock-duration: 30}'), 'VALUE_INVALID', 4, 27, /must be text/],
   [pull('task: {lock-duration: PT0S}'), 'VALUE_INVALID', 4, 27, /longer than PT0S/],

@@ -90,7 +90,7 @@ const mistakes: readonly (readonly [name: string, steps: string])[] = [
   ['a name that is no variable', '- call: a\n  output: 1a'],
   ['a start inside', '- choose: [ { when: a, steps: [ start: b ] } ]'],
   ['a mapping for a list of throws', '- call: a\n  throws: { code: X, when: a }'],
-  ['a retry without a limit', '- call: a\n  retry: { max-delay: PT5M }'],
+  ['a retry that mixes its two forms', '- call: a\n  retry: { max-attempts: 3, delay: PT5M }'],
   ['an alias without a value', '- wait: a\n  alias: { k: { unique: true } }'],
 ];
 

@@ -37,7 +37,7 @@ ${flow('s', 'f')}${flow('f', 'a')}${flow('f', 'b')}${flow('a', 'm1')}${flow('b',
 <receiveTask id="v"><extensionElements><q:source channel="orders" name="v" ack="on-persist"/></extensionElements></receiveTask>
 <receiveTask id="u"><extensionElements><q:source channel="orders" name="u"/><q:alias name="all" expression="&quot;x&quot;"/></extensionElements></receiveTask>
 <scriptTask id="r"><extensionElements><q:output variable="o"/></extensionElements><script>=order.id</script></scriptTask>
-<serviceTask id="c" implementation="channel:work"><extensionElements><q:param name="a" expression="1"/><q:output variable="t"/><q:timeout duration="PT5S"/></extensionElements></serviceTask>
+<serviceTask id="c" implementation="channel:work"><extensionElements><q:param name="a" expression="1"/><q:output variable="t"/><q:timeout duration="PT5S"/><q:retry maxAttempts="2"/></extensionElements></serviceTask>
 <intermediateCatchEvent id="t"><timerEventDefinition id="td"><timeDuration>="5 minutes"</timeDuration></timerEventDefinition></intermediateCatchEvent>
 ${flow('w', 'v')}${flow('v', 'u')}${flow('u', 'r')}${flow('r', 'c')}${flow('c', 't')}`,
   undo: `<startEvent id="s"/><endEvent id="e"><compensateEventDefinition/></endEvent>${flow('s', 'e')}`,
