@@ -108,9 +108,7 @@ async function start(components: Components, database: Database): Promise<number
   const { folderWatch, registeredWorker, retention, vacuum, server } = components;
   await components.identity.start();
   await registry.start();
-  await database.listen(DEPLOYMENTS_CHANGED, () => {
-    registry.notify();
-  });
+  await database.listen(DEPLOYMENTS_CHANGED, () => registry.notify());
   const loops = [
     relay,
     timerLoop,
@@ -142,16 +140,10 @@ function stopSteps(
     for (const transport of transports) await act(transport);
   };
   return [
-    {
-      name: 'stop-accepting',
-      run: () => {
-        server.stopAccepting();
-        return Promise.resolve();
-      },
-    },
+    { name: 'stop-accepting', run: () => server.stopAccepting() },
     { name: 'registered-worker', run: () => registeredWorker.stop() },
     { name: 'waiting-fetches', run: each(({ source }) => source?.drain()) },
-    { name: 'folder-watch', run: () => folderWatch?.stop() ?? Promise.resolve() },
+    { name: 'folder-watch', run: () => folderWatch?.stop() },
     { name: 'start-clock', run: () => startTimerLoop.stop() },
     { name: 'clock', run: () => timerLoop.stop() },
     { name: 'signals', run: () => signals.stop() },
@@ -164,13 +156,13 @@ function stopSteps(
     { name: 'transports', run: each((transport) => transport.stop()) },
     { name: 'stalled-sessions', run: () => components.stalledSessionLoop.stop() },
     { name: 'retention', run: () => retention.stop() },
-    { name: 'vacuum', run: () => vacuum?.stop() ?? Promise.resolve() },
+    { name: 'vacuum', run: () => vacuum?.stop() },
     { name: 'registry', run: () => registry.stop() },
     { name: 'sockets', run: () => server.close() },
     { name: 'identity', run: () => components.identity.stop() },
     { name: 'heartbeat', run: () => heartbeat.stop() },
     { name: 'database', run: () => database.close() },
-    { name: 'traces', run: () => tracer?.stop() ?? Promise.resolve() },
+    { name: 'traces', run: () => tracer?.stop() },
   ];
 }
 

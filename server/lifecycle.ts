@@ -6,11 +6,12 @@
  * L1 A step that fails or is late does not keep the later ones from running.
  * L2 After the limit the process may exit: `shutdown` resolves with the names of the steps that were not done.
  */
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Log } from '../engine/telemetry/observe.ts';
 
 export interface ShutdownStep {
   readonly name: string;
-  readonly run: () => Promise<void>;
+  readonly run: () => Promise<void> | void;
 }
 
 export interface LifecycleOptions {
@@ -49,16 +50,18 @@ export class Lifecycle {
   async #runSteps(reason: string): Promise<ShutdownReport> {
     const { steps, log, limitMs = DEFAULT_LIMIT_MS } = this.#options;
     log.info('lifecycle.stopping', { reason });
-    const deadline = startDeadline(limitMs);
+    const finished = new AbortController();
+    // Not unref'ed: a step that waits for something dead must still be reported.
+    const late = delay(limitMs, 'late', { signal: finished.signal }).catch(() => 'late');
     const unfinished: string[] = [];
     for (const step of steps) {
-      const outcome = await Promise.race([attempt(step), deadline.passed]);
+      const outcome = await Promise.race([attempt(step), late]);
       if (outcome === 'done') continue;
       unfinished.push(step.name);
       if (outcome === 'late') log.warn('lifecycle.step-late', { step: step.name, limitMs });
       else log.error('lifecycle.step-failed', { step: step.name, error: outcome });
     }
-    deadline.cancel();
+    finished.abort();
     log.info('lifecycle.stopped', { reason, unfinished });
     return { unfinished };
   }
@@ -72,20 +75,6 @@ function attempt(step: ShutdownStep): Promise<unknown> {
       () => 'done',
       (error: unknown) => error ?? new Error('rejected without a reason'),
     );
-}
-
-function startDeadline(limitMs: number): { readonly passed: Promise<'late'>; readonly cancel: () => void } {
-  let cancel = (): void => {};
-  const passed = new Promise<'late'>((resolve) => {
-    const timer = setTimeout(() => {
-      resolve('late');
-    }, limitMs);
-    // Not unref'ed: a step that waits for something dead must still be reported. `cancel` always follows.
-    cancel = (): void => {
-      clearTimeout(timer);
-    };
-  });
-  return { passed, cancel };
 }
 
 export interface SignalSource {

@@ -11,6 +11,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import type { BrokerAddress } from '../../base/broker-address.ts';
+import { within } from '../../base/within.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint, ConnectionStatus } from '../../engine/ports/transport.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
@@ -118,7 +119,7 @@ export class Link<Session> {
     this.#current = cause instanceof UnsendableError ? cause : new Error(reasonOf(cause));
     if (!this.#stopped.signal.aborted)
       this.#enter(cause instanceof StandbyError ? 'standby' : 'down', reasonOf(cause));
-    await Promise.race([runSteps(steps), pause(CLOSE_TIMEOUT_MS, closed.signal)]);
+    await within(CLOSE_TIMEOUT_MS, runSteps(steps), null);
     closed.abort();
     void runSteps(steps);
   }

@@ -17,7 +17,7 @@
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { setTimeout, clearTimeout } from 'node:timers';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { within } from '../../base/within.ts';
 import type { Delivery, DeliveryResult, NetworkSink } from '../ports/transport.ts';
 import { channelKey, claimDeliveries } from '../store/outbox/delivery.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
@@ -82,14 +82,7 @@ export class NetworkPass implements DeliveryPass {
   }
 
   async drain(): Promise<void> {
-    if (this.#dials.size > 0) {
-      const patience = new AbortController();
-      const patienceEnds = sleep(this.#limits.drainMs, undefined, { signal: patience.signal }).catch(
-        () => undefined,
-      );
-      await Promise.race([Promise.all(this.#dials), patienceEnds]);
-      patience.abort();
-    }
+    if (this.#dials.size > 0) await within(this.#limits.drainMs, Promise.all(this.#dials), null);
     this.#halt.abort();
     await Promise.all(this.#dials);
   }

@@ -353,14 +353,9 @@ RETURNING d.id`,
  * answers their ids. Until a replica has heard that a deployment drains, it starts instances on it: the time
  * must be longer than any replica takes to hear of it. `keptIds` do not retire: calls are bound to them.
  */
-export async function retireDeployments(
-  runner: StatementRunner,
-  drainedForMs: number,
-  keptIds: readonly string[] = [],
-): Promise<string[]> {
-  const retired = await runner.run<IdRow>(RETIRE_DEPLOYMENTS, [drainedForMs, keptIds]);
-  return retired.map((row) => row.id);
-}
+export const retireDeployments = returningIds(RETIRE_DEPLOYMENTS, {
+  bind: (drainedForMs: number, keptIds: readonly string[] = []) => [drainedForMs, keptIds],
+});
 
 /** The outbox is read whole, once: asked about each deployment, it would be as often as there are retired ones. */
 export const REOPEN_DEPLOYMENTS: Statement = {

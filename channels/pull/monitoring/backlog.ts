@@ -6,8 +6,8 @@
  *    backlog makes the figures a few seconds old instead of making the database busy.
  * B3 A scrape neither fails nor hangs because of the database. Without a recent reading the gauges are absent, not zero.
  */
-import { setTimeout as delay } from 'node:timers/promises';
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { within } from '../../../base/within.ts';
 import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
 import { isInScope } from '../../../engine/ports/scope.ts';
 import type { ChannelEndpoint } from '../../../engine/ports/transport.ts';
@@ -110,9 +110,7 @@ export class Backlog {
 
   /** Call it before the gauges are read. Never rejects. */
   async beforeScrape(): Promise<void> {
-    const done = new AbortController();
-    await Promise.race([this.read(), delay(SCRAPE_WAIT_MS, null, { signal: done.signal })]).catch(() => {});
-    done.abort();
+    await within(SCRAPE_WAIT_MS, this.read(), null).catch(() => {});
   }
 
   async #count(): Promise<readonly QueueBacklog[]> {

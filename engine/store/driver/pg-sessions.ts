@@ -9,6 +9,7 @@
 import { randomUUID } from 'node:crypto';
 import pg from 'pg';
 import type { DatabaseHost } from '../../../base/database-url.ts';
+import { within } from '../../../base/within.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import { codeOf } from './connection-errors.ts';
 import { PgConnector, type Connected, type ServerFacts } from './pg-connector.ts';
@@ -212,7 +213,6 @@ export class PgSessions {
     const name = `sutra_probe_${randomUUID()}`;
     const channel = pg.escapeIdentifier(name);
     const other = (await this.#connect('sutra')).client;
-    let timer: NodeJS.Timeout | undefined;
     try {
       const heard = new Promise<boolean>((resolve) => {
         // A shared session may still listen on the channels of another client.
@@ -220,12 +220,10 @@ export class PgSessions {
       });
       await client.query(`LISTEN ${channel}`);
       await other.query(`NOTIFY ${channel}`);
-      const late = new Promise<boolean>((resolve) => (timer = setTimeout(resolve, NOTIFICATION_MS, false)));
-      const isHeard = await Promise.race([heard, late]);
+      const isHeard = await within(NOTIFICATION_MS, heard, false);
       await client.query(`UNLISTEN ${channel}`);
       return isHeard;
     } finally {
-      clearTimeout(timer);
       void other.end();
     }
   }

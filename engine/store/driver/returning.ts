@@ -67,6 +67,14 @@ export function returningCount<Values extends unknown[]>(
   return returning(statement, options, (rows) => rows.length);
 }
 
+/** For a statement with the columns `channel` and `count`. */
+export function returningChannelCounts<Values extends unknown[]>(
+  statement: Statement,
+  options?: Options<{ readonly channel: string; readonly count: number }, Values>,
+): Run<Values, Map<string, number>> {
+  return returning(statement, options, (rows) => new Map(rows.map(({ channel, count }) => [channel, count])));
+}
+
 export function returningNothing<Values extends unknown[] = []>(
   statement: Statement,
   options?: Options<unknown, Values>,

@@ -8,7 +8,7 @@
  *    waited for there, and the task that it made is seen by the statement that begins after it.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { returningIdSet, returningNothing } from '../driver/returning.ts';
+import { returningChannelCounts, returningIdSet, returningNothing } from '../driver/returning.ts';
 
 /** A call that waits, as the model of the other deployment has it. */
 export interface MigratedCall {
@@ -79,16 +79,7 @@ GROUP BY channel`,
  * To be sent behind `migrateOutboxRows` (M3). Answers how many of the tasks can be fetched, per channel: after the
  * commit there is work for fetches that know the channel by the other deployment.
  */
-export async function migrateTasks(
-  runner: StatementRunner,
-  calls: readonly MigratedCall[],
-): Promise<ReadonlyMap<string, number>> {
-  const rows = await runner.run<{ readonly channel: string; readonly count: number }>(
-    MIGRATE_TASKS,
-    callColumns(calls),
-  );
-  return new Map(rows.map(({ channel, count }) => [channel, count]));
-}
+export const migrateTasks = returningChannelCounts(MIGRATE_TASKS, { bind: callColumns });
 
 /**
  * Uses `external_task_instance`, `outbox_instance`, `incident_instance`. Rows are asked for as not open: to a planner that

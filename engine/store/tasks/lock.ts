@@ -108,9 +108,7 @@ RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpires
 /** Null: another worker holds it, or it is not to be had: gone, terminal, held, past its deadline. `isTakenOver`: from an expired lock. */
 export async function lockTask(
   connection: Connection,
-  lock: {
-    readonly taskId: string;
-    readonly workerId: string;
+  lock: TaskClaimant & {
     readonly tokenHash: Uint8Array;
     readonly lockDurationMs: number;
     /** A contract may pin a release, so its task is locked only in the deployment for which the caller has checked that. */

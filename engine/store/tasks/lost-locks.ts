@@ -1,7 +1,7 @@
 /** Finds the expired locks of tasks that are under a contract. No fetch takes such a task before a turn has settled its lock. */
-import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { returningIds } from '../driver/returning.ts';
+import { returningIds, returningOne } from '../driver/returning.ts';
+import type { NextTimer } from '../triggers/timers.ts';
 import { HAS_CONTRACT } from './contract-rules.ts';
 
 /** The predicate of `external_task_expiry`. */
@@ -31,15 +31,4 @@ SELECT (extract(epoch FROM now()) * 1000)::double precision AS "nowMs",
     AS "nextDueAtMs"`,
 };
 
-export interface NextExpiry {
-  readonly nowMs: number;
-  readonly isOneDue: boolean;
-  /** Null: no such lock is held. */
-  readonly nextDueAtMs: number | null;
-}
-
-export async function nextLockExpiry(runner: StatementRunner): Promise<NextExpiry> {
-  const [row] = await runner.run<NextExpiry>(NEXT_LOCK_EXPIRY, []);
-  if (row === undefined) throw new Error('a SELECT without FROM gave no row');
-  return row;
-}
+export const nextLockExpiry = returningOne<NextTimer>(NEXT_LOCK_EXPIRY);

@@ -10,6 +10,7 @@
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Sent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningChannelCounts, returningCount, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { lockEnd } from './contract-rules.ts';
 
@@ -66,12 +67,9 @@ WHERE id = ANY ($1::uuid[])`,
 };
 
 /** Locks nothing, and leaves out the body and the last error. `readMs` is the database's time. */
-export function readTasks(
-  connection: Connection,
-  ids: readonly string[],
-): Promise<readonly (TaskRecord & { readonly readMs: number })[]> {
-  return connection.run(READ_TASKS, [ids]);
-}
+export const readTasks = returningRows<TaskRecord & { readonly readMs: number }, [ids: readonly string[]]>(
+  READ_TASKS,
+);
 
 /** Index: external_task_pkey. */
 export const LOCK_TASKS_FOR_COMPLETION: Statement = {
@@ -99,29 +97,19 @@ export async function lockTasksForCompletion(
 export const GRACE_REJECTED_TASKS: Statement = {
   name: 'grace_rejected_tasks',
   text: `
-WITH graced AS (
-  UPDATE external_task AS t
-  SET visible_at = ${lockEnd(`GREATEST(t.visible_at, now() + $2::double precision * interval '1 millisecond')`)}
-  WHERE id = ANY ($1::uuid[])
-    AND lock_owner IS NOT NULL
-  RETURNING id
-)
-SELECT count(*)::integer AS count
-FROM graced`,
+UPDATE external_task AS t
+SET visible_at = ${lockEnd(`GREATEST(t.visible_at, now() + $2::double precision * interval '1 millisecond')`)}
+WHERE id = ANY ($1::uuid[])
+  AND lock_owner IS NOT NULL
+RETURNING id`,
 };
 
 /**
  * Leaves the lock of a refused completion in place for `graceMs` more, so that a corrected result can
  * follow; never shortens a longer lock nor outlives the deadline, keeps the owner, the token and the generation.
  */
-export async function graceRejectedTasks(
-  connection: Connection,
-  ids: readonly string[],
-  graceMs: number,
-): Promise<number> {
-  const rows = await connection.run<{ readonly count: number }>(GRACE_REJECTED_TASKS, [ids, graceMs]);
-  return rows[0]?.count ?? 0;
-}
+export const graceRejectedTasks =
+  returningCount<[ids: readonly string[], graceMs: number]>(GRACE_REJECTED_TASKS);
 
 /** Indexes: external_task_instance, timer_pkey. */
 export const HOLD_INSTANCES: Statement = {
@@ -140,34 +128,15 @@ timers AS (
   SET held = $2::boolean
   WHERE instance_id = ANY ($1::uuid[])
     AND held <> $2::boolean
-  RETURNING instance_id
 )
 SELECT t.channel, count(*)::integer AS count
 FROM tasks AS t
-GROUP BY t.channel
-UNION ALL
-SELECT NULL, count(*)::integer
-FROM timers`,
+GROUP BY t.channel`,
 };
 
 /**
  * Holds the tasks and timers of failed instances, or lets them go again. Answers how many tasks
  * changed, per channel: after the commit of a let-go, those channels have work for waiting fetches.
  */
-export async function holdInstances(
-  connection: Connection,
-  instanceIds: readonly string[],
-  isHeld: boolean,
-): Promise<Map<string, number>> {
-  const rows = await connection.run<{ readonly channel: string | null; readonly count: number }>(
-    HOLD_INSTANCES,
-    [instanceIds, isHeld],
-  );
-  const counts = new Map<string, number>();
-  for (const row of rows) {
-    if (row.channel !== null) {
-      counts.set(row.channel, row.count);
-    }
-  }
-  return counts;
-}
+export const holdInstances =
+  returningChannelCounts<[instanceIds: readonly string[], isHeld: boolean]>(HOLD_INSTANCES);

@@ -18,7 +18,8 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
-import type { Connection, Statement } from '../driver/database.ts';
+import type { Statement } from '../driver/database.ts';
+import { returningChannelCounts } from '../driver/returning.ts';
 import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
 import { attemptEnd } from './contract-rules.ts';
 
@@ -71,12 +72,7 @@ GROUP BY channel`,
 };
 
 /** Parks at most `limit` due deliveries, the longest due first; answers how many, per channel. */
-export async function parkTasks(connection: Connection, limit: number): Promise<Map<string, number>> {
-  const rows = await connection.run<{ readonly channel: string; readonly count: number }>(PARK_TASKS, [
-    limit,
-  ]);
-  return new Map(rows.map((row) => [row.channel, row.count]));
-}
+export const parkTasks = returningChannelCounts<[limit: number]>(PARK_TASKS);
 
 const NEW_TASKS = new RowParameters<{ readonly row: OutgoingRow; readonly lock: NewLock | null }>({
   id: ['uuid', ({ row }) => row.id],
@@ -181,35 +177,32 @@ export interface TaskLock {
 export const RELEASE_LOCKS: Statement = {
   name: 'release_locks',
   text: `
-UPDATE external_task AS t
-SET lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL, lost_locks = 0, visible_at = t.created_at
-FROM unnest($1::uuid[], $2::bytea[]) AS held (id, token_hash)
-WHERE t.id = ANY ($1::uuid[])
-  AND t.id = held.id
-  AND t.lock_token_hash = held.token_hash
-  AND t.visible_at > now()
-  AND t.state = 'open'
-RETURNING t.channel`,
+WITH freed AS (
+  UPDATE external_task AS t
+  SET lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL, lost_locks = 0, visible_at = t.created_at
+  FROM unnest($1::uuid[], $2::bytea[]) AS held (id, token_hash)
+  WHERE t.id = ANY ($1::uuid[])
+    AND t.id = held.id
+    AND t.lock_token_hash = held.token_hash
+    AND t.visible_at > now()
+    AND t.state = 'open'
+  RETURNING t.channel
+)
+SELECT channel, count(*)::integer AS count
+FROM freed
+GROUP BY channel`,
 };
 
 /**
  * Frees locks whose holder never got the answer. The generation stays: an attempt number is never used
  * twice (T2), so the next fetch shows one attempt more. Answers how many were freed, per channel.
  */
-export async function releaseLocks(
-  connection: Connection,
-  locks: readonly TaskLock[],
-): Promise<Map<string, number>> {
-  const rows = await connection.run<{ readonly channel: string }>(RELEASE_LOCKS, [
+export const releaseLocks = returningChannelCounts(RELEASE_LOCKS, {
+  bind: (locks: readonly TaskLock[]) => [
     locks.map((lock) => lock.taskId),
     locks.map((lock) => lock.tokenHash),
-  ]);
-  const counts = new Map<string, number>();
-  for (const row of rows) {
-    counts.set(row.channel, (counts.get(row.channel) ?? 0) + 1);
-  }
-  return counts;
-}
+  ],
+});
 
 export interface TaskPlace {
   readonly channel: string;

@@ -1,5 +1,6 @@
 /** Liveness, readiness, and the state of connections to brokers. */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { within } from '../../../../base/within.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import { probeDatabase } from '../../../../engine/store/queries/deployments.ts';
@@ -91,7 +92,7 @@ class DatabaseProbe {
   }
 
   /** Why the database cannot take work, or null. */
-  async problem(limitMs: number): Promise<string | null> {
+  problem(limitMs: number): Promise<string | null> {
     this.#running ??= probeDatabase(this.#database)
       .then(
         () => null,
@@ -101,17 +102,6 @@ class DatabaseProbe {
       .finally(() => {
         this.#running = null;
       });
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<string>((resolve) => {
-      timer = setTimeout(() => {
-        resolve(`the database did not answer within ${String(limitMs)} ms`);
-      }, limitMs);
-      timer.unref();
-    });
-    try {
-      return await Promise.race([this.#running, late]);
-    } finally {
-      clearTimeout(timer);
-    }
+    return within(limitMs, this.#running, `the database did not answer within ${String(limitMs)} ms`);
   }
 }
