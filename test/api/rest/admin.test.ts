@@ -20,7 +20,7 @@ const RETRY = `/admin/instances/${INSTANCE}/retry`;
 
 const retried = {
   ...testDeps().instances,
-  retry: (instanceId: string) => Promise.resolve({ instanceId, status: 'running' as const }),
+  run: (instanceId: string) => Promise.resolve({ instanceId, status: 'running' as const }),
 };
 const withAdmin = (apiKey: string | null, isOpen: boolean) => ({
   ...testSettings,
