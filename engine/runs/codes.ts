@@ -100,5 +100,3 @@ export const runCodes = {
     remedy: 'Nothing was changed. Choose an entry of the preview that has isSelectable.',
   },
 } as const satisfies CodeTable;
-
-export type RunCode = keyof typeof runCodes;

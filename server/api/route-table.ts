@@ -58,7 +58,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
   const routes: readonly RestRoute[] = [
     ...taskRoutes,
     streamRoute(services, taskRoutes.map(served)),
-    credentialRoute(services),
+    credentialRoute,
     ...externalTaskRoutes,
     ...servicePolicyRoutes(services),
     ...releaseRoutes,

@@ -11,6 +11,22 @@ import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 /** An orchestrator asks every few seconds and gives up soon; a database that takes longer is not ready. */
 const PROBE_LIMIT_MS = 2_000;
 
+const connectionsRoute = defineRoute({
+  method: 'GET',
+  path: '/sutra/connections',
+  grant: 'read',
+  operationId: 'listConnections',
+  tag: 'health',
+  summary: "This replica's connections to brokers and folders, one for each channel and direction.",
+  answers: { 200: jsonDoc('The connections.', 'ConnectionList') },
+  handle: ({ scope }, { transports }) => {
+    const connections = transports
+      .flatMap((transport) => transport.connections?.() ?? [])
+      .filter((connection) => isInScope(scope, connection));
+    return Promise.resolve(jsonAnswer(200, { connections }));
+  },
+});
+
 export function healthRoutes(
   deps: Pick<Services, 'database' | 'isReady' | 'transports'>,
 ): readonly RestRoute[] {
@@ -56,26 +72,8 @@ export function healthRoutes(
         return jsonAnswer(200, { status: 'ready', database: deps.database.kind, ...more });
       },
     }),
-    connectionsRoute(deps),
+    connectionsRoute,
   ];
-}
-
-function connectionsRoute({ transports }: Pick<Services, 'transports'>): RestRoute {
-  return defineRoute({
-    method: 'GET',
-    path: '/sutra/connections',
-    grant: 'read',
-    operationId: 'listConnections',
-    tag: 'health',
-    summary: "This replica's connections to brokers and folders, one for each channel and direction.",
-    answers: { 200: jsonDoc('The connections.', 'ConnectionList') },
-    handle: ({ scope }) => {
-      const connections = transports
-        .flatMap((transport) => transport.connections?.() ?? [])
-        .filter((connection) => isInScope(scope, connection));
-      return Promise.resolve(jsonAnswer(200, { connections }));
-    },
-  });
 }
 
 function notReady(reason: string, message: string): EngineError {

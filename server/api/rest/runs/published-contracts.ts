@@ -25,7 +25,7 @@ import { anyValue, attemptCount, attemptTimeout, moduleFields, moduleOf } from '
 type Deps = Pick<Services, 'runs' | 'runChannels' | 'tasks'>;
 
 export function publishedContractRoutes(deps: Deps): readonly RestRoute[] {
-  return [publishRoute(deps), listRoute(deps), testRoute(deps)];
+  return [publishRoute(deps), listRoute, testRoute];
 }
 
 function retryPolicy(limits: TaskLimits): z.ZodType<Backoff> {
@@ -106,84 +106,79 @@ const placeOf = ({
   channel: channel.name,
 });
 
-function listRoute({ runChannels }: Deps): RestRoute {
-  return defineRoute({
-    method: 'GET',
-    path: '/sutra/contracts',
-    grant: 'deployments:read',
-    operationId: 'listContracts',
-    tag: 'runs',
-    summary: 'Lists the published contracts and those of live packages, by tenant, module and channel.',
-    query: {
-      tenant: q.text('Only those of this tenant.'),
-      module: q.text('Only those of this module.'),
-      ...q.paging(),
-    },
-    answers: { 200: jsonDoc('A page of contracts.', 'ContractPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query: { tenant, module, limit, cursor }, scope }) => {
-      const [after = ''] = cursor === null ? [] : decodeCursor('list_contracts', cursor, [/./]);
-      const found = (await runChannels.declared())
-        .filter(isContract)
-        .map((served) => ({ served, place: placeOf(served), key: Object.values(placeOf(served)).join(' ') }))
-        .filter(
-          ({ place }) =>
-            place.tenant === (tenant ?? place.tenant) && place.module === (module ?? place.module),
-        )
-        .filter(({ place, key }) => key > after && isInScope(scope, place))
-        .sort((one, other) => (one.key < other.key ? -1 : 1));
-      const last = found.length > limit ? found[limit - 1] : undefined;
-      const contracts = found.slice(0, limit).map(({ served }) => contractView(served));
-      return jsonAnswer(200, {
-        contracts,
-        nextCursor: last === undefined ? null : encodeCursor('list_contracts', [last.key]),
-      });
-    },
-  });
-}
+const listRoute = defineRoute({
+  method: 'GET',
+  path: '/sutra/contracts',
+  grant: 'deployments:read',
+  operationId: 'listContracts',
+  tag: 'runs',
+  summary: 'Lists the published contracts and those of live packages, by tenant, module and channel.',
+  query: {
+    tenant: q.text('Only those of this tenant.'),
+    module: q.text('Only those of this module.'),
+    ...q.paging(),
+  },
+  answers: { 200: jsonDoc('A page of contracts.', 'ContractPage') },
+  codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+  handle: async ({ query: { tenant, module, limit, cursor }, scope }, { runChannels }) => {
+    const [after = ''] = cursor === null ? [] : decodeCursor('list_contracts', cursor, [/./]);
+    const found = (await runChannels.declared())
+      .filter(isContract)
+      .map((served) => ({ served, place: placeOf(served), key: Object.values(placeOf(served)).join(' ') }))
+      .filter(
+        ({ place }) => place.tenant === (tenant ?? place.tenant) && place.module === (module ?? place.module),
+      )
+      .filter(({ place, key }) => key > after && isInScope(scope, place))
+      .sort((one, other) => (one.key < other.key ? -1 : 1));
+    const last = found.length > limit ? found[limit - 1] : undefined;
+    const contracts = found.slice(0, limit).map(({ served }) => contractView(served));
+    return jsonAnswer(200, {
+      contracts,
+      nextCursor: last === undefined ? null : encodeCursor('list_contracts', [last.key]),
+    });
+  },
+});
 
-function testRoute({ runs, runChannels }: Deps): RestRoute {
-  return defineRoute({
-    method: 'POST',
-    path: '/admin/contracts/{channel}/test',
-    grant: 'operate',
-    checksScope: true,
-    operationId: 'testContract',
-    tag: 'runs',
-    summary: 'Tries a contract with a run of one step that has one attempt. A real worker does the work.',
-    params: { channel: nameOf('a channel', MAX_NAME_LENGTH) },
-    body: jsonBody('TestContractRequest', object({ input: anyValue, ...moduleFields })),
-    answers: { 201: jsonDoc('Enqueued. The run shows how it went.', 'ContractTest') },
-    codes: [
-      'SUTRA.CONTRACT.NOT_FOUND',
-      'SUTRA.RUN.INPUT_INVALID',
-      'SUTRA.TENANT.AMBIGUOUS',
-      'SUTRA.OPERATE.ID_INVALID',
-      'SUTRA.INTAKE.CAPACITY',
-    ],
-    handle: async ({ params: { channel }, body, scope }) => {
-      const { tenant, module } = moduleOf(body, scope);
-      requirePlace(scope, { tenant, module, channel });
-      const isMeant = (served: ServedChannel): boolean =>
-        isDeepStrictEqual(placeOf(served), { tenant, module, channel });
-      const served = (await runChannels.declared()).filter(isContract).find(isMeant);
-      if (served === undefined)
-        throw new EngineError(
-          'SUTRA.CONTRACT.NOT_FOUND',
-          `the module ${tenant}/${module} has no contract ${quoteText(channel)}`,
-        );
-      // Before the run exists, so that a refusal leaves none behind.
-      runs.check(served, body.input, null);
-      const { run } = await runs.create({ tenant, module, name: 'contract-test', idempotencyKey: null });
-      const defaults = { idempotencyKey: null, after: null, timeoutMs: null, priority: null };
-      const step = await runs.enqueue(await runs.head(run.id), {
-        channel,
-        input: body.input,
-        maxAttempts: 1,
-        ...defaults,
-      });
-      await runs.finish(run.id);
-      return jsonAnswer(201, { runId: run.id, stepId: step.id });
-    },
-  });
-}
+const testRoute = defineRoute({
+  method: 'POST',
+  path: '/admin/contracts/{channel}/test',
+  grant: 'operate',
+  checksScope: true,
+  operationId: 'testContract',
+  tag: 'runs',
+  summary: 'Tries a contract with a run of one step that has one attempt. A real worker does the work.',
+  params: { channel: nameOf('a channel', MAX_NAME_LENGTH) },
+  body: jsonBody('TestContractRequest', object({ input: anyValue, ...moduleFields })),
+  answers: { 201: jsonDoc('Enqueued. The run shows how it went.', 'ContractTest') },
+  codes: [
+    'SUTRA.CONTRACT.NOT_FOUND',
+    'SUTRA.RUN.INPUT_INVALID',
+    'SUTRA.TENANT.AMBIGUOUS',
+    'SUTRA.OPERATE.ID_INVALID',
+    'SUTRA.INTAKE.CAPACITY',
+  ],
+  handle: async ({ params: { channel }, body, scope }, { runs, runChannels }) => {
+    const { tenant, module } = moduleOf(body, scope);
+    requirePlace(scope, { tenant, module, channel });
+    const isMeant = (served: ServedChannel): boolean =>
+      isDeepStrictEqual(placeOf(served), { tenant, module, channel });
+    const served = (await runChannels.declared()).filter(isContract).find(isMeant);
+    if (served === undefined)
+      throw new EngineError(
+        'SUTRA.CONTRACT.NOT_FOUND',
+        `the module ${tenant}/${module} has no contract ${quoteText(channel)}`,
+      );
+    // Before the run exists, so that a refusal leaves none behind.
+    runs.check(served, body.input, null);
+    const { run } = await runs.create({ tenant, module, name: 'contract-test', idempotencyKey: null });
+    const defaults = { idempotencyKey: null, after: null, timeoutMs: null, priority: null };
+    const step = await runs.enqueue(await runs.head(run.id), {
+      channel,
+      input: body.input,
+      maxAttempts: 1,
+      ...defaults,
+    });
+    await runs.finish(run.id);
+    return jsonAnswer(201, { runId: run.id, stepId: step.id });
+  },
+});

@@ -22,35 +22,33 @@ const TASK_CODES = [
   'SUTRA.EXTERNAL_TASK.WITHDRAWN',
 ];
 
-export function replayRoutes(deps: Deps): readonly RestRoute[] {
-  return [previewRoute(deps), replayRoute(deps)];
-}
+const previewRoute = defineRoute({
+  method: 'GET',
+  path: PATH,
+  grant: 'operate',
+  operationId: 'previewReplay',
+  tag: 'runs',
+  summary: 'Says whether a task can be replayed, and on which other versions. It never shows the input.',
+  params: { id: taskId },
+  answers: { 200: jsonDoc('The preview.', 'ReplayPreview') },
+  codes: TASK_CODES,
+  handle: async ({ params: { id }, scope }, services) => {
+    const preview = await services.replays.preview(id);
+    const { tenant, module, instanceId, deploymentId } = preview.task;
+    const upgrades = preview.upgrades.filter(({ served }) =>
+      isInScope(scope, { tenant, module, channel: served.channel.name }),
+    );
+    const executions = await listExecutions(services.database, [id], MAX_EXECUTIONS);
+    const sensitive = await readSensitiveData(services, instanceId, deploymentId);
+    return jsonAnswer(
+      200,
+      previewView({ ...preview, upgrades }, executions, (text) => sensitive.text(text)),
+    );
+  },
+});
 
-function previewRoute(deps: Deps): RestRoute {
-  return defineRoute({
-    method: 'GET',
-    path: PATH,
-    grant: 'operate',
-    operationId: 'previewReplay',
-    tag: 'runs',
-    summary: 'Says whether a task can be replayed, and on which other versions. It never shows the input.',
-    params: { id: taskId },
-    answers: { 200: jsonDoc('The preview.', 'ReplayPreview') },
-    codes: TASK_CODES,
-    handle: async ({ params: { id }, scope }) => {
-      const preview = await deps.replays.preview(id);
-      const { tenant, module, instanceId, deploymentId } = preview.task;
-      const upgrades = preview.upgrades.filter(({ served }) =>
-        isInScope(scope, { tenant, module, channel: served.channel.name }),
-      );
-      const executions = await listExecutions(deps.database, [id], MAX_EXECUTIONS);
-      const sensitive = await readSensitiveData(deps, instanceId, deploymentId);
-      return jsonAnswer(
-        200,
-        previewView({ ...preview, upgrades }, executions, (text) => sensitive.text(text)),
-      );
-    },
-  });
+export function replayRoutes(deps: Deps): readonly RestRoute[] {
+  return [previewRoute, replayRoute(deps)];
 }
 
 function replayRoute({ replays, tasks }: Deps): RestRoute {

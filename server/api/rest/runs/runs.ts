@@ -49,14 +49,7 @@ const CANCEL_CODES = [...RUN_CODES, 'SUTRA.RUN.ENDED', 'SUTRA.RUN.BUSY'];
 const noFields = jsonBody('EmptyRequest', object({}), OPTIONAL);
 
 export function runRoutes(deps: Deps): readonly RestRoute[] {
-  return [
-    createRoute(deps),
-    enqueueRoute(deps),
-    finishRoute(deps),
-    listRoute(deps),
-    ...readRoutes(deps),
-    ...cancelRoutes(deps),
-  ];
+  return [createRoute, enqueueRoute(deps), finishRoute, listRoute, ...readRoutes, ...cancelRoutes];
 }
 
 const newRun = object({
@@ -71,35 +64,163 @@ const newRun = object({
   if (violation !== null) refuse(context, violation, 'idempotencyKey');
 });
 
-function createRoute({ runs }: Deps): RestRoute {
-  return defineRoute({
-    method: 'POST',
-    path: '/sutra/runs',
-    grant: 'messages:send',
-    operationId: 'createRun',
-    tag: 'runs',
-    summary: 'Creates a run, to which steps can be added. Nothing needs to be deployed.',
-    body: jsonBody('CreateRunRequest', newRun),
-    answers: {
-      200: jsonDoc('The module has a run with this idempotency key; nothing was created.', 'CreatedRun'),
-      201: jsonDoc('Created.', 'CreatedRun'),
-    },
-    codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
-    handle: async ({ body, scope }) => {
-      const place = moduleOf(body, scope);
-      requirePlace(withoutChannels(scope), place);
-      const { run, isDuplicate } = await runs.create({ ...body, ...place });
-      return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...run });
-    },
-  });
-}
-
 const stepId = z.string().refine(isUuid, 'must be the id of a step').toLowerCase();
 
 const dependency = z.preprocess(
   (given) => (typeof given === 'string' ? { stepId: given } : given),
   object({ stepId, status: z.enum(AFTER_STATUSES).default('SUCCEEDED') }),
 );
+
+const createRoute = defineRoute({
+  method: 'POST',
+  path: '/sutra/runs',
+  grant: 'messages:send',
+  operationId: 'createRun',
+  tag: 'runs',
+  summary: 'Creates a run, to which steps can be added. Nothing needs to be deployed.',
+  body: jsonBody('CreateRunRequest', newRun),
+  answers: {
+    200: jsonDoc('The module has a run with this idempotency key; nothing was created.', 'CreatedRun'),
+    201: jsonDoc('Created.', 'CreatedRun'),
+  },
+  codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+  handle: async ({ body, scope }, { runs }) => {
+    const place = moduleOf(body, scope);
+    requirePlace(withoutChannels(scope), place);
+    const { run, isDuplicate } = await runs.create({ ...body, ...place });
+    return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...run });
+  },
+});
+
+const finishRoute = defineRoute({
+  method: 'POST',
+  path: '/sutra/runs/{id}/finish',
+  isHot: true,
+  grant: 'messages:send',
+  checksScope: true,
+  operationId: 'finishRun',
+  tag: 'runs',
+  summary: 'Says that no further step will be added. The run succeeds when its steps have.',
+  params: runParams,
+  body: noFields,
+  answers: { 200: jsonDoc('Finished, now or before.', 'RunSummary') },
+  codes: RUN_CODES,
+  handle: async ({ params: { id }, scope }, services) =>
+    jsonAnswer(200, await services.runs.finish((await runIn(services, scope, id)).id)),
+});
+
+const listRoute = defineRoute({
+  method: 'GET',
+  path: '/sutra/runs',
+  grant: 'read',
+  operationId: 'listRuns',
+  tag: 'runs',
+  summary: 'Lists runs, newest first.',
+  query: {
+    status: q.choice(RUN_STATUSES, 'Only those with this status.'),
+    name: q.text('Only those with this name.'),
+    tenant: q.text('Only those of this tenant.'),
+    module: q.text('Only those of this module.'),
+    ...q.paging(),
+  },
+  answers: { 200: jsonDoc('A page of runs.', 'RunPage') },
+  codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+  handle: async ({ scope, query: { limit, cursor, ...filter } }, { database }) => {
+    const { rows, nextCursor } = await listRuns(database, { scope, ...filter }, { limit, cursor });
+    return jsonAnswer(200, { runs: rows, nextCursor });
+  },
+});
+
+const readRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/runs/{id}',
+    grant: 'runs:read',
+    checksScope: true,
+    operationId: 'getRun',
+    tag: 'runs',
+    summary: 'A run with a page of its steps, in the order in which they were added.',
+    params: runParams,
+    query: q.paging(200),
+    answers: { 200: jsonDoc('The run.', 'Run') },
+    codes: [...RUN_CODES, 'SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ params: { id }, query, scope }, services) => {
+      const channels = channelsIn(scope, await runIn(services, scope, id));
+      // The run first: one that is shown as ended then has no step that is shown as open.
+      const run = await services.runs.read(id);
+      const { rows, nextCursor } = await listSteps(services.database, id, channels, query);
+      const executions = await listExecutions(
+        services.database,
+        rows.map((step) => step.id),
+        LISTED_EXECUTIONS,
+      );
+      const steps = rows.map((step) =>
+        stepView(
+          step,
+          executions.filter(({ taskId }) => taskId === step.id),
+        ),
+      );
+      return jsonAnswer(200, { ...run, steps, nextCursor });
+    },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/runs/{id}/steps/{stepId}',
+    grant: 'runs:read',
+    checksScope: true,
+    operationId: 'getStep',
+    tag: 'runs',
+    summary: 'One step, with its whole result.',
+    params: stepParams,
+    answers: { 200: jsonDoc('The step.', 'Step') },
+    codes: [...RUN_CODES, 'SUTRA.RUN.STEP_NOT_FOUND'],
+    handle: async ({ params, scope }, services) =>
+      jsonAnswer(200, await shownStep(services, await stepIn(services, scope, params))),
+  }),
+];
+
+const cancelRoutes: readonly RestRoute[] = [
+  defineRoute({
+    method: 'POST',
+    path: '/sutra/runs/{id}/cancel',
+    grant: 'instances:write',
+    checksScope: true,
+    operationId: 'cancelRun',
+    tag: 'runs',
+    summary: 'Cancels every step that has not succeeded, and finishes the run.',
+    params: runParams,
+    body: noFields,
+    answers: { 200: jsonDoc('Cancelled, now or before.', 'RunSummary') },
+    codes: CANCEL_CODES,
+    handle: async ({ params: { id }, scope }, services) => {
+      requirePlace(scope, await runIn(services, scope, id));
+      if ((await services.runs.read(id)).status === 'SUCCEEDED') throw ended(`run ${id} has succeeded`);
+      await services.runs.cancel(id, null);
+      return jsonAnswer(200, await afterCommit(services.runs.read(id)));
+    },
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/sutra/runs/{id}/steps/{stepId}/cancel',
+    grant: 'instances:write',
+    checksScope: true,
+    operationId: 'cancelStep',
+    tag: 'runs',
+    summary: 'Cancels a step, which makes its run FAILED. It keeps its input, and can be replayed.',
+    params: stepParams,
+    body: noFields,
+    answers: { 200: jsonDoc('Cancelled, now or before.', 'Step') },
+    codes: [...CANCEL_CODES, 'SUTRA.RUN.STEP_NOT_FOUND'],
+    handle: async ({ params, scope }, services) => {
+      await stepIn(services, scope, params);
+      await services.runs.cancel(params.id, params.stepId);
+      const step = await afterCommit(stepIn(services, scope, params));
+      if (step.status === 'SUCCEEDED' || step.status === 'SKIPPED')
+        throw ended(`step ${step.id} is ${step.status}`);
+      return jsonAnswer(200, await afterCommit(shownStep(services, step)));
+    },
+  }),
+];
 
 function enqueueRoute(deps: Deps): RestRoute {
   const request = object({
@@ -147,146 +268,6 @@ function enqueueRoute(deps: Deps): RestRoute {
       return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...added });
     },
   });
-}
-
-function finishRoute(deps: Deps): RestRoute {
-  return defineRoute({
-    method: 'POST',
-    path: '/sutra/runs/{id}/finish',
-    isHot: true,
-    grant: 'messages:send',
-    checksScope: true,
-    operationId: 'finishRun',
-    tag: 'runs',
-    summary: 'Says that no further step will be added. The run succeeds when its steps have.',
-    params: runParams,
-    body: noFields,
-    answers: { 200: jsonDoc('Finished, now or before.', 'RunSummary') },
-    codes: RUN_CODES,
-    handle: async ({ params: { id }, scope }) =>
-      jsonAnswer(200, await deps.runs.finish((await runIn(deps, scope, id)).id)),
-  });
-}
-
-function listRoute({ database }: Deps): RestRoute {
-  return defineRoute({
-    method: 'GET',
-    path: '/sutra/runs',
-    grant: 'read',
-    operationId: 'listRuns',
-    tag: 'runs',
-    summary: 'Lists runs, newest first.',
-    query: {
-      status: q.choice(RUN_STATUSES, 'Only those with this status.'),
-      name: q.text('Only those with this name.'),
-      tenant: q.text('Only those of this tenant.'),
-      module: q.text('Only those of this module.'),
-      ...q.paging(),
-    },
-    answers: { 200: jsonDoc('A page of runs.', 'RunPage') },
-    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ scope, query: { limit, cursor, ...filter } }) => {
-      const { rows, nextCursor } = await listRuns(database, { scope, ...filter }, { limit, cursor });
-      return jsonAnswer(200, { runs: rows, nextCursor });
-    },
-  });
-}
-
-function readRoutes(deps: Deps): readonly RestRoute[] {
-  const { database, runs } = deps;
-  return [
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/runs/{id}',
-      grant: 'runs:read',
-      checksScope: true,
-      operationId: 'getRun',
-      tag: 'runs',
-      summary: 'A run with a page of its steps, in the order in which they were added.',
-      params: runParams,
-      query: q.paging(200),
-      answers: { 200: jsonDoc('The run.', 'Run') },
-      codes: [...RUN_CODES, 'SUTRA.OPERATE.CURSOR_INVALID'],
-      handle: async ({ params: { id }, query, scope }) => {
-        const channels = channelsIn(scope, await runIn(deps, scope, id));
-        // The run first: one that is shown as ended then has no step that is shown as open.
-        const run = await runs.read(id);
-        const { rows, nextCursor } = await listSteps(database, id, channels, query);
-        const executions = await listExecutions(
-          database,
-          rows.map((step) => step.id),
-          LISTED_EXECUTIONS,
-        );
-        const steps = rows.map((step) =>
-          stepView(
-            step,
-            executions.filter(({ taskId }) => taskId === step.id),
-          ),
-        );
-        return jsonAnswer(200, { ...run, steps, nextCursor });
-      },
-    }),
-    defineRoute({
-      method: 'GET',
-      path: '/sutra/runs/{id}/steps/{stepId}',
-      grant: 'runs:read',
-      checksScope: true,
-      operationId: 'getStep',
-      tag: 'runs',
-      summary: 'One step, with its whole result.',
-      params: stepParams,
-      answers: { 200: jsonDoc('The step.', 'Step') },
-      codes: [...RUN_CODES, 'SUTRA.RUN.STEP_NOT_FOUND'],
-      handle: async ({ params, scope }) =>
-        jsonAnswer(200, await shownStep(deps, await stepIn(deps, scope, params))),
-    }),
-  ];
-}
-
-function cancelRoutes(deps: Deps): readonly RestRoute[] {
-  const { runs } = deps;
-  return [
-    defineRoute({
-      method: 'POST',
-      path: '/sutra/runs/{id}/cancel',
-      grant: 'instances:write',
-      checksScope: true,
-      operationId: 'cancelRun',
-      tag: 'runs',
-      summary: 'Cancels every step that has not succeeded, and finishes the run.',
-      params: runParams,
-      body: noFields,
-      answers: { 200: jsonDoc('Cancelled, now or before.', 'RunSummary') },
-      codes: CANCEL_CODES,
-      handle: async ({ params: { id }, scope }) => {
-        requirePlace(scope, await runIn(deps, scope, id));
-        if ((await runs.read(id)).status === 'SUCCEEDED') throw ended(`run ${id} has succeeded`);
-        await runs.cancel(id, null);
-        return jsonAnswer(200, await afterCommit(runs.read(id)));
-      },
-    }),
-    defineRoute({
-      method: 'POST',
-      path: '/sutra/runs/{id}/steps/{stepId}/cancel',
-      grant: 'instances:write',
-      checksScope: true,
-      operationId: 'cancelStep',
-      tag: 'runs',
-      summary: 'Cancels a step, which makes its run FAILED. It keeps its input, and can be replayed.',
-      params: stepParams,
-      body: noFields,
-      answers: { 200: jsonDoc('Cancelled, now or before.', 'Step') },
-      codes: [...CANCEL_CODES, 'SUTRA.RUN.STEP_NOT_FOUND'],
-      handle: async ({ params, scope }) => {
-        await stepIn(deps, scope, params);
-        await runs.cancel(params.id, params.stepId);
-        const step = await afterCommit(stepIn(deps, scope, params));
-        if (step.status === 'SUCCEEDED' || step.status === 'SKIPPED')
-          throw ended(`step ${step.id} is ${step.status}`);
-        return jsonAnswer(200, await afterCommit(shownStep(deps, step)));
-      },
-    }),
-  ];
 }
 
 /** @throws EngineError SUTRA.RUN.NOT_FOUND, also for a run that is out of scope */
