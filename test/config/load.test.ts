@@ -97,6 +97,7 @@ describe('settings from their sources', () => {
         listSize: 1_000_000,
         depth: 256,
       },
+      limits: { isStrict: false },
       codec: { maxPayloadBytes: 10_485_760 },
       admin: { apiKey: null, isOpen: false },
       auth: { mode: 'off', oidc: null },
