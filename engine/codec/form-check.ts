@@ -3,6 +3,7 @@
  *
  * F1 Only what the form lets a person edit is written. Any other variable is refused, and so is a changed read-only field.
  * F2 A field with a dotted key changes that property and keeps the others of its variable.
+ * F3 A row of a list keeps the properties that the form does not show, wherever the row has moved.
  */
 import type { ValidateFunction } from 'ajv';
 import { getOrAdd } from '../../base/get-or-add.ts';
@@ -11,10 +12,17 @@ import { schemaCompiler } from '../../definitions/package/compile-schema.ts';
 import { withDoubles } from '../../definitions/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
 import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
-import { checkComponents, type CheckedForm, type FieldError, type FormData } from './form-components.ts';
+import { checkComponents, type CheckedForm, type FieldError, type FormBase } from './form-components.ts';
+import { MAX_FORM_ROWS, originsFault, rowsOf, valueAt } from './form-rows.ts';
 import { isBlank, isShownValue } from './form-values.ts';
 
-export function checkForm({ schema, jsonSchema }: Form, submitted: Context, data: FormData): CheckedForm {
+export function checkForm({ schema, jsonSchema }: Form, submitted: Context, data: FormBase): CheckedForm {
+  for (const [field, { length }] of Object.entries(data.origins)) {
+    const list = valueAt(submitted, field.split('.'));
+    if (Array.isArray(list) && list.length === length && length <= MAX_FORM_ROWS) continue;
+    const message = `must be a list of as many rows as "rows" names, and of at most ${MAX_FORM_ROWS}`;
+    return { variables: {}, errors: [{ field: field.slice(0, 300), message }] };
+  }
   return jsonSchema === null
     ? checkComponents(schema, submitted, data)
     : checkJsonSchema(jsonSchema, submitted, data);
@@ -25,7 +33,7 @@ const validators = new WeakMap<
   { readonly check: BoundedCheck; readonly compiled: ValidateFunction }
 >();
 
-function checkJsonSchema(schema: Context, submitted: Context, data: FormData): CheckedForm {
+function checkJsonSchema(schema: Context, submitted: Context, data: FormBase): CheckedForm {
   const errors: FieldError[] = [];
   const { variables, checked } = editable(schema, submitted, data, '', errors);
   const { check, compiled } = getOrAdd(validators, schema, () => {
@@ -50,17 +58,21 @@ function checkJsonSchema(schema: Context, submitted: Context, data: FormData): C
   return { variables, errors };
 }
 
-/**
- * `variables` is what is written. `checked` is what the schema sees: the read-only properties as they are, and no empty
- * field, which a browser submits as null or as an empty string.
- */
+interface Edited {
+  /** What is written. */
+  readonly variables: Context;
+  /** What the schema sees: the read-only properties as they are, and no empty field, which a browser submits as null or ''. */
+  readonly checked: Context;
+}
+
 function editable(
   schema: Context,
   submitted: Context,
-  { shown, stored }: FormData,
+  data: FormBase,
   prefix: string,
   errors: FieldError[],
-): { readonly variables: Context; readonly checked: Context } {
+): Edited {
+  const { shown, stored, origins } = data;
   const properties = contextAt(schema, 'properties');
   const isOpen = (schema['additionalProperties'] ?? false) !== false;
   const [variables, checked] = [new Map<string, Value>(), new Map<string, Value>()];
@@ -79,18 +91,60 @@ function editable(
       const inner = editable(
         property,
         value,
-        { shown: contextAt(shown, name), stored: before },
+        { shown: contextAt(shown, name), stored: before, origins },
         `${field}.`,
         errors,
       );
       checked.set(name, inner.checked);
       if (Object.keys(inner.variables).length > 0) variables.set(name, { ...before, ...inner.variables });
+    } else if (Object.hasOwn(origins, field) && Array.isArray(value)) {
+      const rows = editableRows(contextAt(property, 'items'), value, name, data, field, errors);
+      variables.set(
+        name,
+        rows.map((row) => row.variables),
+      );
+      checked.set(
+        name,
+        rows.map((row) => row.checked),
+      );
     } else if (Object.hasOwn(submitted, name) && !(isBlank(value) && isContext(property['properties']))) {
       variables.set(name, isBlank(value) ? null : value);
       if (!isBlank(value)) checked.set(name, value);
     }
   }
   return { variables: Object.fromEntries(variables), checked: Object.fromEntries(checked) };
+}
+
+/** Only for a list whose origins the request names. Any other list is replaced as a whole. */
+function editableRows(
+  items: Context,
+  rows: Value,
+  name: string,
+  { shown, stored, origins }: FormBase,
+  field: string,
+  errors: FieldError[],
+): readonly Edited[] {
+  const [shownRows, storedRows] = [rowsOf(ownProperty(shown, name)), rowsOf(ownProperty(stored, name))];
+  const from = origins[field] ?? [];
+  const message = (rows as readonly Value[]).every(isContext)
+    ? originsFault(from, shownRows.length)
+    : 'must be a list of objects';
+  if (message !== null) errors.push({ field, message });
+  return rowsOf(rows).map((row, index) => {
+    const [shownRow = {}, before = {}] = [shownRows[from[index] ?? -1], storedRows[from[index] ?? -1]];
+    const { variables, checked } = editable(
+      items,
+      row,
+      { shown: shownRow, stored: before, origins },
+      `${field}.${index}.`,
+      errors,
+    );
+    // The schema may require a property that no field can show.
+    const kept = Object.entries(before).filter(
+      ([key]) => !Object.hasOwn(row, key) && Object.hasOwn(contextAt(items, 'properties'), key),
+    );
+    return { variables: { ...before, ...variables }, checked: { ...Object.fromEntries(kept), ...checked } };
+  });
 }
 
 function contextAt(context: Context, name: string): Context {

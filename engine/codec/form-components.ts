@@ -7,6 +7,15 @@ import {
   type CompiledExpression,
 } from '../../definitions/feel.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
+import {
+  isCoveredBy,
+  MAX_FORM_ROWS,
+  originsFault,
+  recogniseRows,
+  rowsOf,
+  valueAt,
+  type RowOrigins,
+} from './form-rows.ts';
 import { isBlank, isShownValue, valueFault, type Resolve } from './form-values.ts';
 
 export interface FieldError {
@@ -22,6 +31,11 @@ export interface FormData {
   readonly stored: Context;
 }
 
+/** The variables that the task sees, and where the rows of the submitted lists were in them. */
+export interface FormBase extends FormData {
+  readonly origins: RowOrigins;
+}
+
 export interface CheckedForm {
   /** What to write, if there are no errors. */
   readonly variables: Context;
@@ -30,23 +44,22 @@ export interface CheckedForm {
 
 type Path = readonly string[];
 
-export const MAX_FORM_ROWS = 1_000;
 export const MAX_FIELD_ERRORS = 100;
 
 /**
  * Conditions read the values of other fields. The first pass finds out which of the submitted ones count, so that the
  * second cannot be misled by a value that the person may not set.
  */
-export function checkComponents(schema: Context, submitted: Context, data: FormData): CheckedForm {
+export function checkComponents(schema: Context, submitted: Context, data: FormBase): CheckedForm {
   const budget = new TurnBudget(Date.now());
-  const pass = (values: Context, base: FormData): CheckedForm =>
+  const pass = (values: Context, base: FormBase): CheckedForm =>
     new FieldWalk({ submitted, ...base, values: { ...data.shown, ...values }, prefix: '', budget }).check(
       schema,
     );
   return pass(pass(submitted, { ...data, stored: data.shown }).variables, data);
 }
 
-interface Walked extends FormData {
+interface Walked extends FormBase {
   readonly submitted: Context;
   /** What expressions see. */
   readonly values: Context;
@@ -109,23 +122,34 @@ class FieldWalk {
     if (value !== undefined) this.#write(path, value);
   }
 
-  /** A row keeps the properties that the form does not show of the row that was at its position. */
+  /** A row keeps the properties that the form does not show. */
   #rows(list: Context, path: Path, given: Value | undefined): void {
-    const { values, prefix, budget } = this.#of;
+    const { values, prefix, budget, origins } = this.#of;
     if (isBlank(given ?? null)) return;
     const rows = Array.isArray(given) ? (given as readonly Value[]) : [null];
     if (!rows.every(isContext) || rows.length > MAX_FORM_ROWS)
       return this.#refuse(path, `must be a list of at most ${MAX_FORM_ROWS} objects`);
+    const [shownRows = [], storedRows = [], valueRows = []] = [this.#of.shown, this.#of.stored, values].map(
+      (each) => rowsOf(valueAt(each, path)),
+    );
+    const name = `${prefix}${path.join('.')}`;
+    const named = Object.hasOwn(origins, name) ? origins[name] : undefined;
+    const fault = named === undefined ? null : originsFault(named, shownRows.length);
+    if (fault !== null) return this.#refuse(path, fault);
+    const from = named ?? recogniseRows(list, rows, shownRows);
+    if (from === null && !storedRows.every((stored, index) => isCoveredBy(stored, rows[index] ?? rows[0])))
+      return this.#refuse(path, 'has rows that were both moved and changed; say in "rows" which is which');
     const written = rows.map((submitted, index) => {
-      const [shown, stored] = [rowAt(this.#of.shown, path, index), rowAt(this.#of.stored, path, index)];
-      const row = rowAt(values, path, index);
+      const origin = from === null ? index : (from[index] ?? -1);
+      const [shown = {}, stored = {}, row = {}] = [shownRows[origin], storedRows[origin], valueRows[index]];
       const inRow = { ...values, ...row, this: row, parent: values, i: [index + 1] };
       const walk = new FieldWalk({
         submitted,
         shown,
         stored,
         values: inRow,
-        prefix: `${prefix}${path.join('.')}.${index}.`,
+        prefix: `${name}.${index}.`,
+        origins,
         budget,
       });
       const { variables, errors } = walk.check({ components: list['components'] ?? [] });
@@ -170,19 +194,6 @@ class FieldWalk {
 }
 
 const expressions = new WeakMap<Context, Map<string, CompiledExpression>>();
-
-function valueAt(context: Context, path: Path): Value | undefined {
-  return path.reduce<Value | undefined>(
-    (value, name) => (isContext(value) ? ownProperty(value, name) : undefined),
-    context,
-  );
-}
-
-function rowAt(context: Context, path: Path, index: number): Context {
-  const rows = valueAt(context, path);
-  const row = Array.isArray(rows) ? (rows as readonly Value[])[index] : undefined;
-  return isContext(row) ? row : {};
-}
 
 function withValueAt(before: Value | undefined, [name, ...rest]: Path, value: Value): Value {
   if (name === undefined) return value;

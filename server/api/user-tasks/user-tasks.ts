@@ -11,6 +11,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import type { Context } from '../../../definitions/values/value.ts';
 import { checkForm } from '../../../engine/codec/form-check.ts';
 import { MAX_FIELD_ERRORS } from '../../../engine/codec/form-components.ts';
+import type { RowOrigins } from '../../../engine/codec/form-rows.ts';
 import type { UserTaskCommand, UserTaskStimulus } from '../../../engine/core/state/stimulus.ts';
 import { isInScope } from '../../../engine/ports/scope.ts';
 import { deleteUserTasks } from '../../../engine/store/instances/user-tasks.ts';
@@ -34,6 +35,8 @@ export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'inst
 
 export interface Completion {
   readonly variables: Context;
+  /** Where the rows of the form's lists were before the person removed, added or moved some. */
+  readonly rows?: RowOrigins;
   /** Camunda 7's records of the variables' types. They are written beside the variables, and are no fields. */
   readonly notes?: Context;
   /** Who the request says that it is from. */
@@ -99,11 +102,11 @@ export class UserTasks {
   /** @throws EngineError SUTRA.USER_TASK.FORM_INVALID, SUTRA.USER_TASK.ALREADY_ASSIGNED */
   async complete(
     id: string,
-    { variables, notes, user = null, isFormOptional = false }: Completion,
+    { variables, rows = {}, notes, user = null, isFormOptional = false }: Completion,
   ): Promise<InstanceAfterTurn> {
     const task = await this.#findToChange(id, user);
     const isChecked = !(isFormOptional && this.#holds('instances:write', task));
-    const written = isChecked ? checked(await this.read(task), variables) : variables;
+    const written = isChecked ? checked(await this.read(task), variables, rows) : variables;
     return this.#send(task, {
       kind: 'completeUserTask',
       ...addressOf(task),
@@ -177,9 +180,9 @@ function addressOf({ tokenId, partId, assignee }: UserTaskRow): UserTaskCommand 
   return { tokenId, partId, listedAssignee: assignee };
 }
 
-function checked({ form, ...data }: TaskReading, submitted: Context): Context {
+function checked({ form, ...data }: TaskReading, submitted: Context, origins: RowOrigins): Context {
   if (form === null) return submitted;
-  const { variables, errors } = checkForm(form, submitted, data);
+  const { variables, errors } = checkForm(form, submitted, { ...data, origins });
   if (errors.length === 0) return variables;
   const named = errors
     .slice(0, 5)

@@ -1,6 +1,7 @@
 /** Forms of user tasks: what is served, and what a completion may write. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import fc from 'fast-check';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { act, open, packageOf, TASKS } from './fixture.ts';
@@ -34,6 +35,33 @@ const described = {
     },
   },
 };
+const listed = {
+  components: [
+    {
+      type: 'dynamiclist',
+      path: 'order.lines',
+      allowAddRemove: true,
+      components: [
+        { type: 'textfield', key: 'name' },
+        { type: 'number', key: 'count' },
+      ],
+    },
+  ],
+};
+const line = {
+  type: 'object',
+  required: ['name'],
+  properties: { name: { type: 'string' }, count: { type: 'number' }, sku: { readOnly: true } },
+};
+const itemized = {
+  properties: { order: { type: 'object', properties: { lines: { type: 'array', items: line } } } },
+};
+const [pencil, desk, lamp] = ['pencil', 'desk', 'lamp'].map((name, index) => ({
+  name,
+  count: index + 1,
+  sku: `S-${index}`,
+}));
+const seen = ({ name, count }) => ({ name, count });
 const flowWith = (form) => `steps:\n  - { user-task: Review, form: ${form} }\n`;
 const given = { order: { id: 'A', total: 50 }, desks: ['a', 'b'] };
 
@@ -47,6 +75,10 @@ for (const target of anyDatabase()) {
         packageOf('forms', {
           'flows/drawn.yaml': flowWith('drawn'),
           'flows/described.yaml': flowWith('described'),
+          'flows/listed.yaml': flowWith('listed'),
+          'flows/itemized.yaml': flowWith('itemized'),
+          'forms/listed.form': JSON.stringify(listed),
+          'forms/itemized.json': JSON.stringify(itemized),
           'forms/any-name.form': JSON.stringify(drawn),
           'forms/described.json': JSON.stringify(described),
         }),
@@ -123,6 +155,66 @@ for (const target of anyDatabase()) {
           order: { ...given.order, note: 'ok' },
         },
       );
+    });
+
+    /** The lines that are stored afterwards, or the first fault. */
+    async function linesAfter(form, before, lines, rows) {
+      const task = await open(engine, form, { order: { lines: before } });
+      const { status, body } = await act(engine, task, 'complete', { variables: { order: { lines } }, rows });
+      return status === 200 ? (await engine.instance(task.instanceId)).variables.order.lines : body.detail;
+    }
+
+    test('a row keeps what the form does not show, wherever "rows" says that it has moved', async () => {
+      const before = [pencil, desk, lamp, { ...desk, sku: 'twin' }];
+      const origins = fc.shuffledSubarray([0, 1, 2, 3, null, null]);
+      await fc.assert(
+        fc.asyncProperty(fc.constantFrom('listed', 'itemized'), origins, async (form, from) => {
+          const lines = from.map((_, count) => ({ name: 'desk', count }));
+          assert.deepEqual(
+            await linesAfter(form, before, lines, { 'order.lines': from }),
+            from.map((origin, index) => ({ ...before[origin], ...lines[index] })),
+          );
+        }),
+        { numRuns: 30 },
+      );
+    });
+
+    test('"rows" must fit the lists', async () => {
+      const lines = [pencil, desk].map(seen);
+      for (const form of ['listed', 'itemized']) {
+        for (const [rows, fault] of [
+          [{ 'order.lines': [0] }, /order.lines must be a list of as many rows/],
+          [{ lines: [0, 1] }, /^lines must be a list/],
+          [{ 'order.lines': [0, 2] }, /has only 2 rows/],
+          [{ 'order.lines': [1, 1] }, /names twice/],
+          [{ 'order.lines': [0, -1] }, /rows/],
+        ])
+          assert.match(await linesAfter(form, [pencil, desk], lines, rows), fault);
+      }
+      const changed = [{ ...seen(desk), sku: 'other' }];
+      assert.match(
+        await linesAfter('itemized', [pencil, desk], changed, { 'order.lines': [1] }),
+        /sku is read-only/,
+      );
+    });
+
+    test('without "rows", a row is found by its position or its values, and never guessed', async () => {
+      const before = [pencil, desk, lamp];
+      const chair = { name: 'chair', count: 9 };
+      for (const after of [
+        [desk, lamp],
+        [lamp, pencil, desk],
+        [pencil, chair, desk, lamp],
+        [{ ...pencil, name: 'pen' }, desk],
+        [{ ...pencil, count: 2 }, { ...desk, count: 1 }, { ...lamp, name: 'light' }, chair],
+        [],
+      ])
+        assert.deepEqual(await linesAfter('listed', before, after.map(seen)), after);
+      for (const after of [[{ ...desk, count: 7 }], [desk, lamp, chair]])
+        assert.match(await linesAfter('listed', before, after.map(seen)), /say in "rows" which is which/);
+      assert.match(await linesAfter('listed', [desk, { ...desk, sku: 'twin' }], [seen(desk)]), /"rows"/);
+      // Nothing can go to the wrong row if the form shows everything.
+      assert.deepEqual(await linesAfter('listed', before.map(seen), [chair]), [chair]);
     });
 
     test("a package is refused if a task's form is broken or missing", async () => {

@@ -1,4 +1,5 @@
 /** Tasks for people: list, read, claim, unclaim, assign and complete. See docs/reference/user-tasks.md. */
+import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
 import { USER_TASK_ORDERS, type UserTaskRow } from '../../../../engine/store/queries/user-tasks.ts';
@@ -25,6 +26,13 @@ const userName = text(MAX_USER_NAME_LENGTH).refine(isUserName, 'must be printabl
 const user = orNull(userName).describe(
   "Who does it. Default: the principal's name. Only an operator can name another user.",
 );
+
+const rows = z
+  .record(z.string(), z.array(z.int().min(0).nullable()))
+  .default({})
+  .describe(
+    "For each list of the form, by its dotted path: the position that each row had in the task's variables, from 0, or null for a new row.",
+  );
 
 const listParameters = {
   assignee: q.text('Only assigned to this user.'),
@@ -99,12 +107,13 @@ export const userTaskRoutes: readonly RestRoute[] = [
     handle: async (call, services) => {
       const tasks = new UserTasks(services, call);
       const task = await tasks.find(call.params.id);
-      const { description, shown, form } = await tasks.read(task);
+      const { description, shown, stored, form } = await tasks.read(task);
       const source = form?.jsonSchema === null ? 'form' : 'json-schema';
       return jsonAnswer(200, {
         ...taskView(task),
         description,
         variables: shown,
+        hiddenVariables: Object.keys(stored).filter((name) => !Object.hasOwn(shown, name)),
         form: form && { id: form.id, source, schema: form.schema },
       });
     },
@@ -154,7 +163,11 @@ export const userTaskRoutes: readonly RestRoute[] = [
     path: '/sutra/user-tasks/{id}/complete',
     operationId: 'submitUserTask',
     summary: "Completes the task. `variables` are checked against the task's form, and merge into its scope.",
-    body: jsonBody('SubmitUserTaskRequest', object({ variables: variables.default({}), user }), OPTIONAL),
+    body: jsonBody(
+      'SubmitUserTaskRequest',
+      object({ variables: variables.default({}), rows, user }),
+      OPTIONAL,
+    ),
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
     codes: [...codes, 'SUTRA.USER_TASK.FORM_INVALID'],
     handle: async (call, services) =>

@@ -31,6 +31,7 @@ export const userTaskSchemas: Readonly<Record<string, Schema>> = {
     ...task,
     description: orNull(text),
     variables: { type: 'object', description: 'Those that the task sees, without the sensitive ones.' },
+    hiddenVariables: listOf(text),
     form: orNull(
       object({
         id: text,
