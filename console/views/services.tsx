@@ -19,7 +19,7 @@ export function useServices() {
 export function GateStatus({ status }: Service) {
   return (
     <Status
-      value={status.replace('-', ' ')}
+      value={status === 'open' ? 'healthy' : status.replace('-', ' ')}
       tone={status === 'open' ? 'good' : status === 'circuit-open' ? 'bad' : 'warn'}
     />
   );

@@ -253,6 +253,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await see('0 of 3 at once');
       await inRow('Resume').click();
       await confirm('Resume');
+      await page.getByRole('row', { name: /^reserve-stock.* healthy/ }).waitFor();
       for (const channel of ['reserve-stock', 'charge-card']) await work(admin, channel);
     });
 

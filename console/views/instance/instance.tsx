@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import { path } from '../../api/client.ts';
 import { namesOf, useDiagram, type NameOf } from '../../api/models.ts';
-import { BLOCKED, SUSPENDED, type InstanceDetail } from '../../api/responses.ts';
+import { BLOCKED, SUSPENDED, type Deployment, type InstanceDetail } from '../../api/responses.ts';
 import { useApi } from '../../api/use-api.ts';
 import { Legend } from '../../components/charts.tsx';
 import { formatInstant, shortId } from '../../components/format.ts';
@@ -90,6 +90,10 @@ function Instance({ instance }: { instance: InstanceDetail }) {
 
 function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {
   const { failure, aliases } = instance;
+  const deployment = useApi<Deployment>(
+    path`/sutra/deployments/${instance.deploymentId}`,
+    'after-commands',
+  ).data;
   const stuck = [...instance.openTasks, ...instance.deliveries].find(({ state }) => state !== 'open');
   return (
     <>
@@ -115,6 +119,7 @@ function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameO
           facts={{
             Id: <code>{instance.id}</code>,
             Module: <a href={path`/console/deployments/${instance.deploymentId}`}>{ownerOf(instance)}</a>,
+            Version: deployment && `${deployment.version} (${deployment.state})`,
             Started: formatInstant(instance.createdAt),
             Duration: durationOf(instance),
             Aliases:
