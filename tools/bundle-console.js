@@ -1,9 +1,20 @@
 /** Builds the web console into `dist/console/`, with the licences of the libraries that it contains. */
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { basename, resolve } from 'node:path';
 import { build } from 'esbuild';
 
 const outdir = 'dist/console';
+
+/** form-js brings its own major version of Preact. The fields that we add to it must use that one, or their hooks fail. */
+const preactOfForms = {
+  name: 'preact-of-forms',
+  setup(bundler) {
+    const resolveDir = resolve('node_modules/@bpmn-io/form-js-viewer');
+    bundler.onResolve({ filter: /^preact\b/ }, ({ path, importer, kind }) =>
+      /console[\\/]forms[\\/]/.test(importer) ? bundler.resolve(path, { kind, resolveDir }) : null,
+    );
+  },
+};
 
 rmSync(outdir, { recursive: true, force: true });
 const { metafile } = await build({
@@ -14,6 +25,7 @@ const { metafile } = await build({
   format: 'esm',
   target: ['chrome123', 'firefox135', 'safari18.4'],
   loader: { '.svg': 'file' },
+  plugins: [preactOfForms],
   outdir,
   entryNames: '[name]-[hash]',
   chunkNames: '[name]-[hash]',

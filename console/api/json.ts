@@ -18,6 +18,12 @@ export function parseJson(text: string): unknown {
   });
 }
 
+/** The text of a number that `parseJson` has kept. */
+export function exactTextOf(value: unknown): string | null {
+  const isRaw = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === null;
+  return isRaw && 'rawJSON' in value ? String(value.rawJSON) : null;
+}
+
 /** Whether the engine has hidden a sensitive part of the value. Sending such a value back would overwrite that part. */
 export function hasWithheldPart(value: unknown): boolean {
   return /\{"withheld":|\[withheld\]/.test(JSON.stringify(value ?? null));

@@ -1,6 +1,7 @@
 /** Signing in with an API key or by single sign-on, and entering the admin key while authentication is off. */
 import { useState } from 'preact/hooks';
 import { request, setCredential } from '../api/client.ts';
+import { discardDrafts } from '../api/drafts.ts';
 import { startOidcLogin } from '../api/oidc.ts';
 import type { Me, Session } from '../api/session.ts';
 import { asError } from '../api/use-api.ts';
@@ -21,6 +22,7 @@ async function signIn({ key = '' }: FormValues): Promise<string> {
 
 export function signOut(): void {
   setCredential(null);
+  discardDrafts();
   location.assign('/console');
 }
 

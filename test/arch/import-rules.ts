@@ -155,7 +155,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   worker: { ours: [], packages: [] },
   console: {
     ours: [],
-    packages: ['preact', 'bpmn-js', 'diagram-js', '@bpmn-io/form-js-viewer'],
+    packages: ['preact', 'bpmn-js', 'diagram-js', '@bpmn-io/form-js-viewer', 'decimal.js'],
     importedBy: [],
   },
   cli: {

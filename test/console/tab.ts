@@ -5,7 +5,7 @@ import type { Browser } from 'playwright-core';
 import { recordEvidence } from '../support/evidence.ts';
 
 export async function openTab(browser: Browser, url: string, key?: string) {
-  const context = await browser.newContext({ viewport: { width: 1280, height: 900 } });
+  const context = await browser.newContext({ locale: 'en-US', viewport: { width: 1280, height: 900 } });
   const page = await context.newPage();
   const errors: string[] = [];
   page.on('console', (message) => message.type() === 'error' && errors.push(message.text()));

@@ -3,24 +3,25 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Variables } from '../../api/responses.ts';
 import { asError } from '../../api/use-api.ts';
 import { CommandForm } from '../../components/action.tsx';
+import { Notice } from '../../components/layout.tsx';
 import { Problem } from '../../components/loaded.tsx';
-import type { OpenForm } from './form-renderer.ts';
+import type { FormSource, OpenForm } from '../../forms/open-form.ts';
 
 interface TaskFormProps {
-  schema: object;
   /** Only the first value is used, so that a refresh never overwrites what was typed. */
-  variables: Variables;
+  source: FormSource;
   /** Why the user cannot fill it in, or null. */
   lock: string | null;
-  complete: (variables: unknown) => Promise<string>;
+  readVariables: () => Promise<Variables>;
+  complete: (submission: object) => Promise<string>;
 }
 
-export function TaskForm({ schema, variables, lock, complete }: TaskFormProps) {
+export function TaskForm({ source, lock, readVariables, complete }: TaskFormProps) {
   const container = useRef<HTMLDivElement>(null);
   const [{ form, error }, setState] = useState<{ form?: OpenForm; error?: Error }>({});
   useEffect(() => {
-    const opening = import('./form-renderer.ts').then(({ openForm }) =>
-      container.current ? openForm(container.current, schema, variables) : undefined,
+    const opening = import('../../forms/open-form.ts').then(({ openForm }) =>
+      container.current ? openForm(container.current, source) : undefined,
     );
     opening.then(
       (opened) => setState(opened ? { form: opened } : {}),
@@ -36,8 +37,13 @@ export function TaskForm({ schema, variables, lock, complete }: TaskFormProps) {
   if (error) return <Problem error={error} note="The form could not be shown." />;
   return (
     <div class="stack">
+      {form?.draftNote && <Notice tone="warn">{form.draftNote}</Notice>}
       <div ref={container} class={form ? 'task-form' : 'task-form loading'} />
-      <CommandForm submit="Complete" isDisabled={lock !== null || !form} run={() => complete(form?.values())}>
+      <CommandForm
+        submit="Complete"
+        isDisabled={lock !== null || !form}
+        run={async () => complete((await form?.submission(readVariables)) ?? {})}
+      >
         {lock !== null && <p class="muted">{lock}</p>}
       </CommandForm>
     </div>

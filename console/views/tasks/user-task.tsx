@@ -1,5 +1,6 @@
 /** One user task: claim it, fill in its form, and complete it. */
-import { path, post } from '../../api/client.ts';
+import { get, path, post } from '../../api/client.ts';
+import { draftOf } from '../../api/drafts.ts';
 import type { UserTask, Variables } from '../../api/responses.ts';
 import { useCan, useName } from '../../api/session.ts';
 import { useApi } from '../../api/use-api.ts';
@@ -15,6 +16,7 @@ import { TaskForm } from './task-form.tsx';
 interface UserTaskDetail extends UserTask {
   description: string | null;
   variables: Variables;
+  hiddenVariables?: readonly string[];
   form: { schema: object } | null;
 }
 
@@ -110,29 +112,46 @@ function Completion({ task }: { task: UserTaskDetail }) {
     : task.assignee === null
       ? 'Claim the task to complete it.'
       : `It is assigned to ${task.assignee}.`;
-  const complete = async (variables: unknown): Promise<string> => {
+  const draft = draftOf(name, task.id);
+  const complete = async (submission: object): Promise<string> => {
     const user = name === null ? localStorage.getItem(NAME) : null;
     await post(
       path`/sutra/user-tasks/${task.id}/complete`,
-      user === task.assignee ? { variables, user } : { variables },
+      user === task.assignee ? { ...submission, user } : submission,
     );
+    draft.write(null);
     navigate('/console/tasks');
     return 'The task is completed.';
   };
   if (task.form !== null)
-    return <TaskForm schema={task.form.schema} variables={task.variables} lock={lock} complete={complete} />;
+    return (
+      <TaskForm
+        key={task.id}
+        source={{
+          schema: task.form.schema,
+          variables: task.variables,
+          hiddenVariables: task.hiddenVariables ?? [],
+          draft,
+        }}
+        lock={lock}
+        readVariables={async () => (await get<UserTaskDetail>(path`/sutra/user-tasks/${task.id}`)).variables}
+        complete={complete}
+      />
+    );
   return (
     <CommandForm
       submit="Complete"
       isDisabled={!isMine}
-      run={({ variables }) => complete(jsonOf('Variables', variables))}
+      run={({ variables }) => complete({ variables: jsonOf('Variables', variables) })}
     >
-      <TextArea
-        label="Variables to set"
-        name="variables"
-        initial="{}"
-        hint={lock ?? 'This task has no form. Give a JSON object.'}
-      />
+      <div onInput={({ target }) => draft.write((target as HTMLTextAreaElement).value)}>
+        <TextArea
+          label="Variables to set"
+          name="variables"
+          initial={draft.read() ?? '{}'}
+          hint={lock ?? 'This task has no form. Give a JSON object.'}
+        />
+      </div>
     </CommandForm>
   );
 }

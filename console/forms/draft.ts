@@ -1,0 +1,34 @@
+/** Keeps a person's entries across a reload. Only changed fields are kept, so the others show the variables as they are then. */
+import type { Draft } from '../api/drafts.ts';
+import { fieldsOf, isList, isSame, setAt, valueAt, type Component, type Data } from './data.ts';
+
+/** By a field's dotted path. A list also has the rows that it began with. */
+type Entries = Record<string, { value: unknown; before?: unknown }>;
+
+export function saveEntries(draft: Draft, schema: Component, initial: Data, data: Data): void {
+  const entries = fieldsOf(schema).flatMap(({ field, path }) => {
+    const [before, value] = [valueAt(initial, path), valueAt(data, path)];
+    if (field.type === 'expression' || isSame(before, value)) return [];
+    return [[path.join('.'), isList(field) ? { value, before } : { value }] as const];
+  });
+  draft.write(entries.length === 0 ? null : JSON.stringify(Object.fromEntries(entries)));
+}
+
+/** `note` tells the person what could not be restored. */
+export function restoreEntries(draft: Draft, schema: Component, initial: Data): { data: Data; note: string } {
+  const entries = JSON.parse(draft.read() ?? '{}') as Entries;
+  const data = structuredClone(initial);
+  const notes = [];
+  for (const { field, path } of fieldsOf(schema)) {
+    const name = path.join('.');
+    const entry = Object.hasOwn(entries, name) ? entries[name] : undefined;
+    if (entry === undefined) continue;
+    if (isList(field) && !isSame(entry.before, valueAt(initial, path)))
+      notes.push(`The list ${name} has changed, so your entries in it were not restored.`);
+    else setAt(data, path, entry.value);
+  }
+  // The keys that form-js gives to chosen files.
+  if (JSON.stringify(entries).includes('"files::'))
+    notes.push('Choose your files again: a reload forgets them.');
+  return { data, note: notes.join(' ') };
+}
