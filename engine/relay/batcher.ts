@@ -9,7 +9,7 @@
  */
 
 export interface BatcherOptions<Item> {
-  readonly write: (items: readonly Item[]) => Promise<void>;
+  readonly write: (items: readonly Item[]) => Promise<unknown>;
   readonly maxItems: number;
   readonly isCommonFailure: (error: unknown) => boolean;
 }

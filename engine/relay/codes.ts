@@ -19,5 +19,3 @@ export const relayCodes = {
       'The incident names what the receiver said. Correct the channel or the receiver, then requeue the delivery, or cancel the instance.',
   },
 } as const satisfies CodeTable;
-
-export type RelayCode = keyof typeof relayCodes;

@@ -1,9 +1,6 @@
 /** The interface of a delivery pass, which the relay runs for each transport. Each kind of sink has an implementation. */
-import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Delivery } from '../ports/transport.ts';
-import type { Log, Meter } from '../telemetry/observe.ts';
-import type { LoopbackPort } from '../turns/ports.ts';
-import type { Settlement } from './settlement.ts';
+import type { Settlement, SettlementOptions } from './settlement.ts';
 
 export interface DeliveryPass {
   /**
@@ -12,22 +9,15 @@ export interface DeliveryPass {
    */
   run(): Promise<number | null>;
   /** Called after the last `run`: resolves, within a bounded time, when nothing that it began is left. */
-  drain(): Promise<void>;
+  drain?(): Promise<void>;
 }
 
-export interface DeliveryPassOptions {
-  readonly transport: string;
-  readonly runner: StatementRunner;
+export interface DeliveryPassOptions extends SettlementOptions {
   readonly settlement: Settlement;
-  readonly loopback: LoopbackPort;
-  readonly meter: Meter;
-  readonly log: Log;
-  readonly random: () => number;
   /** True once the relay is stopping: begin no other batch. */
   readonly isStopping: () => boolean;
-  /** Asks for another pass: at once, or after a delay. */
+  /** Asks for another pass at once. */
   readonly wake: () => void;
-  readonly wakeIn: (delayMs: number) => void;
 }
 
 /** Written by the engine onto deliveries that are parked; nothing outside ever sees them. */

@@ -8,17 +8,12 @@ import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
-import type { Delivery, DeliveryResult } from '../ports/transport.ts';
+import type { Delivery, DeliveryResult, PeerAnswer } from '../ports/transport.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
-import type { RelayCode } from './codes.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 
 /** Between two tries. A guess: a busy instance is free within milliseconds, a database is not. */
 const SETTLE_BACKOFF = { baseDelayMs: 50, maxDelayMs: 2_000, jitter: true } as const;
-
-const REFUSED: RelayCode = 'SUTRA.OUTBOX.REFUSED';
-
-type Answer = Extract<DeliveryResult, { readonly kind: 'answered' }>;
 
 /**
  * @param settleBy by the monotonic clock of `node:perf_hooks`.
@@ -56,25 +51,15 @@ async function trySettle(
   delivery: Delivery,
   result: DeliveryResult,
 ): Promise<string | null> {
-  const { settlement, wakeIn } = options;
+  const { settlement } = options;
   try {
-    switch (result.kind) {
-      case 'answered':
-        if (delivery.expectsAnswer) return await enterAnswer(options, delivery, result);
-        await settlement.delivered(delivery);
-        return null;
-      case 'delivered':
-        await settlement.delivered(delivery);
-        return null;
-      case 'retry': {
-        const delayMs = await settlement.failed(delivery, result.error, result.retryAfterMs);
-        if (delayMs !== null) wakeIn(delayMs);
-        return null;
-      }
-      case 'refused':
-        await settlement.poisoned(delivery, REFUSED, result.error);
-        return null;
-    }
+    if (result.kind === 'answered' && delivery.expectsAnswer)
+      return await enterAnswer(options, delivery, result);
+    if (result.kind === 'retry') await settlement.failed(delivery, result.error, result.retryAfterMs);
+    else if (result.kind === 'refused')
+      await settlement.poisoned(delivery, 'SUTRA.OUTBOX.REFUSED', result.error);
+    else await settlement.delivered(delivery);
+    return null;
   } catch (error) {
     return errorLabel(error);
   }
@@ -84,9 +69,9 @@ async function trySettle(
 async function enterAnswer(
   options: DeliveryPassOptions,
   delivery: Delivery,
-  answer: Answer,
+  answer: PeerAnswer,
 ): Promise<string | null> {
-  const { settlement, loopback, meter, transport, wakeIn } = options;
+  const { settlement, loopback, meter, transport } = options;
   try {
     const outcome = await loopback.deliverFromOutbox(delivery, answer);
     if (outcome === 'busy') return 'the instance is busy';
@@ -95,16 +80,9 @@ async function enterAnswer(
   } catch (error) {
     const kind = refusalKind(error);
     if (kind === 'outage' || kind === 'pressed') return errorLabel(error);
-    if (kind === 'refused' && error instanceof EngineError) {
+    if (kind === 'refused' && error instanceof EngineError)
       await settlement.poisoned(delivery, error.code, error.message);
-      return null;
-    }
-    const delayMs = await settlement.failed(
-      delivery,
-      `taking the answer in failed: ${errorLabel(error)}`,
-      null,
-    );
-    if (delayMs !== null) wakeIn(delayMs);
+    else await settlement.failed(delivery, `taking the answer in failed: ${errorLabel(error)}`);
     return null;
   }
 }

@@ -44,10 +44,6 @@ export class LoopbackPass implements DeliveryPass {
     return this.#aside.nextMs();
   }
 
-  drain(): Promise<void> {
-    return Promise.resolve();
-  }
-
   async #take(delivery: Delivery): Promise<'taken' | 'busy' | 'pressed'> {
     try {
       const outcome = await this.#options.loopback.deliverFromOutbox(delivery, null);
@@ -66,7 +62,7 @@ export class LoopbackPass implements DeliveryPass {
   }
 
   async #refused(delivery: Delivery, error: unknown): Promise<'taken' | 'pressed'> {
-    const { settlement, transport, log, wakeIn } = this.#options;
+    const { settlement, transport, log } = this.#options;
     const kind = refusalKind(error);
     if (kind === 'outage') throw error;
     if (kind === 'pressed') {
@@ -79,8 +75,7 @@ export class LoopbackPass implements DeliveryPass {
       return 'taken';
     }
     log.warn('outbox.delivery-put-off', { transport, deliveryId: delivery.id, cause: errorLabel(error) });
-    const delayMs = await settlement.failed(delivery, `the inbound path failed: ${errorLabel(error)}`, null);
-    if (delayMs !== null) wakeIn(delayMs);
+    await settlement.failed(delivery, `the inbound path failed: ${errorLabel(error)}`);
     return 'taken';
   }
 }

@@ -2,10 +2,16 @@
 import type { Sink } from '../ports/transport.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { LoopbackPass } from './loopback-pass.ts';
-import { NetworkPass, type DialLimits } from './network-pass.ts';
+import { defaultDialLimits, NetworkPass } from './network-pass.ts';
+import { Settlement } from './settlement.ts';
 import { TransactionalPass } from './transactional-pass.ts';
 
-export function passOf(sink: Sink, options: DeliveryPassOptions, limits: DialLimits): DeliveryPass {
+export function passOf(
+  sink: Sink,
+  given: Omit<DeliveryPassOptions, 'settlement'>,
+  limits = defaultDialLimits,
+): DeliveryPass {
+  const options = { settlement: new Settlement(given), ...given };
   switch (sink.kind) {
     case 'transactional':
       return new TransactionalPass(sink, options);

@@ -23,10 +23,9 @@ import { nextOutboxDue } from '../store/outbox/delivery.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
-import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
-import { defaultDialLimits, type DialLimits } from './network-pass.ts';
+import type { DeliveryPass } from './delivery-pass.ts';
+import type { DialLimits } from './network-pass.ts';
 import { passOf } from './pass-of.ts';
-import { Settlement } from './settlement.ts';
 import { tracedSink } from './traced-sink.ts';
 
 /** When rows are due but a pass found none: others hold them. The cap is reached after a few looks. */
@@ -98,50 +97,40 @@ export class Relay implements Service {
   async #stop(): Promise<void> {
     const outlets = [...this.#outlets.values()];
     await Promise.all([this.#tick.stop(), ...outlets.map(({ loop }) => loop.stop())]);
-    await Promise.all(outlets.map(({ pass }) => pass.drain()));
+    await Promise.all(outlets.flatMap(({ pass }) => pass.drain?.() ?? []));
   }
 
   #outlet(transport: string, sink: Sink): Outlet {
     const { database: runner, loopback, settings, meter, log } = this.#options;
-    const settlement = new Settlement({
-      transport,
-      runner,
-      retry: settings.retry,
-      loopback,
-      random: this.#random,
-      meter,
-      log,
-    });
     const loop: WakeLoop = new WakeLoop({
-      pass: (isTimed) => this.#runPass(transport, isTimed),
+      pass: (isTimed) => this.#runPass(transport, outlet, isTimed),
       onFailure: (error, failures, delayMs) => this.#failed(transport, error, failures, delayMs),
       random: this.#random,
     });
-    const options: DeliveryPassOptions = {
+    const options = {
       transport,
       runner,
-      settlement,
+      retry: settings.retry,
       loopback,
       meter,
       log,
       random: this.#random,
       isStopping: () => loop.isStopping,
       wake: () => loop.wake(),
-      wakeIn: (delayMs) => loop.wakeIn(delayMs),
+      wakeIn: (delayMs: number) => loop.wakeIn(delayMs),
     };
     const { tracer } = this.#options;
     const traced = tracer && sink.kind === 'network' ? tracedSink(sink, transport, tracer) : sink;
-    const pass = passOf(traced, options, this.#options.dialLimits ?? defaultDialLimits);
-    return { loop, pass, heldLooks: 0 };
+    const outlet = { loop, pass: passOf(traced, options, this.#options.dialLimits), heldLooks: 0 };
+    return outlet;
   }
 
-  async #runPass(transport: string, isTimed: boolean): Promise<number | null> {
-    const outlet = this.#outlets.get(transport);
-    if (outlet === undefined) return null;
+  async #runPass(transport: string, outlet: Outlet, isTimed: boolean): Promise<number | null> {
     const nextMs = await outlet.pass.run();
     if (!isTimed) return nextMs;
     const dueInMs = (await nextOutboxDue(this.#options.database, [transport])).get(transport);
-    return this.#sooner(nextMs, this.#lookAgainIn(outlet, dueInMs));
+    const lookMs = this.#lookAgainIn(outlet, dueInMs);
+    return nextMs === null || lookMs === null ? (nextMs ?? lookMs) : Math.min(nextMs, lookMs);
   }
 
   /** After a pass: when to look again, given when the transport's next row is due. */
@@ -152,11 +141,6 @@ export class Relay implements Service {
     }
     outlet.heldLooks = 0;
     return dueInMs ?? null;
-  }
-
-  #sooner(a: number | null, b: number | null): number | null {
-    if (a === null || b === null) return a ?? b;
-    return Math.min(a, b);
   }
 
   /** The tick's pass: one statement, then only the loops that have something to do. */

@@ -14,15 +14,16 @@ import type { Settings } from '../../config/settings.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Delivery } from '../ports/transport.ts';
 import { isOutage } from '../scheduler/refusal.ts';
-import type { Poisoning, Reschedule } from '../store/outbox/delivery.ts';
-import { poisonDeliveries, rescheduleDeliveries } from '../store/outbox/delivery.ts';
+import {
+  poisonDeliveries,
+  rescheduleDeliveries,
+  type Poisoning,
+  type Reschedule,
+} from '../store/outbox/delivery.ts';
 import { deleteOutboxRows } from '../store/outbox/outbox.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
 import { Batcher } from './batcher.ts';
-import type { RelayCode } from './codes.ts';
-
-const ATTEMPTS_EXHAUSTED: RelayCode = 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED';
 
 /** Rows in one settlement statement. A guess: far more than are dialled at once. */
 const MAX_BATCH = 500;
@@ -31,11 +32,12 @@ export interface SettlementOptions {
   readonly transport: string;
   readonly runner: StatementRunner;
   readonly retry: Settings['outbox']['retry'];
-  /** Takes over calls that have attempts left (E3). */
-  readonly loopback: Pick<LoopbackPort, 'failFromOutbox'>;
+  readonly loopback: LoopbackPort;
   readonly random: () => number;
   readonly meter: Meter;
   readonly log: Log;
+  /** Asks for another pass after a delay. */
+  readonly wakeIn: (delayMs: number) => void;
 }
 
 export class Settlement {
@@ -48,18 +50,8 @@ export class Settlement {
     this.#options = options;
     const { runner } = options;
     const common = { maxItems: MAX_BATCH, isCommonFailure: isOutage };
-    this.#deletions = new Batcher({
-      ...common,
-      write: async (ids) => {
-        await deleteOutboxRows(runner, ids);
-      },
-    });
-    this.#reschedules = new Batcher({
-      ...common,
-      write: async (items) => {
-        await rescheduleDeliveries(runner, items);
-      },
-    });
+    this.#deletions = new Batcher({ ...common, write: (ids) => deleteOutboxRows(runner, ids) });
+    this.#reschedules = new Batcher({ ...common, write: (items) => rescheduleDeliveries(runner, items) });
     this.#poisonings = new Batcher({ ...common, write: (items) => this.#writePoisonings(items) });
   }
 
@@ -72,35 +64,28 @@ export class Settlement {
   /**
    * The attempt failed: put off or, at the attempt ceiling, poisoned (E1). `wishMs` is the receiver's own
    * request; it lengthens the delay, up to the longest backoff: a receiver cannot put a delivery off for ever.
-   * Answers the delay, or null when there will be no other attempt.
    */
-  async failed(delivery: Delivery, error: string, wishMs: number | null): Promise<number | null> {
-    const { retry, random } = this.#options;
+  async failed(delivery: Delivery, error: string, wishMs: number | null = null): Promise<void> {
+    const { retry, random, wakeIn } = this.#options;
     if (retry.maxAttempts !== null && delivery.attempt >= retry.maxAttempts) {
       const ceiling = `attempt ${String(delivery.attempt)} of at most ${String(retry.maxAttempts)} failed: ${error}`;
-      await this.poisoned(delivery, ATTEMPTS_EXHAUSTED, ceiling);
-      return null;
+      return this.poisoned(delivery, 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', ceiling);
     }
     const backoffMs = backoffDelayMs(retry, delivery.attempt, random);
     const delayMs = Math.max(backoffMs, Math.min(wishMs ?? 0, retry.maxDelayMs));
     await this.#reschedules.submit({ id: delivery.id, attempt: delivery.attempt, delayMs, error });
     this.#count('sutra_outbox_retried_total');
-    return delayMs;
+    wakeIn(delayMs);
   }
 
   /** No attempt can help: the row is kept for a person, with an incident under `code`, unless a call takes over (E3). */
   async poisoned(delivery: Delivery, code: string, error: string): Promise<void> {
-    if (delivery.expectsAnswer) {
+    const { id, attempt, expectsAnswer } = delivery;
+    if (expectsAnswer) {
       const { loopback } = this.#options;
       if (await loopback.failFromOutbox(delivery, { code, message: redactSecrets(error) })) return;
     }
-    await this.#poisonings.submit({
-      id: delivery.id,
-      attempt: delivery.attempt,
-      code,
-      error,
-      incidentId: newId(),
-    });
+    await this.#poisonings.submit({ id, attempt, code, error, incidentId: newId() });
   }
 
   async #writePoisonings(items: readonly Poisoning[]): Promise<void> {

@@ -34,10 +34,6 @@ export class TransactionalPass implements DeliveryPass {
     return null;
   }
 
-  drain(): Promise<void> {
-    return Promise.resolve();
-  }
-
   /** How many rows were moved, or null when the batch was too large to find the row that fails. */
   async #move(limit: number): Promise<number | null> {
     let counts: ReadonlyMap<string, number>;
@@ -63,10 +59,9 @@ export class TransactionalPass implements DeliveryPass {
    * one in between, the next one is merely delivered a little later.
    */
   async #putOffFirst(error: unknown): Promise<void> {
-    const { runner, transport, settlement, wakeIn } = this.#options;
+    const { runner, transport, settlement } = this.#options;
     const [first] = await peekDeliveries(runner, transport, 1);
     if (first === undefined) return;
-    const delayMs = await settlement.failed(first, `moving the delivery failed: ${errorLabel(error)}`, null);
-    if (delayMs !== null) wakeIn(delayMs);
+    await settlement.failed(first, `moving the delivery failed: ${errorLabel(error)}`);
   }
 }

@@ -4,10 +4,8 @@
  */
 import type { Settings } from '../../config/settings.ts';
 import type { Delivery, Sink, Transport } from '../../engine/ports/transport.ts';
-import type { DeliveryPass, DeliveryPassOptions } from '../../engine/relay/delivery-pass.ts';
-import { defaultDialLimits } from '../../engine/relay/network-pass.ts';
+import type { DeliveryPass } from '../../engine/relay/delivery-pass.ts';
 import { passOf } from '../../engine/relay/pass-of.ts';
-import { Settlement } from '../../engine/relay/settlement.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { nextOutboxDue, peekDeliveries } from '../../engine/store/outbox/delivery.ts';
 import { silentLog, silentMeter } from '../../engine/telemetry/observe.ts';
@@ -57,7 +55,7 @@ export class Deliveries {
       }
       const pass = this.#passOf(name, sink);
       await pass.run();
-      await pass.drain();
+      await pass.drain?.();
     }
     return hasMoved;
   }
@@ -72,19 +70,17 @@ export class Deliveries {
   /** A pass of its own each time: one that has drained dials no more. */
   #passOf(transport: string, sink: Sink): DeliveryPass {
     const { database: runner, loopback, settings } = this.#options;
-    const random = (): number => 1;
-    const observed = { meter: silentMeter, log: silentLog };
-    const options: DeliveryPassOptions = {
+    return passOf(sink, {
       transport,
       runner,
       loopback,
-      random,
-      settlement: new Settlement({ transport, runner, retry: settings.retry, loopback, random, ...observed }),
+      retry: settings.retry,
+      random: () => 1,
       isStopping: () => false,
       wake: () => {},
       wakeIn: () => {},
-      ...observed,
-    };
-    return passOf(sink, options, defaultDialLimits);
+      meter: silentMeter,
+      log: silentLog,
+    });
   }
 }
