@@ -101,8 +101,7 @@ export class TaskDispatcher implements Service {
 
   constructor(options: TaskDispatcherOptions) {
     this.#options = options;
-    const { database, meter, defaultLockDurationMs, maxAttempts, settleLostLock, serviceList } = options;
-    const { gates = [], maxBodyBytes = MAX_BODY_BYTES } = options;
+    const { meter, serviceList, gates = [], maxBodyBytes = MAX_BODY_BYTES } = options;
     const services = new ServiceGates({
       live: this.#live,
       list: serviceList,
@@ -111,15 +110,11 @@ export class TaskDispatcher implements Service {
     });
     this.services = services;
     this.#claimOptions = {
-      database,
-      meter,
+      ...options,
       gates,
       services,
       nextKeys: new Map(),
       empty: this.#empty,
-      defaultLockDurationMs,
-      maxAttempts,
-      settleLostLock,
       maxBodyBytes,
     };
     this.#wakeUps = new WakeUps({

@@ -2,8 +2,8 @@
  * Notifies other replicas that tasks were parked, and receives their notifications. A notification is only a hint: if one
  * is lost, a waiting fetch is delayed by at most one tick of the wake timer.
  *
- * B1 At most one notification is in flight. The first after a pause is sent at once. The next waits `minIntervalMs`, and
- *    the wait doubles up to `maxIntervalMs` while they keep coming; counts are added up meanwhile. The reason is that
+ * B1 At most one notification is in flight. The first after a pause is sent at once. The next waits `MIN_INTERVAL_MS`, and
+ *    the wait doubles up to `MAX_INTERVAL_MS` while they keep coming; counts are added up meanwhile. The reason is that
  *    PostgreSQL takes a global lock for each commit that notifies, and each notification costs the other replicas a claim.
  * B2 A notification is never sent inside a transaction of the engine, and no transaction waits for one.
  * B3 A replica ignores its own notifications. It also ignores malformed ones, because any session can notify.
@@ -32,8 +32,6 @@ export interface TaskNotifierOptions {
   /** By the key of the queue. */
   readonly heard: (counts: ReadonlyMap<string, number>) => void;
   readonly log: Log;
-  readonly minIntervalMs?: number;
-  readonly maxIntervalMs?: number;
 }
 
 export class TaskNotifier implements Service {
@@ -45,12 +43,11 @@ export class TaskNotifier implements Service {
   #sending: Promise<void> | null = null;
   #unlisten: (() => Promise<void>) | null = null;
   #isOn = false;
-  #intervalMs: number;
+  #intervalMs = MIN_INTERVAL_MS;
 
   constructor(options: TaskNotifierOptions) {
     this.#options = options;
     this.#ownBeginning = `{"replica":${JSON.stringify(options.replicaId)},"counts":`;
-    this.#intervalMs = options.minIntervalMs ?? MIN_INTERVAL_MS;
   }
 
   async start(): Promise<void> {
@@ -65,10 +62,8 @@ export class TaskNotifier implements Service {
   async stop(): Promise<void> {
     this.#isOn = false;
     this.#pending.clear();
-    if (this.#timer !== null) {
-      clearTimeout(this.#timer);
-      this.#timer = null;
-    }
+    clearTimeout(this.#timer ?? undefined);
+    this.#timer = null;
     const unlisten = this.#unlisten;
     this.#unlisten = null;
     await unlisten?.();
@@ -106,12 +101,11 @@ export class TaskNotifier implements Service {
   }
 
   #next(): void {
-    const { minIntervalMs = MIN_INTERVAL_MS, maxIntervalMs = MAX_INTERVAL_MS } = this.#options;
     if (this.#pending.size === 0) {
-      this.#intervalMs = minIntervalMs;
+      this.#intervalMs = MIN_INTERVAL_MS;
       return;
     }
-    this.#intervalMs = Math.min(2 * this.#intervalMs, maxIntervalMs);
+    this.#intervalMs = Math.min(2 * this.#intervalMs, MAX_INTERVAL_MS);
     this.#sending = this.#send();
   }
 

@@ -13,7 +13,6 @@ import { splitQueueKey } from './queue.ts';
 import type { ServiceGates } from './service-gates.ts';
 import type { WaitingFetches } from './waiting-fetches.ts';
 import { WakeTimer } from './wake-timer.ts';
-import { Wakes } from './wakes.ts';
 
 /**
  * The first fetch to go idle on a channel does not know when its next lock or retry comes due. Asked for
@@ -45,10 +44,18 @@ function withThoseBehind(counts: ReadonlyMap<string, number>): ReadonlyMap<strin
   return new Map([...counts].map(([key, count]) => [key, count === 1 ? 1 : 2 * count + 8]));
 }
 
+/** The number of new tasks of a queue for which no claim has run yet. */
+interface Wakes {
+  total: number;
+  /** Those that this replica caused, and of which the others know only if they are told. */
+  here: number;
+}
+
 export class WakeUps {
   readonly timer: WakeTimer;
   readonly #options: WakeUpsOptions;
-  readonly #wakes = new Wakes();
+  /** By queue. */
+  readonly #wakes = new Map<string, Wakes>();
   readonly #notifier: TaskNotifier;
   #isClosed = false;
 
@@ -88,7 +95,7 @@ export class WakeUps {
   add(counts: ReadonlyMap<string, number>, origin: 'here' | 'elsewhere'): void {
     if (this.#isClosed || counts.size === 0) return;
     for (const [queue, count] of counts) {
-      this.#wakes.add(queue, count, origin);
+      this.#addWakes(queue, count, origin);
       this.#options.empty.heard(queue, performance.now());
     }
     this.#options.work();
@@ -122,13 +129,14 @@ export class WakeUps {
   addLeftover(leftover: ReadonlyMap<string, number>, servedCount: number): void {
     if (this.#isClosed) return;
     for (const [queue, count] of leftover)
-      this.#wakes.add(queue, Math.max(count, 2 * servedCount), 'elsewhere');
+      this.#addWakes(queue, Math.max(count, 2 * servedCount), 'elsewhere');
   }
 
   /** Moves idle fetches into `due`, until it has `maxCount`. Other replicas are notified of what nobody here waits for. */
   spend(due: Set<OpenFetch>, maxCount: number): void {
     const { waiting, services } = this.#options;
-    for (const { queue, total, here } of this.#wakes.all()) {
+    for (const [queue, wakes] of this.#wakes) {
+      const { total, here } = wakes;
       const isOpen = !services.isClosed(queue);
       const woken = isOpen ? waiting.wake(queue, Math.min(total, Math.max(maxCount - due.size, 0))) : [];
       for (const fetch of woken) {
@@ -136,13 +144,19 @@ export class WakeUps {
         due.add(fetch);
       }
       if (isOpen && waiting.idleCount(queue) > 0 && woken.length < total) {
-        this.#wakes.spend(queue, woken.length);
+        wakes.total -= woken.length;
+        wakes.here = Math.min(here, wakes.total);
         continue;
       }
-      this.#wakes.drop(queue);
+      this.#wakes.delete(queue);
       const surplus = Math.min(here, total - woken.length);
       if (surplus > 0) this.#notifier.notify(queue, surplus);
     }
+  }
+
+  #addWakes(queue: string, count: number, origin: 'here' | 'elsewhere'): void {
+    const { total = 0, here = 0 } = this.#wakes.get(queue) ?? {};
+    this.#wakes.set(queue, { total: total + count, here: origin === 'here' ? here + count : here });
   }
 
   /** One statement for all idle fetches: wakes one on each queue that has a task to fetch. */

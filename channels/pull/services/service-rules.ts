@@ -1,5 +1,5 @@
+import { within } from '../../../base/within.ts';
 /** What the gates of services need of the task service: to hear how attempts end, and to refuse locks by id. */
-import { clearTimeout, setTimeout } from 'node:timers';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { readTasks } from '../../../engine/store/tasks/settle.ts';
 import type { TaskDispatcher } from '../dispatch/dispatcher.ts';
@@ -67,13 +67,7 @@ export class ServiceRules {
     if (!gate.hasCircuit || result === 'neutral') return offer();
     const recorded = this.#circuits.record(gate, taskId, result === 'failure').then(offer);
     if (result === 'success') return recorded;
-    await new Promise<void>((resolve) => {
-      const timer = setTimeout(resolve, MAX_RECORDING_WAIT_MS);
-      void recorded.then(() => {
-        clearTimeout(timer);
-        resolve();
-      });
-    });
+    await within(MAX_RECORDING_WAIT_MS, recorded, null);
   }
 
   /** The name of the service whose gate the task must pass; null: there is none. */
