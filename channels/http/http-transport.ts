@@ -1,19 +1,12 @@
 /** The HTTP transport: requests on bound paths come in, deliveries to bound URLs go out. */
-import type { PackageAccess } from '../../config/package-access.ts';
 import { connectionless, type ChannelEndpoint, type Transport } from '../../engine/ports/transport.ts';
-import type { Log, Meter } from '../../engine/telemetry/observe.ts';
+import type { Log } from '../../engine/telemetry/observe.ts';
 import { resolveCredentials } from './credentials.ts';
-import { BoundHttpIntake, type HttpIntake } from './intake.ts';
-import { HttpSink } from './sink.ts';
+import { BoundHttpIntake, type HttpIntake, type HttpIntakeOptions } from './intake.ts';
+import { HttpSink, type HttpSinkOptions } from './sink.ts';
 
-export interface HttpTransportOptions {
-  readonly maxHoldMs: number;
-  readonly maxPayloadBytes: number;
+export interface HttpTransportOptions extends HttpIntakeOptions, HttpSinkOptions {
   readonly log: Log;
-  readonly meter: Meter;
-  readonly access: PackageAccess;
-  /** Sends the deliveries. */
-  readonly fetch: typeof fetch;
 }
 
 export interface HttpTransport {

@@ -25,11 +25,6 @@ import { checkCredentials, type Credentials } from './credentials.ts';
 import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';
 import { requireSignature, verifySignature } from './signatures.ts';
 
-/** What the server found under a path: hand it back to `handle`. */
-export interface HttpIntakeMatch {
-  readonly binding: PathBinding;
-}
-
 export interface HttpIntakeRequest {
   readonly headers: IncomingHttpHeaders;
   /** Aborts when the sender hangs up. */
@@ -63,17 +58,7 @@ export type HttpIntakeAnswer =
       readonly attributes: Readonly<Record<string, unknown>>;
     };
 
-export interface HttpIntake {
-  /** Null: no live channel is bound to this path. */
-  match(path: string): HttpIntakeMatch | null;
-  /** @throws EngineError with the code of the refusal; nothing was kept then. */
-  handle(match: HttpIntakeMatch, request: HttpIntakeRequest): Promise<HttpIntakeAnswer>;
-  /**
-   * For a route that delivers to a channel by its name: checks the request against the channel's `auth`, if it has one.
-   * @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED, CREDENTIALS_INVALID, AUTH_UNRESOLVED
-   */
-  checkSender(address: ChannelAddress, headers: IncomingHttpHeaders): void;
-}
+export type HttpIntake = Pick<BoundHttpIntake, 'match' | 'handle' | 'checkSender'>;
 
 type ChannelAddress = Pick<InboundDelivery, 'tenant' | 'module' | 'channel'>;
 
@@ -90,7 +75,7 @@ export interface HttpIntakeOptions {
 const ACCEPTED = Object.freeze({ result: 'accepted' });
 const DUPLICATE = Object.freeze({ result: 'duplicate' });
 
-export class BoundHttpIntake implements HttpIntake, Source {
+export class BoundHttpIntake implements Source {
   readonly #options: HttpIntakeOptions;
   #bindings: ReadonlyMap<string, PathBinding> = new Map();
   #guards: ReadonlyMap<string, Credentials> = new Map();
@@ -117,18 +102,23 @@ export class BoundHttpIntake implements HttpIntake, Source {
     this.#bindings = bindPaths(endpoints, this.#guards, access);
   }
 
+  /**
+   * For a route that delivers to a channel by its name: checks the request against the channel's `auth`, if it has one.
+   * @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED, CREDENTIALS_INVALID, AUTH_UNRESOLVED
+   */
   checkSender({ tenant, module, channel: name }: ChannelAddress, headers: IncomingHttpHeaders): void {
     const guard = this.#guards.get(qualifiedName({ tenant, module, name }));
     if (guard !== undefined) checkCredentials(guard, headers);
   }
 
-  match(path: string): HttpIntakeMatch | null {
-    const binding = this.#bindings.get(path);
-    return binding === undefined ? null : { binding };
+  /** Null: no live channel is bound to this path. */
+  match(path: string): PathBinding | null {
+    return this.#bindings.get(path) ?? null;
   }
 
-  async handle(match: HttpIntakeMatch, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
-    const outcome = await this.#deliver(match, request);
+  /** @throws EngineError with the code of the refusal; nothing was kept then. */
+  async handle(binding: PathBinding, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
+    const outcome = await this.#deliver(binding, request);
     this.#options.meter.add(
       'sutra_http_channel_messages_total',
       1,
@@ -143,7 +133,7 @@ export class BoundHttpIntake implements HttpIntake, Source {
 
   /** A method of its own, so that a request that is held for its reply does not keep its body in memory. */
   async #deliver(
-    { binding }: HttpIntakeMatch,
+    binding: PathBinding,
     request: HttpIntakeRequest,
   ): Promise<InboundOutcome | BufferedOutcome> {
     if (binding.kind === 'ambiguous') {

@@ -103,7 +103,8 @@ export class HttpSink implements NetworkSink {
         body,
       };
     }
-    await discard(response);
+    // An unread body would hold its connection. A failure to cancel changes nothing about the delivery.
+    await response.body?.cancel().catch(() => {});
     if (rule === 'accept' || rule === 'wait') return { kind: 'delivered' };
     const error = `the peer answered ${String(status)}`;
     if (rule !== 'retry') return refused(error);
@@ -156,15 +157,6 @@ async function readBounded(response: Response, maxBytes: number): Promise<Uint8A
     chunks.push(chunk);
   }
   return Buffer.concat(chunks, size);
-}
-
-/** An unread body would hold its connection. A failure to cancel changes nothing about the delivery. */
-async function discard(response: Response): Promise<void> {
-  try {
-    await response.body?.cancel();
-  } catch {
-    return;
-  }
 }
 
 /** The system's code of a failed dial (`ECONNREFUSED`), which names no address. */

@@ -5,9 +5,9 @@
  * H1 A request that is held is let go when `sutra.http.max-hold` has passed by the scenario's clock, as there.
  */
 import { newId } from '../../base/new-id.ts';
-import { inboundPathOf } from '../../channels/http/bindings.ts';
+import { inboundPathOf, type PathBinding } from '../../channels/http/bindings.ts';
 import { credentialHeaders } from '../../channels/http/credentials.ts';
-import type { HttpIntake, HttpIntakeAnswer, HttpIntakeMatch } from '../../channels/http/intake.ts';
+import type { HttpIntake, HttpIntakeAnswer } from '../../channels/http/intake.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
 import type { SendStep } from '../../definitions/scenarios/scenario.ts';
 import type { BufferedOutcome, InboundOutcome, InboundPort } from '../../engine/ports/transport.ts';
@@ -85,10 +85,7 @@ export class HttpSender {
   }
 }
 
-function credentialsOf(
-  { binding }: HttpIntakeMatch,
-  { body, headers }: SendStep,
-): Readonly<Record<string, string>> {
+function credentialsOf(binding: PathBinding, { body, headers }: SendStep): Readonly<Record<string, string>> {
   if (binding.kind === 'ambiguous') return {};
   const id = headers['webhook-id'] ?? headers['x-github-delivery'] ?? headers['idempotency-key'] ?? newId();
   return credentialHeaders(binding.credentials, body, id);

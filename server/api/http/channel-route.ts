@@ -1,11 +1,7 @@
 /** The route behind all paths that HTTP channels are bound to. A channel checks its own credentials and body size. */
 import { z } from 'zod';
-import type {
-  HttpIntake,
-  HttpIntakeAnswer,
-  HttpIntakeMatch,
-  HttpIntakeRequest,
-} from '../../../channels/http/intake.ts';
+import type { PathBinding } from '../../../channels/http/bindings.ts';
+import type { HttpIntake, HttpIntakeAnswer, HttpIntakeRequest } from '../../../channels/http/intake.ts';
 import { requirePlace } from '../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import { makeProblem } from '../errors/problem.ts';
@@ -14,7 +10,7 @@ import { nativeProtocol } from './protocol.ts';
 import type { Call, Route } from './route.ts';
 
 /** A channel's own `auth` stands in for a principal, because the sender of a webhook has no key of ours. */
-export function hasOwnAuth({ binding }: HttpIntakeMatch): boolean {
+export function hasOwnAuth(binding: PathBinding): boolean {
   return binding.kind !== 'ambiguous' && binding.credentials.kind !== 'none';
 }
 
@@ -56,7 +52,7 @@ function withoutKey(call: Call): HttpIntakeRequest {
 }
 
 /** The path of another tenant or module is unknown to the caller. @throws EngineError SUTRA.AUTH.FORBIDDEN for a channel without a grant */
-function isVisible({ binding }: HttpIntakeMatch, scope: Scope): boolean {
+function isVisible(binding: PathBinding, scope: Scope): boolean {
   if (scope === null) return true;
   // Its refusal would name the modules that share the path.
   if (binding.kind === 'ambiguous') return false;

@@ -9,7 +9,6 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { EngineError } from '../../../base/engine-error.ts';
-import type { ServerCode } from '../errors/codes.ts';
 import { ArrivingBody } from './body-gate.ts';
 
 /** The client closed the connection: there is nobody to answer. */
@@ -27,10 +26,6 @@ const DRAIN_LIMIT_MS = 2_000;
 /** A body may come a byte at a time, and each chunk is an object in the heap. So many are joined into one. */
 const JOINED_CHUNKS = 1_024;
 
-function refusal(code: ServerCode, message: string, attributes: Record<string, unknown> = {}): EngineError {
-  return new EngineError(code, message, { attributes });
-}
-
 /** The announced length, or null. Node's parser has already refused what is not a number. */
 function announcedBytes(request: IncomingMessage): number | null {
   const header = request.headers['content-length'];
@@ -42,8 +37,8 @@ export function hasBody(request: IncomingMessage): boolean {
 }
 
 function tooLarge(maxBytes: number): EngineError {
-  return refusal('SUTRA.HTTP.BODY_TOO_LARGE', `the body exceeds the cap of ${String(maxBytes)} bytes`, {
-    limitBytes: maxBytes,
+  return new EngineError('SUTRA.HTTP.BODY_TOO_LARGE', `the body exceeds the cap of ${maxBytes} bytes`, {
+    attributes: { limitBytes: maxBytes },
   });
 }
 
@@ -55,7 +50,7 @@ export async function readBody(
 ): Promise<Buffer> {
   const encoding = request.headers['content-encoding'];
   if (encoding !== undefined && encoding.trim().toLowerCase() !== 'identity') {
-    throw refusal(
+    throw new EngineError(
       'SUTRA.HTTP.CONTENT_ENCODING_UNSUPPORTED',
       `content-encoding ${JSON.stringify(encoding.slice(0, 40))} is not supported; send the body as it is`,
     );
@@ -82,10 +77,9 @@ function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
     const arriving = new ArrivingBody();
     let joinedCount = 0;
     let size = 0;
-    const settle = (finish: () => void): void => {
+    const stop = (): void => {
       request.off('data', onData).off('end', onEnd).off('close', onGone).off('error', onGone);
       arriving.end();
-      finish();
     };
     const onData = (chunk: Buffer): void => {
       size += chunk.length;
@@ -97,19 +91,16 @@ function collect(request: IncomingMessage, maxBytes: number): Promise<Buffer> {
         return;
       }
       request.pause();
-      settle(() => {
-        reject(refused);
-      });
+      stop();
+      reject(refused);
     };
     const onEnd = (): void => {
-      settle(() => {
-        resolve(chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks, size));
-      });
+      stop();
+      resolve(chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks, size));
     };
     const onGone = (): void => {
-      settle(() => {
-        reject(new ClientGoneError('the client closed the connection while sending'));
-      });
+      stop();
+      reject(new ClientGoneError('the client closed the connection while sending'));
     };
     request.on('data', onData).on('end', onEnd).on('close', onGone).on('error', onGone);
     if (request.destroyed && !request.readableEnded) onGone();

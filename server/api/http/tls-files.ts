@@ -54,7 +54,7 @@ export class TlsFiles {
         if (this.#reload()) changed();
         this.#lastFailure = null;
       } catch (error) {
-        const reason = reasonOf(error);
+        const reason = asError(error).message;
         if (reason !== this.#lastFailure)
           this.#log.error('http.tls-reload-failed', {
             reason,
@@ -90,7 +90,7 @@ function readPem({ certFile, keyFile, clientCaFile }: TlsSettings): Pem {
     try {
       return readFileSync(file, 'utf8');
     } catch (cause) {
-      throw invalid(`a TLS file cannot be read: ${reasonOf(cause)}`);
+      throw invalid(`a TLS file cannot be read: ${asError(cause).message}`);
     }
   };
   return {
@@ -111,7 +111,7 @@ function checked(pem: Pem, { certFile, keyFile, clientCaFile }: TlsSettings): X5
     createSecureContext(pem);
   } catch (cause) {
     throw invalid(
-      `${keyFile} is not the unencrypted PEM key of the certificate in ${certFile}: ${reasonOf(cause)}`,
+      `${keyFile} is not the unencrypted PEM key of the certificate in ${certFile}: ${asError(cause).message}`,
     );
   }
   return certificate;
@@ -126,15 +126,11 @@ function firstCertificate(text: string, file: string): X509Certificate {
     const [first] = blocks.map((block) => new X509Certificate(block));
     if (first !== undefined) return first;
   } catch (cause) {
-    throw invalid(`${file} has a damaged certificate: ${reasonOf(cause)}`);
+    throw invalid(`${file} has a damaged certificate: ${asError(cause).message}`);
   }
   throw invalid(`${file} has no certificate in PEM format`);
 }
 
 function invalid(message: string): EngineError {
   return new EngineError('SUTRA.HTTP.TLS_INVALID', message);
-}
-
-function reasonOf(error: unknown): string {
-  return asError(error).message;
 }
