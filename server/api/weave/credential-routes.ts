@@ -4,50 +4,46 @@ import { workerError } from '../../../channels/pull/workers/codes.ts';
 import type { HeldTask } from '../../../engine/store/workers/held-task.ts';
 import { tasksFor } from '../caller-tasks.ts';
 import { jsonAnswer, NO_STORE } from '../http/answer.ts';
-import type { Route } from '../http/route.ts';
-import type { Services } from '../services.ts';
 import { readProof } from './proof.ts';
 import { weaveRoute } from './protocol.ts';
 import { credentialRequest, proof } from './requests.ts';
 
-export function credentialRoutes(services: Services, environment: string): readonly Route[] {
-  const context = weaveRoute(environment, {
-    path: 'tasks/context',
-    grant: 'tasks:work',
-    body: proof,
-    handle: async (call) => {
-      const { lock } = await readProof(services, call, call.body);
-      const task = await tasksFor(services, call).readHeld(lock);
-      const slots = [...services.credentials.slotsOf(task).keys()];
-      const connection = {
-        revision_id: revisionOf(task),
-        connector: task.channel,
-        config: {},
-        allowed_destinations: [],
-        secret_slots: slots,
-      };
-      const body = { expires_at: task.lockExpiresAt, connection: slots.length === 0 ? null : connection };
-      return jsonAnswer(200, body, NO_STORE);
-    },
-  });
-  const credentials = weaveRoute(environment, {
-    path: 'tasks/credentials',
-    grant: 'tasks:work',
-    body: credentialRequest,
-    handle: async (call) => {
-      const { lease, connection_revision_id: revisionId, slot } = call.body;
-      const { lock } = await readProof(services, call, lease);
-      const tasks = tasksFor(services, call);
-      if (revisionOf(await tasks.readHeld(lock)) !== revisionId) {
-        const message = `Connection ${revisionId} is not the one that tasks/context names for this task.`;
-        throw workerError('SUTRA.CREDENTIAL.DENIED', message);
-      }
-      const { value, expiresAt } = await tasks.credential(lock, slot);
-      return jsonAnswer(200, { value, provider_version: null, expires_at: expiresAt }, NO_STORE);
-    },
-  });
-  return [context, credentials];
-}
+export const contextRoute = weaveRoute({
+  path: 'tasks/context',
+  grant: 'tasks:work',
+  body: proof,
+  handle: async (call, services) => {
+    const { lock } = await readProof(services, call, call.body);
+    const task = await tasksFor(services, call).readHeld(lock);
+    const slots = [...services.credentials.slotsOf(task).keys()];
+    const connection = {
+      revision_id: revisionOf(task),
+      connector: task.channel,
+      config: {},
+      allowed_destinations: [],
+      secret_slots: slots,
+    };
+    const body = { expires_at: task.lockExpiresAt, connection: slots.length === 0 ? null : connection };
+    return jsonAnswer(200, body, NO_STORE);
+  },
+});
+
+export const credentialsRoute = weaveRoute({
+  path: 'tasks/credentials',
+  grant: 'tasks:work',
+  body: credentialRequest,
+  handle: async (call, services) => {
+    const { lease, connection_revision_id: revisionId, slot } = call.body;
+    const { lock } = await readProof(services, call, lease);
+    const tasks = tasksFor(services, call);
+    if (revisionOf(await tasks.readHeld(lock)) !== revisionId) {
+      const message = `Connection ${revisionId} is not the one that tasks/context names for this task.`;
+      throw workerError('SUTRA.CREDENTIAL.DENIED', message);
+    }
+    const { value, expiresAt } = await tasks.credential(lock, slot);
+    return jsonAnswer(200, { value, provider_version: null, expires_at: expiresAt }, NO_STORE);
+  },
+});
 
 /** A UUID of version 8. A deployment never changes, so neither does the connection of one of its channels. */
 function revisionOf({ deploymentId, channel }: HeldTask): string {

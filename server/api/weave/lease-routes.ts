@@ -6,8 +6,6 @@ import type { Registration } from '../../../engine/store/workers/workers.ts';
 import { taskRefusal } from '../../../engine/tasks/refusals.ts';
 import { tasksFor, type CallerTasks } from '../caller-tasks.ts';
 import { bytesAnswer, type Answer } from '../http/answer.ts';
-import type { Route } from '../http/route.ts';
-import type { Services } from '../services.ts';
 import { bodyJson } from '../views/task-body.ts';
 import { proofOf, readProof, workerOf } from './proof.ts';
 import { weaveRoute } from './protocol.ts';
@@ -18,28 +16,22 @@ type LeasedTask = Pick<HeldTask, 'channel' | 'idempotencyKey' | 'contentType' | 
 /** For a release that was admitted through the native API, on a channel without a timeout. A lease must have a deadline. */
 const DEFAULT_ATTEMPT_MS = 86_400_000;
 
-export function leaseRoutes(services: Services, environment: string): readonly Route[] {
-  return [claimRoute(services, environment), heartbeatRoute(services, environment)];
-}
-
-function claimRoute(services: Services, environment: string): Route {
-  return weaveRoute(environment, {
-    path: 'tasks/claim',
-    grant: 'tasks:work',
-    isAudited: false,
-    body: claimRequest,
-    handle: async (call) => {
-      const worker = await workerOf(services, call, call.body.worker_id);
-      const { id: workerId, channels } = worker;
-      const maxTasks = Math.min(call.body.limit, services.tasks.limits.maxTasks.max);
-      const tasks = tasksFor(services, call);
-      const demand = { workerId, channels, maxTasks, lockDurationMs: null, waitMs: 0, isPolling: true };
-      const fetched = await tasks.fetch(demand, call.signal);
-      const leases = await Promise.all(fetched.tasks.map((task) => firstLease(tasks, worker, task)));
-      return { undelivered: fetched.release, ...jsonText(`[${leases.join(',')}]`) };
-    },
-  });
-}
+export const claimRoute = weaveRoute({
+  path: 'tasks/claim',
+  grant: 'tasks:work',
+  isAudited: false,
+  body: claimRequest,
+  handle: async (call, services) => {
+    const worker = await workerOf(services, call, call.body.worker_id);
+    const { id: workerId, channels } = worker;
+    const maxTasks = Math.min(call.body.limit, services.tasks.limits.maxTasks.max);
+    const tasks = tasksFor(services, call);
+    const demand = { workerId, channels, maxTasks, lockDurationMs: null, waitMs: 0, isPolling: true };
+    const fetched = await tasks.fetch(demand, call.signal);
+    const leases = await Promise.all(fetched.tasks.map((task) => firstLease(tasks, worker, task)));
+    return { undelivered: fetched.release, ...jsonText(`[${leases.join(',')}]`) };
+  },
+});
 
 async function firstLease(tasks: CallerTasks, worker: Registration, task: LockedTask): Promise<string> {
   const { id: taskId, lockToken, lockExpiresAt } = task;
@@ -52,25 +44,23 @@ async function firstLease(tasks: CallerTasks, worker: Registration, task: Locked
   return leaseJson(proofOf(taskId, task.generation, worker.id, lockToken), task, deadlineMs, worker);
 }
 
-function heartbeatRoute(services: Services, environment: string): Route {
-  return weaveRoute(environment, {
-    path: 'tasks/heartbeat',
-    grant: 'tasks:work',
-    isAudited: false,
-    body: proof,
-    handle: async (call) => {
-      const { worker, lock } = await readProof(services, call, call.body);
-      const tasks = tasksFor(services, call);
-      const task = await tasks.readHeld(lock, { hasBody: true });
-      const deadlineMs = deadlineOf(worker, task.channel, task.lockedAt.getTime(), task.deadline);
-      const leftMs = deadlineMs - task.readAt.getTime();
-      if (leftMs <= 0) throw taskRefusal('LOCK_LOST', lock.taskId);
-      const lockMs = task.lockDurationMs ?? services.settings.externalTask.defaultLockDurationMs;
-      const { lockExpiresAt } = await tasks.extend(lock, Math.min(lockMs, leftMs));
-      return jsonText(leaseJson(call.body, { ...task, lockExpiresAt }, deadlineMs, worker));
-    },
-  });
-}
+export const heartbeatRoute = weaveRoute({
+  path: 'tasks/heartbeat',
+  grant: 'tasks:work',
+  isAudited: false,
+  body: proof,
+  handle: async (call, services) => {
+    const { worker, lock } = await readProof(services, call, call.body);
+    const tasks = tasksFor(services, call);
+    const task = await tasks.readHeld(lock, { hasBody: true });
+    const deadlineMs = deadlineOf(worker, task.channel, task.lockedAt.getTime(), task.deadline);
+    const leftMs = deadlineMs - task.readAt.getTime();
+    if (leftMs <= 0) throw taskRefusal('LOCK_LOST', lock.taskId);
+    const lockMs = task.lockDurationMs ?? services.settings.externalTask.defaultLockDurationMs;
+    const { lockExpiresAt } = await tasks.extend(lock, Math.min(lockMs, leftMs));
+    return jsonText(leaseJson(call.body, { ...task, lockExpiresAt }, deadlineMs, worker));
+  },
+});
 
 /** The earlier of the task's own deadline and the timeout that the release declares. */
 function deadlineOf(

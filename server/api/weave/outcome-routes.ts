@@ -5,56 +5,52 @@ import type { TaskReceipt } from '../../../engine/ports/task-completion.ts';
 import { taskRefusal } from '../../../engine/tasks/refusals.ts';
 import { tasksFor } from '../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../http/answer.ts';
-import type { Route } from '../http/route.ts';
-import type { Services } from '../services.ts';
 import { canonicalJson } from './canonical-json.ts';
 import { readProof } from './proof.ts';
 import { weaveRoute } from './protocol.ts';
 import { completeRequest, failRequest } from './requests.ts';
 
-export function outcomeRoutes(services: Services, environment: string): readonly Route[] {
-  const complete = weaveRoute(environment, {
-    path: 'tasks/complete',
-    grant: 'tasks:work',
-    body: completeRequest,
-    handle: async (call) => {
-      const { lease, completion_id: completionId, output } = call.body;
-      const { lock } = await readProof(services, call, lease);
-      // Output that cannot be kept exactly goes to the codec as it came, and gets the receipt of a bad result.
-      const json = output instanceof InexactJson ? output.text : canonicalJson(output);
-      const result = { contentType: 'application/json', body: Buffer.from(json) };
-      const { receipt } = await tasksFor(services, call).complete({
-        completionId,
-        result,
-        isStrict: true,
-        ...lock,
-      });
-      return receiptAnswer(receipt, completionId);
-    },
-  });
-  const fail = weaveRoute(environment, {
-    path: 'tasks/fail',
-    grant: 'tasks:work',
-    body: failRequest,
-    handle: async (call) => {
-      const { completion_id: completionId, code, outcome } = call.body.error;
-      const { lock } = await readProof(services, call, call.body.lease);
-      const { receipt } = await tasksFor(services, call).fail({
-        completionId,
-        code,
-        outcome,
-        message: code,
-        details: null,
-        retries: null,
-        retryTimeoutMs: null,
-        isStrict: true,
-        ...lock,
-      });
-      return receiptAnswer(receipt, completionId);
-    },
-  });
-  return [complete, fail];
-}
+export const completeRoute = weaveRoute({
+  path: 'tasks/complete',
+  grant: 'tasks:work',
+  body: completeRequest,
+  handle: async (call, services) => {
+    const { lease, completion_id: completionId, output } = call.body;
+    const { lock } = await readProof(services, call, lease);
+    // Output that cannot be kept exactly goes to the codec as it came, and gets the receipt of a bad result.
+    const json = output instanceof InexactJson ? output.text : canonicalJson(output);
+    const result = { contentType: 'application/json', body: Buffer.from(json) };
+    const { receipt } = await tasksFor(services, call).complete({
+      completionId,
+      result,
+      isStrict: true,
+      ...lock,
+    });
+    return receiptAnswer(receipt, completionId);
+  },
+});
+
+export const failRoute = weaveRoute({
+  path: 'tasks/fail',
+  grant: 'tasks:work',
+  body: failRequest,
+  handle: async (call, services) => {
+    const { completion_id: completionId, code, outcome } = call.body.error;
+    const { lock } = await readProof(services, call, call.body.lease);
+    const { receipt } = await tasksFor(services, call).fail({
+      completionId,
+      code,
+      outcome,
+      message: code,
+      details: null,
+      retries: null,
+      retryTimeoutMs: null,
+      isStrict: true,
+      ...lock,
+    });
+    return receiptAnswer(receipt, completionId);
+  },
+});
 
 function receiptAnswer(receipt: TaskReceipt | undefined, completionId: string): Answer {
   if (receipt === undefined) throw new InvariantError('a strict outcome was taken without a receipt');

@@ -10,6 +10,7 @@ import { readJsonBody } from '../http/json-body.ts';
 import { parseWith, type FieldError } from '../http/parse-request.ts';
 import { nativeProtocol, type Protocol } from '../http/protocol.ts';
 import type { Call, Route } from '../http/route.ts';
+import type { Services } from '../services.ts';
 
 const LEASE = [409, 'WV-LEASE'] as const;
 const CAPACITY = [429, 'WV-OPERATION-CAPACITY'] as const;
@@ -72,15 +73,11 @@ const params = z.object({ tenant: label, module: label, environment: label });
 interface WeaveRoute<Body> extends Pick<Route, 'grant' | 'isAudited'> {
   readonly path: string;
   readonly body: z.ZodType<Body>;
-  readonly handle: (call: WeaveCall<Body>) => Promise<Answer>;
+  readonly handle: (call: WeaveCall<Body>, services: Services) => Promise<Answer>;
 }
 
-/** @param environment the name of this installation */
-export function weaveRoute<Body>(
-  environment: string,
-  { path, body, handle, ...guard }: WeaveRoute<Body>,
-): Route {
-  const route: Route<WeaveCall<Body>['params'], unknown, Body> = {
+export function weaveRoute<Body>({ path, body, handle, ...guard }: WeaveRoute<Body>) {
+  return (services: Services): Route<WeaveCall<Body>['params'], unknown, Body> => ({
     method: 'POST',
     path: `${protocol.prefix}/{tenant}/projects/{module}/environments/{environment}/${path}`,
     ...guard,
@@ -95,16 +92,16 @@ export function weaveRoute<Body>(
       parse: (decoded) => parseWith(body, decoded, fieldInvalid),
     },
     handle: (call) => {
+      const { environment = 'default' } = services.settings.compat;
       if (call.params.environment !== environment || scopeWithin(call.params, call.scope)?.length === 0) {
         throw workerError(
           'SUTRA.WORKER.FORBIDDEN',
           'You have no grant in this tenant, project and environment.',
         );
       }
-      return handle(call);
+      return handle(call, services);
     },
-  };
-  return route;
+  });
 }
 
 function fieldInvalid({ field, reason }: FieldError): EngineError {
