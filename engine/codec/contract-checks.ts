@@ -8,9 +8,7 @@ import type { Value } from '../../definitions/values/value.ts';
 import type { TaskResult } from '../ports/task-completion.ts';
 import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
 import { decodeMessage } from './decode.ts';
-import { PayloadValidator } from './validate.ts';
-
-const inputs = new PayloadValidator();
+import { validatePayload } from './validate.ts';
 
 /** Why the channel's contract rules the body out; null: it does not. The schema sees the JSON that a worker would get. */
 export function inputViolation(model: PackageModel, name: string, body: Value): string | null {
@@ -19,7 +17,7 @@ export function inputViolation(model: PackageModel, name: string, body: Value): 
   try {
     const json = toPlainJson(body);
     const message = { payload: JSON.parse(json) as Value, headers: {}, event: {}, messageType: null };
-    inputs.validate(model, { name, codec: null, schemaName }, message, json.length);
+    validatePayload(model, { name, codec: null, schemaName }, message, json.length);
     return null;
   } catch (error) {
     if (error instanceof EngineError) return error.message;

@@ -5,16 +5,14 @@
  * F2 A field with a dotted key changes that property and keeps the others of its variable.
  * F3 A row of a list keeps the properties that the form does not show, wherever the row has moved.
  */
-import type { ValidateFunction } from 'ajv';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Form } from '../../definitions/model/user-task.ts';
-import { schemaCompiler } from '../../definitions/package/compile-schema.ts';
 import { withDoubles } from '../../definitions/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/values/value.ts';
-import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
 import { checkComponents, type CheckedForm, type FieldError, type FormBase } from './form-components.ts';
 import { MAX_FORM_ROWS, originsFault, rowsOf, valueAt } from './form-rows.ts';
 import { isBlank, isShownValue } from './form-values.ts';
+import { compileValidator, type Validator } from './validate.ts';
 
 export function checkForm({ schema, jsonSchema }: Form, submitted: Context, data: FormBase): CheckedForm {
   for (const [field, { length }] of Object.entries(data.origins)) {
@@ -28,18 +26,12 @@ export function checkForm({ schema, jsonSchema }: Form, submitted: Context, data
     : checkJsonSchema(jsonSchema, submitted, data);
 }
 
-const validators = new WeakMap<
-  Context,
-  { readonly check: BoundedCheck; readonly compiled: ValidateFunction }
->();
+const validators = new WeakMap<Context, Validator>();
 
 function checkJsonSchema(schema: Context, submitted: Context, data: FormBase): CheckedForm {
   const errors: FieldError[] = [];
   const { variables, checked } = editable(schema, submitted, data, '', errors);
-  const { check, compiled } = getOrAdd(validators, schema, () => {
-    const validate = schemaCompiler(schema)();
-    return { check: boundedCheck(schema, validate), compiled: validate };
-  });
+  const { check, compiled } = getOrAdd(validators, schema, () => compileValidator(schema));
   const plain = withDoubles(checked);
   const isValid = check(plain, JSON.stringify(plain).length);
   const [first] = compiled.errors ?? [];

@@ -6,6 +6,7 @@
  */
 import type { ValidateFunction } from 'ajv';
 import { EngineError } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { schemaFileOf, type PackageModel } from '../../definitions/model/package-model.ts';
 import { schemaCompiler } from '../../definitions/package/compile-schema.ts';
@@ -14,63 +15,59 @@ import type { InboundMessage } from '../core/state/stimulus.ts';
 import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
 import type { DecodedChannel } from './codec.ts';
 
-interface Validator {
+export interface Validator {
   readonly check: BoundedCheck;
   /** Holds the errors of the last check. */
   readonly compiled: ValidateFunction;
 }
 
-export class PayloadValidator {
-  /** Keyed by the model object, so that a retired deployment's validators go with it. */
-  readonly #compiled = new WeakMap<PackageModel, Map<string, Validator>>();
+export function compileValidator(schema: unknown, limitMs?: number): Validator {
+  const compiled = schemaCompiler(schema)();
+  return { check: boundedCheck(schema, compiled, limitMs), compiled };
+}
 
-  /** @throws EngineError SUTRA.INBOUND.VALIDATION_FAILED */
-  validate(model: PackageModel, channel: DecodedChannel, message: InboundMessage, bodyBytes: number): void {
-    if (channel.schemaName === null) return;
-    const validator = this.#validatorOf(model, channel.schemaName, message.messageType);
-    if (validator === null) {
-      throw new EngineError(
-        'SUTRA.INBOUND.VALIDATION_FAILED',
-        `schemas/${channel.schemaName} has no schema for message type ${message.messageType ?? '(none)'} and no default.json.`,
-        { attributes: { channel: channel.name } },
-      );
-    }
-    const isValid = validator.check(withDoubles(message.payload), bodyBytes);
-    if (isValid === true) return;
-    if (isValid === null) throw tooCostly(channel);
-    const first = validator.compiled.errors?.[0];
+/** By schema folder and file, so that a retired deployment's validators go with it. */
+const validators = new WeakMap<object, Map<string, Validator>>();
+
+/** @throws EngineError SUTRA.INBOUND.VALIDATION_FAILED */
+export function validatePayload(
+  model: PackageModel,
+  channel: DecodedChannel,
+  message: InboundMessage,
+  bodyBytes: number,
+): void {
+  if (channel.schemaName === null) return;
+  const validator = validatorOf(model, channel.schemaName, message.messageType);
+  if (validator === null) {
     throw new EngineError(
       'SUTRA.INBOUND.VALIDATION_FAILED',
-      `The payload on channel ${channel.name} does not satisfy its schema at ${first?.instancePath === '' ? 'the root' : (first?.instancePath ?? 'the root')}: ${first?.message ?? 'invalid'}.`,
-      {
-        attributes: {
-          channel: channel.name,
-          path: first?.instancePath ?? '',
-          keyword: first?.keyword ?? null,
-        },
-      },
+      `schemas/${channel.schemaName} has no schema for message type ${message.messageType ?? '(none)'} and no default.json.`,
+      { attributes: { channel: channel.name } },
     );
   }
+  const isValid = validator.check(withDoubles(message.payload), bodyBytes);
+  if (isValid === true) return;
+  if (isValid === null) throw tooCostly(channel);
+  const first = validator.compiled.errors?.[0];
+  throw new EngineError(
+    'SUTRA.INBOUND.VALIDATION_FAILED',
+    `The payload on channel ${channel.name} does not satisfy its schema at ${first?.instancePath === '' ? 'the root' : (first?.instancePath ?? 'the root')}: ${first?.message ?? 'invalid'}.`,
+    {
+      attributes: {
+        channel: channel.name,
+        path: first?.instancePath ?? '',
+        keyword: first?.keyword ?? null,
+      },
+    },
+  );
+}
 
-  #validatorOf(model: PackageModel, schemaName: string, messageType: string | null): Validator | null {
-    const folder = model.schemas.get(schemaName);
-    const name = folder === undefined ? undefined : schemaFileOf(folder, messageType);
-    if (folder === undefined || name === undefined) return null;
-    let compiled = this.#compiled.get(model);
-    if (compiled === undefined) {
-      compiled = new Map();
-      this.#compiled.set(model, compiled);
-    }
-    const key = JSON.stringify([schemaName, name]);
-    let validator = compiled.get(key);
-    if (validator === undefined) {
-      const schema = folder.get(name);
-      const validate = schemaCompiler(schema)();
-      validator = { check: boundedCheck(schema, validate, heapLimits.schemaCheckMs), compiled: validate };
-      compiled.set(key, validator);
-    }
-    return validator;
-  }
+function validatorOf(model: PackageModel, schemaName: string, messageType: string | null): Validator | null {
+  const folder = model.schemas.get(schemaName);
+  const name = folder === undefined ? undefined : schemaFileOf(folder, messageType);
+  if (folder === undefined || name === undefined) return null;
+  const ofFolder = getOrAdd(validators, folder, () => new Map<string, Validator>());
+  return getOrAdd(ofFolder, name, () => compileValidator(folder.get(name), heapLimits.schemaCheckMs));
 }
 
 function tooCostly({ name, schemaName }: DecodedChannel): EngineError {

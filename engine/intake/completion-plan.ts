@@ -9,7 +9,7 @@ import { channelOfTask } from '../../definitions/model/package-model.ts';
 import { decodeVariables, type DecodedChannel } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { withKey } from '../codec/dedup.ts';
-import type { PayloadValidator } from '../codec/validate.ts';
+import { validatePayload } from '../codec/validate.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { Outcome, TaskResult } from '../ports/task-completion.ts';
@@ -21,7 +21,6 @@ import type { InstanceTarget } from '../turns/turn.ts';
 
 export function planCompletion(
   deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel'>,
-  validator: PayloadValidator,
   costLimits: CostLimits,
 ): PlanCompletion {
   return (task, outcome, nowMs) => {
@@ -55,7 +54,7 @@ export function planCompletion(
     });
     const message = withKey(decoded, task.idempotencyKey);
     // Without a result the request itself comes back: it was never meant to meet the answer's schema.
-    if (outcome.result !== null) validator.validate(model, channel, message, content.body.length);
+    if (outcome.result !== null) validatePayload(model, channel, message, content.body.length);
     if (task.expectsAnswer) {
       const { channel: name, idempotencyKey: key } = task;
       const answer = withScopes(message, outcome.result);

@@ -14,7 +14,7 @@ import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { dedupKeyOf, withKey } from '../codec/dedup.ts';
-import { PayloadValidator } from '../codec/validate.ts';
+import { validatePayload } from '../codec/validate.ts';
 import { runBatch } from '../commit/batch.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
 import { RowCache } from '../commit/read/row-cache.ts';
@@ -122,7 +122,6 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly #options: IntakeOptions;
   readonly #queue: TurnQueue;
   readonly #watch: InstanceWatch;
-  readonly #validator = new PayloadValidator();
   /** The relay brings a hundred bodies at once, which may not fit into the heap when they are decoded. */
   readonly #relayed = new MemoryGate(heapLimits.requestBytes);
 
@@ -134,7 +133,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       database: options.database,
       loadModel: (id: string, runner: StatementRunner) => options.deployments.modelToRun(id, runner),
       liveDeployments: () => options.deployments.live(),
-      planCompletion: planCompletion(options.deployments, this.#validator, options.settings.feel),
+      planCompletion: planCompletion(options.deployments, options.settings.feel),
       outboxRowOf: this.outboxRowOf,
       sinks: options.sinks ?? ((): DirectSinks => noSinks),
       dropsEnded: options.settings.instance.retentionMs === 0,
@@ -355,7 +354,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     }
     const message = decodeMessage(route.channel, delivery);
     const model = this.#options.deployments.loadedModel(route.deploymentId);
-    if (model !== undefined) this.#validator.validate(model, route.channel, message, delivery.body.length);
+    if (model !== undefined) validatePayload(model, route.channel, message, delivery.body.length);
     return message;
   }
 

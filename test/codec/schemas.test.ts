@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { runAtOnce } from '../../base/steps.ts';
 import { readSchemas } from '../../definitions/package/schemas.ts';
-import { PayloadValidator } from '../../engine/codec/validate.ts';
+import { validatePayload } from '../../engine/codec/validate.ts';
 
 const read = (schema) =>
   runAtOnce(
@@ -22,12 +22,7 @@ function refusal(schema, payload): string | null {
   assert.deepEqual(findings, []);
   try {
     const channel = { name: 'c', codec: null, schemaName: 's' };
-    new PayloadValidator().validate(
-      { schemas },
-      channel,
-      { payload, messageType: null },
-      JSON.stringify(payload).length,
-    );
+    validatePayload({ schemas }, channel, { payload, messageType: null }, JSON.stringify(payload).length);
     return null;
   } catch (error) {
     assert.equal(error.code, 'SUTRA.INBOUND.VALIDATION_FAILED');
