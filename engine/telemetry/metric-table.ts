@@ -1,15 +1,10 @@
 /** Every metric of the engine: the reference that `docs/reference/operate.md` shows and that the meter enforces. */
 
-export type MetricRow =
-  | { readonly kind: 'counter'; readonly help: string; readonly labels: readonly string[] }
-  | {
-      readonly kind: 'histogram';
-      readonly help: string;
-      readonly labels: readonly string[];
-      /** Upper bounds, ascending. */
-      readonly buckets: readonly number[];
-    }
-  | { readonly kind: 'gauge'; readonly help: string; readonly labels?: readonly string[] };
+export type MetricRow = { readonly help: string; readonly labels?: readonly string[] } & (
+  | { readonly kind: 'counter' | 'gauge' }
+  /** `buckets`: upper bounds, ascending. */
+  | { readonly kind: 'histogram'; readonly buckets: readonly number[] }
+);
 
 /** From a turn that is nearly free to a request held to its end. */
 const SECONDS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60];
@@ -85,13 +80,11 @@ export const metricTable = {
   sutra_batch_turns: {
     kind: 'histogram',
     help: 'Turns in one commit.',
-    labels: [],
     buckets: BATCH_SIZES,
   },
   sutra_batch_seconds: {
     kind: 'histogram',
     help: 'Time from the start of a batch to its commit.',
-    labels: [],
     buckets: SECONDS,
   },
   sutra_outbox_delivered_total: {
@@ -146,38 +139,31 @@ export const metricTable = {
   sutra_stream_lost_tasks_total: {
     kind: 'counter',
     help: 'Locks that ended because their stream broke.',
-    labels: [],
   },
   sutra_sticky_tasks_total: {
     kind: 'counter',
     help: 'Sticky tasks that went to their preferred worker.',
-    labels: [],
   },
   sutra_fetch_claims_total: {
     kind: 'counter',
     help: 'SQL statements that tried to lock tasks. Concurrent fetches share one.',
-    labels: [],
   },
-  sutra_fetch_tasks_total: { kind: 'counter', help: 'Tasks locked for workers.', labels: [] },
+  sutra_fetch_tasks_total: { kind: 'counter', help: 'Tasks locked for workers.' },
   sutra_fetch_looks_total: {
     kind: 'counter',
     help: 'SQL statements that asked when the next task becomes available.',
-    labels: [],
   },
   sutra_fetch_released_total: {
     kind: 'counter',
     help: 'Tasks that were unlocked because the worker had disconnected.',
-    labels: [],
   },
   sutra_service_gate_checks_total: {
     kind: 'counter',
     help: 'Claims that asked the gate of a service.',
-    labels: [],
   },
   sutra_service_circuit_opened_total: {
     kind: 'counter',
     help: 'Times that the circuit of a service opened, also after a failed probe.',
-    labels: [],
   },
   sutra_task_failures_total: {
     kind: 'counter',
@@ -187,31 +173,27 @@ export const metricTable = {
   sutra_task_lock_extensions_total: {
     kind: 'counter',
     help: 'Lock extensions (heartbeats) by workers.',
-    labels: [],
   },
   sutra_task_lost_locks_total: {
     kind: 'counter',
     help: 'Expired locks under a contract or at max-attempts, by what became of the task: PENDING or TERMINAL.',
     labels: ['status'],
   },
-  sutra_task_unlocks_total: { kind: 'counter', help: 'Tasks that workers unlocked.', labels: [] },
-  sutra_task_progress_total: { kind: 'counter', help: 'Progress reports by workers.', labels: [] },
-  sutra_timers_fired_total: { kind: 'counter', help: 'Timers fired.', labels: [] },
+  sutra_task_unlocks_total: { kind: 'counter', help: 'Tasks that workers unlocked.' },
+  sutra_task_progress_total: { kind: 'counter', help: 'Progress reports by workers.' },
+  sutra_timers_fired_total: { kind: 'counter', help: 'Timers fired.' },
   sutra_timer_lateness_seconds: {
     kind: 'histogram',
     help: 'How long after its due time a timer fired.',
-    labels: [],
     buckets: SECONDS,
   },
   sutra_start_timers_fired_total: {
     kind: 'counter',
     help: 'Instances started by timer start events.',
-    labels: [],
   },
   sutra_start_timer_lateness_seconds: {
     kind: 'histogram',
     help: 'How long after its due time a timer start event started its instance.',
-    labels: [],
     buckets: SECONDS,
   },
   sutra_signal_deliveries_total: {
@@ -222,7 +204,6 @@ export const metricTable = {
   sutra_signal_lag_seconds: {
     kind: 'histogram',
     help: 'Time from the throw of a signal to its delivery.',
-    labels: [],
     buckets: SECONDS,
   },
   sutra_buffer_messages_total: {

@@ -157,15 +157,13 @@ class TableMeter implements Meter {
   }
 
   #register(registry: Registry, name: string, row: MetricRow): void {
-    const registers = [registry];
+    const { help, labels: labelNames = [] } = row;
+    const common = { name, help, labelNames, registers: [registry] };
     switch (row.kind) {
       case 'counter': {
-        const tallies = new Family((labels) => new Tally(labels), row.labels);
+        const tallies = new Family((labels) => new Tally(labels), labelNames);
         new Counter({
-          name,
-          help: row.help,
-          labelNames: [...row.labels],
-          registers,
+          ...common,
           collect() {
             for (const tally of tallies.children()) tally.moveTo(this);
           },
@@ -174,14 +172,10 @@ class TableMeter implements Meter {
         return;
       }
       case 'histogram': {
-        const { help, labels, buckets } = row;
-        const observed = new Family((given) => new Observations(histogram.labels(given)), labels);
+        const observed = new Family((given) => new Observations(histogram.labels(given)), labelNames);
         const histogram: Histogram = new Histogram({
-          name,
-          help,
-          labelNames: [...labels],
-          buckets: [...buckets],
-          registers,
+          ...common,
+          buckets: [...row.buckets],
           collect() {
             for (const observations of observed.children()) observations.tell();
           },
@@ -192,10 +186,7 @@ class TableMeter implements Meter {
       case 'gauge': {
         const read = (): Reading | null => this.#readings.get(name)?.() ?? null;
         new Gauge({
-          name,
-          help: row.help,
-          labelNames: [...(row.labels ?? [])],
-          registers,
+          ...common,
           collect() {
             const value = read();
             this.reset();
