@@ -9,16 +9,13 @@ import { METHOD_HEADER, URL_HEADER } from '../../definitions/model/connector.ts'
 import type { Answer, ChannelAnswers } from '../../definitions/scenarios/scenario.ts';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import type { Value } from '../../definitions/values/value.ts';
+import type { Delivery } from '../../engine/ports/transport.ts';
 
 /** A task or a call that wants an answer. */
-export interface AskedFor {
-  readonly channel: string;
-  readonly contentType: string;
-  readonly body: Uint8Array;
-  readonly headers: Readonly<Record<string, string>>;
-  readonly attempt: number;
-  readonly elementId: string;
-}
+export type AskedFor = Pick<
+  Delivery,
+  'channel' | 'contentType' | 'body' | 'headers' | 'attempt' | 'elementId'
+>;
 
 interface Entry {
   readonly answer: Answer;

@@ -53,20 +53,14 @@ const noFilter = {
 
 /** In the order in which they were started. */
 export async function findInstances(database: Database): Promise<readonly FoundInstance[]> {
-  const { rows } = await listInstances(database, noFilter, { limit: MAX_INSTANCES, cursor: null });
   const found: FoundInstance[] = [];
-  for (const { id } of [...rows].reverse()) {
-    const instance = await findInstance(database, id);
-    if (instance !== null) found.push(instance);
-  }
+  for await (const [row, snapshot] of instancesIn(database, null))
+    found.push(await foundOf(database, row, snapshot));
   return found;
 }
 
-async function findInstance(database: Database, id: string): Promise<FoundInstance | null> {
-  const row = await readInstance(database, id);
-  if (row === null) return null;
-  const snapshot = await readSnapshot(database, row);
-  const { failureCode, failureMessage, failureElement } = row;
+async function foundOf(database: Database, row: InstanceRow, snapshot: Snapshot): Promise<FoundInstance> {
+  const { id, failureCode, failureMessage, failureElement } = row;
   const tokens = [...snapshot.tokens, ...(snapshot.parts ?? []).flatMap((part) => part.tokens)];
   return {
     id,
@@ -82,11 +76,24 @@ async function findInstance(database: Database, id: string): Promise<FoundInstan
   };
 }
 
-async function readSnapshot(database: Database, row: InstanceRow): Promise<Snapshot> {
-  const snapshot = (await wholeInstance(database, row))?.snapshot;
-  if (snapshot === undefined) throw new Error(`instance ${row.id} was deleted while its scenario ran`);
-  const parts = await listInstanceParts(database, row.id, 0, MAX_PARTS);
-  return parts.length === 0 ? snapshot : { ...snapshot, parts: parts.map(({ data }) => decodePart(data)) };
+/** The oldest first, each with all its parts. */
+async function* instancesIn(
+  database: Database,
+  status: 'running' | null,
+): AsyncGenerator<[InstanceRow, Snapshot]> {
+  const { rows } = await listInstances(
+    database,
+    { ...noFilter, status },
+    { limit: MAX_INSTANCES, cursor: null },
+  );
+  for (const { id } of rows.toReversed()) {
+    const row = await readInstance(database, id);
+    if (row === null) continue;
+    const snapshot = (await wholeInstance(database, row))?.snapshot;
+    if (snapshot === undefined) throw new Error(`instance ${id} was deleted while its scenario ran`);
+    const parts = await listInstanceParts(database, id, 0, MAX_PARTS);
+    yield [row, { ...snapshot, parts: parts.map(({ data }) => decodePart(data)) }];
+  }
 }
 
 /** Where the user task is that a person could complete now, or null. */
@@ -94,15 +101,7 @@ export async function findUserTask(
   database: Database,
   elementId: string,
 ): Promise<{ readonly instanceId: string; readonly tokenId: number } | null> {
-  const { rows } = await listInstances(
-    database,
-    { ...noFilter, status: 'running' },
-    { limit: MAX_INSTANCES, cursor: null },
-  );
-  for (const { id } of [...rows].reverse()) {
-    const row = await readInstance(database, id);
-    if (row === null) continue;
-    const snapshot = await readSnapshot(database, row);
+  for await (const [{ id }, snapshot] of instancesIn(database, 'running')) {
     const waits = [...snapshot.waits, ...(snapshot.parts ?? []).flatMap((part) => part.waits)];
     const wait = waits.find((each) => each.kind === 'user-task' && each.elementId === elementId);
     if (wait !== undefined && wait.tokenId !== null) return { instanceId: id, tokenId: wait.tokenId };

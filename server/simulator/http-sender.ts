@@ -93,10 +93,8 @@ function credentialsOf(binding: PathBinding, { body, headers }: SendStep): Reado
 
 function replyOf(answer: HttpIntakeAnswer): FoundReply {
   switch (answer.kind) {
-    case 'reply': {
-      const { status, contentType, body, headers } = answer;
-      return { status, contentType, body, headers };
-    }
+    case 'reply':
+      return answer;
     case 'json':
       return jsonReply(answer.status, 'application/json', answer.value, answer.headers);
     case 'problem':

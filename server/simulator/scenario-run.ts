@@ -23,7 +23,6 @@ import { findInstances, findUserTask } from './found-instances.ts';
 import { HttpSender, refusalReply } from './http-sender.ts';
 import type { Found, FoundReply } from './judge.ts';
 import { mismatch, type Mismatch } from './mismatch.ts';
-import { ScenarioClock } from './scenario-clock.ts';
 import { ScenarioEngine } from './scenario-engine.ts';
 import { scriptedPeers } from './scripted-peers.ts';
 import { ScriptedWorkers } from './scripted-workers.ts';
@@ -52,7 +51,6 @@ const MAX_DUE_TIMES = 5_000;
 
 export class ScenarioRun {
   readonly #options: ScenarioRunOptions;
-  readonly #clock: ScenarioClock;
   readonly #troubles: Mismatch[] = [];
   readonly #faults: unknown[] = [];
   readonly #sender: HttpSender;
@@ -63,12 +61,12 @@ export class ScenarioRun {
   /** Of the first message; null: none has been sent, or it was on no HTTP channel. */
   #firstReply: Promise<FoundReply> | null = null;
   #hasSent = false;
+  #nowMs = 0;
 
   constructor(options: ScenarioRunOptions) {
     const { scenario, database, settings, model } = options;
     this.#options = options;
-    this.#clock = new ScenarioClock(database);
-    const nowMs = (): number => this.#clock.nowMs;
+    const nowMs = (): number => this.#nowMs;
     const report = (trouble: Mismatch): void => {
       this.#troubles.push(trouble);
     };
@@ -108,7 +106,7 @@ export class ScenarioRun {
   /** @throws EngineError when the package cannot be deployed. */
   async run(): Promise<ScenarioOutcome> {
     const { scenario, files, folderName, database } = this.#options;
-    await this.#clock.set(scenario.startsAtMs);
+    await this.#setClock(scenario.startsAtMs);
     await this.#engine.start();
     try {
       await this.#engine.deploy(files, folderName);
@@ -136,7 +134,7 @@ export class ScenarioRun {
     const { database, model } = this.#options;
     switch (step.kind) {
       case 'after':
-        return this.#pass(plusDate(this.#clock.nowMs, step.months ?? 0, 0) + step.durationMs);
+        return this.#pass(plusDate(this.#nowMs, step.months ?? 0, 0) + step.durationMs);
       case 'send':
         return this.#send(step);
       case 'start':
@@ -213,7 +211,7 @@ export class ScenarioRun {
     const channel = channels.get(step.channel);
     const sent =
       channel !== undefined && transportKindOf(channel)?.isRemote === true
-        ? await this.#sender.send(channel, step, this.#clock.nowMs)
+        ? await this.#sender.send(channel, step, this.#nowMs)
         : null;
     if (sent !== null) return sent;
     const outcome = await this.#engine.intake.deliver({
@@ -264,8 +262,8 @@ export class ScenarioRun {
     for (let count = 0; count < MAX_DUE_TIMES; count += 1) {
       const nextMs = await this.#nextDueAtMs();
       const isLast = nextMs === null || nextMs > untilMs;
-      await this.#clock.set(isLast ? untilMs : nextMs);
-      await this.#sender.letGo(this.#clock.nowMs);
+      await this.#setClock(isLast ? untilMs : nextMs);
+      await this.#sender.letGo(this.#nowMs);
       if (!(await this.#rest())) return false;
       if (isLast) return true;
     }
@@ -273,7 +271,7 @@ export class ScenarioRun {
   }
 
   async #nextDueAtMs(): Promise<number | null> {
-    const { nowMs } = this.#clock;
+    const nowMs = this.#nowMs;
     const waits = [await this.#deliveries.nextDueInMs(), await this.#workers.nextDueInMs()];
     const times = [
       await this.#due.nextDueAtMs(),
@@ -282,6 +280,15 @@ export class ScenarioRun {
     // What is due already, and at rest, is not going to move at this time.
     const ahead = times.flatMap((atMs) => (atMs !== null && Math.ceil(atMs) > nowMs ? [atMs] : []));
     return ahead.length === 0 ? null : Math.min(...ahead);
+  }
+
+  /**
+   * Moves the embedded database's own clock, so that due times, locks and `now()` are reckoned as in production.
+   * Due times have microseconds, the clock whole milliseconds: rounded up, what is due at `atMs` is due.
+   */
+  async #setClock(atMs: number): Promise<void> {
+    this.#nowMs = Math.ceil(atMs);
+    await this.#options.database.setClock(this.#nowMs);
   }
 
   #endless(message: string): false {

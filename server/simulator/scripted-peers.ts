@@ -9,7 +9,7 @@ import type { CompiledExpression } from '../../definitions/feel.ts';
 import type { Answer, AnswerResult } from '../../definitions/scenarios/scenario.ts';
 import { toPlainJson } from '../../definitions/values/plain-json.ts';
 import type { Delivery } from '../../engine/ports/transport.ts';
-import type { AnswerBook, AskedFor } from './answer-book.ts';
+import type { AnswerBook } from './answer-book.ts';
 import { answerRefused, type Mismatch } from './mismatch.ts';
 
 export interface ScriptedPeersOptions {
@@ -26,10 +26,8 @@ const BODYLESS: ReadonlySet<number> = new Set([204, 205, 304]);
 
 export function scriptedPeers({ book, deliveryOf, report, broke }: ScriptedPeersOptions): typeof fetch {
   return (_url, init) => {
-    const delivery = deliveryOf(new Headers(init?.headers).get('idempotency-key') ?? '');
-    if (delivery === undefined) return Promise.reject(new TypeError('no delivery is under way'));
-    const { channel, contentType, body, headers, attempt, elementId } = delivery;
-    const asked: AskedFor = { channel, contentType, body, headers, attempt, elementId };
+    const asked = deliveryOf(new Headers(init?.headers).get('idempotency-key') ?? '');
+    if (asked === undefined) return Promise.reject(new TypeError('no delivery is under way'));
     let answer: Answer | null = null;
     try {
       answer = book.take(asked);
@@ -38,7 +36,7 @@ export function scriptedPeers({ book, deliveryOf, report, broke }: ScriptedPeers
       );
     } catch (error) {
       if (error instanceof PeerAway) return Promise.reject(error);
-      const refused = answerRefused(error, asked, answer?.place ?? book.placeOf(channel));
+      const refused = answerRefused(error, asked, answer?.place ?? book.placeOf(asked.channel));
       if (refused === null) broke(error);
       else report(refused);
       return Promise.reject(new TypeError('the scenario has no answer'));

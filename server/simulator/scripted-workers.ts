@@ -97,14 +97,13 @@ export class ScriptedWorkers {
   }
 
   async #answer(task: LockedTask): Promise<Answer | null> {
-    const { channel, contentType, body, headers, generation: attempt, elementId } = task;
-    const asked: AskedFor = { channel, contentType, body, headers, attempt, elementId };
+    const asked = { attempt: task.generation, ...task };
     let answer: Answer | null = null;
     try {
       answer = this.#options.book.take(asked);
       if (answer !== null) await this.#give(task, answer, asked);
     } catch (error) {
-      const refused = answerRefused(error, asked, answer?.place ?? this.#options.book.placeOf(channel));
+      const refused = answerRefused(error, asked, answer?.place ?? this.#options.book.placeOf(task.channel));
       if (refused === null) throw error;
       this.#options.report(refused);
     }

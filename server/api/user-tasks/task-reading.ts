@@ -8,8 +8,8 @@ import { listInstanceParts, readInstance } from '../../../engine/store/queries/i
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../services.ts';
-import { deploymentsIn, sensitiveValuesOf, snapshotView, type ProcessOf } from '../views/instance-view.ts';
-import { readSensitiveData } from '../views/sensitive-data.ts';
+import { sensitiveValuesOf, snapshotView } from '../views/instance-view.ts';
+import { readSensitiveData, processesOf } from '../views/sensitive-data.ts';
 
 export interface TaskReading extends FormData {
   readonly description: string | null;
@@ -34,17 +34,12 @@ export async function readTask(
   const token = all.flatMap(({ tokens }) => tokens).find(({ id }) => id === tokenId);
   if (wait?.kind !== 'user-task' || token === undefined) return null;
 
-  const ids = [...new Set([deploymentId, ...deploymentsIn(snapshot)])];
-  const models = new Map(
-    await Promise.all(ids.map(async (id) => [id, await deployments.model(id)] as const)),
-  );
-  const model = models.get(deploymentId);
+  const model = await deployments.model(deploymentId);
   const node = model?.processes.get(processId)?.nodes.get(elementId);
   // Without the model its form is unknown, and a completion would go unchecked.
   if (!model || node?.kind !== 'userTask')
     throw new Error(`the model of the user task ${elementId} cannot be read`);
-  const processOf: ProcessOf = (deployment, process) =>
-    models.get(deployment)?.processes.get(process) ?? null;
+  const processOf = await processesOf({ database, deployments }, snapshot);
   const view = snapshotView(snapshot, processOf);
   const shownIn = new Map([
     [0, view.variables],
