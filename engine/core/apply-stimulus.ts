@@ -90,7 +90,7 @@ function receivePublication(
   for (;;) {
     const wait = findWait(step, { ...stimulus, processes: { only, except: [...except, ...waits.keys()] } });
     if (wait === undefined) break;
-    waits.set(scopeOfWait(step, wait).graph.process.id, wait);
+    waits.set(step.scopeOf(wait).graph.process.id, wait);
   }
   if (waits.size === 0) return notWaitingRefusal(before, stimulus.channel);
   if (before.status === 'failed') return failedRefusal(before);
@@ -113,7 +113,7 @@ function takeMessage(
   wait: MessageWait,
   { channel, key, message }: Pick<StimulusOf<'message'>, 'channel' | 'key' | 'message'>,
 ): void {
-  const scope = scopeOfWait(step, wait);
+  const scope = step.scopeOf(wait);
   const node = scope.graph.node(wait.elementId);
   const { messageType } = message;
   const detail = { channel, messageType, key, ...messageFacts(scope, node, message, wait.trigger) };
@@ -132,11 +132,6 @@ export function tokenOf(step: Step, wait: Wait): LiveToken {
   const holder = step.holderOf(wait);
   if ('tokens' in holder) throw new InvariantError(`the wait ${wait.id} has no token`);
   return holder;
-}
-
-function scopeOfWait(step: Step, wait: Wait): LiveScope {
-  const holder = step.holderOf(wait);
-  return 'tokens' in holder ? holder : holder.scope;
 }
 
 export function fireTimer(step: Step, { waitId }: StimulusOf<'timer'>): AdvanceResult {
@@ -192,9 +187,7 @@ function callerOf(
 export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>): AdvanceResult {
   const { before } = step;
   const wait = findCall(step, stimulus.key);
-  if (wait === undefined) {
-    return refusal('SUTRA.CORE.WAIT_GONE', `no call of instance ${before.instanceId} waits under that key`);
-  }
+  if (wait === undefined) return callGone(step);
   if (before.status === 'failed') return failedRefusal(before);
   takeCallError(step, wait, stimulus);
   return run(step);
@@ -224,9 +217,7 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
   const { before } = step;
   const { key, code, message } = stimulus;
   const wait = findCall(step, key);
-  if (wait === undefined) {
-    return refusal('SUTRA.CORE.WAIT_GONE', `no call of instance ${before.instanceId} waits under that key`);
-  }
+  if (wait === undefined) return callGone(step);
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
   if (!('retry' in node) || node.retry === null)
@@ -385,4 +376,8 @@ export function endedRefusal({ instanceId, status }: Snapshot): AdvanceResult {
 export function failedRefusal({ instanceId, failure }: Snapshot): AdvanceResult {
   const text = `instance ${instanceId} has failed${failure === null ? '' : ` with ${failure.code}`} and must be repaired first`;
   return refusal('SUTRA.INBOUND.INSTANCE_FAILED', text, true);
+}
+
+export function callGone({ before }: Step): AdvanceResult {
+  return refusal('SUTRA.CORE.WAIT_GONE', `no call of instance ${before.instanceId} waits under that key`);
 }

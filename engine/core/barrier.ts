@@ -8,7 +8,7 @@
  * B3 Resuming one call leaves every other failure as it is.
  * B4 A blocked instance is failed permanently. It can only be cancelled.
  */
-import { endedRefusal, isEnded, refusal, run, type StimulusOf } from './apply-stimulus.ts';
+import { endedRefusal, isEnded, refusal, run, callGone, type StimulusOf } from './apply-stimulus.ts';
 import { findCall } from './data/correlation.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -114,8 +114,4 @@ export function hasKeptOutcomes({ waits, parts = [] }: Snapshot): boolean {
 function suspension(step: Step, { elementId, tokenId }: Wait): Failure {
   const message = `the task of ${elementId} is terminal; re-arm or resolve it`;
   return { code: SUSPENDED, message, elementId, tokenId, atMs: step.context.nowMs };
-}
-
-function callGone({ before }: Step): AdvanceResult {
-  return refusal('SUTRA.CORE.WAIT_GONE', `no call of instance ${before.instanceId} waits under that key`);
 }

@@ -9,7 +9,5 @@ export const callActivity: Behaviour<CallActivity> = {
 
   collect: takeResults,
 
-  complete(step, token, node) {
-    sendReply(step, token, node.reply);
-  },
+  complete: sendReply,
 };

@@ -15,7 +15,7 @@ export const endEvent: Behaviour<EndEvent> = {
   enter: (step, token, node) => undo(step, token, node.results),
 
   complete(step, token, node) {
-    sendReply(step, token, node.reply);
+    sendReply(step, token, node);
     throwResults(step, token, node.results);
   },
 

@@ -9,7 +9,7 @@ export const intermediateThrowEvent: Behaviour<IntermediateThrowEvent> = {
   enter: (step, token, node) => undo(step, token, node.results),
 
   complete(step, token, node) {
-    sendReply(step, token, node.reply);
+    sendReply(step, token, node);
     throwResults(step, token, node.results);
   },
 

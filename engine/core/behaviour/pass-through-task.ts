@@ -6,7 +6,5 @@ import type { Behaviour } from './behaviour.ts';
 export const passThroughTask: Behaviour<PassThroughTask> = {
   enter: () => 'done',
 
-  complete(step, token, node) {
-    sendReply(step, token, node.reply);
-  },
+  complete: sendReply,
 };

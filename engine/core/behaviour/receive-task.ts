@@ -10,7 +10,5 @@ export const receiveTask: Behaviour<ReceiveTask> = {
     return 'waits';
   },
 
-  complete(step, token, node) {
-    sendReply(step, token, node.reply);
-  },
+  complete: sendReply,
 };

@@ -20,7 +20,5 @@ export const scriptTask: Behaviour<ScriptTask> = {
     return 'done';
   },
 
-  complete(step, token, node) {
-    sendReply(step, token, node.reply);
-  },
+  complete: sendReply,
 };

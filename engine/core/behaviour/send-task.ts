@@ -9,7 +9,5 @@ export const sendTask: Behaviour<SendTask> = {
     return 'done';
   },
 
-  complete(step, token, node) {
-    sendReply(step, token, node.reply);
-  },
+  complete: sendReply,
 };

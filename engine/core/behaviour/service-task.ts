@@ -25,7 +25,5 @@ export const serviceTask: Behaviour<ServiceTask> = {
     });
   },
 
-  complete(step, token, node) {
-    sendReply(step, token, node.reply);
-  },
+  complete: sendReply,
 };

@@ -14,7 +14,5 @@ export const userTask: Behaviour<UserTask> = {
     return 'waits';
   },
 
-  complete(step, token, node) {
-    sendReply(step, token, node.reply);
-  },
+  complete: sendReply,
 };

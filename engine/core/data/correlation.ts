@@ -72,8 +72,7 @@ export function findWait(
     if (wait === call || (oldest !== undefined && oldest.id < wait.id)) continue;
     const isMeant = (wait.kind === 'message' && isForAny) || shareAlias(wait.aliases, aliases);
     if (!isMeant) continue;
-    const holder = step.holderOf(wait);
-    const { graph } = 'tokens' in holder ? holder : holder.scope;
+    const { graph } = step.scopeOf(wait);
     if (processes !== undefined && !isChosen(processes, graph.process.id)) continue;
     const source = sourceOf(graph.node(wait.elementId), wait.trigger);
     if (source === null || takesMessageType(source, message.messageType)) oldest = wait;

@@ -83,8 +83,7 @@ function hasOtherConditions(step: Step, next: Step): boolean {
 }
 
 function conditionText(step: Step, wait: Wait): string | null {
-  const holder = step.holderOf(wait);
-  const { graph } = 'tokens' in holder ? holder : holder.scope;
+  const { graph } = step.scopeOf(wait);
   const node = graph.node(wait.elementId);
   const trigger = 'triggers' in node ? node.triggers[wait.trigger ?? 0] : undefined;
   return trigger?.kind === 'conditional' ? trigger.condition.text : null;
@@ -143,8 +142,7 @@ function tellCall(step: Step, next: Step, pairs: ProcessPairs, wait: WaitOf<'cal
 function tellTimer(step: Step, next: Step, wait: WaitOf<'timer'>): void {
   const { id: waitId, elementId, dueAtMs } = wait;
   if (elementId === step.waits.get(waitId)?.elementId) return;
-  const holder = next.holderOf(wait);
-  const { partId } = 'tokens' in holder ? holder : holder.scope;
+  const { partId } = next.scopeOf(wait);
   next.effects.push(
     { kind: 'timerCleared', waitId },
     { kind: 'timerSet', waitId, elementId, dueAtMs, partId },

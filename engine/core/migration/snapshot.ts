@@ -91,8 +91,7 @@ function migratedWait(step: Step, pairs: ProcessPairs, { kept, withdrawnIds }: E
     const { trigger: _, ...rest } = wait;
     return index === 0 ? { ...rest, elementId } : { ...rest, elementId, trigger: index };
   }
-  const holder = step.holderOf(wait);
-  const pair = pairs.of('tokens' in holder ? holder : holder.scope);
+  const pair = pairs.of(step.scopeOf(wait));
   // Only a user task with settings gets its row updated.
   return pair === null ? wait : { ...withUserTaskFacts(step, wait), elementId: pair.nodeId(wait.elementId) };
 }
@@ -110,8 +109,7 @@ function pairHaving(step: Step, pairs: ProcessPairs, elementId: string): Process
   for (const token of step.tokens.values()) if (token.elementId === elementId) places.push(token.scope);
   for (const wait of step.waits.values()) {
     if (wait.elementId !== elementId) continue;
-    const holder = step.holderOf(wait);
-    places.push('tokens' in holder ? holder : holder.scope);
+    places.push(step.scopeOf(wait));
   }
   const [scope] = places;
   return scope === undefined ? null : pairs.of(scope);

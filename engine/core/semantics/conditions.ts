@@ -54,8 +54,7 @@ export class ConditionWatch {
       return false;
     }
     step.history('conditionMet', wait.elementId);
-    const holder = step.holderOf(wait);
-    const { graph } = 'tokens' in holder ? holder : holder.scope;
+    const { graph } = step.scopeOf(wait);
     if (staysOpen(graph.node(wait.elementId))) step.replaceWait({ ...wait, wasTrue: true });
     conditionOccurs(step, wait);
     return true;

@@ -106,7 +106,12 @@ export function channelsAt({ context }: Step, { deploymentId }: LiveScope): Chan
 }
 
 /** `q:reply`. Without a body the reply is null: variables are not shown to a caller unasked. */
-export function sendReply(step: Step, token: LiveToken, definition: ReplyDefinition | null): void {
+export function sendReply(
+  step: Step,
+  token: LiveToken,
+  node: { readonly reply: ReplyDefinition | null },
+): void {
+  const definition = node.reply;
   if (definition === null) return;
   const { contentType } = definition;
   const headers = evaluateHeaders(step, token, definition.headers);

@@ -333,6 +333,12 @@ export class Step {
     holder.waits.push(wait);
   }
 
+  /** The scope that waits, or that of the token that does. */
+  scopeOf(wait: Wait): LiveScope {
+    const holder = this.holderOf(wait);
+    return 'tokens' in holder ? holder : holder.scope;
+  }
+
   holderOf(wait: Wait): LiveToken | LiveScope {
     return holderOf(this, wait);
   }
