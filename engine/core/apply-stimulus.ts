@@ -22,7 +22,7 @@ import { endScope } from './semantics/token-flow.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { isSuspended, type LiveScope, type LiveToken } from './state/live-state.ts';
-import type { CallAttempt, CallError, Snapshot, Wait } from './state/snapshot.ts';
+import type { CallError, Snapshot, Wait, WaitOf } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { ProcessChoice, Stimulus } from './state/stimulus.ts';
 
@@ -145,8 +145,7 @@ export function fireTimer(step: Step, { waitId }: StimulusOf<'timer'>): AdvanceR
   if (before.status === 'failed') return failedRefusal(before);
   step.history('timerFired', wait.elementId, { purpose: wait.purpose });
   if (wait.purpose === 'event') timerOccurs(step, wait);
-  else if (wait.retry === undefined) expireCall(step, wait);
-  else retryCall(step, wait, wait.retry);
+  else fireCallTimer(step, wait);
   return run(step);
 }
 
@@ -161,26 +160,17 @@ function endTerminalCall(step: Step, wait: Wait): AdvanceResult {
   return run(step);
 }
 
-function expireCall(step: Step, wait: Wait): void {
-  const { token, node } = callerOf(step, wait);
-  step.satisfyWait(wait);
-  attempt(step, token, () => timeOutCall(step, token, node));
-}
-
-function retryCall(step: Step, wait: Wait, next: CallAttempt): void {
-  const { token, node } = callerOf(step, wait);
-  step.satisfyWait(wait);
-  attempt(step, token, () => startAttempt(step, token, node, next));
-}
-
-function callerOf(
-  step: Step,
-  wait: Wait,
-): { readonly token: LiveToken; readonly node: Parameters<typeof timeOutCall>[2] } {
+/** An attempt has timed out, or the next one is due. */
+function fireCallTimer(step: Step, wait: WaitOf<'timer'>): void {
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
-  if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask') return { token, node };
-  throw new InvariantError(`the wait ${wait.id} belongs to no call`);
+  if (node.kind !== 'serviceTask' && node.kind !== 'businessRuleTask')
+    throw new InvariantError(`the wait ${wait.id} belongs to no call`);
+  const { retry: next } = wait;
+  step.satisfyWait(wait);
+  attempt(step, token, () =>
+    next === undefined ? timeOutCall(step, token, node) : startAttempt(step, token, node, next),
+  );
 }
 
 /** The work of a call has ended in a BPMN error: its variables are written, then it is thrown at the call. */
@@ -305,28 +295,18 @@ function adHocGone({ instanceId }: Snapshot, tokenId: number): AdvanceResult {
 export function setVariables(step: Step, { tokenId, variables }: StimulusOf<'setVariables'>): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
-  const scope = tokenId === null ? step.root : scopeOfToken(step, tokenId);
-  if (scope === null) {
+  const token = tokenId === null ? null : step.tokens.get(tokenId);
+  if (token === undefined) {
+    step.requireParts();
     return refusal('SUTRA.CORE.WAIT_GONE', `instance ${before.instanceId} has no token ${tokenId ?? 0}`);
   }
-  const audited = auditedAt(step, tokenId);
+  const scope = token?.scope ?? step.root;
+  const audited = token === null ? scope.graph.process : scope.graph.node(token.elementId);
   const payload = auditVariables(step, scope, audited, variables);
   step.history('variablesSet', null, { names: Object.keys(variables).join(', ') }, payload);
   assignAll(scope, variables);
   // A failed instance takes nothing up by itself: what its conditions say now is asked when it is retried.
   return before.status === 'failed' ? step.finish() : run(step);
-}
-
-/** What says whether variables that are written there are audited. */
-function auditedAt(step: Step, tokenId: number | null): Pick<FlowNode, 'isAudited'> {
-  const token = tokenId === null ? undefined : step.tokens.get(tokenId);
-  return token === undefined ? step.root.graph.process : token.scope.graph.node(token.elementId);
-}
-
-function scopeOfToken(step: Step, tokenId: number): LiveScope | null {
-  const token = step.tokens.get(tokenId);
-  if (token === undefined) step.requireParts();
-  return token?.scope ?? null;
 }
 
 /** Lets every failed token take up its element again, with the phase that failed. */

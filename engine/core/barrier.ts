@@ -13,11 +13,9 @@ import { findCall } from './data/correlation.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { isSuspended } from './state/live-state.ts';
-import type { Failure, KeptOutcome, Snapshot, Wait } from './state/snapshot.ts';
+import type { Failure, KeptOutcome, Snapshot, Wait, WaitOf } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
 import type { Stimulus } from './state/stimulus.ts';
-
-type CallWait = Extract<Wait, { readonly kind: 'call' }>;
 
 export const SUSPENDED = 'SUTRA.CORE.SUSPENDED' satisfies CoreCode;
 export const BLOCKED = 'SUTRA.CORE.BLOCKED' satisfies CoreCode;
@@ -61,7 +59,7 @@ export function resumeCall(step: Step, { key, channel }: StimulusOf<'callResumed
 }
 
 /** Stores the wait without its suspension. The instance runs on if that was its last failure. */
-function release(step: Step, { isSuspended: wasSuspended, ...wait }: CallWait): AdvanceResult {
+function release(step: Step, { isSuspended: wasSuspended, ...wait }: WaitOf<'call'>): AdvanceResult {
   step.replaceWait(wait);
   if (wasSuspended !== true) return step.finish();
   step.requireParts();

@@ -1,14 +1,20 @@
 /** What people do to user tasks. The instance's row lock orders the commands, so of two claims one wins. */
-import { failedRefusal, historyOfVariables, refusal, run, tokenOf, waitAt } from './apply-stimulus.ts';
+import {
+  failedRefusal,
+  historyOfVariables,
+  refusal,
+  run,
+  tokenOf,
+  waitAt,
+  type StimulusOf,
+} from './apply-stimulus.ts';
 import { withUserTaskFacts } from './data/user-task-facts.ts';
 import { attempt } from './execute.ts';
 import { changeTask } from './semantics/task-changes.ts';
 import { listenersAt, type TaskWait } from './semantics/task-listener-jobs.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import type { Step } from './state/step.ts';
-import type { Stimulus, UserTaskCommand } from './state/stimulus.ts';
-
-type StimulusOf<Kind extends Stimulus['kind']> = Extract<Stimulus, { readonly kind: Kind }>;
+import type { UserTaskCommand } from './state/stimulus.ts';
 
 export function completeUserTask(step: Step, command: StimulusOf<'completeUserTask'>): AdvanceResult {
   const wait = openTask(step, command);

@@ -242,27 +242,17 @@ class Secrets {
     return this.#texts.size > MAX_SECRETS;
   }
 
-  collectNamed(value: Value, names: ReadonlySet<string>): void {
-    if (names.size === 0) return;
+  /** Collects what stands under one of the names, at any depth. */
+  collectNamed(value: Value, names: ReadonlySet<string>, under: string | null = null): void {
+    if (names.size === 0 || this.isTooMany) return;
     if (Array.isArray(value)) {
-      for (const item of value as readonly Value[]) this.collectNamed(item, names);
+      for (const item of value as readonly Value[]) this.collectNamed(item, names, under);
     } else if (isContext(value)) {
-      for (const [key, inner] of Object.entries(value)) {
-        if (names.has(key)) this.#collect(inner, key);
-        else this.collectNamed(inner, names);
-      }
-    }
-  }
-
-  #collect(value: Value, name: string): void {
-    if (this.isTooMany) return;
-    if (Array.isArray(value)) {
-      for (const item of value as readonly Value[]) this.#collect(item, name);
-    } else if (isContext(value)) {
-      for (const inner of Object.values(value)) this.#collect(inner, name);
-    } else {
+      for (const [key, inner] of Object.entries(value))
+        this.collectNamed(inner, names, under ?? (names.has(key) ? key : null));
+    } else if (under !== null) {
       const text = textOf(value);
-      if (text !== null && text.length >= this.#minCharacters) this.#texts.set(text, name);
+      if (text !== null && text.length >= this.#minCharacters) this.#texts.set(text, under);
     }
   }
 

@@ -1,12 +1,11 @@
 /** Which wait of an instance a message is for. */
 import { messageTriggersOf, type FlowNode, type SourceDefinition } from '../../../definitions/model/model.ts';
-import type { AliasValue, Wait } from '../state/snapshot.ts';
+import type { AliasValue, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessChoice, Stimulus } from '../state/stimulus.ts';
 
 type MessageStimulus = Extract<Stimulus, { readonly kind: 'message' }>;
 export type MessageWait = Extract<Wait, { readonly kind: 'message' | 'call' }>;
-type CallWait = Extract<Wait, { readonly kind: 'call' }>;
 
 /** Whether a message of that type (null: it names none) is one that the source takes. */
 export function takesMessageType(source: SourceDefinition, messageType: string | null): boolean {
@@ -44,7 +43,7 @@ export function sourceOf(node: FlowNode, trigger = 0): SourceDefinition | null {
 }
 
 /** The call that waits under exactly this key: the key belongs to one attempt, so it fits no other. */
-export function findCall(step: Step, key: string): CallWait | undefined {
+export function findCall(step: Step, key: string): WaitOf<'call'> | undefined {
   for (const wait of step.waits.values()) {
     if (wait.kind === 'call' && wait.idempotencyKey === key) return wait;
   }

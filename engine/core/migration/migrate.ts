@@ -20,7 +20,7 @@ import { mergeUnfitParts } from '../semantics/parts.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
-import type { Wait } from '../state/snapshot.ts';
+import type { Wait, WaitOf } from '../state/snapshot.ts';
 import { Step } from '../state/step.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { checkCompensations } from './compensations.ts';
@@ -29,8 +29,6 @@ import { ProcessPairs } from './processes.ts';
 import { MigrationReasons } from './reasons.ts';
 import { migratedSnapshot } from './snapshot.ts';
 import { checkScopes, checkTokens } from './tokens.ts';
-
-type WaitOf<Kind extends Wait['kind']> = Extract<Wait, { readonly kind: Kind }>;
 
 /** Entries of the journal for tokens whose element has another id. A guess: the instance is what is read of it. */
 const MAX_ELEMENT_ENTRIES = 100;

@@ -13,12 +13,9 @@ import { growingDelayMs } from '../../../base/backoff.ts';
 import type { RetryDefinition, ServiceTask } from '../../../definitions/model/model.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { LiveToken } from '../state/live-state.ts';
-import type { CallAttempt, Wait } from '../state/snapshot.ts';
+import type { CallAttempt, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { throwBpmnError } from './bpmn-error.ts';
-
-type CallWait = Extract<Wait, { readonly kind: 'call' }>;
-type TimerWait = Extract<Wait, { readonly kind: 'timer' }>;
 
 /** Why an attempt has failed. */
 export interface AttemptFailure {
@@ -60,7 +57,7 @@ function attemptOf(wait: Wait): CallAttempt | null {
  * @throws ElementFailure when nobody catches that
  */
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
-  const call = token.waits.find((wait): wait is CallWait => wait.kind === 'call');
+  const call = token.waits.find((wait): wait is WaitOf<'call'> => wait.kind === 'call');
   for (const wait of token.waits) {
     if (wait === call && failure.isSettled) step.satisfyWait(wait);
     else if (isOfAttempt(wait)) step.withdrawWait(wait);
@@ -85,7 +82,7 @@ export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, fai
   });
 }
 
-function isOfAttempt(wait: Wait): wait is CallWait | TimerWait {
+function isOfAttempt(wait: Wait): wait is WaitOf<'call'> | WaitOf<'timer'> {
   return wait.kind === 'call' || (wait.kind === 'timer' && wait.purpose === 'call-timeout');
 }
 
@@ -101,7 +98,7 @@ export function catchesExactly({ scope, elementId }: LiveToken, code: string): b
 /** Null: there is no other attempt. */
 function delayAfter(
   retry: RetryDefinition | null,
-  { attempt }: CallWait,
+  { attempt }: WaitOf<'call'>,
   { code }: AttemptFailure,
 ): number | null {
   if (retry === null || attempt >= retry.maxAttempts || retry.nonRetryableCodes.includes(code)) return null;

@@ -41,32 +41,24 @@ export function callTarget(node: ServiceTask): CallTarget | null {
   return { channel: `registered:${implementation.name}`, registeredName: implementation.name };
 }
 
-/** Sends the first request and lets the token wait for the answer. @param more variables for the worker alone */
-export function startCall(
-  step: Step,
-  token: LiveToken,
-  node: ServiceTask,
-  target: CallTarget,
-  more?: Context,
-): void {
-  sendRequest(step, token, node, target, null, more);
-}
-
 /** The next attempt of a call, at the time that `call-attempts.ts` has set for it. */
 export function startAttempt(step: Step, token: LiveToken, node: ServiceTask, next: CallAttempt): void {
   const target = callTarget(node);
   if (target === null) throw new InvariantError(`${node.id} makes no call`);
   step.history('attemptStarted', node.id, { attempt: next.attempt });
-  sendRequest(step, token, node, target, next);
+  startCall(step, token, node, target, next);
 }
 
-/** All that can fail comes before the send. @param next null: the first attempt */
-function sendRequest(
+/**
+ * Sends a request and lets the token wait for the answer. All that can fail comes before the send.
+ * @param next null: the first attempt @param more variables for the worker alone
+ */
+export function startCall(
   step: Step,
   token: LiveToken,
   node: ServiceTask,
   target: CallTarget,
-  next: CallAttempt | null,
+  next: CallAttempt | null = null,
   more?: Context,
 ): void {
   const request = requestOf(step, token, node, target, more);

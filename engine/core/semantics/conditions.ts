@@ -6,12 +6,10 @@
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import { holds, siteOf } from '../data/evaluate.ts';
 import { ElementFailure } from '../state/element-failure.ts';
-import type { Wait } from '../state/snapshot.ts';
+import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { staysOpen } from './event-waits.ts';
 import { conditionOccurs } from './occurrences.ts';
-
-type ConditionWait = Extract<Wait, { readonly kind: 'condition' }>;
 
 export class ConditionWatch {
   readonly #step: Step;
@@ -35,7 +33,7 @@ export class ConditionWatch {
     const { count } = step.root.writes;
     const hasWrites = count !== this.#writeCount;
     const firstUnseenId = this.#firstUnseenId;
-    const waits: ConditionWait[] = [];
+    const waits: WaitOf<'condition'>[] = [];
     for (const wait of step.waits.values()) {
       if (wait.kind === 'condition' && (hasWrites || wait.id >= firstUnseenId)) waits.push(wait);
     }
@@ -46,7 +44,7 @@ export class ConditionWatch {
     return hasFired;
   }
 
-  #look(wait: ConditionWait): boolean {
+  #look(wait: WaitOf<'condition'>): boolean {
     const step = this.#step;
     const isTrue = this.#evaluate(wait);
     if (!isTrue || wait.wasTrue) {
@@ -61,7 +59,7 @@ export class ConditionWatch {
   }
 
   /** A condition that cannot be evaluated fails the instance; it is looked at again when that is retried. */
-  #evaluate(wait: ConditionWait): boolean {
+  #evaluate(wait: WaitOf<'condition'>): boolean {
     const step = this.#step;
     const holder = step.holderOf(wait);
     const site = 'tokens' in holder ? siteOf(holder, wait.elementId) : holder;

@@ -8,14 +8,12 @@ import { holdPayload } from '../data/camunda8-mappings.ts';
 import { sourceOf } from '../data/correlation.ts';
 import { assign, assignAll } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { Wait } from '../state/snapshot.ts';
+import type { Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
 import { takeAnswer } from './call.ts';
 import { staysOpen, waitForEvent, waitForTime, type CatchEvent } from './event-waits.ts';
 import { triggerBoundaryEvent, triggerEventSubProcess } from './interrupt.ts';
-
-type WaitOf<Kind extends Wait['kind']> = Extract<Wait, { readonly kind: Kind }>;
 
 /** A message has come for the wait: its payload goes where the node says, and the token carries on. */
 export function messageOccurs(

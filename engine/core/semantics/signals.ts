@@ -5,11 +5,10 @@ import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateName } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { Wait } from '../state/snapshot.ts';
+import type { Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { signalOccurs } from './occurrences.ts';
 
-type SignalWait = Extract<Wait, { readonly kind: 'signal' }>;
 type SignalThrow = Extract<ThrowDefinition, { readonly kind: 'signal' }>;
 
 /**
@@ -52,12 +51,9 @@ export function receiveSignal(
   payload: Value,
   only: LiveScope | null = null,
 ): number {
-  const isReached = (wait: Wait): boolean => {
-    const holder = step.holderOf(wait);
-    return only === null || processScopeOf('tokens' in holder ? holder : holder.scope) === only;
-  };
+  const isReached = (wait: Wait): boolean => only === null || processScopeOf(step.scopeOf(wait)) === only;
   const waits = [...step.waits.values()].filter(
-    (wait): wait is SignalWait => wait.kind === 'signal' && wait.name === name && isReached(wait),
+    (wait): wait is WaitOf<'signal'> => wait.kind === 'signal' && wait.name === name && isReached(wait),
   );
   for (const wait of waits) {
     // What an earlier one interrupted waits no longer.

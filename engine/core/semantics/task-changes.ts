@@ -40,7 +40,7 @@ export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change:
   step.replaceWait({ ...wait, change });
   const headers = { ...listener.job?.headers, ...listenerHeaders(wait, change) };
   const job = { type: null, retries: null, ...listener.job, headers };
-  startCall(step, token, { ...listener, job }, target, change.variables);
+  startCall(step, token, { ...listener, job }, target, null, change.variables);
 }
 
 function makeChange(step: Step, token: LiveToken, wait: TaskWait, change: TaskChange): void {

@@ -1,6 +1,6 @@
 /** Small questions about the loop of the activity at which a token is. */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { isActivity, type Activity, type LoopDefinition } from '../../../definitions/model/model.ts';
+import { isActivity, type Activity } from '../../../definitions/model/model.ts';
 import type { LiveToken } from './live-state.ts';
 
 export function activityAt(token: LiveToken): Activity {
@@ -9,13 +9,9 @@ export function activityAt(token: LiveToken): Activity {
   return node;
 }
 
-export function loopAt(token: LiveToken): LoopDefinition | null {
-  return activityAt(token).loop;
-}
-
 /** Whether its runs put something out that is collected. */
 export function collectsOutput(token: LiveToken): boolean {
-  const loop = loopAt(token);
+  const { loop } = activityAt(token);
   return loop?.kind === 'multiInstance' && loop.outputCollection !== null;
 }
 

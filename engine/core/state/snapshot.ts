@@ -268,3 +268,5 @@ export interface Failure {
   readonly tokenId: number | null;
   readonly atMs: number;
 }
+
+export type WaitOf<Kind extends Wait['kind']> = Extract<Wait, { readonly kind: Kind }>;

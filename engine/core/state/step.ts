@@ -64,6 +64,8 @@ export interface ScopeOptions {
 
 export class Step {
   readonly context: AdvanceContext;
+  /** What the step began with. */
+  readonly before: Snapshot;
   /** The turn's time, and what its expressions and its tokens may still cost. */
   readonly budget: TurnBudget;
   readonly tokens: Map<number, LiveToken>;
@@ -88,7 +90,6 @@ export class Step {
   /** Set when the step is known to repair the instance: the outcomes that it has kept are applied. */
   isRepairing = false;
 
-  readonly #before: Snapshot;
   #nextSequence: number;
   #queue: LiveToken[] = [];
   #queueHead = 0;
@@ -104,7 +105,7 @@ export class Step {
   constructor(process: ProcessDefinition, context: AdvanceContext, snapshot: Snapshot) {
     this.context = context;
     this.budget = new TurnBudget(context, context.costLimits, this);
-    this.#before = snapshot;
+    this.before = snapshot;
     this.#nextSequence = snapshot.nextSequence;
     this.aliases = [...snapshot.aliases];
     this.compensations = new CompensationBook(snapshot.compensations ?? []);
@@ -155,11 +156,6 @@ export class Step {
   /** The number that will be drawn next. */
   get nextSequence(): number {
     return this.#nextSequence;
-  }
-
-  /** What the step began with. */
-  get before(): Snapshot {
-    return this.#before;
   }
 
   // --- tokens and scopes -------------------------------------------------------------------------
@@ -361,7 +357,7 @@ export class Step {
   /** Ends a wait because it is no longer wanted: its timer goes, its call is withdrawn. */
   withdrawWait(wait: Wait): void {
     this.satisfyWait(wait);
-    const isNew = wait.id >= this.#before.nextSequence;
+    const isNew = wait.id >= this.before.nextSequence;
     if (wait.kind === 'timer' && !isNew) this.#clearedTimerIds.push(wait.id);
     if (wait.kind !== 'call') return;
     const { idempotencyKey, elementId } = wait;
@@ -432,11 +428,11 @@ export class Step {
       tokens: main.tokens,
       waits: main.waits,
       aliases: this.endedAs === null ? this.aliases : [],
-      replyTo: this.#before.replyTo,
+      replyTo: this.before.replyTo,
       failure,
     };
     if (parts.length > 0) snapshot = { parts, ...snapshot };
-    const partsBytes = partsBytesAfter(this.#before, main.tokens, parts);
+    const partsBytes = partsBytesAfter(this.before, main.tokens, parts);
     if (partsBytes !== null) snapshot = { partsBytes, ...snapshot };
     if (!this.compensations.isEmpty && this.endedAs === null)
       snapshot = { compensations: this.compensations.stored(), ...snapshot };
@@ -455,10 +451,7 @@ export class Step {
     };
     for (const scope of this.scopes.values()) contentsOf(scope.partId).scopes.push(storedScope(scope));
     for (const token of this.tokens.values()) contentsOf(token.scope.partId).tokens.push(storedToken(token));
-    for (const wait of this.waits.values()) {
-      const holder = this.holderOf(wait);
-      contentsOf('tokens' in holder ? holder.partId : holder.scope.partId).waits.push(wait);
-    }
+    for (const wait of this.waits.values()) contentsOf(this.scopeOf(wait).partId).waits.push(wait);
     if (byPart === null) return { main, parts: [] };
     const parts = [...this.parts.values()].map(({ id, owner, index, output }) => ({
       id,
@@ -489,16 +482,15 @@ export class Step {
       unsent === null ? this.effects : this.effects.filter((effect) => !isOfSend(effect, unsent));
     for (const waitId of this.#clearedTimerIds) effects.push({ kind: 'timerCleared', waitId });
     for (const wait of this.waits.values()) {
-      if (wait.kind !== 'timer' || wait.id < this.#before.nextSequence) continue;
+      if (wait.kind !== 'timer' || wait.id < this.before.nextSequence) continue;
       const { id: waitId, elementId, dueAtMs } = wait;
-      const holder = this.holderOf(wait);
-      const { partId } = 'tokens' in holder ? holder : holder.scope;
+      const { partId } = this.scopeOf(wait);
       effects.push({ kind: 'timerSet', waitId, elementId, dueAtMs, partId });
     }
     if (this.endedAs !== null) {
       effects.push({ kind: 'history', event: 'ended', elementId: null, detail: { status } });
     }
-    if (status !== this.#before.status || failure !== this.#before.failure) {
+    if (status !== this.before.status || failure !== this.before.failure) {
       effects.push({ kind: 'statusChanged', status, failure });
     }
     return effects;
