@@ -44,7 +44,13 @@ export function problemOf(thrown: unknown, log: Log): ProblemAnswer {
     if (known !== undefined) return known;
     const row = codeRegistry.get(thrown.code);
     if (row !== undefined) {
-      const answer = codedProblem(row.httpStatus, thrown);
+      const { code, message, attributes, place } = thrown;
+      const answer = makeProblem(
+        row.httpStatus,
+        code,
+        message,
+        place ? { ...attributes, place } : attributes,
+      );
       coded.set(thrown, answer);
       return answer;
     }
@@ -79,12 +85,6 @@ export function makeProblem(
     attributes,
   };
   return { problem, headers: problemHeaders(status, attributes) };
-}
-
-function codedProblem(status: number, error: EngineError): ProblemAnswer {
-  const attributes =
-    error.place === undefined ? error.attributes : { ...error.attributes, place: error.place };
-  return makeProblem(status, error.code, error.message, attributes);
 }
 
 function problemHeaders(

@@ -82,12 +82,6 @@ function scalarAsText(value: unknown): unknown {
   return typeof value === 'boolean' ? String(value) : value;
 }
 
-/** A whole number of a query parameter. */
-export interface IntegerBounds {
-  readonly min: number;
-  readonly max: number;
-}
-
 /** The fields of a JSON object, or the parameters of a query, by one set of rules. */
 export class CamundaFields {
   readonly #fields: ReadonlyMap<string, unknown>;
@@ -146,7 +140,7 @@ export class CamundaFields {
     return number;
   }
 
-  integer(name: string, { min, max }: IntegerBounds): number | null {
+  integer(name: string, { min, max }: { readonly min: number; readonly max: number }): number | null {
     const number = this.anyInteger(name);
     if (number !== null && (number < min || number > max)) {
       throw this.refuse(name, `is ${String(number)}; from ${String(min)} to ${String(max)} is taken`);

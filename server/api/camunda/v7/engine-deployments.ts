@@ -16,7 +16,7 @@ import { textOf, type FormPart } from '../shared/multipart.ts';
 import type { UploadedFile } from '../shared/package-of-files.ts';
 import { requestInvalid, type CamundaFields } from './camunda-request.ts';
 import { decisionViews, definitionView, type DefinitionView } from './definition-view.ts';
-import { camundaDate, hrefOf, tenantIdOf, tenantOf } from './engine-ids.ts';
+import { camundaDate, hrefOf, tenantIdOf, NO_TENANT } from './engine-ids.ts';
 import { tenantsOf, TENANT_PARAMETERS, listRoutes, type SortKeys } from './engine-queries.ts';
 import { route } from './protocol.ts';
 
@@ -43,7 +43,7 @@ async function create(services: Services, request: CamundaCall<readonly FormPart
       'is not supported: a deployment is active when it is stored',
     );
   }
-  const tenant = tenantOf(fields.text('tenant-id'));
+  const tenant = fields.text('tenant-id') ?? NO_TENANT;
   const upload = await deployUpload(
     services,
     { files: fields.files, tenant, deploymentName: name },

@@ -23,11 +23,6 @@ export function tenantIdOf(tenant: string): string | null {
   return tenant === NO_TENANT ? null : tenant;
 }
 
-/** The tenant that `tenantId` is of. */
-export function tenantOf(tenantId: string | null): string {
-  return tenantId ?? NO_TENANT;
-}
-
 export interface DefinitionKey {
   readonly processId: string;
   readonly deploymentId: string;

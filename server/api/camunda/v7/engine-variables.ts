@@ -24,7 +24,7 @@ import {
 import { requireLive } from './engine-instances.ts';
 import { route, command } from './protocol.ts';
 import { shiftLoopCounter, countsFromZero } from './task-model.ts';
-import { fileOf, isNote, noteOf, readVariables, writeVariableOf, writeVariables } from './variables.ts';
+import { fileOf, isNote, noteOf, readVariables, writeVariables } from './variables.ts';
 
 const REASON = 'set by a client of Camunda 7';
 /** The same under all of these names. */
@@ -64,7 +64,8 @@ async function getAll(services: Services, { params: { id = '' }, query }: ReadCa
 async function getOne(services: Services, { params, query }: ReadCall): Promise<Answer> {
   const deserialises = query.flag('deserializeValue') === true;
   const { name, variables, reading } = await requireVariable(services, params);
-  return jsonAnswer(200, writeVariableOf(variables, name, deserialises && canDeserialise(reading)));
+  const written = writeVariables(variables, new Set([name]), deserialises && canDeserialise(reading));
+  return jsonAnswer(200, written[name] ?? null);
 }
 
 function canDeserialise({ process }: InstanceReading): boolean {

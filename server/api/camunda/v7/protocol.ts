@@ -3,20 +3,19 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { routesOf } from '../shared/camunda-route.ts';
 import { camundaProblem } from './camunda-problem.ts';
-
-const prefix = '/engine-rest';
+import { PREFIX } from './engine-ids.ts';
 
 export const { route, command } = routesOf({
-  prefix,
+  prefix: PREFIX,
   refuse: camundaProblem,
   noRoute: (_method, path, allow) => {
-    const shown = quoteText(path.slice(prefix.length + 1).slice(0, 200));
+    const shown = quoteText(path.slice(PREFIX.length + 1).slice(0, 200));
     const allowed = allow.join(', ');
     return allow.length === 0
-      ? new EngineError('SUTRA.COMPAT.ROUTE_UNKNOWN', `${shown} is not served below ${prefix}`)
+      ? new EngineError('SUTRA.COMPAT.ROUTE_UNKNOWN', `${shown} is not served below ${PREFIX}`)
       : new EngineError('SUTRA.COMPAT.METHOD_NOT_ALLOWED', `${shown} is served for ${allowed}`, {
           attributes: { allowed },
         });
   },
-  noRouteLabel: (nearest) => nearest ?? `${prefix}/*`,
+  noRouteLabel: (nearest) => nearest ?? `${PREFIX}/*`,
 });

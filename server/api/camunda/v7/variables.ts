@@ -54,15 +54,6 @@ export function writeVariables(
   return Object.fromEntries(written);
 }
 
-/** Null: there is no variable of that name. */
-export function writeVariableOf(
-  variables: Context,
-  name: string,
-  deserialises: boolean,
-): CamundaVariable | null {
-  return writeVariables(variables, new Set([name]), deserialises)[name] ?? null;
-}
-
 export interface FileContent {
   readonly bytes: Uint8Array;
   /** Null of a value of the type Bytes. */

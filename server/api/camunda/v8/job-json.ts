@@ -56,10 +56,8 @@ function variablesJson(
   { contentType, body }: Pick<LockedTask, 'contentType' | 'body'>,
   { fetchVariables }: JobWording,
 ): string {
-  const stored = storedVariables(contentType, body);
-  if (fetchVariables === null && stored.json !== null) return stored.json;
-  const { variables } = stored;
-  if (fetchVariables === null) return toPlainJson(variables);
+  const { variables, json } = storedVariables(contentType, body);
+  if (fetchVariables === null) return json ?? toPlainJson(variables);
   const wanted = fetchVariables.filter((name) => Object.hasOwn(variables, name));
   return toPlainJson(Object.fromEntries(wanted.map((name) => [name, variables[name]])));
 }

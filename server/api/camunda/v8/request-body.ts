@@ -83,10 +83,8 @@ export class RequestBody {
   }
 
   optionalText(name: string): string | null {
-    const value = this.raw(name);
-    if (value === null) return null;
-    if (typeof value !== 'string') throw this.refusal(name, 'must be a string');
-    if (value.length > MAX_TEXT) {
+    const value = this.optionalLongText(name);
+    if (value !== null && value.length > MAX_TEXT) {
       throw this.refusal(name, `has ${value.length} characters; at most ${MAX_TEXT} are taken`);
     }
     return value;
