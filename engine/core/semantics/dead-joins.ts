@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../../base/get-or-add.ts';
 /** Joins that wait in vain while something else of the instance goes on; when nothing does, the instance fails (`execute.ts`). */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { graphOf } from '../state/graph.ts';
@@ -11,8 +10,11 @@ import type { Snapshot, Token } from '../state/snapshot.ts';
 export function deadJoins(process: ProcessDefinition, { tokens, parts = [] }: Snapshot): readonly string[] {
   const graph = graphOf(process);
   const byScope = new Map<number, Token[]>();
-  for (const token of [...tokens, ...parts.flatMap((part) => part.tokens)])
-    getOrAdd(byScope, token.scopeId, () => []).push(token);
+  for (const token of [...tokens, ...parts.flatMap((part) => part.tokens)]) {
+    const there = byScope.get(token.scopeId);
+    if (there === undefined) byScope.set(token.scopeId, [token]);
+    else there.push(token);
+  }
   const dead = new Set<string>();
   for (const there of byScope.values()) {
     for (const { elementId, state } of there) {

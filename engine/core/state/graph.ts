@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../../base/get-or-add.ts';
 /**
  * What the core derives from a process definition once and keeps for as long as the definition lives.
  */
@@ -88,7 +87,10 @@ export class Graph {
     for (const node of nodes) {
       if (node.kind !== 'intermediateThrowEvent') continue;
       for (const result of node.results) {
-        if (result.kind === 'link') getOrAdd(this.#linkSources, result.targetId, () => []).push(node.id);
+        if (result.kind !== 'link') continue;
+        const sources = this.#linkSources.get(result.targetId);
+        if (sources === undefined) this.#linkSources.set(result.targetId, [node.id]);
+        else sources.push(node.id);
       }
     }
   }
