@@ -1,5 +1,11 @@
 import { EngineError } from '../../base/engine-error.ts';
-import { CURRENT_EDITION, type Edition, editionOfFormat, isEdition } from '../../definitions/edition.ts';
+import {
+  CURRENT_EDITION,
+  type Edition,
+  editionOfFormat,
+  formatOf,
+  isEdition,
+} from '../../definitions/edition.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { isDeploymentKnown, readDeploymentEdition } from '../store/deployments.ts';
 import type { Database } from '../store/driver/database.ts';
@@ -31,7 +37,7 @@ export async function editionsToTry(
   if (deploymentId !== null && (await isDeploymentKnown(database, deploymentId)))
     return { earlier: [], last: await editionOf(database, deploymentId) };
   const allowed = editionOfFormat(Math.max(2, await readFormat(database)));
-  return { earlier: allowed === CURRENT_EDITION ? [] : [allowed], last: CURRENT_EDITION };
+  return { earlier: formatOf(allowed) < formatOf(CURRENT_EDITION) ? [allowed] : [], last: CURRENT_EDITION };
 }
 
 /** Whether the error refuses a deployment, an instance or a value that a newer release stored. */
