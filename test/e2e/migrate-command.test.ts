@@ -112,7 +112,11 @@ describe('sutra instance migrate', () => {
         .sort(),
       [...failed].sort(),
     );
-    for (const row of rowsOf(dry)) assert.equal(row.at(-1), 'failed at choose: SUTRA.CORE.NO_FLOW_TAKEN');
+    for (const row of rowsOf(dry))
+      assert.equal(
+        row.at(-1),
+        'failed at choose: SUTRA.CORE.NO_FLOW_TAKEN; changes: instance changed (deploymentId)',
+      );
     assert.deepEqual(await run(...filter, '--to', to), {
       code: 0,
       stdout: '3 instances: 3 done\n',

@@ -83,7 +83,12 @@ function whileBothRun(target, release) {
     new Client(old.url, name, stage.peer),
   ];
 
-  for (const story of [...stories.filter((each) => !isTimed(each)), largeOrder(100), largeOrder(1_000)])
+  // These have no instance to follow, or need the settings of the fixtures. upgrade.test.ts runs them.
+  const ofFixtures = ['run', 'published', 'principal', 'buffered'];
+  const shared = stories.filter(
+    (story) => !isTimed(story) && (story.format ?? 1) <= release.format && !ofFixtures.includes(story.name),
+  );
+  for (const story of [...shared, largeOrder(100), largeOrder(1_000)])
     it(`${story.name}: the release finishes what this build began`, async () => {
       const [onNew, onOld] = clientsOf(story.name);
       if (story.steps !== undefined || story.files !== undefined) await onNew.deploy(packageOf(story));

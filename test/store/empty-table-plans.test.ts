@@ -78,8 +78,8 @@ const ARGUMENTS: Readonly<Record<string, string>> = {
 /** With rows that are not there they would fail, as they must. */
 const WRITE_NOTHING = ['write_turns', 'write_first_turns', 'write_later_turns', 'confirm_calls'];
 
-/** These cannot be given no row. Their plans are made by EXPLAIN, and kept all the same. */
-const OF_ONE_ROW = /^(?:confirm_call|write_completion|write_(?:keyed_)?(?:start|turn))$/;
+/** These cannot be given no row, or no made-up one. Their plans are made by EXPLAIN, and kept all the same. */
+const OF_ONE_ROW = /^(?:confirm_call|end_attempts|write_completion|write_(?:keyed_)?(?:start|turn))$/;
 
 /** One access to a hot table. `column`: the first one of the index, null when there is none. */
 interface Access {

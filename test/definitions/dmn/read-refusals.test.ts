@@ -25,7 +25,9 @@ describe('every refusal of a DMN file has its code, line and column', () => {
 describe('the table of refusals of DMN files', () => {
   test('has a row for every code of the reader, but for the limits that have tests of their own', () => {
     const folder = new URL('../../../definitions/dmn/', import.meta.url);
-    const sources = readdirSync(folder).filter((name) => /^(?:read-.*|check-structure)\.ts$/.test(name));
+    const sources = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
+      /^read\/.*\.ts$|check-structure\.ts$/.test(name),
+    );
     const used = sources.flatMap((name) => [
       ...readFileSync(new URL(name, folder), 'utf8').matchAll(/'(SUTRA\.DMN\.[A-Z_]+)'/g),
     ]);

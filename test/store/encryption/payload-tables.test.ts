@@ -28,6 +28,7 @@ const READABLE = {
   principal: 'subject grants groups',
   principal_key: 'hash',
   receipt: 'completion_id token_hash',
+  replica: 'host release',
   run_channel: 'files',
   run_step: 'after_status terms',
   service: 'policy pause_reason starts',

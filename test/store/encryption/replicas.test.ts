@@ -76,10 +76,10 @@ for (const target of postgresqlOnly()) {
           assert.deepEqual([answer.status, answer.body.code], [503, 'SUTRA.PERSISTENCE_UNAVAILABLE']);
         }
       }
-      // A session that knows nothing of keys, as those of release 0.1.0.
-      await assert.rejects(sql(created.url, 'UPDATE external_task SET generation = generation + 1'), {
-        code: '53000',
-      });
+      // A replica's session that names no key is refused, and an operator's is not.
+      const change = 'UPDATE external_task SET priority = priority';
+      await assert.rejects(sql(created.url, "SET sutra.release = 'later'", change), { code: '53000' });
+      await sql(created.url, change);
       assert.equal(await readiness(keyed), 'ready');
       assert.equal((await keyed.fetchTask('work')).attempts, 1);
     });
