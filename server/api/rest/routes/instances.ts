@@ -1,14 +1,11 @@
 /** Process instances: find them, look into one, see what happened to it, cancel it, complete its user tasks. */
-import { EngineError } from '../../../../base/engine-error.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
 import { MAX_PART_ID } from '../../../../engine/store/instances/parts.ts';
 import {
   countInstanceParts,
-  INSTANCE_STATUSES,
   listInstanceParts,
-  listInstances,
   readInstance,
   readInstanceAliases,
   readInstanceDeliveries,
@@ -23,6 +20,7 @@ import type { Services } from '../../services.ts';
 import { snapshotView, summaryView } from '../../views/instance-view.ts';
 import { processesOf } from '../../views/sensitive-data.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
+import { findInstances, instanceFilter } from '../instance-list.ts';
 import { instanceParams, tokenParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { dryRun, object, reason, variables } from '../request-fields.ts';
@@ -35,38 +33,6 @@ type InstanceDeps = Pick<Services, 'database' | 'deployments' | 'instances'>;
 const MAX_PARTS_SHOWN = 100;
 
 const DEFAULT_REASON = 'cancelled by an operator';
-
-const listParameters = {
-  status: q.choice(INSTANCE_STATUSES, 'Only in this status.'),
-  processId: q.text('Only of this process.'),
-  deploymentId: q.text('Only of this deployment.'),
-  tenant: q.text('Only of this tenant.'),
-  module: q.text('Only of this module.'),
-  createdAfter: q.instant('Only created after this instant.'),
-  createdBefore: q.instant('Only created before this instant.'),
-  aliasName: q.text(
-    'Only with an alias of this name; needs `aliasValue`. An instance that has ended has none.',
-  ),
-  aliasValue: q.text('Only with this value of the alias; needs `aliasName`.'),
-  key: q.text('Only with this business key, or with an alias of this value.'),
-  elementId: q.text('Only with a token at this element of their own process.'),
-  failureCode: q.text('Only failed with this code.'),
-  failureElement: q.text('Only failed at this element.'),
-  ...q.paging(),
-};
-
-function aliasOf(name: string | null, value: string | null): { name: string; value: string } | null {
-  if (name === null && value === null) return null;
-  if (name !== null && value !== null) return { name, value };
-  const missing = name === null ? 'aliasName' : 'aliasValue';
-  throw new EngineError(
-    'SUTRA.HTTP.QUERY_INVALID',
-    'aliasName and aliasValue are given together or not at all',
-    {
-      attributes: { parameter: missing },
-    },
-  );
-}
 
 interface PartsShown {
   readonly open: number;
@@ -114,16 +80,11 @@ export const instanceRoutes: readonly RestRoute[] = [
     operationId: 'listInstances',
     tag: 'instances',
     summary: 'Process instances, newest first.',
-    query: listParameters,
+    query: { ...instanceFilter, ...q.paging() },
     answers: { 200: jsonDoc('A page of instances.', 'InstancePage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
-    handle: async ({ query, scope }, { database }) => {
-      const { limit, cursor, aliasName, aliasValue, ...filter } = query;
-      const page = await listInstances(
-        database,
-        { scope, ...filter, alias: aliasOf(aliasName, aliasValue) },
-        { limit, cursor },
-      );
+    handle: async ({ query: { limit, cursor, ...filter }, scope }, services) => {
+      const page = await findInstances(services, scope, filter, { limit, cursor });
       return jsonAnswer(200, { instances: page.rows.map(summaryView), nextCursor: page.nextCursor });
     },
   }),

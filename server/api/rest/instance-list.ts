@@ -1,0 +1,60 @@
+/** The one filter and the one list of instances, for the list's route and for whatever acts on all that it matches. */
+import type { z } from 'zod';
+import { EngineError } from '../../../base/engine-error.ts';
+import type { Scope } from '../../../engine/ports/scope.ts';
+import {
+  INSTANCE_STATUSES,
+  listInstances,
+  type InstanceSummary,
+} from '../../../engine/store/queries/instances.ts';
+import type { Page, PageRequest } from '../../../engine/store/queries/list.ts';
+import type { Services } from '../services.ts';
+import * as q from './query-parameters.ts';
+
+/** Each field is given as a string, as in a query. */
+export const instanceFilter = {
+  status: q.choice(INSTANCE_STATUSES, 'Only in this status.'),
+  processId: q.text('Only of this process.'),
+  deploymentId: q.text('Only of this deployment.'),
+  tenant: q.text('Only of this tenant.'),
+  module: q.text('Only of this module.'),
+  createdAfter: q.instant('Only created after this instant.'),
+  createdBefore: q.instant('Only created before this instant.'),
+  aliasName: q.text(
+    'Only with an alias of this name; needs `aliasValue`. An instance that has ended has none.',
+  ),
+  aliasValue: q.text('Only with this value of the alias; needs `aliasName`.'),
+  key: q.text('Only with this business key, or with an alias of this value.'),
+  elementId: q.text('Only with a token at this element of their own process.'),
+  failureCode: q.text('Only failed with this code.'),
+  failureElement: q.text('Only failed at this element.'),
+};
+
+export type InstanceQuery = z.output<z.ZodObject<typeof instanceFilter>>;
+
+/**
+ * A page of the instances that match, newest first. Only a `nextCursor` of null ends the list: a page may be short, or
+ * even empty, before that.
+ * @throws EngineError SUTRA.HTTP.QUERY_INVALID, SUTRA.OPERATE.CURSOR_INVALID
+ */
+export async function findInstances(
+  { database }: Pick<Services, 'database' | 'deployments'>,
+  scope: Scope,
+  { aliasName, aliasValue, ...filter }: InstanceQuery,
+  page: PageRequest,
+): Promise<Page<InstanceSummary>> {
+  return listInstances(database, { scope, ...filter, alias: aliasOf(aliasName, aliasValue) }, page);
+}
+
+function aliasOf(name: string | null, value: string | null): { name: string; value: string } | null {
+  if (name === null && value === null) return null;
+  if (name !== null && value !== null) return { name, value };
+  const missing = name === null ? 'aliasName' : 'aliasValue';
+  throw new EngineError(
+    'SUTRA.HTTP.QUERY_INVALID',
+    'aliasName and aliasValue are given together or not at all',
+    {
+      attributes: { parameter: missing },
+    },
+  );
+}
