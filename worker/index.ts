@@ -1,6 +1,7 @@
 /** `sutra-engine/worker`: a worker for Sutra's tasks, and a client that makes them. They run on Node, Deno and Bun, and depend on nothing. */
 export { Worker, type WorkerEvents } from './worker.ts';
-export { Client } from './client/client.ts';
+export { Client, type TypedClient } from './client/typed-client.ts';
+export type { Handlers, PackageTypes, TypedHandler } from './package-types.ts';
 export type {
   CallOptions,
   Enqueued,

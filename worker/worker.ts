@@ -18,6 +18,7 @@ import { Authorizer } from './http/auth.ts';
 import { EngineClient, REVOKED } from './http/engine-client.ts';
 import { HttpCaller } from './http/http-call.ts';
 import { readOptions, type Settings, type WorkerOptions } from './options.ts';
+import type { TypedWorkerOptions } from './package-types.ts';
 import { TaskFetcher, type FetchedTask } from './polling/fetch-tasks.ts';
 import { PollLoop, type Poll, type PollOutcome } from './polling/poll-loop.ts';
 import { Watchdog } from './polling/watchdog.ts';
@@ -96,7 +97,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   #isAnswerComing = false;
 
   /** @throws WorkerOptionsError which names every option that is wrong. */
-  constructor(options: WorkerOptions<Bodies>) {
+  constructor(options: WorkerOptions<Bodies> | TypedWorkerOptions<Bodies>) {
     const settings = readOptions(options);
     this.#settings = settings;
     const { baseUrl, workerId, parseJson, headers } = settings;

@@ -1,0 +1,40 @@
+/** Checks a program against the types that `sutra types` writes. Nothing here exists at run time. */
+import type { TaskResult } from './http/body.ts';
+import type { ChannelOptions, WorkerOptions } from './options.ts';
+import type { Task, TaskContext } from './task.ts';
+
+/** The shape of a generated `Types`. An intersection adds another package, or the channels of jobs. */
+export interface PackageTypes {
+  /** By the name of a pull channel: `{ input, result }`. */
+  readonly tasks: object;
+  /** By the path of an inbound HTTP channel: its body. */
+  readonly messages: object;
+  /** By the id of a process: its variables. */
+  readonly variables: object;
+  /** The same, of the processes that can be started by their id. */
+  readonly starts: object;
+}
+
+export type InputOf<Channel> = Channel extends { readonly input: infer Input } ? Input : never;
+export type ResultOf<Channel> = Channel extends { readonly result: infer Result } ? Result : never;
+
+export type TypedHandler<Input, Result> = (
+  task: Task<Input>,
+  context: TaskContext,
+) => Result | TaskResult | Promise<Result | TaskResult>;
+
+export interface TypedChannelOptions<Input, Result> extends Omit<ChannelOptions<Input>, 'handler'> {
+  readonly handler: TypedHandler<Input, Result>;
+}
+
+/** Handlers for some or all of the channels. Use `Required<Handlers<Types>>` to demand all. */
+export type Handlers<Types extends PackageTypes> = {
+  readonly [Name in keyof Types['tasks']]?:
+    | TypedHandler<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>
+    | TypedChannelOptions<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>;
+};
+
+/** `never` unless `Types` is generated, so that `Worker<Bodies>` keeps its meaning. */
+export type TypedWorkerOptions<Types> = Types extends PackageTypes
+  ? Omit<WorkerOptions, 'channels'> & { readonly channels: Handlers<Types> }
+  : never;
