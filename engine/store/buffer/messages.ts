@@ -9,6 +9,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningNothing, returningRows } from '../driver/returning.ts';
 import { INBOX_KEYS, type InboxKey } from '../instances/inbox.ts';
+import { guardKey } from '../instances/writes.ts';
 
 export interface BufferedMessage {
   readonly id: string;
@@ -191,7 +192,8 @@ FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::jsonb[], $6::jso
   $9::text[], $10::bytea[], $11::jsonb[], $12::jsonb[], $13::boolean[], $14::double precision[])
   WITH ORDINALITY AS m (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
     content_type, body, may_start, received_by, is_dead_lettered, keep_ms, number)
-ORDER BY m.number`,
+ORDER BY m.number
+${guardKey('(tenant, module, channel, dedup_key) WHERE dedup_key IS NOT NULL', 'body')}`,
 };
 
 /** Rejects with a write conflict (`isWriteConflict`) when another commit has buffered one of the dedup keys. */

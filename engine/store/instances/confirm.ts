@@ -78,7 +78,7 @@ export function confirmCalls(runner: StatementRunner, calls: readonly KnownCall[
   return runner.run(form === 'one' ? CONFIRM_CALL : CONFIRM_CALLS, CALLS.values(form, calls));
 }
 
-/** Uses `inbox_pkey`. The insert would fail by itself, but with the key in the server's log, and not for a refused turn. */
+/** Uses `inbox_pkey`. The insert would fail by itself, but not for a refused turn, which inserts nothing. */
 const confirmingNewKeys = (form: Form): string => `
 SELECT ${guard('count(*) = 0')} AS remembered_rows_hold
 FROM ${INBOX_KEYS.text(form).rows} AS k

@@ -2,9 +2,9 @@
  * What nearly every turn writes, as one statement: the instance's row, the keys and receipts of what it took in, its line in
  * the history. A statement has a price of its own on both sides, and a lone turn would pay it five times.
  *
- * W1 Whatever does not hold fails in the database, so that COMMIT can be sent right behind: an inbox key that another
- *    commit took meanwhile breaks `inbox_pkey`; an instance that changed or a task that went under its own lock, which only
- *    a bug can cause, calls `raise_write_conflict`. `isWriteConflict` knows both.
+ * W1 Whatever does not hold is a write conflict (`isWriteConflict`), so that COMMIT can be sent right behind: an inbox key
+ *    that another commit took meanwhile; an instance that changed or a task that went under its own lock, which only a bug
+ *    can cause.
  * W2 Inbox keys are inserted in one order everywhere, so that two commits that race for several keys wait for each other
  *    instead of deadlocking. Nothing else in here can wait: the other rows are new, or locked by this transaction.
  * W3 A receipt of a used (task, generation) is never overwritten: the first answer stands.
@@ -155,6 +155,8 @@ recorded AS (
   SELECT k.tenant, k.module, k.channel, k.dedup_key, k.instance_id, k.reply
   FROM ${rows} AS k
   ORDER BY k.tenant, k.module, k.channel, k.dedup_key
+  ON CONFLICT DO NOTHING
+  RETURNING true
 )`,
 );
 
@@ -208,6 +210,7 @@ told AS (
 /** Clauses that must return as many rows as they were given, with their names. */
 const GUARDED: ReadonlyMap<Clause, string> = new Map([
   [CHANGED, 'changed'],
+  [RECORDED, 'recorded'],
   [SETTLED, 'settled'],
 ]);
 
@@ -299,11 +302,16 @@ export function guard(condition: string): string {
   return `CASE WHEN ${condition} THEN 1 ELSE raise_write_conflict() END`;
 }
 
-/** Another commit took one of the dedup keys, or a row is not as it was known: nothing was written. */
+/** The end of an INSERT that fails with a write conflict if `key` is taken. @param column any of the table; it is never set */
+export function guardKey(key: string, column: string): string {
+  return `ON CONFLICT ${key} DO UPDATE SET ${column} = excluded.${column} WHERE raise_write_conflict() = 1`;
+}
+
+/**
+ * Another commit took a key, or a row is not as it was known: nothing was written. Every race that we expect ends in this
+ * one error, which explains itself in the server's log. A violated unique index would look like a bug there, and show the key.
+ */
 export function isWriteConflict(error: unknown): boolean {
-  if (!(error instanceof Error) || !('code' in error)) return false;
   // The SQLSTATE of `raise_write_conflict`.
-  if (error.code === 'SU001') return true;
-  if (error.code !== '23505' || !('constraint' in error)) return false;
-  return ['inbox_pkey', 'buffered_message_dedup', 'task_attempt_pkey'].includes(String(error.constraint));
+  return error instanceof Error && 'code' in error && error.code === 'SU001';
 }

@@ -11,6 +11,7 @@ import { newId } from '../../../base/new-id.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { RowParameters } from '../driver/row-parameters.ts';
+import { guardKey } from '../instances/writes.ts';
 import type { Attempt } from './receipts.ts';
 import type { TaskRecord } from './settle.ts';
 
@@ -80,10 +81,12 @@ const ATTEMPTS = new RowParameters<Attempt>({
 const COLUMNS = `task_id, generation, status, tenant, module, channel, instance_id, lock_owner, token_hash, completion_id,
   body_hash, reason_code, error_code, outcome, error, retries, ended_at`;
 
-const inserting = (before: number): string => `
+const inserting = (before: number, condition = 'true'): string => `
 INSERT INTO task_attempt (${COLUMNS})
 SELECT ${COLUMNS}
-FROM ${ATTEMPTS.text('many', before).rows} AS a`;
+FROM ${ATTEMPTS.text('many', before).rows} AS a
+WHERE ${condition}
+${guardKey('(task_id, generation)', 'retries')}`;
 
 /** For attempts whose tasks have all gone. */
 export const INSERT_ATTEMPTS: Statement = { name: 'insert_attempts', text: inserting(0) };
@@ -113,8 +116,7 @@ WITH ended AS (
   RETURNING t.id, t.tenant, t.module, t.process_id, t.instance_id, t.element_id, t.held, t.last_error, c.was_state,
     t.policy, c.is_caught, c.incident_id, c.incident_code
 ),
-attempted AS (${inserting(CHANGES.parameterCount)}
-WHERE a.task_id <> ALL ($1::uuid[]) OR a.task_id IN (SELECT id FROM ended)
+attempted AS (${inserting(CHANGES.parameterCount, 'a.task_id <> ALL ($1::uuid[]) OR a.task_id IN (SELECT id FROM ended)')}
 ),
 resolved AS (
   UPDATE incident
