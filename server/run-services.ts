@@ -35,6 +35,7 @@ export function runServices(
     runChannels: channels,
     runs: new Runs({
       sink: pull.sink,
+      deferred: (channel, delayMs) => pull.dispatcher.deferred(channel, delayMs),
       newBudget: () => new TurnBudget(Date.now(), settings.feel),
       ...shared,
     }),

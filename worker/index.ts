@@ -7,6 +7,7 @@ export type {
   Enqueued,
   EnqueueOptions,
   Instance,
+  Retry,
   Run,
   RunPage,
   SendOptions,

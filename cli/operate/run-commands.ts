@@ -16,6 +16,7 @@ import {
   type OperateOptions,
 } from './command.ts';
 import { readRows } from './pages.ts';
+import { retryOption } from './retry-option.ts';
 import { formatSheet, formatTable, onOneLine, type Column, type Fact } from './table.ts';
 
 interface ModuleOptions extends OperateOptions {
@@ -29,7 +30,10 @@ interface EnqueueOptions extends ModuleOptions {
   readonly idempotencyKey?: string;
   readonly after?: string;
   readonly maxAttempts?: number;
+  readonly retry?: Row;
   readonly timeout?: string;
+  readonly delay?: string;
+  readonly runAt?: string;
 }
 
 interface ReplayOptions extends OperateOptions {
@@ -80,6 +84,11 @@ function enqueueCommand(): Command {
     .addOption(new Option('--run <id>', 'the run').argParser(uuid).conflicts(['tenant', 'module']))
     .option('--idempotency-key <text>', 'repeating the command with this key adds nothing')
     .option('--after <step>', 'wait until this step of the run has succeeded', uuid)
+    .option('--delay <duration>', 'wait this long, such as PT1H')
+    .addOption(
+      new Option('--run-at <time>', 'wait until then, such as 2027-05-01T09:30:00Z').conflicts('delay'),
+    )
+    .addOption(retryOption().conflicts('maxAttempts'))
     .option('--max-attempts <number>', 'attempts, the first included', count)
     .option('--timeout <duration>', 'the longest that one attempt may take, such as PT5M')
     .action((channel: string, options: EnqueueOptions) =>
@@ -88,7 +97,18 @@ function enqueueCommand(): Command {
 }
 
 async function enqueue(client: EngineClient, channel: string, options: EnqueueOptions): Promise<Row> {
-  const { tenant, module, input = {}, idempotencyKey, after, maxAttempts, timeout } = options;
+  const {
+    tenant,
+    module,
+    input = {},
+    idempotencyKey,
+    after,
+    maxAttempts,
+    retry,
+    timeout,
+    delay,
+    runAt,
+  } = options;
   // As the SDKs do: jobs of different channels often have the same key, such as an order's id.
   const runKey = idempotencyKey === undefined ? undefined : `${channel} ${idempotencyKey}`;
   const runId =
@@ -100,7 +120,10 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
     idempotencyKey,
     after,
     maxAttempts,
+    retry,
     timeout,
+    delay,
+    runAt,
   });
   if (options.run === undefined) await client.post(`/sutra/runs/${runId}/finish`);
   return { runId, stepId: step['id'], duplicate: step['duplicate'] };

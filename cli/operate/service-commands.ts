@@ -2,7 +2,7 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { formatDuration } from '../../base/iso8601.ts';
 import { PRESET_NAMES } from '../../definitions/model/backoff.ts';
-import { completed, parseRetry, RETRY_KEYS } from '../../definitions/model/retry.ts';
+import { completed } from '../../definitions/model/retry.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import {
@@ -15,6 +15,7 @@ import {
   terminalWidth,
   type OperateOptions,
 } from './command.ts';
+import { retryOption, retrySettingsOf } from './retry-option.ts';
 import { formatSheet, formatTable, type Column } from './table.ts';
 
 interface ServiceOptions extends OperateOptions {
@@ -124,14 +125,7 @@ function policyCommand(): Command {
       'stop after so many failures in a row, such as 5,PT1M',
       circuitOf,
     )
-    .addOption(
-      new Option(
-        '--retry <policy>',
-        'a number of attempts, standard, aggressive, relaxed, or settings such as attempts=20,delay=PT1S',
-      )
-        .argParser(retryOf)
-        .conflicts('backoff'),
-    )
+    .addOption(retryOption(retryOf).conflicts('backoff'))
     .addOption(new Option('--backoff <preset>', 'the former form of --retry').argParser(backoffOf).hideHelp())
     .option('--default-timeout <duration>', 'the longest that an attempt may take, such as PT30S')
     .action((name: string, options: PolicyOptions) =>
@@ -165,23 +159,7 @@ function presetOf(text: string): Row | null {
 function retryOf(text: string): Row {
   const preset = presetOf(text);
   if (preset !== null) return preset;
-  const whole = text.includes('=') ? text : `${/^[\d.-]+$/.test(text) ? 'attempts' : 'preset'}=${text}`;
-  const pairs = whole.split(',').map((pair) => pair.split('='));
-  const given = new Map(pairs.map(([key, value]) => [key, value]));
-  if (
-    given.size < pairs.length ||
-    pairs.some((pair) => pair.length !== 2 || !RETRY_KEYS.some((key) => key === pair[0]))
-  )
-    throw new InvalidArgumentError(
-      `Each setting must be key=value, with one of the keys ${RETRY_KEYS.join(', ')}, once.`,
-    );
-  const settings = parseRetry(
-    (key) => given.get(key) ?? null,
-    (key, fault) => {
-      throw new InvalidArgumentError(`Its ${key} ${fault}.`);
-    },
-  );
-  const { initialMs, maxMs, ...numbers } = completed(settings ?? {});
+  const { initialMs, maxMs, ...numbers } = completed(retrySettingsOf(text));
   return {
     preset: 'CUSTOM',
     initialDelay: formatDuration(initialMs),

@@ -5,9 +5,8 @@ import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { sha256 } from '../../base/sha256.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
-import type { TransactionalSink } from '../ports/transport.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
-import type { Database, Transaction } from '../store/driver/database.ts';
+import type { Transaction } from '../store/driver/database.ts';
 import { withFormat } from '../store/format/format.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { findCancellableSteps } from '../store/runs/cancel.ts';
@@ -29,7 +28,7 @@ import { runNotFound } from './refusals.ts';
 import type { RunChannels, ServedChannel } from './run-channels.ts';
 import { stepOrder, type Budget, type StepOrder } from './step-order.ts';
 import { stepTask, type TaskMaking, type TaskWishes } from './step-task.ts';
-import { StepWriter, type AddedStep } from './step-writer.ts';
+import { StepWriter, type AddedStep, type StepWriterOptions } from './step-writer.ts';
 
 const MAX_REMEMBERED_RUNS = 10_000;
 
@@ -41,7 +40,10 @@ export interface NewRun extends Pick<RunHead, 'tenant' | 'module' | 'name'> {
   readonly idempotencyKey: string | null;
 }
 
-export interface StepRequest extends Pick<TaskWishes, 'input' | 'maxAttempts' | 'timeoutMs' | 'trace'> {
+export interface StepRequest extends Pick<
+  TaskWishes,
+  'input' | 'maxAttempts' | 'retry' | 'timeoutMs' | 'delayMs' | 'runAtMs' | 'trace'
+> {
   readonly channel: string;
   /** Null: the channel's. */
   readonly priority: number | null;
@@ -50,10 +52,8 @@ export interface StepRequest extends Pick<TaskWishes, 'input' | 'maxAttempts' | 
   readonly after: StepDependency | null;
 }
 
-export interface RunsOptions extends TaskMaking {
-  readonly database: Database;
+export interface RunsOptions extends TaskMaking, StepWriterOptions {
   readonly channels: RunChannels;
-  readonly sink: TransactionalSink;
   readonly newBudget: () => Budget;
   /** Tasks have become fetchable; by channel. */
   readonly released: (counts: ReadonlyMap<string, number>) => void;
@@ -66,7 +66,7 @@ export class Runs {
 
   constructor(options: RunsOptions) {
     this.#options = options;
-    this.#writer = new StepWriter(options.database, options.sink);
+    this.#writer = new StepWriter(options);
   }
 
   async create({
@@ -120,6 +120,9 @@ export class Runs {
     const order = this.check(served, input, request.priority);
     const idempotencyKey = request.idempotencyKey ?? derivedKey(run, request);
     const task = stepTask(this.#options, served, run, { ...request, ...order, idempotencyKey });
+    // Release 0.2.0 would forget the time when it releases the step.
+    if (after !== null && task.time !== null)
+      await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
     return { idempotencyKey, ...(await this.#writer.add(task, after)) };
   }
 
@@ -185,8 +188,18 @@ function runKeys(name: string, given: string): RunKeys {
 }
 
 /** The same operation in the same run has the same key, whatever the order of its input's fields. */
-function derivedKey({ id, keySecret }: RunHead, { channel, after, input }: StepRequest): string {
-  const operation = canonicalJson([id, channel, after?.stepId ?? null, after?.status ?? null, input]);
+function derivedKey({ id, keySecret }: RunHead, request: StepRequest): string {
+  const { channel, after, input, delayMs = null, runAtMs = null } = request;
+  // A step without a time keeps the key that earlier releases derive.
+  const time = (delayMs ?? runAtMs) === null ? [] : [delayMs, runAtMs];
+  const operation = canonicalJson([
+    id,
+    channel,
+    after?.stepId ?? null,
+    after?.status ?? null,
+    input,
+    ...time,
+  ]);
   return createHmac('sha256', keySecret).update(operation).digest('hex');
 }
 

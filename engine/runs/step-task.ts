@@ -6,13 +6,14 @@
  */
 import type { TraceContext } from '../../base/trace-context.ts';
 import { BACKOFF_PRESETS } from '../../definitions/model/backoff.ts';
+import type { RetrySettings } from '../../definitions/model/retry.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../definitions/model/task-contract.ts';
 import type { Value } from '../../definitions/values/value.ts';
 import type { OutboxRowOf } from '../commit/write/outbox-row.ts';
 import type { ServiceCatalog } from '../deployments/service-catalog.ts';
 import type { OutgoingRow } from '../ports/transport.ts';
 import type { RunHead } from '../store/runs/runs.ts';
-import { STEP_ELEMENT } from '../store/runs/steps.ts';
+import { STEP_ELEMENT, type StepTime } from '../store/runs/steps.ts';
 import type { ServedChannel } from './run-channels.ts';
 import type { StepOrder } from './step-order.ts';
 
@@ -21,7 +22,11 @@ export interface TaskWishes extends StepOrder {
   readonly input: Value;
   readonly idempotencyKey: string;
   readonly maxAttempts: number | null;
+  readonly retry?: RetrySettings | null;
   readonly timeoutMs: number | null;
+  /** From when the step is added, or released by the step that it waits for. */
+  readonly delayMs?: number | null;
+  readonly runAtMs?: number | null;
   /** Of the request that adds the step. */
   readonly trace?: TraceContext | null;
 }
@@ -35,6 +40,8 @@ export interface TaskMaking {
 
 export interface StepTask extends OutgoingRow {
   readonly policy: { readonly contract: TaskTerms };
+  /** Null: it is due at once. */
+  readonly time: StepTime | null;
 }
 
 /** The task that a send to the channel would make now. */
@@ -42,7 +49,7 @@ export function taskOn(
   { outboxRowOf }: TaskMaking,
   { model, channel }: ServedChannel,
   { id, name: processId }: Pick<RunHead, 'id' | 'name'>,
-  { input, idempotencyKey, priority, fairnessKey, trace }: TaskWishes,
+  { input, idempotencyKey, priority, fairnessKey, retry = null, trace }: TaskWishes,
 ): OutgoingRow {
   const { deploymentId, identity } = model;
   const send = {
@@ -61,6 +68,7 @@ export function taskOn(
     deadlineMs: null,
     terminalWait: null,
     ...(fairnessKey === undefined ? {} : { fairnessKey }),
+    ...(retry === null ? {} : { retry }),
   } as const;
   return outboxRowOf(
     { id, tenant: identity.tenant, module: identity.module, deploymentId, processId },
@@ -92,6 +100,8 @@ export function stepTask(
   const hasAttempts = fallback === null || (task?.retries ?? null) !== null;
   const retries =
     wishes.maxAttempts ?? (hasAttempts ? row.retries : Math.min(fallback.maxAttempts, making.maxRetries));
+  const { delayMs = null, runAtMs = null } = wishes;
+  const time = (delayMs ?? runAtMs) === null ? null : { delayMs, runAtMs };
   // A channel may have no retries; its task still gets one attempt.
-  return { ...row, retries: Math.max(retries, 1), policy: { ...row.policy, contract } };
+  return { time, ...row, retries: Math.max(retries, 1), policy: { ...row.policy, contract } };
 }

@@ -11,10 +11,12 @@ import { Batcher } from '../relay/batcher.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
 import { lockRuns, type LockedRun } from '../store/runs/runs.ts';
 import {
+  delaySteps,
   findStepsByKey,
   holdSteps,
   insertSteps,
   readStepOutcomes,
+  type DelayedStep,
   type NewStep,
   type StepDependency,
   type StepOutcome,
@@ -51,9 +53,15 @@ interface Ledger {
   readonly before: ReadonlyMap<string, StepStanding>;
 }
 
+export interface StepWriterOptions {
+  readonly database: Database;
+  readonly sink: TransactionalSink;
+  /** A task of the channel will be fetchable after that time. */
+  readonly deferred: (channel: string, delayMs: number) => void;
+}
+
 export class StepWriter {
-  readonly #database: Database;
-  readonly #sink: TransactionalSink;
+  readonly #options: StepWriterOptions;
   readonly #batcher = new Batcher<Addition>({
     write: (additions) => this.#write(additions),
     maxItems: MAX_BATCH_STEPS,
@@ -62,9 +70,8 @@ export class StepWriter {
   });
   #waitingBytes = 0;
 
-  constructor(database: Database, sink: TransactionalSink) {
-    this.#database = database;
-    this.#sink = sink;
+  constructor(options: StepWriterOptions) {
+    this.#options = options;
   }
 
   /** @throws EngineError SUTRA.RUN.NOT_FOUND, STEP_NOT_FOUND, FINISHED, FULL; SUTRA.INTAKE.CAPACITY */
@@ -85,10 +92,12 @@ export class StepWriter {
   }
 
   async #write(additions: readonly Addition[]): Promise<void> {
+    const { database, sink, deferred } = this.#options;
     const parkings: Parking[] = [];
+    let delayed: readonly DelayedStep[] = [];
     let isCommitted = false;
     try {
-      await this.#database.transaction(async (transaction) => {
+      await database.transaction(async (transaction) => {
         const ledger = await readLedger(transaction, additions);
         const added = additions.flatMap((addition) => {
           const step = admit(addition, ledger);
@@ -97,23 +106,17 @@ export class StepWriter {
         if (added.length === 0) return;
         const tasksOf = (start: NewStep['start']): StepTask[] =>
           added.filter(({ step }) => step.start === start).map(({ task }) => task);
-        const [due, waiting] = [tasksOf('now'), tasksOf('waiting')];
-        const writes = [
-          insertSteps(
-            transaction,
-            added.map(({ step }) => step),
-          ),
-        ];
-        if (waiting.length > 0) {
-          writes.push(insertTasks(transaction, waiting, [], 0));
-          writes.push(
-            holdSteps(
-              transaction,
-              waiting.map(({ id }) => id),
-            ),
-          );
-        }
-        if (due.length > 0) parkings.push(this.#sink.park(transaction, due, new Set()));
+        const [free, waiting] = [tasksOf('now'), tasksOf('waiting')];
+        const due = free.filter(({ time }) => time === null);
+        const later = [...waiting, ...free.filter(({ time }) => time !== null)];
+        const timed = later.filter(({ time }) => time !== null);
+        const steps = added.map(({ step }) => step);
+        const waitingIds = waiting.map(({ id }) => id);
+        const writes = [insertSteps(transaction, steps)];
+        if (later.length > 0) writes.push(insertTasks(transaction, later, [], 0));
+        if (waiting.length > 0) writes.push(holdSteps(transaction, waitingIds));
+        if (timed.length > 0) writes.push(delaySteps(transaction, timed).then((rows) => (delayed = rows)));
+        if (due.length > 0) parkings.push(sink.park(transaction, due, new Set()));
         transaction.commitBehind();
         await allAnswered([...writes, ...parkings.map(({ written }) => written)]);
       });
@@ -121,6 +124,7 @@ export class StepWriter {
     } finally {
       for (const parking of parkings) parking.settled(isCommitted);
     }
+    for (const { channel, dueInMs } of delayed) deferred(channel, dueInMs);
   }
 }
 

@@ -6,6 +6,7 @@ import ssl
 import uuid
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
+from datetime import datetime, timedelta, timezone
 from time import monotonic, sleep
 from typing import Any, Literal
 from urllib.parse import quote, urlencode
@@ -16,6 +17,9 @@ from ._http import Answer
 from ._report import log
 from ._time import Backoff, Duration, iso, seconds_of
 from .errors import CallError, StepFailedError
+
+Retry = int | str | Mapping[str, int | float | Duration]
+"""A number of attempts, a preset, or some of `preset`, `attempts`, `delay`, `multiplier`, `max_delay` and `jitter`."""
 
 
 @dataclass(frozen=True)
@@ -116,6 +120,9 @@ class Client:
         idempotency_key: str | None = None,
         after: str | None = None,
         after_status: Literal["SUCCEEDED", "FAILED"] = "SUCCEEDED",
+        delay: Duration | None = None,
+        run_at: datetime | str | None = None,
+        retry: Retry | None = None,
         max_attempts: int | None = None,
         timeout: Duration | None = None,
         priority: int | None = None,
@@ -127,7 +134,10 @@ class Client:
             idempotencyKey=idempotency_key,
             after=after and {"stepId": after, "status": after_status},
             maxAttempts=max_attempts,
-            timeout=None if timeout is None else iso(seconds_of(timeout, "timeout")),
+            delay=_duration(delay, "delay"),
+            runAt=_instant(run_at),
+            retry=_retry(retry),
+            timeout=_duration(timeout, "timeout"),
             priority=priority,
         )
         # Jobs of different channels often have the same key, such as an order's id.
@@ -180,6 +190,27 @@ class Client:
 
 def _run_path(run_id: str) -> str:
     return f"/sutra/runs/{quote(run_id, '')}"
+
+
+def _duration(value: Duration | None, name: str) -> str | None:
+    return None if value is None else iso(seconds_of(value, name))
+
+
+def _instant(value: datetime | str | None) -> str | None:
+    if not isinstance(value, datetime):
+        return value
+    if value.utcoffset() is None:
+        raise ValueError("run_at must have a time zone, as datetime.now(timezone.utc) has")
+    return value.astimezone(timezone.utc).isoformat(timespec="milliseconds")
+
+
+def _retry(retry: Retry | None) -> object:
+    if not isinstance(retry, Mapping):
+        return retry
+    return {
+        "maxDelay" if key == "max_delay" else key: _duration(value, key) if isinstance(value, timedelta) else value
+        for key, value in retry.items()
+    }
 
 
 def _key_header(key: str | None) -> dict[str, str]:

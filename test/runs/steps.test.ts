@@ -252,7 +252,7 @@ for (const target of testDatabases()) {
         [{ input: undefined }, '400 SUTRA.HTTP.FIELD_INVALID'],
         [{ maxAttempts: 11 }, '400 SUTRA.HTTP.FIELD_INVALID'],
         [{ timeout: '30s' }, '400 SUTRA.HTTP.FIELD_INVALID'],
-        [{ delay: 'PT1S' }, '400 SUTRA.HTTP.FIELD_UNKNOWN'],
+        [{ later: 'PT1S' }, '400 SUTRA.HTTP.FIELD_UNKNOWN'],
         [{ channel: 'registered:double' }, '422 SUTRA.RUN.CHANNEL_INVALID'],
         [{ channel: '*' }, '422 SUTRA.RUN.CHANNEL_INVALID'],
         [{ channel: 'a\nb' }, '422 SUTRA.RUN.CHANNEL_INVALID'],

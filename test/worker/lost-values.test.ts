@@ -105,8 +105,8 @@ for (const target of anyDatabase()) {
     it('refuses an option whose loss would do harm, and warns once of any other', async (t) => {
       const warned = t.mock.method(console, 'error', () => {});
       for (const name of [
-        'delay',
-        'runAt',
+        'delayMs',
+        'run_at',
         'idempotencykey',
         'idempotency_key',
         'jobId',

@@ -10,7 +10,7 @@ const OPTIONS = {
   send: [...KEYED, 'headers'],
   start: [...PLACED, 'businessKey'],
   createRun: PLACED,
-  enqueue: [...PLACED, 'runId', 'after', 'maxAttempts', 'timeout', 'priority'],
+  enqueue: [...PLACED, 'runId', 'after', 'delay', 'runAt', 'retry', 'maxAttempts', 'timeout', 'priority'],
   getRun: ['signal', 'cursor'],
   getInstance: ['signal'],
   getStep: ['signal'],

@@ -71,11 +71,32 @@ export interface RunPage extends Run {
   readonly nextCursor: string | null;
 }
 
+/** A number of attempts, a preset, or settings. Those that are left out come from the channel. */
+export type Retry =
+  | number
+  | RetryPreset
+  | {
+      readonly preset?: RetryPreset;
+      readonly attempts?: number;
+      readonly delay?: string;
+      readonly multiplier?: number;
+      readonly maxDelay?: string;
+      /** A percentage. */
+      readonly jitter?: number;
+    };
+
+type RetryPreset = 'standard' | 'aggressive' | 'relaxed';
+
 export interface EnqueueOptions extends KeyedOptions, Place {
   /** Default: the step gets a run of its own, which is named after the channel and finished at once. */
   readonly runId?: string;
   /** The id of a step of the run that must succeed first, or reach `status`. */
   readonly after?: string | { readonly stepId: string; readonly status: 'SUCCEEDED' | 'FAILED' };
+  /** How long the job waits, such as `PT1H`. With `after`, it counts from the end of that step. */
+  readonly delay?: string;
+  /** No worker gets the job before this time. A string is such as `2027-05-01T09:30:00Z`. */
+  readonly runAt?: Date | string;
+  readonly retry?: Retry;
   readonly maxAttempts?: number;
   /** Of one attempt. */
   readonly timeout?: string;

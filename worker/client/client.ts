@@ -101,8 +101,20 @@ export class Client {
   /** Adds a durable job for the workers of `channel`. */
   async enqueue(channel: string, input: unknown, options: T.EnqueueOptions = {}): Promise<T.Enqueued> {
     checkOptions('enqueue', options);
-    const { idempotencyKey, after, maxAttempts, timeout, priority, tenant, module, signal } = options;
-    const body = { channel, input, idempotencyKey, after, maxAttempts, timeout, priority };
+    const { idempotencyKey, tenant, module, signal } = options;
+    const { after, delay, runAt, retry, maxAttempts, timeout, priority } = options;
+    const body = {
+      channel,
+      input,
+      idempotencyKey,
+      after,
+      delay,
+      runAt,
+      retry,
+      maxAttempts,
+      timeout,
+      priority,
+    };
     // An input that cannot be sent must not leave an empty run behind.
     if (options.runId === undefined) this.#caller.stringify(body);
     // Jobs of different channels often have the same key, such as an order's id.

@@ -108,6 +108,7 @@ SELECT s.id, s.position, s.channel, s.idempotency_key AS "idempotencyKey",
     WHEN t.state IS DISTINCT FROM 'open' THEN s.outcome
     WHEN t.held THEN 'WAITING'
     WHEN t.lock_owner IS NOT NULL THEN 'RUNNING'
+    WHEN t.visible_at > now() AND t.generation = 0 THEN 'WAITING'
     WHEN t.visible_at > now() THEN 'RETRY_SCHEDULED'
     ELSE 'QUEUED'
   END AS status,

@@ -135,6 +135,41 @@ ON CONFLICT DO NOTHING`,
 
 export const holdSteps = returningNothing<[ids: readonly string[]]>(HOLD_STEPS);
 
+export interface StepTime {
+  readonly delayMs: number | null;
+  readonly runAtMs: number | null;
+}
+
+/** Uses `external_task_pkey`. A held task keeps its delay for `RELEASE_STEPS`, because that is when the delay begins. */
+export const DELAY_STEPS: Statement = {
+  name: 'delay_steps',
+  text: `
+UPDATE external_task AS t
+SET visible_at = GREATEST(now(), now() + d.delay_ms * interval '1 millisecond', to_timestamp(d.run_at_ms / 1000)),
+  policy = CASE WHEN t.held AND d.delay_ms > 0 THEN t.policy || jsonb_build_object('delayMs', d.delay_ms) ELSE t.policy END
+FROM unnest($1::uuid[], $2::double precision[], $3::double precision[]) AS d (id, delay_ms, run_at_ms)
+WHERE t.id = ANY ($1::uuid[])
+  AND t.id = d.id
+RETURNING t.channel, (EXTRACT(EPOCH FROM t.visible_at - now()) * 1000)::double precision AS "dueInMs"`,
+};
+
+export interface DelayedStep {
+  readonly channel: string;
+  readonly dueInMs: number;
+}
+
+/** Sets when new tasks are due, behind the statements that insert and hold them. */
+export const delaySteps = returningRows<
+  DelayedStep,
+  [tasks: readonly { readonly id: string; readonly time: StepTime | null }[]]
+>(DELAY_STEPS, {
+  bind: (tasks) => [
+    tasks.map(({ id }) => id),
+    tasks.map(({ time }) => time?.delayMs ?? null),
+    tasks.map(({ time }) => time?.runAtMs ?? null),
+  ],
+});
+
 export interface EndedStep {
   readonly id: string;
   readonly runId: string;
@@ -200,7 +235,8 @@ noted AS (
 ),
 released AS (
   UPDATE external_task
-  SET held = false, visible_at = now()
+  SET held = false,
+    visible_at = GREATEST(visible_at, now(), now() + (policy ->> 'delayMs')::double precision * interval '1 millisecond')
   WHERE id = ANY (ARRAY(SELECT id FROM told WHERE is_met))
   RETURNING channel, state
 )

@@ -1,9 +1,8 @@
 /** Routes of runs and their steps. See docs/reference/runs.md. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
-import { isUuid } from '../../../../base/new-id.ts';
 import { traceOf } from '../../../../base/trace-context.ts';
-import { nameViolation } from '../../../../channels/pull/task-limits.ts';
+import { nameViolation, type Violation } from '../../../../channels/pull/task-limits.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { runNotFound, stepNotFound } from '../../../../engine/runs/refusals.ts';
@@ -18,7 +17,6 @@ import {
   type StepRow,
 } from '../../../../engine/store/queries/runs.ts';
 import type { RunHead } from '../../../../engine/store/runs/runs.ts';
-import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { stepView } from '../../views/run-view.ts';
@@ -26,15 +24,9 @@ import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, orNull, refuse } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
-import { count, name } from '../tasks/task-requests.ts';
-import {
-  anyValue,
-  attemptCount,
-  attemptTimeout,
-  moduleFields,
-  moduleOf,
-  withoutChannels,
-} from './run-fields.ts';
+import { name } from '../tasks/task-requests.ts';
+import { moduleFields, moduleOf, withoutChannels } from './run-fields.ts';
+import { headerKeyOf, stepRequest } from './step-fields.ts';
 
 type Deps = Pick<Services, 'database' | 'runs' | 'tasks'>;
 
@@ -56,20 +48,17 @@ const newRun = object({
   name,
   ...moduleFields,
   idempotencyKey: orNull(z.string()).describe(
-    "1 to 255 characters. For a single job, write `<name> <the job's key>`; the limit is then that of the job's key.",
+    "1 to 255 characters. Default: the header `Idempotency-Key`. For a single job, write `<name> <the job's key>`; the limit is then that of the job's key.",
   ),
 }).check((context) => {
   const { name: runName, idempotencyKey: key } = context.value;
-  const violation = key === null ? null : nameViolation(key) && nameViolation(jobKeyOf(runName, key) ?? key);
+  const violation = key === null ? null : runKeyViolation(runName, key);
   if (violation !== null) refuse(context, violation, 'idempotencyKey');
 });
 
-const stepId = z.string().refine(isUuid, 'must be the id of a step').toLowerCase();
-
-const dependency = z.preprocess(
-  (given) => (typeof given === 'string' ? { stepId: given } : given),
-  object({ stepId, status: z.enum(AFTER_STATUSES).default('SUCCEEDED') }),
-);
+function runKeyViolation(runName: string, key: string): Violation | null {
+  return nameViolation(key) && nameViolation(jobKeyOf(runName, key) ?? key);
+}
 
 const createRoute = defineRoute({
   method: 'POST',
@@ -84,10 +73,12 @@ const createRoute = defineRoute({
     201: jsonDoc('Created.', 'CreatedRun'),
   },
   codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
-  handle: async ({ body, scope }, { runs }) => {
+  handle: async ({ body, headers, scope }, { runs }) => {
     const place = moduleOf(body, scope);
     requirePlace(withoutChannels(scope), place);
-    const { run, isDuplicate } = await runs.create({ ...body, ...place });
+    const idempotencyKey =
+      body.idempotencyKey ?? headerKeyOf(headers, (key) => runKeyViolation(body.name, key));
+    const { run, isDuplicate } = await runs.create({ ...body, ...place, idempotencyKey });
     return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...run });
   },
 });
@@ -223,15 +214,6 @@ const cancelRoutes: readonly RestRoute[] = [
 ];
 
 function enqueueRoute(deps: Deps): RestRoute {
-  const request = object({
-    channel: name,
-    input: anyValue.describe('Any JSON value: the body of the task.'),
-    idempotencyKey: orNull(name).describe('Default: derived from the channel, `after` and the input.'),
-    after: orNull(dependency).describe("A step's id alone stands for its success."),
-    maxAttempts: orNull(attemptCount(deps.tasks.limits)),
-    timeout: orNull(attemptTimeout),
-    priority: orNull(count(deps.tasks.limits.priority)),
-  });
   return defineRoute({
     method: 'POST',
     path: '/sutra/runs/{id}/steps',
@@ -242,7 +224,7 @@ function enqueueRoute(deps: Deps): RestRoute {
     tag: 'runs',
     summary: 'Adds a step: an external task with the same id, for any worker of its channel.',
     params: runParams,
-    body: jsonBody('EnqueueStepRequest', request),
+    body: jsonBody('EnqueueStepRequest', stepRequest(deps.tasks.limits)),
     answers: {
       200: jsonDoc('The run has a step with this key; nothing was added.', 'AddedStep'),
       201: jsonDoc('Added.', 'AddedStep'),
@@ -256,14 +238,15 @@ function enqueueRoute(deps: Deps): RestRoute {
       'SUTRA.RUN.CHANNEL_INVALID',
       'SUTRA.RUN.TOO_MANY_CHANNELS',
       'SUTRA.INTAKE.CAPACITY',
+      'SUTRA.STORE.OLD_REPLICA_RUNNING',
     ],
-    handle: async ({ params: { id }, body: { timeout: timeoutMs, ...step }, headers, scope }) => {
+    handle: async ({ params: { id }, body: step, headers, scope }) => {
       const run = await runIn(deps, scope, id);
       requirePlace(scope, { tenant: run.tenant, module: run.module, channel: step.channel });
       const { isDuplicate, ...added } = await deps.runs.enqueue(run, {
-        timeoutMs,
         trace: traceOf(headers),
         ...step,
+        idempotencyKey: step.idempotencyKey ?? headerKeyOf(headers, nameViolation),
       });
       return jsonAnswer(isDuplicate ? 200 : 201, { duplicate: isDuplicate, ...added });
     },

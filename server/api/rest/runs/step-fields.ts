@@ -1,0 +1,129 @@
+/** The JSON that describes a step, and the idempotency key of a request that adds a run or a step. */
+import { isUtf8 } from 'node:buffer';
+import { z } from 'zod';
+import { parseInstant } from '../../../../base/iso8601.ts';
+import { isUuid } from '../../../../base/new-id.ts';
+import {
+  checkField,
+  countViolation,
+  type TaskLimits,
+  type Violation,
+} from '../../../../channels/pull/task-limits.ts';
+import { PRESET_NAMES } from '../../../../definitions/model/backoff.ts';
+import { parseRetry, type RetrySettings } from '../../../../definitions/model/retry.ts';
+import type { StepRequest } from '../../../../engine/runs/runs.ts';
+import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
+import { isJsonObject } from '../../http/parse-request.ts';
+import type { Call } from '../../http/route.ts';
+import { object, orNull, refuse } from '../request-fields.ts';
+import { count, duration, name } from '../tasks/task-requests.ts';
+import { anyValue, attemptCount, attemptTimeout } from './run-fields.ts';
+
+/** Ten years. */
+const MAX_DELAY_MS = 3_660 * 86_400_000;
+
+const stepId = z.string().refine(isUuid, 'must be the id of a step').toLowerCase();
+
+const dependency = z.preprocess(
+  (given) => (typeof given === 'string' ? { stepId: given } : given),
+  object({ stepId, status: z.enum(AFTER_STATUSES).default('SUCCEEDED') }),
+);
+
+const instant = z
+  .string()
+  .transform((written, context) => {
+    const parsed = parseInstant(written);
+    return parsed.ok ? parsed.ms : refuse(context, { reason: `is invalid: ${parsed.message}` });
+  })
+  .meta({ format: 'date-time' });
+
+const retrySettings = object({
+  preset: z.string().optional().describe(PRESET_NAMES.join(', ')),
+  attempts: z.number().optional(),
+  delay: z.string().optional(),
+  multiplier: z.number().optional(),
+  maxDelay: z.string().optional(),
+  'max-delay': z.string().optional().describe('`maxDelay`, as a flow spells it.'),
+  jitter: z.number().optional(),
+});
+
+function longForm(given: unknown, context: z.core.ParsePayload): unknown {
+  if (typeof given === 'number') return { attempts: given };
+  if (typeof given === 'string') return { preset: given };
+  if (isJsonObject(given) && Object.keys(given).length > 0) return given;
+  const reason = 'must be a number of attempts, the name of a preset, or an object with settings';
+  return refuse(context, { reason });
+}
+
+function retry({ retries }: TaskLimits): z.ZodType<RetrySettings> {
+  return z.preprocess(longForm, retrySettings).transform(({ maxDelay, ...written }, context) => {
+    if (maxDelay !== undefined && 'max-delay' in written)
+      return refuse(context, { reason: 'has both maxDelay and max-delay' });
+    const given = { 'max-delay': maxDelay, ...written };
+    const settings = parseRetry(
+      (key) => given[key]?.toString() ?? null,
+      (key, reason) => refuse(context, { reason }, key in written ? key : 'maxDelay'),
+    );
+    const violation = countViolation(settings?.maxAttempts ?? 1, {
+      ...retries,
+      max: Math.max(retries.max, 1),
+    });
+    return violation === null ? (settings ?? z.NEVER) : refuse(context, violation, 'attempts');
+  });
+}
+
+/** The fields that say what a job is, whenever it runs. */
+export function jobFields(limits: TaskLimits) {
+  return {
+    channel: name,
+    input: anyValue.describe('Any JSON value: the body of the task.'),
+    retry: orNull(retry(limits)).describe(
+      "A number of attempts or a preset's name can stand for the object.",
+    ),
+    timeout: orNull(attemptTimeout),
+    priority: orNull(count(limits.priority)),
+  };
+}
+
+export function stepRequest(limits: TaskLimits): z.ZodType<StepRequest> {
+  return object({
+    ...jobFields(limits),
+    idempotencyKey: orNull(name).describe(
+      'Default: the header `Idempotency-Key`, else derived from the channel, `after`, `delay`, `runAt` and the input.',
+    ),
+    after: orNull(dependency).describe("A step's id alone stands for its success."),
+    maxAttempts: orNull(attemptCount(limits)),
+    delay: orNull(duration({ min: 0, max: MAX_DELAY_MS, maxKey: null })),
+    runAt: orNull(instant).describe('No worker gets it before this time.'),
+  })
+    .check((context) => {
+      const { value } = context;
+      if (value.delay !== null && value.runAt !== null)
+        refuse(context, { reason: 'cannot stand beside delay; give one of them' }, 'runAt');
+      if (value.retry !== null && value.maxAttempts !== null)
+        refuse(context, { reason: 'cannot stand beside retry; set retry.attempts' }, 'maxAttempts');
+    })
+    .transform(({ timeout: timeoutMs, delay: delayMs, runAt: runAtMs, ...step }) => ({
+      timeoutMs,
+      delayMs,
+      runAtMs,
+      ...step,
+    }));
+}
+
+/**
+ * The key of the header `Idempotency-Key`, for a body that has none. Null: it is absent or empty.
+ * @throws EngineError SUTRA.EXTERNAL_TASK.REQUEST_INVALID
+ */
+export function headerKeyOf(
+  headers: Call['headers'],
+  violationOf: (key: string) => Violation | null,
+): string | null {
+  const header = headers['idempotency-key'];
+  if (typeof header !== 'string' || header === '') return null;
+  // A header arrives with one character for each byte, and must equal the same key in JSON.
+  const bytes = Buffer.from(header, 'latin1');
+  const key = isUtf8(bytes) ? bytes.toString() : header;
+  checkField('the header Idempotency-Key', violationOf(key));
+  return key;
+}
