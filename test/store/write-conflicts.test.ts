@@ -34,7 +34,7 @@ const races: Record<string, (database: Database, key: string) => Promise<unknown
       {
         next: null,
         attempt: {
-          ...{ ...place, taskId, generation: 1, status: 'completed', instanceId: taskId, lockOwner: 'w' },
+          ...{ ...place, taskId, generation: 1, status: 'lost', instanceId: taskId, lockOwner: 'w' },
           ...{
             tokenHash: Buffer.alloc(32),
             completionId: null,
