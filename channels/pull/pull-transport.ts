@@ -46,12 +46,11 @@ export interface PullTransport {
 
 export function createPullTransport(options: PullTransportOptions): PullTransport {
   const { database, settings, calls, meter, log, replicaId, serviceList } = options;
-  const { defaultLockDurationMs, maxAttempts } = settings.externalTask;
+  const { defaultLockDurationMs } = settings.externalTask;
   const common = { database, defaultLockDurationMs, meter, log };
   const dispatcher = new TaskDispatcher({
     ...common,
-    maxAttempts,
-    settleLostLock: (taskId): Promise<unknown> => tasks.settleLostLock(taskId),
+    settleLostLocks: (taskIds): Promise<string>[] => tasks.settleLostLocks(taskIds),
     replicaId,
     gates: [capacityGate],
     serviceList,

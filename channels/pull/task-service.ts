@@ -103,9 +103,6 @@ export class TaskService {
     try {
       const tasks = await dispatcher.fetch(demand, signal);
       calls.handedOut(demand.workerId, tasks);
-      // Without a contract, an expired lock ends in the claim that takes the task over.
-      for (const task of tasks)
-        if (task.lostLocks > 0 && task.terms === null) this.#warnOfLostLock(task.id, task);
       return { tasks, release: () => dispatcher.release(tasks) };
     } finally {
       presence?.left(contact);
@@ -156,21 +153,24 @@ export class TaskService {
     await this.#options.calls.call(callOf(lock, { kind: 'callFailed', code: boundedText(code), message }));
   }
 
-  /** Ends the attempt of a task whose lock has expired. */
-  async settleLostLock(taskId: string): Promise<'done' | 'gone' | 'busy'> {
-    const ended = await this.#options.calls.settleLostLock(taskId);
-    if (typeof ended === 'string') return ended;
-    const { isTerminal } = await this.#leftUnlocked(ended, 'failure');
-    this.#options.meter.add('sutra_task_lost_locks_total', 1, {
-      status: isTerminal ? 'TERMINAL' : 'PENDING',
+  /** Ends the attempts of tasks whose locks have expired. */
+  settleLostLocks(taskIds: readonly string[]): Promise<'done' | 'gone' | 'busy'>[] {
+    const { calls, meter, log } = this.#options;
+    return calls.settleLostLocks(taskIds).map(async (settled) => {
+      const ended = await settled;
+      if (typeof ended === 'string') return ended;
+      const { taskId, channel, instanceId, hasContract, standing } = ended;
+      const isFailure = hasContract === true || standing?.isTerminal === true;
+      const { isTerminal } = await this.#leftUnlocked(ended, isFailure ? 'failure' : 'neutral');
+      meter.add('sutra_task_lost_locks_total', 1, { status: isTerminal ? 'TERMINAL' : 'PENDING' });
+      const warning = 'the attempt gave no outcome, and its side effects may have happened';
+      log.warn('external-task.lock-lost', { taskId, channel, instanceId, warning });
+      return 'done';
     });
-    this.#warnOfLostLock(taskId, ended);
-    return 'done';
   }
 
-  #warnOfLostLock(taskId: string, { channel, instanceId }: TaskPlace): void {
-    const warning = 'the attempt gave no outcome, and its side effects may have happened';
-    this.#options.log.warn('external-task.lock-lost', { taskId, channel, instanceId, warning });
+  async settleLostLock(taskId: string): Promise<'done' | 'gone' | 'busy'> {
+    return (await this.settleLostLocks([taskId])[0]) ?? 'gone';
   }
 
   /** Lets the lock last for `lockDurationMs` from now. */
@@ -229,18 +229,15 @@ export class TaskService {
       throw taskError('SUTRA.EXTERNAL_TASK.NOT_LOCKABLE', taskId, why);
     }
     let checkedDeploymentId: string | null = null;
-    // Twice: the obstacle may have gone by the time we ask what it was, or it was the unchecked pin of a contract.
+    // Twice: the obstacle may have gone by the time we ask what it was, or it was an expired lock or a contract's unchecked pin.
     for (let attempt = 1; attempt <= 2; attempt += 1) {
       const held = await withinCapacity(database, workerId, taskId, (connection) =>
         lockTask(connection, { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId }),
       );
-      if (held !== null) {
-        const { isTakenOver, ...lock } = held;
-        if (isTakenOver) this.#warnOfLostLock(taskId, lock);
-        return { lockToken, ...lock };
-      }
-      const { verdict, refusal } = await explainTask(database, { taskId, workerId });
+      if (held !== null) return { lockToken, ...held };
+      const { verdict, refusal, task } = await explainTask(database, { taskId, workerId });
       if (refusal !== null && verdict !== 'LOCK_LOST') throw refusal;
+      if (task?.terms === null && task.lockOwner !== null) await this.settleLostLock(taskId);
       checkedDeploymentId ??= await checkPin(database, this.#options.dispatcher, taskId, release);
     }
     const why =

@@ -59,9 +59,15 @@ export class TaskCalls implements TaskCallPort {
     return Promise.allSettled(calls.map((call) => this.#answer(call, answers, shardKey)));
   }
 
-  async settleLostLock(taskId: string): Promise<TaskAnswer | 'gone' | 'busy'> {
-    const answer = await this.#turn(byNoWorker(taskId, { kind: 'lockLost' }), taskId);
-    return answer.kind === 'gone' || answer.kind === 'busy' ? answer.kind : taskAnswerOf(taskId, answer);
+  settleLostLocks(taskIds: readonly string[]): Promise<TaskAnswer | 'gone' | 'busy'>[] {
+    const calls = taskIds.map((taskId) => byNoWorker(taskId, { kind: 'lockLost' }));
+    const answers = this.#withoutTurn(calls);
+    return calls.map(async (call) => {
+      const answer = (await answers).get(call) ?? (await this.#turn(call, call.taskId));
+      return answer.kind === 'gone' || answer.kind === 'busy'
+        ? answer.kind
+        : taskAnswerOf(call.taskId, answer);
+    });
   }
 
   /** The task's instance, if it is known. In two batches, tasks of one instance would keep finding it locked. */

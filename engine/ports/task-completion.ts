@@ -143,6 +143,8 @@ export interface TaskFacts {
   readonly deploymentId?: string;
   /** Under a contract. The instance has received the outcome only if its status is `completed`. */
   readonly receipt?: TaskReceipt;
+  /** Only of a lost lock. */
+  readonly hasContract?: boolean;
   /** Of a task that the call has left without a lock. */
   readonly standing?: TaskStanding;
 }
@@ -175,6 +177,6 @@ export interface TaskCallPort {
   call(call: TaskCall): Promise<TaskAnswer>;
   /** Each task once, in this order and in few commits. One that is refused fails no other. */
   callMany(calls: readonly TaskCall[]): Promise<readonly PromiseSettledResult<TaskAnswer>[]>;
-  /** Ends an attempt whose lock has expired. `gone`: there is no such attempt now. */
-  settleLostLock(taskId: string): Promise<TaskAnswer | 'gone' | 'busy'>;
+  /** Ends attempts whose locks have expired. `gone`: there is no such attempt now. */
+  settleLostLocks(taskIds: readonly string[]): Promise<TaskAnswer | 'gone' | 'busy'>[];
 }

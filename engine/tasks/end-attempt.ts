@@ -132,7 +132,10 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
   const held = { task, call, rules };
   if (action.kind === 'rearm' || action.kind === 'resolve' || action.kind === 'exhaust')
     return repair(held, action);
-  if (action.kind === 'lockLost') return ended(held, afterLostLock(task, rules.retryDefaults), LOST);
+  if (action.kind === 'lockLost') {
+    const end = ended(held, afterLostLock(task, rules.retryDefaults), LOST);
+    return { ...end, facts: { hasContract: task.terms !== null, ...end.facts } };
+  }
   if (verdict !== 'HOLDS_LOCK') return refused(verdict);
   if (action.kind === 'unlocked') {
     // Only the holder of the token knows that the work has not begun.

@@ -62,7 +62,9 @@ export function afterLostLock(task: TaskRecord, defaults: RetryDefaults): TaskCh
     return terminal(task, OUTCOME_UNKNOWN, `${message}, so its effect may or may not have happened`);
   if (lostLocks >= (defaults.maxAttempts ?? Infinity))
     return terminal(task, TERMINAL, `its lock ran out ${lostLocks} times in a row without an outcome`);
-  if (lostLock === 'free') return { ...reopened(task), lostLocks, delayMs: 0, message };
+  // Without a contract, the last error stays the one that a worker reported.
+  if (lostLock === 'free')
+    return { ...reopened(task), lostLocks, delayMs: 0, message: task.terms && message };
   return { ...spend(task, Math.max(task.retries - 1, 0), delayOf(task, defaults), message), lostLocks };
 }
 

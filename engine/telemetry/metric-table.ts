@@ -176,7 +176,7 @@ export const metricTable = {
   },
   sutra_task_lost_locks_total: {
     kind: 'counter',
-    help: 'Expired locks under a contract or at max-attempts, by what became of the task: PENDING or TERMINAL.',
+    help: 'Expired locks, by what became of the task: PENDING or TERMINAL.',
     labels: ['status'],
   },
   sutra_task_unlocks_total: { kind: 'counter', help: 'Tasks that workers unlocked.' },

@@ -22,7 +22,7 @@ for (const target of testDatabases()) {
     /** Runs `use` with a function that fetches, and answers the keys of the tasks. */
     async function withQueue(use) {
       await clearTasks(database);
-      const options = { database, defaultLockDurationMs: 600_000, maxAttempts: null, replicaId: 'here' };
+      const options = { database, defaultLockDurationMs: 600_000, replicaId: 'here' };
       const dispatcher = new TaskDispatcher({ ...options, meter: silentMeter, log: silentLog });
       const endpoint = { name: 'score', tenant: 'acme', module: 'scoring', isFair: true };
       dispatcher.bind(['dep-1', 'dep-2'].map((deploymentId) => ({ ...endpoint, deploymentId })));

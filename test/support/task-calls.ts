@@ -8,6 +8,9 @@ export function taskCalls(database, submit = () => Promise.reject(new Error('no 
   return new TaskCalls({ database, remembered: new RowCache(), retryDefaults, submit, timerDue: () => {} });
 }
 
+/** For a dispatcher without its transport. */
+export const settlingLostLocks = (database) => (taskIds) => taskCalls(database).settleLostLocks(taskIds);
+
 export function failureCall(taskId, { workerId = 'w', ...changes } = {}) {
   const unsaid = {
     code: null,

@@ -120,7 +120,7 @@ export function hashToken(token: string): Buffer {
 export function planClaim<Fetch extends WaitingFetch>(
   fetches: readonly Fetch[],
   live: LiveQueues,
-  options: Pick<FetchRequest, 'exceptIds' | 'defaultLockDurationMs' | 'maxBodyBytes' | 'maxAttempts'>,
+  options: Pick<FetchRequest, 'exceptIds' | 'defaultLockDurationMs' | 'maxBodyBytes'>,
   askedOf: (queues: readonly string[]) => readonly string[] = (queues) => queues,
   maxTasksOf: (fetch: Fetch) => number = ({ maxTasks }) => maxTasks,
   limitOf: (queue: Queue) => QueueLimit | null = () => null,

@@ -1,6 +1,7 @@
 /**
  * Runs the claim for a batch of fetches. That is one statement, plus a few more if other replicas or turns have locked
- * the rows that it picked. The next round skips those rows, so every round makes progress.
+ * the rows that it picked, or their locks have expired. The next round skips or has settled those rows, so every round
+ * makes progress.
  */
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { MAX_FAIR_TASKS } from '../../../engine/store/tasks/fair-claim.ts';
@@ -28,8 +29,8 @@ export interface ClaimOptions {
   /** Is told what each round has seen, before anybody is answered who might come back at once. */
   readonly empty: EmptyQueues;
   readonly defaultLockDurationMs: number;
-  readonly maxAttempts: number | null;
-  readonly settleLostLock: (taskId: string) => Promise<unknown>;
+  /** Ends the attempts of tasks whose locks have expired. `busy`: somebody else has locked the row. */
+  readonly settleLostLocks: (taskIds: readonly string[]) => Promise<string>[];
   readonly maxBodyBytes: number;
 }
 
@@ -74,6 +75,12 @@ export async function claimRounds<Fetch extends WaitingFetch>(
       break;
     }
     const { plan, result } = passed.claim;
+    meter.add('sutra_fetch_claims_total', 1);
+    isContended = result.contendedIds.length > 0;
+    if (result.expiredIds.length > 0) {
+      exceptIds.push(...(await settleExpired(result.expiredIds, options)));
+      continue;
+    }
     const hasSeenAll = exceptIds.length + result.contendedIds.length === 0;
     for (const { queue } of plan.request.pairs) {
       if (hasSeenAll && !result.leftover.has(queue)) empty.foundEmpty(queue, askedAt);
@@ -82,14 +89,11 @@ export async function claimRounds<Fetch extends WaitingFetch>(
       if (nextKey !== undefined) nextKeys.set(queue, nextKey);
       else if (!result.leftover.has(queue)) nextKeys.delete(queue);
     }
-    meter.add('sutra_fetch_claims_total', 1);
     meter.add('sutra_fetch_tasks_total', result.tasks.length);
     const shared = shareOut(plan, result.tasks);
     for (const [fetch, tasks] of shared) {
       hand(fetch, tasks);
     }
-    // One that fails is found again by a later claim.
-    if (result.spentIds.length > 0) await Promise.allSettled(result.spentIds.map(options.settleLostLock));
     unserved = unserved.filter((fetch) => !shared.has(fetch) && !stopped.has(fetch));
     taskCount += result.tasks.length;
     for (const { lockMs } of result.tasks) {
@@ -98,13 +102,18 @@ export async function claimRounds<Fetch extends WaitingFetch>(
     leftover = services.isInUse
       ? new Map([...result.leftover].filter(([key]) => !services.isClosed(key)))
       : result.leftover;
-    isContended = result.contendedIds.length > 0;
     if (!isContended || unserved.length === 0) {
       break;
     }
     exceptIds.push(...result.contendedIds);
   }
   return { stopped, taskCount, leftover, isContended, firstExpiryMs };
+}
+
+/** Answers the tasks whose attempts could not be ended. A later claim finds them again. */
+async function settleExpired(ids: readonly string[], { settleLostLocks }: ClaimOptions): Promise<string[]> {
+  const settled = await Promise.all(settleLostLocks(ids).map((each) => each.catch(() => 'busy')));
+  return ids.filter((_, index) => settled[index] === 'busy');
 }
 
 /** @param notEmpty null: what is remembered of the queues is not trusted */
@@ -115,7 +124,7 @@ function claimOnce<Fetch extends WaitingFetch>(
   exceptIds: readonly string[],
   notEmpty: ((queues: readonly string[]) => readonly string[]) | null,
 ): Promise<GatedClaim<Fetch>> {
-  const { services, nextKeys, defaultLockDurationMs, maxAttempts, maxBodyBytes } = options;
+  const { services, nextKeys, defaultLockDurationMs, maxBodyBytes } = options;
   const gateIdOf = (key: string): string | undefined => gateOf(live.get(key))?.id;
   const serviceIds = new Set<string>();
   for (const queues of services.isInUse ? new Set(fetches.map((fetch) => fetch.queues)) : []) {
@@ -124,7 +133,7 @@ function claimOnce<Fetch extends WaitingFetch>(
       if (id !== undefined && (notEmpty === null || !services.isClosed(key))) serviceIds.add(id);
     }
   }
-  const request = { exceptIds, defaultLockDurationMs, maxAttempts, maxBodyBytes };
+  const request = { exceptIds, defaultLockDurationMs, maxBodyBytes };
   return claimThrough(
     options,
     fetches,

@@ -52,10 +52,7 @@ import { FIRST_LOOK_DELAY_MS, WakeUps } from './wake-ups.ts';
 export interface TaskDispatcherOptions {
   readonly database: Database;
   readonly defaultLockDurationMs: number;
-  /** Null: a task is handed out however often its lock runs out. */
-  readonly maxAttempts: number | null;
-  /** Ends the attempt of a task whose lock ran out that often. */
-  readonly settleLostLock: ClaimOptions['settleLostLock'];
+  readonly settleLostLocks: ClaimOptions['settleLostLocks'];
   readonly replicaId: string;
   /** Default: none. */
   readonly gates?: readonly Gate[];

@@ -158,13 +158,13 @@ weighed AS (
 const WANTED_LOCK_END = `now() + interval '1 millisecond'
       * COALESCE(l.lock_ms, (t.policy ->> 'lockDurationMs')::double precision, $3::double precision)`;
 
-/** Locks the picked ones, and writes the locks. @param isSpent of a task `t`: it is handed to nobody */
-const granted = (isSpent: string): string => `
+/** Locks the picked ones, and writes the locks, unless one of them still has an expired lock. */
+const GRANTED = `
 locked AS (
-  SELECT w.id, w.group_no, w.position, w.worker_id, w.token_hash, w.lock_ms, found.address, found.is_spent
+  SELECT w.id, w.group_no, w.position, w.worker_id, w.token_hash, w.lock_ms, found.address, found.is_expired
   FROM weighed AS w
   CROSS JOIN LATERAL (
-    SELECT t.ctid AS address, ${isSpent} AS is_spent
+    SELECT t.ctid AS address, t.lock_owner IS NOT NULL AS is_expired
     FROM external_task AS t
     WHERE t.ctid = w.address
       AND t.state <> 'failed'
@@ -182,29 +182,21 @@ granted AS (
     lock_token_hash = l.token_hash,
     locked_at = now(),
     generation = t.generation + 1,
-    lost_locks = CASE WHEN t.lock_owner IS NULL THEN t.lost_locks ELSE t.lost_locks + 1 END,
     progress = NULL,
     progress_at = NULL,
     visible_at = ${lockEnd(WANTED_LOCK_END, 'now()')}
   FROM locked AS l
   WHERE t.ctid = l.address
-    AND l.is_spent IS NOT TRUE
+    AND NOT EXISTS (SELECT FROM locked WHERE is_expired)
   RETURNING t.id, t.channel, t.tenant, t.module, t.version, t.deployment_id, t.process_id, t.element_id,
     t.instance_id, t.idempotency_key, t.headers, t.content_type, t.body, t.generation, t.retries, t.priority,
     t.visible_at, t.created_at, t.deadline, t.policy, t.lost_locks, l.group_no, l.position
 )`;
 
-/** Taking it over would be one lost lock too many. */
-const IS_SPENT = 't.lock_owner IS NOT NULL AND t.lost_locks + 1 >= $19::integer';
-
 /** The tasks; then a row for each that was picked in vain, and one for what is left of each queue. */
-const answer = (
-  moreColumns: string,
-  left: string,
-  isSpent = 'bool_or(w.id IN (SELECT id FROM locked WHERE is_spent))',
-): string => `
+const answer = (moreColumns: string, left: string): string => `
 SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::integer AS "leftoverQueue",
-  false AS "isSpent", g.channel, g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
+  false AS "isExpired", g.channel, g.group_no AS "group", g.position, g.id, g.tenant, g.module, g.version,
   g.deployment_id AS "deploymentId", g.process_id AS "processId", g.element_id AS "elementId",
   g.instance_id AS "instanceId", g.idempotency_key AS "idempotencyKey", g.headers,
   g.content_type AS "contentType", g.body, g.generation, g.retries, g.priority,
@@ -212,7 +204,8 @@ SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::inte
   g.created_at AS "createdAt", g.deadline, g.policy, g.lost_locks AS "lostLocks"${moreColumns}
 FROM granted AS g
 UNION ALL
-SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.queue, ${isSpent},
+SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.queue,
+  bool_or(w.id IN (SELECT id FROM locked WHERE is_expired)),
   NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
   NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL${left}
 WHERE w.id NOT IN (SELECT g.id FROM granted AS g)
@@ -234,16 +227,16 @@ FROM (
  * failed, instead of as open, so that the partial index is no way to them.
  *
  * PostgreSQL sets every step of a plan up, whether it has rows or not, and for a few tasks that is most of a claim. So the
- * usual one has no steps for shared queues, their terms, and a ceiling on attempts.
+ * usual one has no steps for shared queues and their terms.
  */
 export const CLAIM = `
-WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_WHOLE},${WEIGHED},${granted('false')}${answer('', WEIGHED_ROWS, 'false')}`;
+WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_WHOLE},${WEIGHED},${GRANTED}${answer('', WEIGHED_ROWS)}`;
 
-/** With all of these: five parameters more. */
+/** With these: four parameters more. */
 export const CLAIM_IN_FULL = `
-WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)}${answer('', WEIGHED_ROWS)}`;
+WITH RECURSIVE${ASKED},${oldestAs('candidate')},${OFFERED_IN_SHARES},${WEIGHED},${GRANTED}${answer('', WEIGHED_ROWS)}`;
 
-const LIMITED = `${withinAllowance('$20', '$21')},${OFFERED_IN_SHARES},${WEIGHED},${granted(IS_SPENT)}`;
+const LIMITED = `${withinAllowance('$19', '$20')},${OFFERED_IN_SHARES},${WEIGHED},${GRANTED}`;
 
 /** The full claim within the allowances of services: two parameters more. */
 export const CLAIM_WITHIN_LIMITS = `
@@ -253,7 +246,7 @@ const NEXT_KEY = `(array_agg(w.key ORDER BY w.priority DESC, w.visible_at) FILTE
 
 /** That with fairness keys: one parameter more. Uses `external_task_fair`. The first key that is left has the next turn. */
 export const FAIR_CLAIM = `
-WITH RECURSIVE${ASKED},${fairCandidates({ isReady, readyTasks, maxLevels, nextKeys: '$22' })},${LIMITED}${answer(
+WITH RECURSIVE${ASKED},${fairCandidates({ isReady, readyTasks, maxLevels, nextKeys: '$21' })},${LIMITED}${answer(
   ', NULL::text AS "nextKey"',
   `,\n  ${NEXT_KEY}${allFound(', f.key')}`,
 )}`;

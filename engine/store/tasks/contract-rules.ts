@@ -4,8 +4,8 @@
 export const HAS_CONTRACT = `t.policy -> 'contract' IS NOT NULL`;
 
 /**
- * Of a task `t` that is due: it may be locked. The expired lock of a contract's task must first be settled by a turn, which
- * decides whether the work may be repeated.
+ * Of a task `t` that is due: a claim may pick it. The expired lock of a contract's task is left to the loop that settles
+ * such locks whether or not anybody fetches.
  */
 export const IS_SETTLED = `(t.lock_owner IS NULL OR t.policy -> 'contract' IS NULL)`;
 

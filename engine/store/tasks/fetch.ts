@@ -11,8 +11,8 @@
  *    task whose lock has expired is not, until a turn has settled that lock.
  * F4 The bodies of one claim are bounded: no task is picked once those before it exceed `maxBodyBytes`.
  * F5 What was not picked is counted in the answer, per queue: no fetchable task is forgotten.
- * F6 A task without a contract is taken over from an expired lock. If that lock ran out for the `maxAttempts`th time in a
- *    row, the task is handed to nobody. It is answered as spent, for a turn to end, and as `contended`.
+ * F6 A claim ends no attempt. If it picks a task whose lock has expired, it hands out nothing and names that task, so that
+ *    its caller can end the attempt and claim again, in the same order.
  * F7 A lock never outlives the task's deadline, and a new one begins without a progress note.
  * F8 The usual claim has a cheaper statement, which gives what the full one would.
  * F9 The queues of one limit get no more tasks together than it allows. Fairness keys take turns (`fair-claim.ts`).
@@ -99,8 +99,6 @@ export interface FetchRequest {
   readonly exceptIds: readonly string[];
   readonly maxBodyBytes: number;
   readonly defaultLockDurationMs: number;
-  /** Null: a task is handed out however often its lock runs out. */
-  readonly maxAttempts: number | null;
 }
 
 /** A task with everything that its worker is told. */
@@ -125,8 +123,8 @@ export interface FetchResult {
   readonly tasks: readonly FetchedTask[];
   /** Picked, but locked or taken by someone else. */
   readonly contendedIds: readonly string[];
-  /** Those of them whose lock ran out too often. */
-  readonly spentIds: readonly string[];
+  /** Those of them whose lock has expired (F6). */
+  readonly expiredIds: readonly string[];
   /** Queues that have more than was picked. A count of at least 1; not the size of the backlog. */
   readonly leftover: ReadonlyMap<string, number>;
   /** Of those among them that have fairness keys. */
@@ -136,7 +134,7 @@ export interface FetchResult {
 /** The text says what it uses, and why. */
 export const FETCH_AND_LOCK: Statement = { name: 'fetch_and_lock', text: CLAIM };
 
-/** For claims in which groups share a queue or have terms for one, and under a ceiling on attempts. */
+/** For claims in which groups share a queue or have terms for one. */
 export const FETCH_AND_LOCK_IN_FULL: Statement = { name: 'fetch_and_lock_in_full', text: CLAIM_IN_FULL };
 
 /** For claims in which a gate allows only so many tasks. */
@@ -155,7 +153,7 @@ type FetchRow =
   | {
       readonly id: null;
       readonly contendedId: string | null;
-      readonly isSpent: boolean;
+      readonly isExpired: boolean;
       /** The index of the first pair of the queue. */
       readonly leftoverQueue: number;
       readonly leftoverCount: number;
@@ -186,7 +184,7 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
   ]);
   const tasks: FetchedTask[] = [];
   const contendedIds: string[] = [];
-  const spentIds: string[] = [];
+  const expiredIds: string[] = [];
   const leftover = new Map<string, number>();
   const nextKeys = statement === FETCH_AND_LOCK_FAIRLY ? new Map<string, string>() : null;
   for (const row of rows) {
@@ -194,14 +192,14 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
       tasks.push(row);
     } else if (row.contendedId !== null) {
       contendedIds.push(row.contendedId);
-      if (row.isSpent) spentIds.push(row.contendedId);
+      if (row.isExpired) expiredIds.push(row.contendedId);
     } else {
       const queue = pairs[row.leftoverQueue]?.queue ?? '';
       leftover.set(queue, row.leftoverCount);
       if (typeof row.nextKey === 'string') nextKeys?.set(queue, row.nextKey);
     }
   }
-  const result = { tasks: openFetched(connection, tasks), contendedIds, spentIds, leftover };
+  const result = { tasks: openFetched(connection, tasks), contendedIds, expiredIds, leftover };
   return nextKeys === null ? result : { nextKeys, ...result };
 }
 
@@ -211,7 +209,7 @@ export function openFetched(connection: Connection, tasks: readonly FetchedTask[
 
 /** The cheapest statement that can do the claim, and the values that it takes beyond those of the usual one. */
 function statementFor(request: FetchRequest): readonly [Statement, readonly unknown[]] {
-  const { pairs, shares, maxAttempts } = request;
+  const { pairs, shares } = request;
   // A claim with no more slots than a gate allows cannot exceed it.
   if (
     pairs.some(
@@ -228,8 +226,7 @@ function statementFor(request: FetchRequest): readonly [Statement, readonly unkn
     if (nextKeys.every((key) => key === null)) return [FETCH_AND_LOCK_WITHIN_LIMITS, values];
     return [FETCH_AND_LOCK_FAIRLY, [...values, nextKeys.map((key) => key ?? '')]];
   }
-  const isUsual =
-    maxAttempts === null && shares.every(({ terms, shareCount }) => terms === undefined && shareCount === 1);
+  const isUsual = shares.every(({ terms, shareCount }) => terms === undefined && shareCount === 1);
   return isUsual ? [FETCH_AND_LOCK, []] : [FETCH_AND_LOCK_IN_FULL, furtherValues(request)];
 }
 
@@ -242,13 +239,12 @@ function queueNumbers(pairs: readonly QueuePair[]): ReadonlyMap<string, number> 
   return numbers;
 }
 
-function furtherValues({ shares, maxAttempts }: FetchRequest): readonly unknown[] {
+function furtherValues({ shares }: FetchRequest): readonly unknown[] {
   return [
     shares.map((share) => share.shareIndex),
     shares.map((share) => share.shareCount),
     shares.map(({ terms }) => terms?.lockDurationMs ?? null),
     shares.map(({ terms }) => terms?.maxTasks ?? null),
-    maxAttempts,
   ];
 }
 

@@ -9,7 +9,7 @@
  * K4 A statement that waits for a turn that has the row holds no other row meanwhile.
  */
 import type { Connection, Statement } from '../driver/database.ts';
-import { IS_SETTLED, lockEnd, provesLock } from './contract-rules.ts';
+import { lockEnd, provesLock } from './contract-rules.ts';
 import type { TaskPlace } from './tasks.ts';
 
 /** Who asks for a task, with what proof. */
@@ -89,23 +89,20 @@ SET lock_owner = $2::text,
   lock_token_hash = $3::bytea,
   locked_at = now(),
   generation = t.generation + 1,
-  lost_locks = CASE WHEN t.lock_owner IS NULL OR t.visible_at > now() THEN t.lost_locks ELSE t.lost_locks + 1 END,
   progress = NULL,
   progress_at = NULL,
   visible_at = ${lockEnd(WANTED_LOCK_END, 'now()')}
 WHERE t.id = $1::uuid
   AND t.state <> 'failed'
   AND NOT t.held
-  AND (t.lock_owner IS NULL OR t.lock_owner = $2::text OR t.visible_at <= now())
+  AND (t.lock_owner IS NULL OR (t.lock_owner = $2::text AND t.visible_at > now()))
   AND (t.deadline IS NULL OR t.deadline > now())
-  AND ${IS_SETTLED}
   AND (t.visible_at <= now() OR t.policy -> 'contract' IS NULL)
   AND (t.deployment_id = $5::text OR t.policy -> 'contract' IS NULL)
-RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt",
-  t.lost_locks > (SELECT lost_locks FROM external_task WHERE id = $1::uuid) AS "isTakenOver"`,
+RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
-/** Null: another worker holds it, or it is not to be had: gone, terminal, held, past its deadline. `isTakenOver`: from an expired lock. */
+/** Null: it has another worker's lock or an expired one, or it is not to be had: gone, terminal, held, past its deadline. */
 export async function lockTask(
   connection: Connection,
   lock: TaskClaimant & {
@@ -114,9 +111,9 @@ export async function lockTask(
     /** A contract may pin a release, so its task is locked only in the deployment for which the caller has checked that. */
     readonly checkedDeploymentId?: string | null;
   },
-): Promise<(HeldLock & { readonly isTakenOver: boolean }) | null> {
+): Promise<HeldLock | null> {
   const { taskId, workerId, tokenHash, lockDurationMs, checkedDeploymentId = null } = lock;
-  const [row] = await connection.run<HeldLock & { isTakenOver: boolean }>(LOCK_TASK, [
+  const [row] = await connection.run<HeldLock>(LOCK_TASK, [
     taskId,
     workerId,
     tokenHash,

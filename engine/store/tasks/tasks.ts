@@ -6,7 +6,7 @@
  *   outbox ───────► open, free ─────────► open, locked ─────────────────────────────► gone (+ receipt)
  *                     ▲  ▲                  │    │ failure, budget spent
  *                     │  └── lock expiry ───┤    └─────────────► failed (terminal, + incident)
- *                     │      (no statement) │                        │
+ *                     │                     │                        │
  *                     ├── failure, unlock ──┘                        │
  *                     │   (or release)                               │
  *                     └───────────────── re-arm ─────────────────────┘

@@ -10,7 +10,7 @@ import type { ChannelTerms, FetchedTask } from '../../../engine/store/tasks/fetc
 
 const anyone = { scope: null };
 const lists = new QueueLists(liveOn('a', 'b'));
-const options = { exceptIds: [], defaultLockDurationMs: 1, maxAttempts: null, maxBodyBytes: 1 };
+const options = { exceptIds: [], defaultLockDurationMs: 1, maxBodyBytes: 1 };
 
 function fetchOf(sequence: number, channels: readonly string[], maxTasks: number): WaitingFetch {
   const groupKey = [...channels].sort().join();

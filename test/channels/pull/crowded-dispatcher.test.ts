@@ -30,7 +30,7 @@ for (const target of anyDatabase()) {
       syncBuiltinESMExports();
       // No channel is live, so nothing but its timer ends a wait.
       const dispatcher = new TaskDispatcher({
-        ...{ database, defaultLockDurationMs: 1_000, maxAttempts: null },
+        ...{ database, defaultLockDurationMs: 1_000 },
         ...{ replicaId: 'here', meter: silentMeter, log: silentLog },
       });
       try {

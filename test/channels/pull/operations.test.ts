@@ -104,6 +104,17 @@ for (const target of testDatabases()) {
       return task;
     }
 
+    test('one fetch ends the attempts of expired locks, and gets those tasks in their places among the others', async () => {
+      const ids = await seedTasks(database, { count: 3 });
+      const lock = `lock_owner = 'dead', lock_token_hash = '\\x01', locked_at = created_at, generation = 1`;
+      await query(database, `UPDATE external_task SET ${lock}, last_error = 'said' WHERE id = $1`, [ids[1]]);
+      const fetched = (await fetch({ maxTasks: 5 })).map(({ id }) => id);
+      assert.deepEqual(fetched, ids.toSorted());
+      const text = 'SELECT lost_locks, generation, last_error FROM external_task WHERE id = $1';
+      const after = { lost_locks: 1, generation: 2, last_error: 'said' };
+      assert.deepEqual(await query(database, text, [ids[1]]), [after]);
+    });
+
     test('a parked delivery is fetched with everything the protocol names, and nothing else', async () => {
       const { sink } = pull.transport;
       assert.equal(sink?.kind, 'transactional');

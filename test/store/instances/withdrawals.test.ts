@@ -20,7 +20,6 @@ async function lockOne(database: Database): Promise<void> {
     exceptIds: [],
     maxBodyBytes: 1e6,
     defaultLockDurationMs: 60_000,
-    maxAttempts: null,
   });
 }
 

@@ -69,7 +69,7 @@ const MIGRATED = `(${IDS}, '{a,b}', '{d,d}', '{1,1}', '{p,p}', '{e,e}', '{"{}","
 const CLAIM_VALUES = `'{}', 1000000, 30000, '{c0,c1}', '{dep-0,dep-1}', '{5,5}', '{0,0}', '{1,2}', '{w,w}',
   '{"\\\\x01","\\\\x02"}', '{NULL,NULL}', '{0,1}', '{0,0}', '{0,1}'`;
 const CLAIM = `(${CLAIM_VALUES})`;
-const CLAIM_IN_FULL = `(${CLAIM_VALUES}, '{0,0}', '{1,1}', '{1000,NULL}', '{NULL,1}', 3)`;
+const CLAIM_IN_FULL = `(${CLAIM_VALUES}, '{0,0}', '{1,1}', '{1000,NULL}', '{NULL,1}')`;
 
 const LIMITED = `${CLAIM_IN_FULL.slice(0, -1)}, '{0,1}', '{3,NULL}'`;
 

@@ -25,7 +25,6 @@ function fetchOne(database: Database, exceptIds: readonly string[] = []): Promis
     exceptIds,
     maxBodyBytes: 1e6,
     defaultLockDurationMs: 60_000,
-    maxAttempts: null,
   });
 }
 

@@ -29,7 +29,11 @@ for (const target of testDatabases()) {
     afterEach(() => clearTasks(database));
 
     /** A claim of some groups over live deployments dep-1 and dep-2. */
-    function claim(wishes: readonly Wish[], options: Partial<FetchRequest> = {}): Promise<FetchResult> {
+    function claim(
+      wishes: readonly Wish[],
+      options: Partial<FetchRequest> = {},
+      terms?,
+    ): Promise<FetchResult> {
       const channels = [...new Set(wishes.flatMap((wish) => wish.channels))];
       const groupsOf = (channel: string): number[] =>
         wishes.flatMap((wish, group) => (wish.channels.includes(channel) ? [group] : []));
@@ -48,6 +52,7 @@ for (const target of testDatabases()) {
             group,
             shareIndex,
             shareCount: all.length,
+            terms,
           })),
         ),
         slots: wishes.flatMap(({ count }, group) =>
@@ -62,7 +67,6 @@ for (const target of testDatabases()) {
         exceptIds: [],
         maxBodyBytes: 1e6,
         defaultLockDurationMs: 1_000,
-        maxAttempts: null,
         ...options,
       });
     }
@@ -86,12 +90,15 @@ for (const target of testDatabases()) {
           { channels: ['a', 'b'], count: first },
           { channels: ['c'], count: second },
         ];
-        const claimed = async (maxAttempts: number | null): Promise<unknown> => {
-          await query(database, 'UPDATE external_task SET visible_at = created_at');
-          const { tasks, ...rest } = await claim(wishes, { maxBodyBytes, maxAttempts });
+        const claimed = async (terms): Promise<unknown> => {
+          await query(
+            database,
+            'UPDATE external_task SET visible_at = created_at, lock_owner = NULL, lock_token_hash = NULL, locked_at = NULL',
+          );
+          const { tasks, ...rest } = await claim(wishes, { maxBodyBytes }, terms);
           return { slots: new Map(tasks.map(({ id, group, position }) => [id, [group, position]])), ...rest };
         };
-        assert.deepEqual(await claimed(null), await claimed(1_000));
+        assert.deepEqual(await claimed(undefined), await claimed({ lockDurationMs: null, maxTasks: null }));
       });
       await fc.assert(property, { numRuns: 30 });
     });
