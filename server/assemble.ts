@@ -18,10 +18,12 @@ import { CeilingCheck } from '../engine/deployments/ceiling-check.ts';
 import { Deployer } from '../engine/deployments/deployer.ts';
 import { FolderWatch } from '../engine/deployments/folder-watch.ts';
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
+import type { AddJob } from '../engine/intake/dead-letters.ts';
 import { Intake } from '../engine/intake/intake.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
+import { SendLoop } from '../engine/relay/send-loop.ts';
 import { createBackfillLoop } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
@@ -48,6 +50,7 @@ import { instanceBackfill } from './instance-backfill.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
 import { runServices } from './run-services.ts';
+import { SentJobs } from './sent-jobs.ts';
 import { serviceCommands } from './service-commands.ts';
 import { startCommands } from './start-commands.ts';
 
@@ -70,6 +73,7 @@ export interface Components {
   readonly startTimerLoop: StartTimerLoop;
   readonly signals: SignalLoop;
   readonly bufferLoop: BufferLoop;
+  readonly sendLoop: Service;
   readonly lostLockLoop: Service;
   readonly stalledSessionLoop: Service;
   readonly retention: Retention;
@@ -108,6 +112,7 @@ export function assemble(deps: EngineDeps): Components {
   const loops = createLoops(deps, { intake, registry, transports, tasks: pull.tasks }, meter);
   const { relay, startTimerLoop, signals } = loops;
   const deployer = createDeployer(deps, access, registry, transports, () => startTimerLoop.wake());
+  const addJob: AddJob = (job) => new SentJobs(services).add(job);
   const services: Services = {
     settings,
     database,
@@ -119,7 +124,7 @@ export function assemble(deps: EngineDeps): Components {
     ...runServices(deps, { registry, deployer, intake, pull }),
     deployments: deploymentCommands(deployer, registry),
     deliveries: deliveryCommands({ database, log, wake: (transport) => relay.wake(new Set([transport])) }),
-    deadLetters: deadLetterCommands({ database, letters: intake.deadLetters, meter, log }),
+    deadLetters: deadLetterCommands({ database, letters: intake.deadLetters, addJob, meter, log }),
     buffer: intake.buffer,
     httpChannel: http.intake,
     inbound: intake,
@@ -133,6 +138,7 @@ export function assemble(deps: EngineDeps): Components {
     registry,
     intake,
     ...loops,
+    sendLoop: createSendLoop(services, intake),
     retention: new Retention({ database, settings, log }),
     backfills: createBackfillLoop(database, new Map([['instance-search', instanceBackfill(services)]]), log),
     vacuum: createVacuumLoop({ database, log }),
@@ -182,6 +188,17 @@ function createLoops(
       log,
     }),
   };
+}
+
+function createSendLoop(services: Services, { sent, deadLetters }: Intake): Service {
+  const { database, metrics, log } = services;
+  return new SendLoop({
+    takers: { message: sent, job: new SentJobs(services) },
+    giveUp: (row, refusal) => deadLetters.keepSent(row, refusal),
+    meter: metrics.meter,
+    database,
+    log,
+  });
 }
 
 function wakeAfter(written: Written, loops: Loops, dispatcher: PullTransport['dispatcher']): void {

@@ -1,6 +1,6 @@
 /** A person's two decisions about a dead letter. */
 import { EngineError } from '../base/engine-error.ts';
-import type { DeadLetters } from '../engine/intake/dead-letters.ts';
+import type { AddJob, DeadLetters } from '../engine/intake/dead-letters.ts';
 import { deleteDeadLetters, resolveDeadLetterIncidents } from '../engine/store/dead-letters.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import type { Log, Meter } from '../engine/telemetry/observe.ts';
@@ -9,6 +9,7 @@ import type { DeadLetterCommands } from './api/services.ts';
 export interface DeadLetterCommandOptions {
   readonly database: Database;
   readonly letters: Pick<DeadLetters, 'replay'>;
+  readonly addJob: AddJob;
   readonly meter: Meter;
   readonly log: Log;
 }
@@ -16,12 +17,13 @@ export interface DeadLetterCommandOptions {
 export function deadLetterCommands({
   database,
   letters,
+  addJob,
   meter,
   log,
 }: DeadLetterCommandOptions): DeadLetterCommands {
   return {
     replay: async (deadLetterId, correction, actor) => {
-      const replayed = await letters.replay(deadLetterId, correction, actor);
+      const replayed = await letters.replay(deadLetterId, correction, actor, addJob);
       log.info('dead-letter.replayed', { deadLetterId, ...replayed, isCorrected: correction !== null });
       return replayed;
     },

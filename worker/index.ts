@@ -49,3 +49,4 @@ export {
 export type { HeaderSource } from './http/http-call.ts';
 export type { StandardSchemaV1 } from './standard-schema.ts';
 export { stopOnSignals, type SignalSource, type Stoppable } from './node.ts';
+export type { SqlTransaction, TransactionClient, TransactionOptions } from './client/transaction-client.ts';

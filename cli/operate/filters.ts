@@ -115,7 +115,7 @@ export const poisonedDeliveryFilters: readonly Filter[] = [onChannel, atElement,
 
 /** Of what is listed, and of what is replayed or discarded. */
 export const deadLetterFilters: readonly Filter[] = [
-  asked('--kind <kind>', 'message, signal or timer', 'kind'),
+  asked('--kind <kind>', 'message, job, signal or timer', 'kind'),
   asked('--code <code>', 'only refused with this code, the last time', 'code'),
   onChannel,
   ofTenant,

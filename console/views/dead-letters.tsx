@@ -12,6 +12,7 @@ import { Body, ownerOf, Time, TwoLines } from '../components/values.tsx';
 import { navigate } from '../shell/location.ts';
 
 function titleOf({ kind, channel, signalName, processId }: DeadLetter): string {
+  if (kind === 'job') return `Job for ${channel ?? ''}`;
   return kind === 'message'
     ? `Message on ${channel ?? ''}`
     : kind === 'signal'
@@ -93,7 +94,7 @@ export function DeadLetterPage({ id }: { id: string }) {
 function Actions({ letter }: { letter: DeadLetter & Payload }) {
   const url = path`/admin/dead-letters/${letter.id}`;
   const original =
-    letter.kind === 'message' && typeof letter.body === 'object' && !hasWithheldPart(letter.body)
+    letter.channel !== null && typeof letter.body === 'object' && !hasWithheldPart(letter.body)
       ? formatJson(letter.body)
       : undefined;
   const replay = async ({ body }: FormValues): Promise<string> => {

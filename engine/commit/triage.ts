@@ -18,6 +18,7 @@ import { rejectedOutcome } from '../tasks/refusals.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
 import type {
   InstanceAfterTurn,
+  SentSettlement,
   Settlement,
   TaskSettlement,
   TurnAnswer,
@@ -102,20 +103,29 @@ export class Triage {
     if (settles === null) return plain;
     const { key, holds } = this.#rowOf(settles);
     const isTaken = isStoredMessage(settles) && this.#takenMessages.has(key);
-    if (holds && !isTaken) {
+    const mustWait = isTaken || (holds && settles.kind === 'sent' && this.#overtakes(settles));
+    if (holds && !mustWait) {
       if (isStoredMessage(settles)) this.#takenMessages.add(key);
       return plain;
     }
     this.#answers.set(index, {
-      kind: isTaken || this.#locked.lockedElsewhere.has(key) ? 'busy' : 'gone',
+      kind: mustWait || this.#locked.lockedElsewhere.has(key) ? 'busy' : 'gone',
     });
     return null;
+  }
+
+  #overtakes({ aheadIds }: SentSettlement): boolean {
+    const { sentIds, lockedElsewhere } = this.#locked;
+    return aheadIds.some(
+      (id) => lockedElsewhere.has(id) || (sentIds.has(id) && !this.#takenMessages.has(id)),
+    );
   }
 
   /** How the row that a turn settles is named among those that are locked, and whether it is one of them. */
   #rowOf(settles: Exclude<Settlement, TaskSettlement>): { readonly key: string; readonly holds: boolean } {
     if (isTrigger(settles)) return { key: triggerText(settles), holds: holdsTrigger(settles, this.#locked) };
     if (settles.kind === 'outbox') return { key: settles.id, holds: this.#locked.outboxIds.has(settles.id) };
+    if (settles.kind === 'sent') return { key: settles.id, holds: this.#locked.sentIds.has(settles.id) };
     if (settles.kind === 'deadLetter') {
       return { key: settles.id, holds: this.#locked.deadLetterIds.has(settles.id) };
     }
@@ -171,6 +181,7 @@ export class Triage {
     const timers: { instanceId: string; waitId: number }[] = [];
     const outboxIds: string[] = [];
     const deadLetterIds: string[] = [];
+    const sentIds: string[] = [];
     const triggers = new TriggerOutcomes(this.#locked, this.#rules.nowMs, this.#rules.models);
     const inbox: InboxRow[] = applied.buffer === null ? [] : [...applied.buffer.inbox];
     const answers = this.#turns.map((turn, index): TurnAnswer => {
@@ -196,6 +207,7 @@ export class Triage {
       if (settles?.kind === 'timer') timers.push(settles);
       if (settles?.kind === 'outbox') outboxIds.push(settles.id);
       if (settles?.kind === 'deadLetter') deadLetterIds.push(settles.id);
+      if (settles?.kind === 'sent') sentIds.push(settles.id);
       if (settles?.kind === 'task' && task !== undefined) {
         taskIds.push(task.id);
         receipts.push(receiptOf(settles, task, result.kind === 'applied' ? 'completed' : 'ignored'));
@@ -210,7 +222,7 @@ export class Triage {
     });
     return {
       answers,
-      settled: { taskIds, receipts, ends, timers, outboxIds, deadLetterIds, triggers, inbox },
+      settled: { taskIds, receipts, ends, timers, outboxIds, deadLetterIds, sentIds, triggers, inbox },
       rejectedTaskIds: this.#rejected,
     };
   }
@@ -226,7 +238,7 @@ function isOvertaken(task: TaskRecord | undefined, { works }: Applied): boolean 
 }
 
 function isStoredMessage({ kind }: Settlement): boolean {
-  return kind === 'deadLetter' || kind === 'buffered';
+  return kind === 'deadLetter' || kind === 'buffered' || kind === 'sent';
 }
 
 function inboxRowOf({ tenant, module, channel, dedupKey }: InboxKey, instanceId: string): InboxRow {

@@ -14,9 +14,16 @@ import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import { sameStart } from '../deployments/start-points.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
-import { insertDeadLetters, refuseDeadLetter } from '../store/dead-letters.ts';
+import { refusalKind } from '../scheduler/refusal.ts';
+import {
+  deleteDeadLetters,
+  insertDeadLetters,
+  refuseDeadLetter,
+  resolveDeadLetterIncidents,
+} from '../store/dead-letters.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readDeadLetter, type DeadLetterRow } from '../store/queries/dead-letters.ts';
+import { deleteSent, lockSent, type SentRow } from '../store/send-queue.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import { isMessageForGood, keyOfRefused, messageLetter, reasonOf } from '../turns/dead-letter.ts';
 import { busyError } from '../turns/turn-answers.ts';
@@ -24,6 +31,7 @@ import { turnFor, type SubmitTurn, type TurnAnswer, type TurnRequest } from '../
 import { commandCause, type Actor } from './command-cause.ts';
 import { DeadLetterReport } from './dead-letter-report.ts';
 import { startOf, startTarget } from './process-starts.ts';
+import { deliveryOf } from './sent-messages.ts';
 
 export interface DeadLettersOptions {
   readonly database: Database;
@@ -49,6 +57,11 @@ export interface ReplayedLetter {
   /** The message had been taken before: nothing was done. */
   readonly isDuplicate: boolean;
 }
+
+export type SentJob = Pick<SentRow, 'id' | 'tenant' | 'module' | 'channel' | 'body'>;
+
+/** Safe to repeat. Its `instanceId` is that of the job's run. @throws EngineError of the refusal. */
+export type AddJob = (job: SentJob) => Promise<ReplayedLetter>;
 
 /** How often a letter is read again that has changed under its replay. */
 const MAX_READS = 3;
@@ -100,7 +113,25 @@ export class DeadLetters {
   }
 
   /**
-   * Takes it in as if it came now. Only messages can be corrected.
+   * Replaces a row of the send queue with a letter of the same id. It has no key, so that it takes the place of no other: its
+   * sender cannot send it again. `busy`: the row is locked elsewhere, or gone.
+   */
+  async keepSent(row: SentRow, refusal: EngineError): Promise<'kept' | 'busy' | 'full'> {
+    const { database, maxCount } = this.#options;
+    const { id, kind } = row;
+    const letter = { ...messageLetter(deliveryOf(row), null, refusal), id, kind };
+    const outcome = await database.transaction(async (transaction) => {
+      if ((await lockSent(transaction, [id])).length === 0) return 'busy';
+      if ((await insertDeadLetters(transaction, [letter], maxCount)).length === 0) return 'full';
+      await deleteSent(transaction, [id]);
+      return 'kept';
+    });
+    if (outcome === 'kept') this.counted({ kept: [kind], dropped: [] });
+    return outcome;
+  }
+
+  /**
+   * Takes it in as if it came now. Only messages and jobs can be corrected.
    * @throws EngineError SUTRA.DEAD_LETTER.NOT_FOUND, SUTRA.DEAD_LETTER.NOT_A_MESSAGE, SUTRA.DEAD_LETTER.START_GONE, or
    *   with the code of the refusal.
    */
@@ -108,6 +139,7 @@ export class DeadLetters {
     id: string,
     correction: LetterCorrection | null,
     actor: Actor = null,
+    addJob?: AddJob,
   ): Promise<ReplayedLetter> {
     for (let reads = 0; reads < MAX_READS; reads += 1) {
       const letter = await readDeadLetter(this.#options.database, id);
@@ -116,6 +148,7 @@ export class DeadLetters {
           attributes: { deadLetterId: id },
         });
       }
+      if (letter.kind === 'job' && addJob !== undefined) return this.#replayJob(letter, correction, addJob);
       if (correction !== null && letter.kind !== 'message') {
         throw new EngineError(
           'SUTRA.DEAD_LETTER.NOT_A_MESSAGE',
@@ -155,6 +188,37 @@ export class DeadLetters {
       if (isMessageForGood(error)) {
         this.#count('refused');
         await refuseDeadLetter(this.#options.database, letter, reasonOf(error));
+      }
+      throw refusalOf(id, error);
+    }
+  }
+
+  /** The job's key stands in for K2: the letter goes after the job was added. */
+  async #replayJob(
+    letter: DeadLetterRow,
+    correction: LetterCorrection | null,
+    addJob: AddJob,
+  ): Promise<ReplayedLetter> {
+    const { database } = this.#options;
+    const { id, tenant, module, channel } = letter;
+    try {
+      const added = await addJob({
+        id,
+        tenant,
+        module,
+        channel: channel ?? '',
+        body: correction?.body ?? letter.body,
+      });
+      await database.transaction((transaction) =>
+        Promise.all([deleteDeadLetters(transaction, [id]), resolveDeadLetterIncidents(transaction, [id])]),
+      );
+      this.#count(added.isDuplicate ? 'duplicate' : 'applied');
+      return added;
+    } catch (error) {
+      if (!(error instanceof EngineError)) throw error;
+      if (refusalKind(error) === 'refused') {
+        this.#count('refused');
+        await refuseDeadLetter(database, letter, reasonOf(error));
       }
       throw refusalOf(id, error);
     }

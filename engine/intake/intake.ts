@@ -65,13 +65,14 @@ import { InstanceWatch, outcomeAfter, outcomeOf, replied } from './instance-watc
 import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
+import { SentMessages } from './sent-messages.ts';
 import { TaskCalls } from './task-calls.ts';
 
 export interface IntakeOptions {
   readonly database: Database;
   readonly deployments: Pick<
     DeploymentRegistry,
-    'route' | 'modelToRun' | 'loadedModel' | 'live' | 'services'
+    'route' | 'sync' | 'modelToRun' | 'loadedModel' | 'live' | 'services'
   >;
   readonly settings: Settings;
   /** Asked at each batch, because the transports need the intake before. Default: none, all rows go into the outbox. */
@@ -118,6 +119,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly starts: ProcessStarts;
   readonly deadLetters: DeadLetters;
   readonly buffer: MessageBuffer;
+  readonly sent: SentMessages;
   readonly outboxRowOf: OutboxRowOf;
   readonly #options: IntakeOptions;
   readonly #queue: TurnQueue;
@@ -182,6 +184,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       log,
     });
     this.buffer = this.#createBuffer(submit);
+    this.sent = this.#createSent(submit);
     this.#observe(meter);
   }
 
@@ -201,6 +204,15 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       submit,
       meter,
       log,
+    });
+  }
+
+  #createSent(submit: SubmitTurn): SentMessages {
+    return new SentMessages({
+      deployments: this.#options.deployments,
+      requestOf: (delivery) => this.#prepare(this.#routeOf(delivery), delivery, true).request,
+      buffered: (answer) => this.buffer.kept(answer),
+      submit,
     });
   }
 

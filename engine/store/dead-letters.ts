@@ -9,7 +9,7 @@
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { returningIds, returningNothing } from './driver/returning.ts';
 
-export const DEAD_LETTER_KINDS = ['message', 'signal', 'timer'] as const;
+export const DEAD_LETTER_KINDS = ['message', 'signal', 'timer', 'job'] as const;
 export type DeadLetterKind = (typeof DEAD_LETTER_KINDS)[number];
 
 export interface DeadLetterWrite {
@@ -17,7 +17,7 @@ export interface DeadLetterWrite {
   readonly kind: DeadLetterKind;
   readonly tenant: string;
   readonly module: string;
-  /** Of a message. */
+  /** Of a message or a job. */
   readonly channel: string | null;
   readonly messageKey: string | null;
   /** Of a signal. */

@@ -49,6 +49,7 @@ import * as oldRelease from './migrations/0023-old-release.ts';
 import * as oldReads from './migrations/0024-old-reads.ts';
 import * as format from './migrations/0025-format.ts';
 import * as oldReleases from './migrations/0026-old-releases.ts';
+import * as send from './migrations/0027-send.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -85,6 +86,7 @@ export const migrations: readonly Migration[] = [
   oldReads,
   format,
   oldReleases,
+  send,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -44,6 +44,11 @@ export const metricTable = {
     help: "1 while a channel's connection to its broker or folder is open or on standby, otherwise 0.",
     labels: ['transport', ...QUEUE, 'direction'],
   },
+  sutra_sql_sends_total: {
+    kind: 'counter',
+    help: 'Messages and jobs from sutra_send and sutra_enqueue, by result: accepted, dead-lettered, or held (counted at each try).',
+    labels: ['kind', 'result'],
+  },
   sutra_broker_messages_total: {
     kind: 'counter',
     help: 'Messages received from brokers and folders, by result: accepted, duplicate, dead-lettered or rejected.',
@@ -217,7 +222,7 @@ export const metricTable = {
   },
   sutra_dead_letters_kept_total: {
     kind: 'counter',
-    help: 'New dead letters, by kind: message, signal or timer. A repeated message is not counted again.',
+    help: 'New dead letters, by kind: message, job, signal or timer. A repeated message is not counted again.',
     labels: ['kind'],
   },
   sutra_dead_letters_dropped_total: {

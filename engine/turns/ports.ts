@@ -1,6 +1,7 @@
 /** The intake's interfaces for the relay and the scheduler: turns whose commit also deletes or updates their row. */
 import type { Delivery, PeerAnswer } from '../ports/transport.ts';
 import type { BufferCheck } from '../store/buffer/checks.ts';
+import type { SentRow } from '../store/send-queue.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
 import type { DueStartTimer } from '../store/triggers/start-timers.ts';
 import type { CallFailure } from './turn.ts';
@@ -39,6 +40,13 @@ export interface BufferPort {
   check(check: BufferCheck): Promise<SettledTurn>;
   /** Removes some of the messages that have expired, and writes checks for those whose recheck is due. */
   sweep(): Promise<BufferSweep>;
+}
+
+export type SentOutcome = SettledTurn | { readonly error: unknown };
+
+export interface SentPort {
+  /** Takes one or more of the leading rows, which are of one module and in order. Returns an outcome for each of those. */
+  take(rows: readonly SentRow[]): Promise<readonly SentOutcome[]>;
 }
 
 export interface LoopbackPort {

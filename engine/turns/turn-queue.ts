@@ -321,7 +321,8 @@ export class TurnQueue implements Service {
       turn.fail(new Error('a batch answered fewer turns than it was given'));
       return;
     }
-    if (answer.kind !== 'busy' || turn.busyCount >= maxBusy) {
+    // Sent messages keep their order, so their loop tries them again together.
+    if (answer.kind !== 'busy' || turn.busyCount >= maxBusy || turn.request.settles?.kind === 'sent') {
       turn.answer(answer);
       return;
     }
@@ -336,7 +337,7 @@ export class TurnQueue implements Service {
 
 /** A turn that settles something, or an operator's command to an instance: whatever a message from outside is not. */
 function isOfBegunWork({ settles, targets }: TurnRequest): boolean {
-  if (settles !== null) return true;
+  if (settles !== null) return settles.kind !== 'sent';
   const [first] = targets;
   return first?.kind === 'instance' && first.scope === null;
 }

@@ -105,6 +105,14 @@ export interface BufferedSettlement {
   readonly receiverCount: number;
 }
 
+/** A message in the send queue. */
+export interface SentSettlement {
+  readonly kind: 'sent';
+  readonly id: string;
+  /** It holds only if each of these rows has gone, or is taken earlier in the same batch. */
+  readonly aheadIds: readonly string[];
+}
+
 export type Settlement =
   | TaskSettlement
   | TimerSettlement
@@ -112,7 +120,8 @@ export type Settlement =
   | SignalSettlement
   | StartTimerSettlement
   | DeadLetterSettlement
-  | BufferedSettlement;
+  | BufferedSettlement
+  | SentSettlement;
 
 export interface BufferPlan {
   readonly message: BufferedMessage;

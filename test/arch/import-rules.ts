@@ -110,6 +110,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'engine/turns',
       'engine/tasks',
       'engine/commit',
+      'engine/scheduler/refusal.ts',
     ],
     packages: ['node:'],
   },

@@ -13,12 +13,15 @@ import { findStatements } from './store-statements.ts';
 
 const HOT_TABLES = [
   ...['external_task', 'outbox', 'instance', 'inbox', 'timer', 'alias', 'history', 'receipt'],
-  ...['signal_wait', 'signal_delivery'],
+  ...['signal_wait', 'signal_delivery', 'send_queue'],
   ...['instance_part', 'instance_value', 'instance_call', 'data_record'],
 ];
 
 /** They ask what is left of a deployment, once a poll at most; the outbox has no index for that. */
 const MAY_READ_THE_OUTBOX = ['retire_deployments', 'reopen_deployments', 'read_deployment_load'];
+
+/** They ask for one row: any, or the first of the index. */
+const READ_ONE_SENT = ['read_send_use', 'peek_sent'];
 
 /** What only inserts reads none of these; run six times, most of it would violate a key. */
 const ONLY_INSERTS = /^(?:insert_|append_|raise_|guard_|open_audit_|write_principal$)/;
@@ -45,6 +48,7 @@ const fill = (count: number): readonly string[] => {
     `INSERT INTO signal_wait (tenant, name, instance_id) SELECT 't', i::text, gen_random_uuid() ${rows}`,
     `INSERT INTO signal_delivery (tenant, name, payload, instance_id, held)
      SELECT 't', 'n', 'null', gen_random_uuid(), i % 9 = 0 ${rows}`,
+    `INSERT INTO send_queue (kind, tenant, module, channel, headers, body) SELECT 'job', 't', 'm', 'c', '{}', '1' ${rows}`,
     `INSERT INTO instance_part (instance_id, part_id, is_open, data)
      SELECT gen_random_uuid(), i, true, '{}' ${rows}`,
     `INSERT INTO instance_value (instance_id, id, data) SELECT gen_random_uuid(), i::text, '1' ${rows}`,
@@ -179,11 +183,12 @@ JOIN pg_attribute AS a ON a.attrelid = x.indexrelid AND a.attnum = 1`);
             if (!HOT_TABLES.includes(table)) continue;
             count += 1;
             if (table === 'outbox' && MAY_READ_THE_OUTBOX.includes(name)) continue;
+            if (READ_ONE_SENT.includes(name) && condition === '') continue;
             assert.ok(index !== null, `${name} reads ${table} whole:\n${plan}`);
             // An empty list implies the predicate of any partial index. Such a plan reads nothing and is not kept.
             if (condition.includes(`= ANY ('{}'::`)) continue;
             const column = firstColumnOf.get(index) ?? '';
-            const isBounded = new RegExp(`[ (]${column} [=<>]`).test(condition);
+            const isBounded = new RegExp(`[ (]${column} [=<>]|ROW\\(${column},`).test(condition);
             assert.ok(isBounded, `${name} reads all of ${index} (${line.trim()}):\n${plan}`);
           }
         }

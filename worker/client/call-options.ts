@@ -25,6 +25,10 @@ const OF_OTHER_QUEUES =
 
 const warnedOf = new Set<string>();
 
+export function optionNames(method: keyof typeof OPTIONS): readonly string[] {
+  return OPTIONS[method];
+}
+
 /** @throws TypeError */
 export function checkOptions(method: keyof typeof OPTIONS, options: object): void {
   const known: readonly string[] = OPTIONS[method];

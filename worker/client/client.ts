@@ -8,6 +8,7 @@ import { monotonicNow, sleep } from '../timing.ts';
 import { checkOptions } from './call-options.ts';
 import { ClientCaller } from './client-caller.ts';
 import type * as T from './client-types.ts';
+import { TransactionClient, type SqlTransaction, type TransactionOptions } from './transaction-client.ts';
 
 /** A result that comes quickly is seen quickly, and a long wait costs the engine one read a second. */
 const FIRST_POLL_MS = 20;
@@ -43,6 +44,11 @@ export class Client {
       return { instanceId, duplicate: answer.headers.has('sutra-duplicate'), reply: value as Reply };
     if (isObject(value) && 'instanceId' in value) return value as unknown as T.Sent<Reply>;
     throw new TypeError(`the answer of ${path} is not that of a channel`);
+  }
+
+  /** Makes work through a transaction on the engine's database: it begins if that commits, and otherwise never. */
+  inTransaction(transaction: SqlTransaction, options: TransactionOptions = {}): TransactionClient {
+    return new TransactionClient(transaction, options, (value) => this.#caller.stringify(value));
   }
 
   /** Starts a process at its start event without a trigger. */

@@ -26,6 +26,7 @@ import {
 import { findMigrationTargets } from '../../store/instances/migrated-instances.ts';
 import { readAllParts, readParts, type PartKey, type PartRow } from '../../store/instances/parts.ts';
 import { lockOutboxRows, outboxRowsExist } from '../../store/outbox/outbox.ts';
+import { lockSent, sentExist } from '../../store/send-queue.ts';
 import type { TaskRecord } from '../../store/tasks/settle.ts';
 import { lockSignalDeliveries, signalDeliveriesExist } from '../../store/triggers/signals.ts';
 import { lockStartTimers, startTimersDue } from '../../store/triggers/start-timers.ts';
@@ -57,6 +58,7 @@ export interface LockedSettlements extends LockedTriggers, KnownTasks {
   readonly timers: ReadonlyMap<string, LockedTimer>;
   readonly outboxIds: ReadonlyMap<string, unknown>;
   readonly deadLetterIds: ReadonlyMap<string, unknown>;
+  readonly sentIds: ReadonlyMap<string, unknown>;
   /** By id: how many processes have received each buffered message. */
   readonly buffered: ReadonlyMap<string, number>;
   /** Tasks, timers (`timerText`), outbox rows, dead letters and triggers that exist but are locked by another commit. */
@@ -69,6 +71,7 @@ export function timerText(key: TimerKey): string {
 
 const TIMERS = { lock: lockTimers, find: timersExist, textOf: timerText };
 const OUTBOX = { lock: lockOutboxRows, find: outboxRowsExist, textOf: (id: string) => id };
+const SENT = { lock: lockSent, find: sentExist, textOf: (id: string) => id };
 const SIGNALS = { lock: lockSignalDeliveries, find: signalDeliveriesExist, textOf: signalText };
 const START_TIMERS = { lock: lockStartTimers, find: startTimersDue, textOf: startTimerText };
 const LETTERS = {
@@ -92,16 +95,31 @@ export async function lockSettlements(
   const signalIds = others.flatMap((settles) => (settles.kind === 'signal' ? [settles.id] : []));
   const startKeys = others.filter((settles) => settles.kind === 'startTimer');
   const letters = others.filter((settles) => settles.kind === 'deadLetter');
-  const [tasks, timers, outboxIds, signals, startTimers, deadLetterIds, buffered] = await Promise.all([
-    lockTasks(runner, settlements, lockedElsewhere),
-    lockRows(runner, TIMERS, timerKeys, lockedElsewhere),
-    lockRows(runner, OUTBOX, rowIds, lockedElsewhere),
-    lockRows(runner, SIGNALS, signalIds, lockedElsewhere),
-    lockRows(runner, START_TIMERS, startKeys, lockedElsewhere),
-    lockRows(runner, LETTERS, letters, lockedElsewhere),
-    lockBuffered(runner, others),
-  ]);
-  return { timers, outboxIds, signals, startTimers, deadLetterIds, buffered, lockedElsewhere, ...tasks };
+  const sent = unique(
+    others.flatMap((settles) => (settles.kind === 'sent' ? [...settles.aheadIds, settles.id] : [])),
+  );
+  const [tasks, timers, outboxIds, signals, startTimers, deadLetterIds, sentIds, buffered] =
+    await Promise.all([
+      lockTasks(runner, settlements, lockedElsewhere),
+      lockRows(runner, TIMERS, timerKeys, lockedElsewhere),
+      lockRows(runner, OUTBOX, rowIds, lockedElsewhere),
+      lockRows(runner, SIGNALS, signalIds, lockedElsewhere),
+      lockRows(runner, START_TIMERS, startKeys, lockedElsewhere),
+      lockRows(runner, LETTERS, letters, lockedElsewhere),
+      lockRows(runner, SENT, sent, lockedElsewhere),
+      lockBuffered(runner, others),
+    ]);
+  return {
+    timers,
+    outboxIds,
+    signals,
+    startTimers,
+    deadLetterIds,
+    sentIds,
+    buffered,
+    lockedElsewhere,
+    ...tasks,
+  };
 }
 
 /** Of a batch that settles these tasks and nothing else. */
@@ -116,6 +134,7 @@ const NOTHING_LOCKED: LockedSettlements = {
   timers: new Map(),
   outboxIds: new Map(),
   deadLetterIds: new Map(),
+  sentIds: new Map(),
   buffered: new Map(),
   lockedElsewhere: new Set(),
   signals: new Map(),

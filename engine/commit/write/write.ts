@@ -27,6 +27,7 @@ import {
   type TurnWrites,
 } from '../../store/instances/writes.ts';
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/outbox/outbox.ts';
+import { deleteSent } from '../../store/send-queue.ts';
 import type { Receipt } from '../../store/tasks/receipts.ts';
 import { deleteTimers, insertTimers, type TimerKey, type TimerRow } from '../../store/triggers/timers.ts';
 import { isCaught, type AttemptEnd } from '../../tasks/end-attempt.ts';
@@ -58,6 +59,7 @@ export interface SettledRows {
   readonly timers: readonly TimerKey[];
   readonly outboxIds: readonly string[];
   readonly deadLetterIds: readonly string[];
+  readonly sentIds: readonly string[];
   readonly triggers: SettledTriggers;
   readonly inbox: readonly InboxRow[];
 }
@@ -391,11 +393,12 @@ function writeAliases(
 function writeDeliveries(
   runner: StatementRunner,
   rows: readonly OutboxRow[],
-  { outboxIds }: SettledRows,
+  { outboxIds, sentIds }: SettledRows,
 ): Promise<unknown>[] {
   const writes: Promise<unknown>[] = [];
   if (rows.length > 0) writes.push(insertOutboxRows(runner, rows));
   if (outboxIds.length > 0) writes.push(deleteOutboxRows(runner, outboxIds));
+  if (sentIds.length > 0) writes.push(deleteSent(runner, sentIds));
   return writes;
 }
 

@@ -6,7 +6,7 @@ import type { Database, Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 
 /** What is claimed in the order of an index, from its start, where the dead entries are. */
-const queues = ['external_task', 'outbox', 'timer', 'buffer_check'];
+const queues = ['external_task', 'outbox', 'timer', 'buffer_check', 'send_queue'];
 
 /** A table and what it needs. */
 export interface TableUpkeep {

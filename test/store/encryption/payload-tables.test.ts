@@ -31,6 +31,8 @@ const READABLE = {
   replica: 'host release',
   run_channel: 'files',
   run_step: 'after_status terms',
+  send_grant: 'role_name',
+  send_queue: 'headers body',
   service: 'policy pause_reason starts',
   signal_delivery: 'trace',
   schema_migration: 'checksum',

@@ -1,0 +1,100 @@
+/** Makes turns of the messages in the send queue, so that they share commits and still take effect in their order. */
+import type { DeploymentRegistry } from '../deployments/registry.ts';
+import type { InboundDelivery } from '../ports/transport.ts';
+import { moduleKeyOf, type SentRow } from '../store/send-queue.ts';
+import type { SentOutcome, SentPort } from '../turns/ports.ts';
+import { settledTurn } from '../turns/turn-answers.ts';
+import type { BufferedAnswer, SubmitTurn, TurnRequest } from '../turns/turn.ts';
+
+export interface SentMessagesOptions {
+  readonly deployments: Pick<DeploymentRegistry, 'sync'>;
+  /** As a message of a channel becomes a turn. @throws EngineError of the refusal. */
+  readonly requestOf: (delivery: InboundDelivery) => TurnRequest;
+  readonly submit: SubmitTurn;
+  readonly buffered: (answer: BufferedAnswer) => void;
+}
+
+export class SentMessages implements SentPort {
+  readonly #options: SentMessagesOptions;
+
+  constructor(options: SentMessagesOptions) {
+    this.#options = options;
+  }
+
+  async take(rows: readonly SentRow[]): Promise<readonly SentOutcome[]> {
+    let requests: readonly TurnRequest[];
+    try {
+      requests = await this.#firstGroupOfLatest(rows);
+    } catch (error) {
+      return [{ error }];
+    }
+    const outcomes = await Promise.all(requests.map((request) => this.#submit(request)));
+    // A message that was refused behind others may have needed their commit.
+    const firstTaken = outcomes.findIndex((outcome) => typeof outcome === 'string');
+    return outcomes.map((outcome, index) =>
+      typeof outcome !== 'string' && firstTaken !== -1 && index > firstTaken ? 'busy' : outcome,
+    );
+  }
+
+  async #submit(request: TurnRequest): Promise<SentOutcome> {
+    try {
+      const answer = await this.#options.submit(request);
+      if (answer.kind === 'buffered') this.#options.buffered(answer);
+      return settledTurn(answer);
+    } catch (error) {
+      return { error };
+    }
+  }
+
+  /** The sender may have deployed the channel, or its new schema, through another replica a moment ago. */
+  async #firstGroupOfLatest(rows: readonly SentRow[]): Promise<readonly TurnRequest[]> {
+    try {
+      return this.#firstGroup(rows);
+    } catch {
+      await this.#options.deployments.sync();
+      return this.#firstGroup(rows);
+    }
+  }
+
+  /** The turns of the leading rows that may share a commit. @throws the refusal of the first row */
+  #firstGroup(rows: readonly SentRow[]): readonly TurnRequest[] {
+    const requests: TurnRequest[] = [];
+    let group: string | undefined;
+    for (const [index, row] of rows.entries()) {
+      let request: TurnRequest;
+      try {
+        request = this.#options.requestOf(deliveryOf(row));
+      } catch (error) {
+        if (index === 0) throw error;
+        break;
+      }
+      group ??= groupOf(row, request);
+      if (group !== groupOf(row, request)) break;
+      const aheadIds = rows.slice(0, index).map(({ id }) => id);
+      requests.push({
+        ...request,
+        shardKey: moduleKeyOf(row),
+        settles: { kind: 'sent', id: row.id, aheadIds },
+      });
+    }
+    return requests;
+  }
+}
+
+/** A batch does not see the aliases that it registers, so a message that goes by one must not share it with a start. */
+function groupOf({ id, channel }: SentRow, { targets }: TurnRequest): string {
+  if (!targets.some(({ kind }) => kind === 'alias')) return 'without alias';
+  return targets.some(({ kind }) => kind === 'start') ? id : `on ${channel}`;
+}
+
+/** The key is written as the SDKs write it into a header, so that it is the same key as over HTTP. */
+export function deliveryOf({ tenant, module, channel, headers, body }: SentRow): InboundDelivery {
+  const asSent = Object.entries(headers).map(([name, value]): [string, string] => [
+    name,
+    name === 'idempotency-key' && /[\u0100-\uffff]/.test(value)
+      ? Buffer.from(value).toString('latin1')
+      : value,
+  ]);
+  const contentType = headers['content-type'] ?? 'application/json';
+  return { tenant, module, channel, headers: Object.fromEntries(asSent), contentType, body };
+}

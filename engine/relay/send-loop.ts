@@ -1,0 +1,180 @@
+/**
+ * Takes what applications have committed to the send queue into the engine. Every replica runs one, and they share the rows by
+ * their locks. See docs/reference/sql.md.
+ *
+ * S1 A row goes only with the commit of its turn or its dead letter, or after its job was added.
+ * S2 The messages of a module are taken in the order of their calls, and so are its jobs. A channel that has no room is
+ *    passed over: the message that makes room may come behind.
+ * S3 A row that fails for a reason of its own is tried a few times and then becomes a dead letter.
+ * S4 Until a role has a grant, the loop costs one statement in five seconds.
+ */
+import { EngineError } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import type { Service } from '../ports/service.ts';
+import { Cooldown } from '../scheduler/cooldown.ts';
+import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
+import { WakeLoop } from '../scheduler/wake-loop.ts';
+import type { Database } from '../store/driver/database.ts';
+import {
+  channelKeyOf,
+  moduleKeyOf,
+  peekSent,
+  readSendUse,
+  SENT_NOTIFICATION,
+  type SentRow,
+} from '../store/send-queue.ts';
+import type { Log, Meter } from '../telemetry/observe.ts';
+import type { SentOutcome, SentPort } from '../turns/ports.ts';
+
+/** Guesses: a page fills a batch of turns, and bounds the bodies in memory. */
+const PAGE_ROWS = 100;
+const PAGE_BYTES = 4 * 2 ** 20;
+const MAX_ATTEMPTS = 5;
+
+/** Between two looks. Without notifications, as behind a pooler in transaction mode, polling alone must be quick. */
+const POLL_MS = { unused: 5_000, notified: 1_000, unnotified: 20 } as const;
+
+const COOLDOWN = { baseDelayMs: 10, maxDelayMs: 1_000, jitter: true } as const;
+/** Of modules and channels. Each needs a grant. */
+const MAX_COOLING = 100_000;
+
+/** These say nothing against the row itself, and pass by themselves or with an upgrade. */
+const HOLDING_CODES: ReadonlySet<string> = new Set([
+  'SUTRA.INBOUND.CHANNEL_FULL',
+  'SUTRA.INBOUND.BUFFER_FULL',
+  'SUTRA.STORE.OLD_REPLICA_RUNNING',
+  'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',
+]);
+
+export interface SendLoopOptions {
+  readonly database: Database;
+  readonly takers: Readonly<Record<SentRow['kind'], SentPort>>;
+  /** Replaces the row with a dead letter. `full`: there is no room for one. */
+  readonly giveUp: (row: SentRow, refusal: EngineError) => Promise<'kept' | 'busy' | 'full'>;
+  readonly meter: Meter;
+  readonly log: Log;
+}
+
+export class SendLoop implements Service {
+  readonly #options: SendLoopOptions;
+  readonly #loop: WakeLoop;
+  readonly #cooling = new Cooldown(COOLDOWN, MAX_COOLING, Math.random);
+  /** By module: its first row, if that has failed. */
+  readonly #failures = new Map<string, { readonly id: string; readonly count: number }>();
+  /** By channel: why it was last passed over, so that the log says it once. */
+  readonly #held = new Map<string, string>();
+  #unlisten: (() => Promise<void>) | null = null;
+  #isInUse = false;
+  #isNotified = false;
+
+  constructor(options: SendLoopOptions) {
+    this.#options = options;
+    this.#loop = new WakeLoop({
+      pass: () => this.#pass(),
+      onFailure: (error, failures) => {
+        if (failures === 1) options.log.warn('send.pass-failed', { cause: errorLabel(error) });
+      },
+      random: Math.random,
+    });
+  }
+
+  async start(): Promise<void> {
+    await this.#loop.start();
+    this.#unlisten = await this.#options.database.listen(SENT_NOTIFICATION, () => {
+      this.#isNotified = true;
+      this.#loop.wake();
+    });
+    this.#loop.wake();
+  }
+
+  async stop(): Promise<void> {
+    await this.#loop.stop();
+    await this.#unlisten?.();
+    this.#unlisten = null;
+  }
+
+  async #pass(): Promise<number> {
+    const { database } = this.#options;
+    if (!this.#isInUse) {
+      this.#isInUse = (await readSendUse(database)).isInUse;
+      if (!this.#isInUse) return POLL_MS.unused;
+      // To learn whether notifications arrive.
+      if (!this.#isNotified) await database.notify(SENT_NOTIFICATION, '');
+    }
+    while (!this.#loop.isStopping) {
+      const rows = await peekSent(database, this.#cooling.keys(), PAGE_ROWS, PAGE_BYTES);
+      if (rows.length === 0) break;
+      const modules = new Map<string, SentRow[]>();
+      for (const row of rows) getOrAdd(modules, moduleKeyOf(row), () => []).push(row);
+      const results = await Promise.allSettled([...modules.values()].map((own) => this.#takeInOrder(own)));
+      for (const result of results) if (result.status === 'rejected') throw result.reason;
+    }
+    return Math.min(
+      this.#cooling.nextMs() ?? Infinity,
+      POLL_MS[this.#isNotified ? 'notified' : 'unnotified'],
+    );
+  }
+
+  /** Ends at the first row that has to wait. */
+  async #takeInOrder(rows: SentRow[]): Promise<void> {
+    while (rows[0] !== undefined && !this.#loop.isStopping) {
+      const first = rows[0];
+      const outcomes = await this.#options.takers[first.kind].take(rows);
+      for (const outcome of outcomes) if (outcome === 'done') this.#count(first, 'accepted');
+      for (const outcome of outcomes) {
+        const row = rows.shift();
+        if (row === undefined || !(await this.#settle(row, outcome))) return;
+        this.#cooling.release(moduleKeyOf(row));
+        this.#cooling.release(channelKeyOf(row));
+        this.#held.delete(channelKeyOf(row));
+      }
+    }
+  }
+
+  /** False: the row stays, and its module or channel is cooling down. */
+  async #settle(row: SentRow, outcome: SentOutcome): Promise<boolean> {
+    if (typeof outcome === 'string') return outcome !== 'busy' || this.#wait(row);
+    const { error } = outcome;
+    const kind = refusalKind(error);
+    if (kind === 'outage') throw error;
+    if (kind === 'pressed') return this.#wait(row);
+    if (HOLDING_CODES.has(errorLabel(error))) return this.#hold(row, errorLabel(error));
+    if (kind === 'retryable' && this.#countFailure(row) < MAX_ATTEMPTS) return this.#wait(row);
+    const refusal =
+      error instanceof EngineError
+        ? error
+        : new EngineError('SUTRA.INTAKE.TURN_FAILED', `The ${row.kind} failed with ${errorLabel(error)}.`);
+    const letter = await this.#options.giveUp(row, refusal);
+    if (letter === 'busy') return this.#wait(row);
+    if (letter === 'full') return this.#hold(row, 'sutra.dead-letter.max-count');
+    this.#count(row, 'dead-lettered');
+    return true;
+  }
+
+  #countFailure(row: SentRow): number {
+    const earlier = this.#failures.get(moduleKeyOf(row));
+    const count = earlier?.id === row.id ? earlier.count + 1 : 1;
+    this.#failures.set(moduleKeyOf(row), { id: row.id, count });
+    return count;
+  }
+
+  #wait(row: SentRow): false {
+    this.#cooling.put(moduleKeyOf(row));
+    return false;
+  }
+
+  #hold(row: SentRow, reason: string): false {
+    const { tenant, module, channel } = row;
+    const key = channelKeyOf(row);
+    if (this.#held.get(key) !== reason)
+      this.#options.log.warn('send.held', { tenant, module, channel, reason });
+    this.#held.set(key, reason);
+    this.#cooling.put(key);
+    this.#count(row, 'held');
+    return false;
+  }
+
+  #count({ kind }: SentRow, result: string): void {
+    this.#options.meter.add('sutra_sql_sends_total', 1, { kind, result });
+  }
+}
