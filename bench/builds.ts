@@ -31,6 +31,7 @@ the orders go to so many processes in turn, each with a pull channel that one wo
 With "encrypted=1" the engine encrypts its payloads. With "auth=1" it requires authentication, and the load
 comes from a principal of one tenant. With "gated=500" the workers' channel has a circuit and that limit on its locks.
 With "fiveCallBytes=50000" an order has that size, and is sent to five calls in a row, each with a timeout.
+With "sdk=1" the load is that of the peer sutra-sdk, through the SDK of that build.
 In the place of a build may stand a peer: ${QUEUES.join(', ')}.
 
   --workers N   1 sends one order at a time (64)
@@ -73,6 +74,8 @@ class Side {
   readonly #maxConcurrent: number | null;
   /** The peer that stands in the place of a build. */
   readonly #queue: string | null;
+  /** Whose adapter makes the load. */
+  readonly #peer: string;
   #engine: MeasuredEngine | null = null;
   #orderCount = 0;
   #loggedBytes = 0;
@@ -93,9 +96,13 @@ class Side {
     this.#queue = QUEUES.includes(checkout) ? checkout : null;
     this.#command = [...words.filter((word) => word.startsWith('-')), resolve(checkout, 'dist/bin/sutra.js')];
     this.#workers = workers;
-    const { auth, channels, encrypted, gated, ...ofPeer } = Object.fromEntries(overrides);
+    const { auth, channels, encrypted, gated, sdk, ...ofPeer } = Object.fromEntries(overrides);
+    if (sdk === 1 && (auth ?? channels) !== undefined) throw new Error('sdk=1 takes neither auth nor channels');
+    this.#peer = this.#queue ?? (sdk === 1 ? 'sutra-sdk' : peer);
     this.#settings = {
-      ...settingsOf(this.#queue ?? peer, workers, ofPeer),
+      ...settingsOf(this.#peer, workers, ofPeer),
+      // 0.2.0 has no transport 'auto'.
+      ...(sdk === 1 ? { checkout: resolve(checkout), transport: 'stream' } : {}),
       ...(channels === undefined ? {} : { channels }),
     };
     this.#postmaster = postmaster;
@@ -116,7 +123,7 @@ class Side {
     const senders = numberOf(settings, 'senders');
     await this.#driver.ask({
       kind: 'start',
-      peer: this.#queue ?? 'sutra',
+      peer: this.#peer,
       options: { url, adminUrl: '', role: 'all', workers, senders, isLatency: false, index: 0, settings },
     });
   }

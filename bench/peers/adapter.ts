@@ -54,6 +54,7 @@ export type MakeAdapter = (options: AdapterOptions, events: AdapterEvents) => Ad
  */
 const modules: Readonly<Record<string, string>> = {
   sutra: './adapters/sutra.ts',
+  'sutra-sdk': './adapters/sutra-sdk.ts',
   'sutra-batch': './adapters/sutra.ts',
   'sutra-runs': './adapters/sutra.ts',
   'http-batched': './adapters/sutra.ts',

@@ -33,7 +33,7 @@ export const usage = `npm run bench:peers -- [options]
   --warm-up N        seconds before each, for every peer (12)
   --pick-ups N       units of pickUp (200)
   --commit-delay N   microseconds that each flush of PostgreSQL's log takes more, as on a slower disk; not for Restate (none)
-  --five-calls N     a unit is an order of N bytes with five calls or steps; for sutra, sutra-batch, dbos and restate
+  --five-calls N     a unit is an order of N bytes with five calls or steps; for sutra, sutra-sdk, sutra-batch, dbos and restate
   --settings JSON    overrides, as {"pg-boss":{"batchSize":50}}; see settings.ts
   --engine-env K=V   a setting of our engine, as SUTRA_DATASOURCE_POOL_MAX=20; may be repeated
   --data-dir PATH    on a disk; Restate's folder is made in it (${tmpdir()})

@@ -44,6 +44,16 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     fiveCallBytes: 0,
   }),
 
+  /** One `Client`, and one `Worker` with as many slots as Restate has calls under way. */
+  'sutra-sdk': (workers) => ({
+    processes: 1,
+    senders: SENDERS,
+    maxOpen: isSingle(workers) ? 1 : workers * 4,
+    concurrency: isSingle(workers) ? 1 : workers * 4,
+    transport: 'auto',
+    fiveCallBytes: 0,
+  }),
+
   /** Ours without a process: a unit is a step of a run, and a run has `stepsPerRun` of them. */
   'sutra-runs': (workers) => ({
     processes: 1,

@@ -10,8 +10,8 @@ import { numberOf } from '../settings.ts';
 import { CALL_COUNT, LargeOrders, orderText, outcomeText } from '../unit.ts';
 
 /** Of bench/package/flows/bench-five.yaml. */
-const FIVE_CALLS: OrderChannels = { path: '/channels/bench-five', pull: 'bench-step' };
-const LAST_CALL = `step-${String(CALL_COUNT)}`;
+export const FIVE_CALLS: OrderChannels = { path: '/channels/bench-five', pull: 'bench-step' };
+export const LAST_CALL = `step-${String(CALL_COUNT)}`;
 
 interface Task {
   readonly id: string;

@@ -1,0 +1,51 @@
+/** Ours, as docs/workers.md shows it: the built SDK's `Client` sends the orders of `sutra.ts`, and its `Worker` does their tasks. */
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type * as Sdk from '../../../worker/index.ts';
+import { root } from '../../engine-process.ts';
+import { MEASURED } from '../../growth/packages.ts';
+import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
+import { numberOf } from '../settings.ts';
+import { LargeOrders, order, outcome } from '../unit.ts';
+import { FIVE_CALLS, LAST_CALL } from './sutra.ts';
+
+export function makeAdapter({ url: baseUrl, settings }: AdapterOptions, events: AdapterEvents): Adapter {
+  const largeOrders = LargeOrders.of(settings);
+  const { path, pull } = largeOrders === null ? MEASURED : FIVE_CALLS;
+  let client: Sdk.Client | undefined;
+  let worker: Sdk.Worker | undefined;
+  const handler = (): typeof outcome => {
+    events.begun();
+    return outcome;
+  };
+  return {
+    async start() {
+      // `bench:builds` names the checkout.
+      const { Client, Worker } = await loadSdk(String(settings['checkout'] ?? root));
+      client = new Client({ baseUrl });
+      worker = new Worker({
+        baseUrl,
+        transport: settings['transport'] as 'auto',
+        concurrency: numberOf(settings, 'concurrency'),
+        channels: { [pull]: handler },
+      });
+      worker.on('completed', ({ task }) => {
+        if (largeOrders === null || task.elementId === LAST_CALL) events.recorded(1);
+      });
+      await worker.start();
+      await worker.ready({ timeout: 'PT30S' });
+    },
+    async send() {
+      await client?.send(path, largeOrders?.next() ?? order);
+    },
+    async stop() {
+      await worker?.stop();
+    },
+  };
+}
+
+function loadSdk(checkout: string): Promise<typeof Sdk> {
+  const file = createRequire(join(checkout, 'package.json')).resolve('sutra-engine/worker');
+  return import(pathToFileURL(file).href) as Promise<typeof Sdk>;
+}
