@@ -97,7 +97,8 @@ class Side {
     this.#command = [...words.filter((word) => word.startsWith('-')), resolve(checkout, 'dist/bin/sutra.js')];
     this.#workers = workers;
     const { auth, channels, encrypted, gated, sdk, ...ofPeer } = Object.fromEntries(overrides);
-    if (sdk === 1 && (auth ?? channels) !== undefined) throw new Error('sdk=1 takes neither auth nor channels');
+    if (sdk === 1 && (auth ?? channels) !== undefined)
+      throw new Error('sdk=1 takes neither auth nor channels');
     this.#peer = this.#queue ?? (sdk === 1 ? 'sutra-sdk' : peer);
     this.#settings = {
       ...settingsOf(this.#peer, workers, ofPeer),

@@ -2,7 +2,8 @@
  * The worker inside an embedding program: runs its `registered:` functions. It is a worker like any
  * other, on the internal channels `registered:<name>`; there is no second way to wait for work.
  *
- * W1 It never fetches more tasks than it may run at once.
+ * W1 It never fetches more tasks than it may run at once. A function that has returned frees its slot before its result is
+ *    reported, so that the same commit can hand off the next task. No more results than slots are reported that way.
  * W2 A function that throws fails its task under the task's own budget; the message is kept, no payload. Where the call
  *    has `q:retry` it is the attempt of the call that has failed instead: the two budgets never overlap.
  *    A report is repeated until the engine has taken it or refused it for good.
@@ -16,6 +17,8 @@ import { asError } from '../base/as-error.ts';
 import { growingDelayMs } from '../base/backoff.ts';
 import { EngineError } from '../base/engine-error.ts';
 import type { LockedTask } from '../channels/pull/dispatch/claim-plan.ts';
+import type { FetchDemand } from '../channels/pull/dispatch/open-fetch.ts';
+import { StandingFetch } from '../channels/pull/dispatch/standing-fetch.ts';
 import type { TaskService } from '../channels/pull/task-service.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Service } from '../engine/ports/service.ts';
@@ -45,6 +48,7 @@ interface Call {
 }
 
 const maxDelayMs = 5_000;
+const MIN_WAIT_MS = 1_000;
 /** Bounds the outcomes of tasks that never come back to this replica. */
 const MAX_KEPT_CALLS = 64;
 
@@ -56,6 +60,8 @@ export class RegisteredWorker implements Service {
   readonly #calls = new Map<string, Call>();
   #stopping = new AbortController();
   #loop: Promise<void> | null = null;
+  #fetch: StandingFetch<FetchDemand> | null = null;
+  #busySlots = 0;
 
   constructor(options: RegisteredWorkerOptions) {
     this.#options = options;
@@ -80,13 +86,8 @@ export class RegisteredWorker implements Service {
   async #poll(): Promise<void> {
     let failures = 0;
     while (!this.#stopping.signal.aborted) {
-      const free = this.#options.concurrency - this.#running.size;
-      if (free <= 0) {
-        await Promise.race(this.#running);
-        continue;
-      }
       try {
-        for (const task of await this.#fetch(free)) this.#run(task);
+        await this.#stand();
         failures = 0;
       } catch (error) {
         failures += 1;
@@ -96,31 +97,48 @@ export class RegisteredWorker implements Service {
     }
   }
 
-  async #fetch(free: number): Promise<readonly LockedTask[]> {
-    const { tasks, workerId } = this.#options;
-    const { limits } = tasks;
-    const maxTasks = Math.min(free, limits.maxTasks.max);
-    const demand = {
-      workerId,
-      channels: this.#channels,
-      access: { scope: null },
-      maxTasks,
-      lockDurationMs: null,
-      waitMs: limits.wait.max,
-    };
-    return (await tasks.fetch(demand, this.#stopping.signal)).tasks;
+  #stand(): Promise<void> {
+    const { tasks, workerId, concurrency } = this.#options;
+    this.#fetch = new StandingFetch<FetchDemand>({
+      demand: {
+        workerId,
+        channels: this.#channels,
+        access: { scope: null },
+        maxTasks: concurrency - this.#busySlots,
+        lockDurationMs: null,
+        // With a ceiling of zero on waits, the loop would spin.
+        waitMs: Math.max(tasks.limits.wait.max, MIN_WAIT_MS),
+      },
+      fetch: async (part, signal) => (await tasks.fetch(part, signal)).tasks,
+      deliver: (fetched) => fetched.forEach((task) => this.#run(task)),
+    });
+    return this.#fetch.run(this.#stopping.signal);
   }
 
   #run(task: LockedTask): void {
-    const run = this.#execute(task)
+    let hasSlot = true;
+    const freeSlot = (): void => {
+      if (!hasSlot) return;
+      hasSlot = false;
+      this.#busySlots -= 1;
+      this.#fetch?.add(1);
+    };
+    const onResult = (): void => {
+      if (this.#running.size - this.#busySlots < this.#options.concurrency) freeSlot();
+    };
+    this.#busySlots += 1;
+    const run = this.#execute(task, onResult)
       .catch((error: unknown) => {
         this.#options.log.warn('registered-report-failed', { taskId: task.id, error: messageOf(error) });
       })
-      .finally(() => this.#running.delete(run));
+      .finally(() => {
+        this.#running.delete(run);
+        freeSlot();
+      });
     this.#running.add(run);
   }
 
-  async #execute(task: LockedTask): Promise<void> {
+  async #execute(task: LockedTask, onResult: () => void): Promise<void> {
     const lock = { taskId: task.id, workerId: this.#options.workerId, lockToken: task.lockToken };
     const key = `${task.id} ${task.retries}`;
     const call = this.#calls.get(key) ?? this.#call(task);
@@ -129,7 +147,9 @@ export class RegisteredWorker implements Service {
     const ended = new AbortController();
     void this.#keepLock(lock, Math.ceil(task.lockMs), call.work, ended.signal);
     try {
-      await this.#report(task, lock, await call.outcome);
+      const outcome = await call.outcome;
+      if ('result' in outcome) onResult();
+      await this.#report(task, lock, outcome);
       this.#calls.delete(key);
     } finally {
       ended.abort();

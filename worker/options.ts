@@ -34,13 +34,16 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly channels: {
     readonly [Name in keyof Bodies]: Handler<Bodies[Name]> | ChannelOptions<Bodies[Name]>;
   };
-  /** `stream`: tasks, cancellations and queries come over one WebSocket. Default: `poll`. */
-  readonly transport?: 'poll' | 'stream';
-  /** With a stream: handlers by the name of a query, at most 100. */
+  /**
+   * `stream`: tasks, cancellations and queries come over one WebSocket. `auto`: a stream, and long polls while none can be
+   * opened. Default: `poll`.
+   */
+  readonly transport?: 'poll' | 'stream' | 'auto';
+  /** With `stream`: handlers by the name of a query, at most 100. */
   readonly queries?: Readonly<Record<string, QueryHandler>>;
   /** With `queries`: how many of the `concurrency` slots no task may take. Default: 1, or 0 if there is only one slot. */
   readonly reservedSlots?: number;
-  /** With a stream: stop when the engine refuses it permanently. Default: try again. */
+  /** With `stream`: stop when the engine refuses it permanently. Default: try again. */
   readonly stopOnRejection?: boolean;
   /** With a stream: opens the socket. Default: the runtime's `WebSocket`, or the package `ws` where there is none. */
   readonly webSocket?: OpenWebSocket;
@@ -121,7 +124,7 @@ export interface ChannelSettings {
 }
 
 interface StreamSettings {
-  readonly isStreaming: boolean;
+  readonly transport: NonNullable<WorkerOptions['transport']>;
   readonly queries: ReadonlyMap<string, QueryHandler>;
   readonly reservedSlots: number;
   readonly stopsOnRejection: boolean;
@@ -152,6 +155,7 @@ export interface Settings extends Connection, StreamSettings {
 }
 
 const CONNECTION_KEYS = ['baseUrl', 'auth', 'headers', 'fetch', 'parseJson', 'stringify'] as const;
+const TRANSPORTS = ['poll', 'stream', 'auto'] as const;
 const STREAM_KEYS = ['queries', 'reservedSlots', 'stopOnRejection', 'webSocket'] as const;
 const KEYS = [
   ...CONNECTION_KEYS,
@@ -304,17 +308,18 @@ class OptionsReader {
   }
 
   stream(concurrency: number): StreamSettings {
-    const { transport = 'poll' } = this.#values;
-    if (transport !== 'poll' && transport !== 'stream')
-      this.#fault('transport', "must be 'poll' or 'stream'");
+    const { transport: given = 'poll' } = this.#values;
+    const transport = TRANSPORTS.find((name) => name === given);
+    if (transport === undefined) this.#fault('transport', "must be 'poll', 'stream' or 'auto'");
     const stopsOnRejection = this.flag('stopOnRejection') ?? false;
-    for (const key of transport === 'poll' ? STREAM_KEYS : []) {
-      if (this.has(key)) this.#fault(key, "has an effect only together with transport: 'stream'");
+    for (const key of transport === 'poll' || transport === 'auto' ? STREAM_KEYS : []) {
+      if (this.has(key) && !(transport === 'auto' && key === 'webSocket'))
+        this.#fault(key, "has an effect only together with transport: 'stream'");
     }
     const queries = this.#queries();
     const usual = queries.size > 0 && concurrency > 1 ? 1 : 0;
     return {
-      isStreaming: transport === 'stream',
+      transport: transport ?? 'poll',
       queries,
       reservedSlots: this.count('reservedSlots', queries.size > 0 ? concurrency - 1 : 0, 0) ?? usual,
       stopsOnRejection,

@@ -103,7 +103,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     const { baseUrl, workerId, parseJson, headers } = settings;
     this.#authorizer = settings.auth === null ? null : new Authorizer(settings.auth, settings.fetch);
     const http = new HttpCaller({ fetch: settings.fetch, headers, authorizer: this.#authorizer });
-    this.#stream = settings.isStreaming ? this.#createStream(http) : null;
+    this.#stream = settings.transport === 'poll' ? null : this.#createStream(http);
     this.#client = new EngineClient({
       http: this.#stream ?? http,
       baseUrl,
@@ -135,6 +135,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       settings,
       client: this.#client,
       lastFreeAt: () => this.#watchdog.lastFreeAt(),
+      freeCount: () => this.#slots.freeCount,
       onTasks: (tasks) => this.#begin(tasks),
       onUnwanted: (locks) => this.#returnLocks(locks),
     });
@@ -181,7 +182,11 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
 
   /** For a readiness probe. Stopping does not change it. */
   readiness(): WorkerReadiness {
-    return this.#stream?.readiness() ?? { isReady: this.health().lastPollAt !== null, slots: [] };
+    const { isReady, slots } = this.#stream?.readiness() ?? { isReady: false, slots: [] };
+    return {
+      isReady: this.#settings.transport === 'stream' ? isReady : this.health().lastPollAt !== null,
+      slots,
+    };
   }
 
   health(): WorkerHealth {
@@ -219,6 +224,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
         this.#events.emit('registered', {});
       },
       onFailed: (error) => this.#health.failed(error),
+      onFallback: (error) => this.#log(`polling until a stream can be opened: ${error.message}`),
       onRejected: (error) => this.#onRejected(error),
       onCancel: (lockToken, code, attributes) => {
         const reason = lossOf({ code, attributes });
@@ -338,6 +344,8 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       this.#returnLocks(tasks.map(({ locked: { task, lockToken } }) => ({ id: task.id, lockToken })));
       return;
     }
+    // A standing fetch succeeds long before it ends.
+    if (this.#stream !== null && tasks.length > 0) this.#health.polled();
     for (const fetched of tasks) {
       this.#supersede(fetched.locked.task);
       this.#run(fetched);
@@ -379,7 +387,10 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     void run
       .run()
       .catch((error: unknown) => this.#log(`task ${task.id}: the run failed: ${messageOf(error)}`))
-      .finally(() => this.#slots.release(run));
+      .finally(() => {
+        this.#slots.release(run);
+        this.#stream?.announceRoom();
+      });
   }
 
   #tellEnd(task: Task, end: RunEnd): void {

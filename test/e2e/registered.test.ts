@@ -28,7 +28,7 @@ for (const target of testDatabases()) {
         env: {
           SUTRA_EXTERNAL_TASK_RETRIES: '2',
           SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT0S',
-          // Below the number of functions that may run at once: the worker must fetch within this ceiling.
+          // Below the number of functions that may run at once: the ceiling must not stop the worker.
           SUTRA_EXTERNAL_TASK_MAX_TASKS: '5',
         },
         log,

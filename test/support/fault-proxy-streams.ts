@@ -44,6 +44,7 @@ const faults: Record<FaultName, (call) => void> = {
 };
 
 const server = new WebSocketServer({ noServer: true, clientTracking: false });
+const atEnd = (end, act) => (end.aborted ? act() : end.addEventListener('abort', act, { once: true }));
 const headOf = (frame) => JSON.parse(frame.split('\n', 1)[0]);
 
 /** @param judge gets the kind of a call. It returns `{ fault, number, end }`, or `{ answered }` for a call that passes. */
@@ -66,33 +67,47 @@ function relay(worker, engine, socket, judge): void {
     setTimeout(() => socket.writable && socket.end(Buffer.from(bytes)), CUT_AFTER_MS);
   socket.once('close', () => passing.forEach((answered) => answered()));
   worker.on('error', () => {});
+  const strike = ({ fault, number, end }, id, forward) => {
+    const reply = (fields, body) => send(`${JSON.stringify({ type: 'reply', id, ...fields })}\n${body}`);
+    return faults[fault]({ number, forward, send, reply, cut, endWith, cutAtEnd: () => atEnd(end, cut) });
+  };
+  /** Each push to a standing fetch counts as a fetch. One that is struck ends the fetch, as a struck answer does. */
+  const push = (id, frame) => {
+    const verdict = judge('fetch');
+    if (verdict.fault === undefined) {
+      verdict.answered();
+      return send(frame);
+    }
+    endFetch();
+    return strike(verdict, id, (onAnswer) => onAnswer(frame));
+  };
+  const endFetch = () => engine.send('{"type":"end-fetch"}');
   engine.on('message', (data) => {
-    const { id } = headOf(String(data));
-    const onReply = awaited.get(id) ?? send;
+    const { type, id } = headOf(String(data));
+    const { onAnswer = send, isStruck = false } = awaited.get(id) ?? {};
+    if (type === 'tasks' && !isStruck) return push(id, String(data));
+    if (type === 'tasks') endFetch();
     awaited.delete(id);
-    onReply(String(data));
+    return onAnswer(String(data));
   });
   worker.on('message', (data) => {
     const frame = String(data);
     const { type, id, call = type } = headOf(frame);
     if (id === undefined) return engine.send(frame);
-    const { fault, number, end, answered } = judge(call);
-    const atEnd = (act) => (end.aborted ? act() : end.addEventListener('abort', act, { once: true }));
-    const forward = (onReply) => {
-      awaited.set(id, onReply);
+    const verdict = judge(call);
+    const { fault, end, answered } = verdict;
+    const forward = (onAnswer) => {
+      awaited.set(id, { onAnswer, isStruck: fault !== undefined });
       engine.send(frame);
-      if (fault !== undefined && !fault.startsWith('delay')) atEnd(() => awaited.has(id) && cut());
-      if (fault?.startsWith('delay') && type === 'fetch') atEnd(() => engine.send('{"type":"end-fetch"}'));
+      if (fault !== undefined && !fault.startsWith('delay')) atEnd(end, () => awaited.has(id) && cut());
+      if (fault?.startsWith('delay') && type === 'fetch') atEnd(end, endFetch);
     };
-    if (fault === undefined) {
-      passing.add(answered);
-      return forward((reply) => {
-        passing.delete(answered);
-        answered();
-        send(reply);
-      });
-    }
-    const reply = (fields, body) => send(`${JSON.stringify({ type: 'reply', id, ...fields })}\n${body}`);
-    return faults[fault]({ number, forward, send, reply, cut, endWith, cutAtEnd: () => atEnd(cut) });
+    if (fault !== undefined) return strike(verdict, id, forward);
+    passing.add(answered);
+    return forward((reply) => {
+      passing.delete(answered);
+      answered();
+      send(reply);
+    });
   });
 }

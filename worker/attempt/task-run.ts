@@ -118,9 +118,9 @@ export class TaskRun implements Running {
       const report = await outcomeOf(this.task, this.#context(), this.#options);
       if (this.task.effect === undefined) this.#keeper.stop();
       if (this.#hasEnded) return;
-      const finished = this.#finish(report);
+      // First, so that the completion can tell a stream of the free slot.
       if (report.call === 'complete') this.#options.onResult(this);
-      await finished;
+      await this.#finish(report);
     } finally {
       cancelDeadline();
       this.#keeper.stop();

@@ -7,7 +7,7 @@
  */
 import { parseHttpDate, retryAfterMs } from '../backoff.ts';
 import { isObject } from '../task.ts';
-import type { HttpAnswer, HttpCall, HttpCaller } from './http-call.ts';
+import type { HttpAnswer, HttpCall, HttpCaller, Standing } from './http-call.ts';
 
 export type Reply = TakenReply | RefusedReply | UnansweredReply;
 
@@ -103,15 +103,23 @@ export class EngineClient {
   }
 
   /** `body.tasks` of a taken reply is an array. */
-  async fetchAndLock(fields: Readonly<Record<string, unknown>>, bounds: CallBounds): Promise<Reply> {
+  async fetchAndLock(
+    fields: Readonly<Record<string, unknown>>,
+    bounds: CallBounds,
+    open?: Standing<Reply>,
+  ): Promise<Reply> {
+    const standing = open && {
+      total: () => open.total(),
+      onTasks: (answer: HttpAnswer) => open.onTasks(withTasks(this.#read(answer))),
+    };
     const reply = await this.#request(
       'POST',
       `${TASKS}/fetch-and-lock`,
       this.#bodyOf(fields),
-      { frame: { type: 'fetch' }, ...bounds },
+      { frame: { type: 'fetch' }, standing, ...bounds },
       MAX_FETCH_BYTES,
     );
-    return reply.kind === 'taken' && !Array.isArray(reply.body['tasks']) ? strange(200) : reply;
+    return withTasks(reply);
   }
 
   /**
@@ -152,7 +160,7 @@ export class EngineClient {
     method: string,
     path: string,
     body: string | null,
-    bounds: CallBounds & Pick<HttpCall, 'frame'>,
+    bounds: CallBounds & Pick<HttpCall, 'frame' | 'standing'>,
     maxAnswerBytes: number,
   ): Promise<Reply> {
     const { http, baseUrl, onRevoked } = this.#options;
@@ -214,6 +222,10 @@ export class EngineClient {
       return null;
     }
   }
+}
+
+function withTasks(reply: Reply): Reply {
+  return reply.kind === 'taken' && !Array.isArray(reply.body['tasks']) ? strange(200) : reply;
 }
 
 function strange(status: number): UnansweredReply {

@@ -43,6 +43,15 @@ export interface HttpCall {
     | { readonly type: 'call'; readonly call: string; readonly taskId: string };
   /** The answer has begun. */
   readonly onHeaders?: () => void;
+  /** Of a fetch that a stream may keep open after its first tasks. HTTP ignores it. */
+  readonly standing?: Standing<HttpAnswer> | undefined;
+}
+
+export interface Standing<Answer> {
+  /** How many tasks the fetch may get in all, counting those that it has got. */
+  total(): number;
+  /** Gets tasks that do not end the fetch. False ends it. */
+  onTasks(answer: Answer): boolean;
 }
 
 export interface HttpAnswer {

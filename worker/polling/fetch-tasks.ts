@@ -5,9 +5,12 @@ import { callErrorOf } from '../attempt/verdict.ts';
  * F1 What was locked for us and cannot be run (not asked for, over what was asked for, or not understood) is given back at once.
  * F2 How long a new lock lasts is reckoned from the answer's beginning, or from the last moment at which the event loop was
  *    certainly free, if it has been blocked since.
+ * F3 On a stream a fetch that waits is a standing one: it stays open, and may get a task for each slot that becomes free.
+ *    That needs all channels to share the slots, so a worker with a `maxTasks` for one channel fetches each time.
  */
 import { formatDuration, parseDuration } from '../duration.ts';
 import type { EngineClient, Reply, TakenReply } from '../http/engine-client.ts';
+import type { Standing } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';
 import type { Wish } from '../slots.ts';
 import { readReference, readTask, type LockedTask, type LockReference } from '../task.ts';
@@ -28,6 +31,7 @@ export interface TaskFetcherOptions {
   readonly client: EngineClient;
   /** The last moment at which the event loop was certainly free, in monotonic milliseconds. */
   readonly lastFreeAt: () => number;
+  readonly freeCount: () => number;
   readonly onTasks: (tasks: readonly FetchedTask[]) => void;
   readonly onUnwanted: (locks: readonly LockReference[]) => void;
 }
@@ -37,12 +41,17 @@ const CEILINGS = ['maxTasks', 'asyncResponseTimeout'] as const;
 
 export class TaskFetcher {
   readonly #options: TaskFetcherOptions;
+  /** F3 applies. */
+  readonly #sharesSlots: boolean;
   #maxTasks = Number.POSITIVE_INFINITY;
   #pollTimeoutMs: number;
 
   constructor(options: TaskFetcherOptions) {
     this.#options = options;
-    this.#pollTimeoutMs = options.settings.pollTimeoutMs;
+    const { pollTimeoutMs, transport, channels } = options.settings;
+    this.#pollTimeoutMs = pollTimeoutMs;
+    this.#sharesSlots =
+      transport !== 'poll' && [...channels.values()].every(({ maxTasks }) => maxTasks === null);
   }
 
   async fetch({ wish, isPatient, signal, onHeaders }: Poll): Promise<PollOutcome> {
@@ -57,20 +66,49 @@ export class TaskFetcher {
     };
     const timeoutMs = waitMs + settings.pollMarginMs;
     const lastFreeAtStart = this.#options.lastFreeAt();
-    const reply = await client.fetchAndLock(fields, { timeoutMs, signal, onHeaders });
-    if (reply.kind === 'taken') return this.#take(reply, wish, maxTasks, lastFreeAtStart);
+    const pushed = { taskCount: 0, failure: null as PollOutcome | null };
+    const take = (answer: TakenReply): PollOutcome =>
+      this.#take(answer, this.#sharesSlots ? this.#sharedRoom() : { ...wish, maxTasks }, lastFreeAtStart);
+    const standing: Standing<Reply> = {
+      total: () => pushed.taskCount + this.#options.freeCount(),
+      onTasks: (answer) => {
+        const outcome = answer.kind === 'taken' ? take(answer) : this.#untaken(answer);
+        if (outcome.kind === 'answered') pushed.taskCount += outcome.taskCount;
+        else pushed.failure ??= outcome;
+        return pushed.failure === null;
+      },
+    };
+    const bounds = { timeoutMs, signal, onHeaders };
+    const reply = await client.fetchAndLock(
+      fields,
+      bounds,
+      this.#sharesSlots && waitMs > 0 ? standing : undefined,
+    );
+    const outcome = reply.kind === 'taken' ? take(reply) : this.#untaken(reply);
+    return pushed.failure ?? outcome;
+  }
+
+  #sharedRoom(): Wish {
+    const maxTasks = this.#options.freeCount();
+    return {
+      maxTasks,
+      channels: [...this.#options.settings.channels.keys()].map((name) => ({ name, maxTasks })),
+    };
+  }
+
+  #untaken(reply: Exclude<Reply, TakenReply>): PollOutcome {
     if (reply.kind === 'unanswered' && reply.isAborted) return { kind: 'given-up' };
     if (this.#learnCeiling(reply)) return { kind: 'given-up' };
     const retryAfterMs = reply.kind === 'unanswered' ? reply.retryAfterMs : null;
     return { kind: 'failed', error: callErrorOf(reply), retryAfterMs };
   }
 
-  #take(reply: TakenReply, wish: Wish, maxTasks: number, lastFreeAtStart: number): PollOutcome {
+  #take(reply: TakenReply, { maxTasks, channels }: Wish, lastFreeAtStart: number): PollOutcome {
     const { onTasks, onUnwanted, lastFreeAt } = this.#options;
     const values = reply.body['tasks'] as readonly unknown[];
     // The answer may have come any time since then.
     const takenAt = Math.max(reply.sentAt, lastFreeAtStart, Math.min(reply.headersAt, lastFreeAt()));
-    const room = new Map(wish.channels.map(({ name, maxTasks: most }) => [name, most]));
+    const room = new Map(channels.map(({ name, maxTasks: most }) => [name, most]));
     const tasks: FetchedTask[] = [];
     const unwanted: LockReference[] = [];
     let strangeCount = 0;

@@ -4,10 +4,11 @@
  * N1 Every call ends: with its reply, at its timeout, or with the connection.
  * N2 A frame that is not understood ends the connection, because a reply or a cancellation may have been in it.
  * N3 A fetch that is given up still waits for its reply, so that the tasks in it can be given back.
+ * N4 The engine hears of a standing fetch's new total with the next call, or by `announceRoom`.
  */
 import { parseDuration } from '../duration.ts';
 import { CallError } from '../errors.ts';
-import type { HttpAnswer, HttpCall, NoAnswer } from '../http/http-call.ts';
+import type { HttpAnswer, HttpCall, NoAnswer, Standing } from '../http/http-call.ts';
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
 import type { StreamSocket } from './web-socket.ts';
@@ -21,8 +22,16 @@ export interface ConnectionListener {
   registration(): unknown;
   onCancel(lockToken: string, code: string, attributes: Readonly<Record<string, unknown>>): void;
   onQuery(name: string, request: string, connection: StreamConnection, queryId: string): void;
-  /** The reply to a fetch that has timed out. */
+  /** Tasks for a fetch that has timed out. */
   onLateReply(text: string): void;
+}
+
+interface StandingFetch {
+  readonly id: number;
+  readonly standing: Standing<HttpAnswer>;
+  readonly sentAt: number;
+  /** The last total that was sent; infinite once it is being ended. */
+  toldTotal: number;
 }
 
 /** The handshake has failed. A WebSocket does not tell why. */
@@ -47,6 +56,9 @@ export class StreamConnection {
   #onClosed: () => void = () => {};
   #state: 'connecting' | 'registering' | 'open' | 'leaving' | 'closed' = 'connecting';
   #maxBodyBytes = 0;
+  /** Engines before 0.3.0 refuse standing fetches. */
+  #canStand = false;
+  #fetch: StandingFetch | null = null;
   #lastId = 0;
   #queryCount = 0;
   #silentTicks = 0;
@@ -98,7 +110,10 @@ export class StreamConnection {
     this.#socket.send(body === undefined ? JSON.stringify(head) : `${JSON.stringify(head)}\n${body}`);
   }
 
-  call(head: Head, { body, timeoutMs, signal, onHeaders }: HttpCall): Promise<HttpAnswer | NoAnswer> {
+  call(
+    head: Head,
+    { body, timeoutMs, signal, onHeaders, standing }: HttpCall,
+  ): Promise<HttpAnswer | NoAnswer> {
     const isFetch = head['type'] === 'fetch';
     const givenUp: NoAnswer = { kind: 'none', isAborted: true, message: 'the call was given up' };
     if (signal?.aborted === true) return Promise.resolve(givenUp);
@@ -107,13 +122,14 @@ export class StreamConnection {
     return new Promise((resolve) => {
       const end = (answer: HttpAnswer | NoAnswer): void => {
         this.#pending.delete(id);
+        if (this.#fetch?.id === id) this.#fetch = null;
         cancelTimer();
         signal?.removeEventListener('abort', onAbort);
         resolve(answer);
         this.#leaveIfDone();
       };
       const fail = (message: string): void => end({ kind: 'none', isAborted: false, message });
-      const onAbort = (): void => (isFetch ? this.send({ type: 'end-fetch' }) : end(givenUp));
+      const onAbort = (): void => (isFetch ? this.#endFetch() : end(givenUp));
       const cancelTimer = startTimer(timeoutMs, () => fail(`no reply within ${timeoutMs} ms`));
       signal?.addEventListener('abort', onAbort);
       this.#pending.set(id, (reply) => {
@@ -122,8 +138,19 @@ export class StreamConnection {
         onHeaders?.();
         return end(answerOf(reply.head, reply.text, sentAt));
       });
-      this.send({ ...head, id }, body ?? '{}');
+      if (isFetch && standing !== undefined && this.#canStand) {
+        this.#fetch = { id, standing, sentAt, toldTotal: 0 };
+        this.send({ ...head, id, standing: true }, body ?? '{}');
+        // The body may have asked for less, because of the engine's ceiling on `maxTasks`.
+        this.announceRoom();
+      } else this.send({ ...head, id, total: isFetch ? undefined : this.#newTotal() }, body ?? '{}');
     });
+  }
+
+  /** A slot may have become free. */
+  announceRoom(): void {
+    const total = this.#newTotal();
+    if (total !== undefined) this.send({ type: 'room', total });
   }
 
   /** Once for each `onQuery`. */
@@ -144,6 +171,26 @@ export class StreamConnection {
     this.#onClosed();
   }
 
+  #newTotal(): number | undefined {
+    const fetch = this.#fetch;
+    const total = fetch?.standing.total() ?? 0;
+    if (fetch === null || total <= fetch.toldTotal) return undefined;
+    fetch.toldTotal = total;
+    return total;
+  }
+
+  #endFetch(): void {
+    if (this.#fetch !== null) this.#fetch.toldTotal = Infinity;
+    this.send({ type: 'end-fetch' });
+  }
+
+  #takeTasks(head: Head, text: string): void {
+    const fetch = this.#fetch;
+    if (fetch === null || fetch.id !== head['id']) this.#listener.onLateReply(text);
+    else if (!fetch.standing.onTasks(answerOf({ ...head, status: 200 }, text, fetch.sentAt)))
+      this.#endFetch();
+  }
+
   #leaveIfDone(): void {
     if (this.#state === 'leaving' && this.#pending.size + this.#queryCount === 0)
       this.close(new Error('the stream has moved'));
@@ -162,6 +209,8 @@ export class StreamConnection {
           head,
           text,
         });
+      case 'tasks':
+        return this.#takeTasks(head, text);
       case 'ping':
         return this.send({ type: 'pong' });
       case 'cancel':
@@ -186,7 +235,7 @@ export class StreamConnection {
     }
   }
 
-  #register({ version, pingInterval, maxBodyBytes }: Head): void {
+  #register({ version, pingInterval, maxBodyBytes, standing }: Head): void {
     const pingMs = parseDuration(String(pingInterval));
     if (version !== PROTOCOL_VERSION || pingMs === null) {
       const message = `the engine speaks version ${String(version)} of the stream protocol, and this worker version ${PROTOCOL_VERSION}`;
@@ -194,6 +243,7 @@ export class StreamConnection {
     }
     this.#state = 'open';
     this.#maxBodyBytes = Number(maxBodyBytes);
+    this.#canStand = standing === true;
     this.#cancelTimer();
     const timer = setInterval(() => {
       this.#silentTicks += 1;

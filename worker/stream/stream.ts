@@ -6,6 +6,7 @@ import { CallError, messageOf } from '../errors.ts';
  * M1 It connects again after every end, until `close`. Each registration names the locks that the worker still holds.
  * M2 Only a fetch waits for the stream. A call about a task goes over HTTP while there is none, or if its body is too large.
  * M3 It is ready from its first registration on, except between a permanent rejection and the next registration.
+ * M4 With `transport: 'auto'`, fetches go over HTTP too from a failed attempt to connect until the next registration.
  */
 import type { Authorizer } from '../http/auth.ts';
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
@@ -36,6 +37,7 @@ export interface StreamOptions extends ConnectionListener {
   readonly authorizer: Authorizer | null;
   readonly onRegistered: () => void;
   readonly onFailed: (error: Error) => void;
+  readonly onFallback: (error: Error) => void;
   readonly onRejected: (error: CallError) => void;
 }
 
@@ -53,6 +55,7 @@ export class Stream {
   #running: Promise<void> | null = null;
   #rejection: CallError | null = null;
   #wasRegistered = false;
+  #isPolling = false;
   #isDraining = false;
 
   constructor(options: StreamOptions) {
@@ -75,12 +78,17 @@ export class Stream {
   async call(request: HttpCall): Promise<HttpAnswer | NoAnswer> {
     const { frame, body, signal } = request;
     const isFetch = frame?.type === 'fetch';
-    const failure = isFetch && this.#connection?.isOpen !== true ? await this.#nextAttempt(signal) : null;
+    const mustWait = isFetch && !this.#isPolling && this.#connection?.isOpen !== true;
+    const failure = mustWait ? await this.#nextAttempt(signal) : null;
     const connection = this.#connection;
     if (frame !== undefined && connection?.isOpen === true && connection.fits(body ?? ''))
       return connection.call(frame, request);
-    if (!isFetch) return this.#options.http.call(request);
+    if (!isFetch || this.#isPolling) return this.#options.http.call(request);
     return { kind: 'none', isAborted: signal?.aborted === true, message: failure ?? 'the stream broke' };
+  }
+
+  announceRoom(): void {
+    if (this.#connection?.isOpen === true) this.#connection.announceRoom();
   }
 
   /** Tells the engine to send no more queries, and to let no task wait for this worker. */
@@ -162,6 +170,7 @@ export class Stream {
       throw answer.kind === 'none' ? new Error(answer.message) : refusalOf(answer.status, answer.text);
     }
     this.#wasRegistered = true;
+    this.#isPolling = false;
     this.#rejection = null;
     if (this.#isDraining) this.drain();
     for (const settle of this.#waiting) settle(null);
@@ -191,6 +200,11 @@ export class Stream {
   #failed(error: Error): void {
     for (const settle of this.#waiting) settle(error.message);
     if (this.#closing.signal.aborted) return;
+    if (this.#options.settings.transport === 'auto') {
+      if (!this.#isPolling) this.#options.onFallback(error);
+      this.#isPolling = true;
+      return;
+    }
     this.#options.onFailed(error);
     if (!(error instanceof CallError) || !this.#isPermanent(error)) return;
     const isNew = this.#rejection?.code !== error.code;

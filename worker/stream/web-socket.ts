@@ -27,7 +27,16 @@ const MAX_FRAME_BYTES = 256 * 1024 * 1024;
 export function openWebSocket(url: string, headers: Readonly<Record<string, string>>): StreamSocket {
   const { WebSocket: Own, process } = globalThis as unknown as Runtime;
   if (Own !== undefined) return new Own(url, { headers });
-  const Ws = process?.getBuiltinModule?.('node:module').createRequire(import.meta.url)('ws');
-  if (Ws === undefined) throw new Error('this runtime has no WebSocket; pass the option webSocket');
+  let Ws: SocketClass | undefined;
+  let cause: unknown;
+  try {
+    Ws = process?.getBuiltinModule?.('node:module').createRequire(import.meta.url)('ws');
+  } catch (error) {
+    cause = error;
+  }
+  if (Ws === undefined)
+    throw new Error('this runtime has no WebSocket; install the package ws, or pass the option webSocket', {
+      cause,
+    });
   return new Ws(url, { headers, maxPayload: MAX_FRAME_BYTES, perMessageDeflate: false });
 }

@@ -46,7 +46,7 @@ import { QueueLists } from './queue-lists.ts';
 import { gateOf, type Queue, type QueueEndpoint } from './queue.ts';
 import { ServiceGates, type ServiceList } from './service-gates.ts';
 import { waitLengthMs } from './wait-length.ts';
-import { WaitingFetches } from './waiting-fetches.ts';
+import { countCovered, WaitingFetches } from './waiting-fetches.ts';
 import { FIRST_LOOK_DELAY_MS, WakeUps } from './wake-ups.ts';
 
 export interface TaskDispatcherOptions {
@@ -212,7 +212,7 @@ export class TaskDispatcher implements Service {
     this.#wakeUps.add(counts, 'here');
   }
 
-  /** Takes at most `count` idle fetches of a queue, oldest first: to be handed over to, or given up. A gated queue has none. */
+  /** Takes idle fetches of a queue for at most `count` tasks, oldest first: to be handed over to, or given up. A gated queue has none. */
   reserve(key: string, count: number): readonly OpenFetch[] {
     const isGated = (fetch: OpenFetch): boolean =>
       this.#claimOptions.gates.some((gate) => gate.concerns(fetch));
@@ -410,7 +410,8 @@ export class TaskDispatcher implements Service {
     for (const [fetch, stop] of stopped) this.#stopAtGate(fetch, stop);
     const unserved = batch.filter(isUnserved);
     this.#fruitlessCount = taskCount > 0 ? 0 : this.#fruitlessCount + 1;
-    this.#wakeUps.addLeftover(leftover, batch.length - unserved.length - stopped.size);
+    const served = batch.filter((fetch) => !isUnserved(fetch) && !stopped.has(fetch));
+    this.#wakeUps.addLeftover(leftover, countCovered(served));
     const hasMore = (fetch: OpenFetch): boolean =>
       taskCount > 0 && !isContended && fetch.queues.some((queue) => leftover.has(queue));
     this.#putBack(unserved, hasMore);

@@ -1,6 +1,7 @@
 /**
  * Hands new tasks directly to waiting fetches. The turn's commit inserts such a task already locked, and the fetch gets it
  * once that commit is durable. An idle worker thus has its task one commit after the message arrived, without a claim.
+ * With a standing fetch (`standing-fetch.ts`), the slot that a completion frees is idle for that completion's own commit.
  *
  * H1 Only an idle fetch of the task's queue gets it this way. It would already have taken any older task, so none is overtaken.
  * H2 Tasks are dealt round-robin to fetches in their order of arrival, highest priority first. A fetch gets no more

@@ -14,6 +14,15 @@ export interface FetchDemand extends FetchTerms {
   readonly waitMs: number;
   /** The worker asks again within moments, so queues that were just found empty are not read for it. */
   readonly isPolling?: boolean;
+  readonly part?: FetchPart;
+}
+
+/** Links a fetch to the standing fetch that it is a part of (`standing-fetch.ts`). */
+export interface FetchPart {
+  /** Set by the dispatcher. Its `maxTasks` may be raised while it is idle or due. */
+  fetch: OpenFetch | null;
+  /** The part has lost so many slots, which must wait as a new part. */
+  split(restCount: number): void;
 }
 
 /** As the reason of a fetch's abort: its wait ends, but it still takes the tasks that are being locked for it. */
@@ -22,6 +31,7 @@ export const END_WAIT = Symbol('end the wait');
 /** A fetch that waits, until it is answered. */
 export interface OpenFetch extends WaitingFetch {
   state: FetchState;
+  maxTasks: number;
   queues: readonly string[];
   groupKey: string;
   readonly channels: readonly string[];
@@ -43,8 +53,8 @@ export function openFetch(
   list: QueueList,
   { sequence, state, settle, fail }: Pick<OpenFetch, 'sequence' | 'state' | 'settle' | 'fail'>,
 ): OpenFetch {
-  const { workerId, channels, access, maxTasks, lockDurationMs, terms, waitMs } = demand;
-  return {
+  const { workerId, channels, access, maxTasks, lockDurationMs, terms, waitMs, part } = demand;
+  const fetch: OpenFetch = {
     sequence,
     channels,
     access,
@@ -59,7 +69,10 @@ export function openFetch(
     isExpired: false,
     isGone: false,
     isWoken: false,
+    part,
     settle,
     fail,
   };
+  if (part !== undefined) part.fetch = fetch;
+  return fetch;
 }

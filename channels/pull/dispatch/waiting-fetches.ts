@@ -13,6 +13,8 @@
  * Q2 A wake-up takes only idle fetches, oldest first. A fetch that is due or claiming runs a claim anyway.
  * Q3 Answering is O(queues). Stale entries stay in the lists until they reach the head or outnumber the live ones.
  *    Up to `SPARE_QUEUES` empty lists are kept for the workers' next fetches.
+ * Q4 An ordinary fetch is taken for one task. A part of a standing fetch is taken for an even share of the tasks, and
+ *    leaves its other slots idle at the end of the lists.
  */
 
 import type { FetchTerms } from './channel-terms.ts';
@@ -28,6 +30,13 @@ export interface WaitingFetch extends FetchTerms {
   readonly groupKey: string;
   readonly workerId: string;
   readonly state: FetchState;
+  /** Undefined: it is an ordinary fetch. */
+  readonly part?: { split(restCount: number): void } | undefined;
+}
+
+/** For how many tasks these fetches were taken (Q4). */
+export function countCovered(fetches: readonly WaitingFetch[]): number {
+  return fetches.reduce((sum, { part, maxTasks }) => sum + (part === undefined ? 1 : maxTasks), 0);
 }
 
 /** Dead entries that a queue may carry beside as many as it has live ones. */
@@ -83,7 +92,7 @@ class WaitList<Fetch extends WaitingFetch> {
   }
 }
 
-export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> {
+export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState; maxTasks: number }> {
   readonly #queues = new Map<string, WaitList<Fetch>>();
   /** With the queues in which it stands; null: it has not been idle yet. */
   readonly #live = new Map<Fetch, readonly WaitList<Fetch>[] | null>();
@@ -179,20 +188,32 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState }> 
     return this.#queues.get(key)?.idleCount ?? 0;
   }
 
-  /** At most `count` idle fetches of a queue, oldest first, moved to `due`. */
+  /** Idle fetches of a queue for at most `count` tasks, oldest first, moved to `due`. */
   wake(key: string, count: number): Fetch[] {
     return this.#takeIdle(key, count, 'due');
   }
 
-  /** At most `count` idle fetches of a queue, oldest first, moved to `claiming`. None overtakes a gated one. */
+  /** As `wake`, but moved to `claiming`. None overtakes a gated one. */
   reserve(key: string, count: number, isGated?: (fetch: Fetch) => boolean): Fetch[] {
     return this.#takeIdle(key, count, 'claiming', isGated);
   }
 
   #takeIdle(key: string, count: number, state: FetchState, isEnd?: (fetch: Fetch) => boolean): Fetch[] {
-    const taken = this.#queues.get(key)?.oldestIdle(count, isEnd) ?? [];
-    for (const fetch of taken) {
-      this.move(fetch, state);
+    const taken: Fetch[] = [];
+    for (let left = count; left > 0; left = count - countCovered(taken)) {
+      const round = this.#queues.get(key)?.oldestIdle(left, isEnd) ?? [];
+      if (round.length === 0) break;
+      const share = Math.floor(left / round.length);
+      for (const fetch of round) {
+        const restCount = fetch.maxTasks - share;
+        if (fetch.part !== undefined && restCount > 0) {
+          fetch.maxTasks = share;
+          // While this part is still idle, so that the new one is idle at once, behind it.
+          fetch.part.split(restCount);
+        }
+        this.move(fetch, state);
+        taken.push(fetch);
+      }
     }
     return taken;
   }

@@ -11,7 +11,7 @@ import { TaskNotifier } from './notifier.ts';
 import type { OpenFetch } from './open-fetch.ts';
 import { splitQueueKey } from './queue.ts';
 import type { ServiceGates } from './service-gates.ts';
-import type { WaitingFetches } from './waiting-fetches.ts';
+import { countCovered, type WaitingFetches } from './waiting-fetches.ts';
 import { WakeTimer } from './wake-timer.ts';
 
 /**
@@ -143,13 +143,14 @@ export class WakeUps {
         fetch.isWoken = true;
         due.add(fetch);
       }
-      if (isOpen && waiting.idleCount(queue) > 0 && woken.length < total) {
-        wakes.total -= woken.length;
+      const covered = countCovered(woken);
+      if (isOpen && waiting.idleCount(queue) > 0 && covered < total) {
+        wakes.total -= covered;
         wakes.here = Math.min(here, wakes.total);
         continue;
       }
       this.#wakes.delete(queue);
-      const surplus = Math.min(here, total - woken.length);
+      const surplus = Math.min(here, total - covered);
       if (surplus > 0) this.#notifier.notify(queue, surplus);
     }
   }

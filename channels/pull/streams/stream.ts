@@ -5,6 +5,8 @@
  * M2 A task that was locked for a stream but not sent is released, and uses no retry.
  * M3 On a stream that answers queries, tasks and queries share the slots. Tasks never get the reserved ones, and a slot that
  *    becomes free is offered to waiting queries first.
+ * M4 A standing fetch gets no more tasks than the total that its worker has allowed. It is an ordinary fetch where a second
+ *    limit applies: with queries, with a limit for one channel, and for a registered worker, whose capacity is a gate.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,6 +17,8 @@ import type { TaskLock } from '../../../engine/store/tasks/tasks.ts';
 import type { LockedTask } from '../dispatch/claim-plan.ts';
 import { END_WAIT, type FetchDemand } from '../dispatch/open-fetch.ts';
 import type { QueueAccess } from '../dispatch/queue.ts';
+import { StandingFetch } from '../dispatch/standing-fetch.ts';
+import { streamError } from './codes.ts';
 
 export interface StreamTerms {
   /** The worker's id as `lock_owner` has it. */
@@ -64,7 +68,16 @@ interface OpenFetch {
   /** Ends the current wait. The fetch then starts another, unless it is no longer the stream's. */
   wait: AbortController;
   room: number;
+  /** How many tasks it may get in all, and how many it has got. */
+  total: number;
+  givenCount: number;
+  /** Null: it ends with its first tasks. */
+  readonly push: PushTasks | null;
+  /** Of the current wait. */
+  standing: StandingFetch<StreamDemand> | null;
 }
+
+export type PushTasks = (tasks: readonly LockedTask[]) => void;
 
 export class Stream {
   readonly id = newId();
@@ -102,10 +115,20 @@ export class Stream {
     return this.terms.slots - this.#working.size - this.#running.size;
   }
 
-  /** Waits for tasks and holds them. It ends the fetch before it. */
-  async fetch(demand: StreamDemand): Promise<readonly LockedTask[]> {
+  /**
+   * Waits for tasks and holds them. It ends the fetch before it.
+   * @param push makes it a standing fetch, and gets the tasks that do not end it
+   */
+  async fetch(demand: StreamDemand, push: PushTasks | null): Promise<readonly LockedTask[]> {
     this.endFetch();
-    const open: OpenFetch = { wait: new AbortController(), room: 0 };
+    const open: OpenFetch = {
+      wait: new AbortController(),
+      room: 0,
+      total: demand.maxTasks,
+      givenCount: 0,
+      push: this.#canStand(demand) ? push : null,
+      standing: null,
+    };
     this.#fetch = open;
     const until = performance.now() + demand.waitMs;
     for (let { waitMs } = demand; ; waitMs = Math.max(until - performance.now(), 0)) {
@@ -114,11 +137,26 @@ export class Stream {
       if (open.wait.signal.aborted) open.wait = new AbortController();
       open.room = this.#roomForTasks();
       const channels = demand.channels.filter((name) => this.channels.includes(name));
-      const maxTasks = Math.min(demand.maxTasks, open.room);
-      const tasks = await this.#wait({ ...demand, channels, maxTasks, waitMs }, open.wait.signal);
+      const maxTasks = Math.min(open.total - open.givenCount, open.room);
+      const tasks = await this.#wait({ ...demand, channels, maxTasks, waitMs }, open);
       if (tasks.length > 0) return this.#handOut(tasks);
       if (!open.wait.signal.aborted) return tasks;
     }
+  }
+
+  /** The standing fetch may get `total` tasks in all. @throws EngineError SUTRA.STREAM.FRAME_INVALID */
+  allow(total: number): void {
+    const open = this.#fetch;
+    if (open === null || open.push === null || total <= open.total) return;
+    const { slots } = this.terms;
+    if (total - open.givenCount > slots) {
+      const message = `total is ${total}, but the fetch has got ${open.givenCount} tasks and the stream has ${slots} slots`;
+      throw streamError('SUTRA.STREAM.FRAME_INVALID', message);
+    }
+    const count = total - open.total;
+    open.total = total;
+    if (open.standing === null || this.#hasStickyTasks) this.#interrupt();
+    else open.standing.add(count);
   }
 
   /** The open fetch is answered now, with the tasks that are already being locked for it. */
@@ -192,7 +230,15 @@ export class Stream {
     for (const id of [...this.#running.keys()]) this.endQuery(id, { kind: 'lost' });
   }
 
-  async #wait(demand: StreamDemand, signal: AbortSignal): Promise<readonly LockedTask[]> {
+  #canStand({ terms = new Map() }: StreamDemand): boolean {
+    const { queries, access } = this.terms;
+    const hasChannelLimit = [...terms.values()].some(({ maxTasks }) => maxTasks !== null);
+    return queries.length === 0 && access.release === undefined && !hasChannelLimit;
+  }
+
+  async #wait(demand: StreamDemand, open: OpenFetch): Promise<readonly LockedTask[]> {
+    const { push, wait } = open;
+    const { signal } = wait;
     if (demand.maxTasks < 1 || demand.channels.length === 0)
       return sleep(demand.waitMs, [], { signal }).catch(() => []);
     if (this.#hasStickyTasks) {
@@ -202,7 +248,19 @@ export class Stream {
       if (hasMore) this.#hasStickyTasks = true;
       if (tasks.length > 0) return tasks;
     }
-    return this.peer.fetch(demand, signal);
+    if (push === null) return this.peer.fetch(demand, signal);
+    open.standing = new StandingFetch({
+      demand,
+      fetch: (part, ending) => this.peer.fetch(part, ending),
+      deliver: async (tasks) => {
+        open.givenCount += tasks.length;
+        const held = await this.#handOut(tasks);
+        if (held.length > 0) push(held);
+      },
+    });
+    await open.standing.run(signal);
+    open.standing = null;
+    return [];
   }
 
   async #handOut(tasks: readonly LockedTask[]): Promise<readonly LockedTask[]> {

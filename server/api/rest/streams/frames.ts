@@ -35,9 +35,16 @@ const id = whole(0);
 const heads = {
   // Not strict, so that a later version gets the error about versions.
   register: z.object({ type: z.literal('register'), version: id }),
-  fetch: object({ type: z.literal('fetch'), id }),
+  fetch: object({ type: z.literal('fetch'), id, standing: z.boolean().optional() }),
+  room: object({ type: z.literal('room'), total: id }),
   'end-fetch': object({ type: z.literal('end-fetch') }),
-  call: object({ type: z.literal('call'), id, call: z.enum(TASK_CALLS), taskId: z.string() }),
+  call: object({
+    type: z.literal('call'),
+    id,
+    call: z.enum(TASK_CALLS),
+    taskId: z.string(),
+    total: id.optional(),
+  }),
   'query-result': object({ type: z.literal('query-result'), queryId: name }),
   'query-failure': object({ type: z.literal('query-failure'), queryId: name }),
   drain: object({ type: z.literal('drain') }),

@@ -34,7 +34,8 @@ export class StreamCalls {
     this.#workerId = workerId;
   }
 
-  async fetch(bytes: Buffer): Promise<Uint8Array> {
+  /** @param push of a standing fetch: sends the body of a frame `tasks` */
+  async fetch(bytes: Buffer, push: ((body: Uint8Array) => void) | null): Promise<Uint8Array> {
     const { channels, slots, reservedSlots } = this.#stream.terms;
     const { limits } = this.#deps.tasks;
     const body = this.#parse(this.#route('fetch-and-lock'), bytes) as FetchBody;
@@ -48,7 +49,8 @@ export class StreamCalls {
       throw frameInvalid(`the stream has not registered the channel ${quoteText(other)}`);
     if (demand.maxTasks > most)
       throw frameInvalid(`maxTasks is ${demand.maxTasks}, and the stream has ${most} slots for tasks`);
-    return encodeFetchAnswer(await this.#stream.fetch(demand));
+    const last = await this.#stream.fetch(demand, push && ((tasks) => push(encodeFetchAnswer(tasks))));
+    return encodeFetchAnswer(last);
   }
 
   /** Resolves with the body of the answer. */

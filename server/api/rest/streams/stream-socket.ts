@@ -132,10 +132,18 @@ export class StreamSocket implements Movable {
     calls: StreamCalls,
   ): void {
     switch (head.type) {
-      case 'fetch':
-        this.#fetching = this.#reply(head.id, body, () => calls.fetch(body), true);
+      case 'fetch': {
+        const { id, standing = false } = head;
+        const push = (tasks: Uint8Array): void =>
+          this.#send({ type: 'tasks', id, date: new Date().toUTCString() }, tasks);
+        this.#fetching = this.#reply(id, body, () => calls.fetch(body, standing ? push : null), true);
         return this.#track(this.#fetching);
+      }
+      case 'room':
+        return stream.allow(head.total);
       case 'call':
+        // First, so that the slot waits when the call's batch is written.
+        if (head.total !== undefined) stream.allow(head.total);
         return this.#track(this.#reply(head.id, body, () => calls.call(head, body), false));
       case 'end-fetch':
         return stream.endFetch();
@@ -175,7 +183,7 @@ export class StreamSocket implements Movable {
         maxSlots,
         maxBodyBytes: this.#maxBodyBytes,
       };
-      this.#send({ type: 'registered', version: frames.PROTOCOL_VERSION, ...limits });
+      this.#send({ type: 'registered', version: frames.PROTOCOL_VERSION, ...limits, standing: true });
     });
     for (const lock of held) {
       try {
