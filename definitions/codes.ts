@@ -126,6 +126,11 @@ export const definitionsCodes = {
     meaning: 'A value in package.yaml has the wrong type.',
     remedy: 'Write a value as the finding describes it; put a version in quotes.',
   },
+  'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE': {
+    ...refused,
+    meaning: 'A path under searchable leads through a sensitive variable. No search finds a hidden value.',
+    remedy: 'Remove the path, or search by a variable that is not sensitive, such as a customer number.',
+  },
   'SUTRA.PACKAGE.LABEL_MISSING': {
     ...refused,
     meaning: 'The package does not say its tenant, module and version.',

@@ -162,6 +162,11 @@ export const behaviours = {
     now: 'In `parallel` with `any`, a branch that finishes at an `end` step cancels the other branches.',
     before: 'They go on, unless the `end` has `terminate: true`.',
   },
+  searchable: {
+    since: 3,
+    now: '`searchable` in `package.yaml` names the paths into variables whose values are indexed.',
+    before: 'It is refused.',
+  },
   'worker-retry': {
     since: 3,
     now: '`retry` on a channel, on a service, or without `max-attempts` on a call says how a worker’s failures are retried.',

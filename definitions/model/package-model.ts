@@ -112,6 +112,8 @@ export interface PackageModel {
   readonly channels: ReadonlyMap<string, ChannelDefinition>;
   /** Absent: none. */
   readonly services?: readonly ServiceSeed[];
+  /** The paths into variables whose values are indexed. Absent: none. */
+  readonly searchable?: readonly string[];
   readonly processes: ReadonlyMap<string, ProcessDefinition>;
   readonly decisions: DecisionDirectory;
   readonly forms: Forms;

@@ -8,8 +8,10 @@ import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { TranslateOptions } from '../dialects/translate.ts';
+import { hasBehaviour, type Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity } from '../model/package-model.ts';
 import { YamlFile, type YamlCodes } from '../yaml/reader.ts';
+import { readSearchable, type SearchablePaths } from './searchable.ts';
 
 export const PACKAGE_FILE = 'package.yaml';
 /** How authors test the package. Nothing in it is deployed, so a change there is no other deployment. */
@@ -35,6 +37,7 @@ export interface IdentityReading {
   readonly allowed: TranslateOptions;
   /** `deployed-with`: for files that were carried over, the ids of the deployments that they came with, by path. */
   readonly deployedWith: ReadonlyMap<string, string>;
+  readonly searchable?: SearchablePaths;
   readonly findings: readonly Finding[];
 }
 
@@ -53,9 +56,13 @@ export function identityOfFolderName(folderName: string): PackageIdentity | null
 }
 
 /** `package.yaml` decides when there is one; else the folder's name. */
-export function readIdentity(files: readonly PackageFile[], folderName: string | undefined): IdentityReading {
+export function readIdentity(
+  files: readonly PackageFile[],
+  folderName: string | undefined,
+  edition?: Edition,
+): IdentityReading {
   const file = files.find(({ path }) => path === PACKAGE_FILE);
-  if (file !== undefined) return readLabels(file, folderName);
+  if (file !== undefined) return readLabels(file, folderName, edition);
   const identity = folderName === undefined ? null : identityOfFolderName(folderName);
   if (identity !== null) return { identity, allowed: {}, deployedWith: new Map(), findings: [] };
   const named =
@@ -71,10 +78,16 @@ export function readIdentity(files: readonly PackageFile[], folderName: string |
   };
 }
 
-function readLabels(file: PackageFile, folderName: string | undefined): IdentityReading {
+function readLabels(
+  file: PackageFile,
+  folderName: string | undefined,
+  edition: Edition | undefined,
+): IdentityReading {
   const yaml = new YamlFile(file, yamlCodes);
   const root = yaml.root('package.yaml');
-  root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners', 'deployed-with']);
+  const newer = hasBehaviour({ edition }, 'searchable') ? ['searchable'] : [];
+  root?.refuseUnknownKeys(['labels', 'unbound-tasks', 'listeners', 'deployed-with', ...newer]);
+  const searchable = readSearchable(root);
   const allowed: TranslateOptions = {
     unboundTasks: root?.choice('unbound-tasks', ['refuse', 'external-task'] as const) ?? 'refuse',
     listeners: root?.choice('listeners', ['refuse', 'ignore'] as const) ?? 'refuse',
@@ -105,7 +118,7 @@ function readLabels(file: PackageFile, folderName: string | undefined): Identity
     const message = `the folder's name ${quoteText(folderName ?? '')} says otherwise than the labels, which hold`;
     yaml.note('warning', 'SUTRA.PACKAGE.LABEL_MISMATCH', message, labels?.offset ?? 0);
   }
-  return { identity, allowed, deployedWith, findings: yaml.findings };
+  return { identity, allowed, deployedWith, searchable, findings: yaml.findings };
 }
 
 /** What of `files` is deployed, with a `package.yaml` that says `identity` (I1), sorted by path. */

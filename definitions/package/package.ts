@@ -28,6 +28,7 @@ import { crossCheck } from './cross-check.ts';
 import { deploymentIdOf, readIdentity, withLabels } from './identity.ts';
 import { isFlow, layOut } from './layout.ts';
 import { readSchemas } from './schemas.ts';
+import { checkSearchable } from './searchable.ts';
 import { withSensitiveNames } from './sensitive-names.ts';
 
 export type { TaskCeilings } from '../channels/read-channels.ts';
@@ -77,16 +78,13 @@ export function* packageSteps(
 ): Steps<CompiledPackage> {
   const { edition = CURRENT_EDITION, maxExpressionLength = Infinity, isGenerated = false } = options;
   const layout = layOut(files);
-  const labels = readIdentity(files, options.folderName);
+  const labels = readIdentity(files, options.folderName, edition);
   const findings: Finding[] = [...layout.findings, ...labels.findings];
 
   const assumed = labels.identity ?? unknownIdentity;
   const { channels: declared, ...reading } =
     layout.channels === null ? noChannels : readChannels(layout.channels, assumed, options.ceilings, edition);
-  // Without the labels every written address would seem wrong.
-  const isBindKnown = labels.identity !== null;
-  const isTold = ({ code }: Finding): boolean => isBindKnown || code !== 'SUTRA.CHANNELS.BIND_INVALID';
-  findings.push(...reading.findings.filter(isTold));
+  findings.push(...(labels.identity === null ? reading.findings.filter(isNotOfBind) : reading.findings));
 
   const schemas = yield* readSchemas(layout.schemas);
   findings.push(...schemas.findings);
@@ -114,7 +112,8 @@ export function* packageSteps(
     })),
   );
 
-  const { identity } = labels;
+  const { identity, searchable } = labels;
+  if (searchable !== undefined) findings.push(...checkSearchable(searchable, processes));
   if (identity === null || findings.some(isError)) return { model: null, findings };
   const allFiles = withLabels(files, identity);
   const model: PackageModel = {
@@ -123,6 +122,7 @@ export function* packageSteps(
     edition,
     channels: withSchemas(channels, schemas.schemas),
     ...(reading.services?.length ? { services: reading.services } : {}),
+    ...(searchable?.size ? { searchable: [...searchable.keys()] } : {}),
     processes: withSensitiveNames(withOrigins(processes, labels.deployedWith)),
     decisions,
     forms,
@@ -149,6 +149,11 @@ function withSchemas(
       return [name, isTyped ? { schemas: schemas.get(channel.schemaName ?? ''), ...channel } : channel];
     }),
   );
+}
+
+/** Without the labels every written address would seem wrong. */
+function isNotOfBind({ code }: Finding): boolean {
+  return code !== 'SUTRA.CHANNELS.BIND_INVALID';
 }
 
 function isError({ severity }: Finding): boolean {

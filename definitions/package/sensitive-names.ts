@@ -39,12 +39,17 @@ export function withSensitiveNames(
   processes: ReadonlyMap<string, ProcessDefinition>,
 ): ReadonlyMap<string, ProcessDefinition> {
   const all = [...processes.values()];
-  const declared = all.flatMap(declaredIn).filter(({ isSensitive }) => isSensitive);
+  const declared = declaredSensitiveNames(all);
   if (declared.length === 0) return processes;
-  const sensitiveNames = spread([...declared.map(({ name }) => name), DISSOLVED], all.flatMap(writesOf));
+  const sensitiveNames = spread([...declared, DISSOLVED], all.flatMap(writesOf));
   return new Map(
     [...processes].map(([id, process]) => [id, Object.freeze({ ...process, sensitiveNames })] as const),
   );
+}
+
+/** Only the names that are declared so, without those that derive from them. */
+export function declaredSensitiveNames(processes: Iterable<ProcessDefinition>): readonly string[] {
+  return [...processes].flatMap(declaredIn).flatMap(({ name, isSensitive }) => (isSensitive ? [name] : []));
 }
 
 function declaredIn({ variables, nodes }: ProcessDefinition): readonly VariableDeclaration[] {

@@ -101,6 +101,7 @@ export class Deployer {
       id: model.deploymentId,
       files: model.files,
       edition: Math.trunc(edition),
+      searchable: model.searchable,
     };
     const warnings = [...findings];
     const alongside: Alongside = async (connection) => {

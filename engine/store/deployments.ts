@@ -29,6 +29,8 @@ export interface NewDeployment {
   readonly files: readonly DeploymentFile[];
   /** The edition of the rules by which the files were compiled. */
   readonly edition: number;
+  /** The paths at which its instances are indexed. */
+  readonly searchable?: readonly string[] | undefined;
 }
 
 export interface LiveDeploymentRow {
@@ -69,8 +71,8 @@ interface IdRow {
 export const INSERT_DEPLOYMENT: Statement = {
   name: 'insert_deployment',
   text: `
-INSERT INTO deployment (id, tenant, module, version, edition, state, drained_at)
-VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, 'draining', now())
+INSERT INTO deployment (id, tenant, module, version, edition, searchable, state, drained_at)
+VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], 'draining', now())
 ON CONFLICT (id) DO NOTHING
 RETURNING id`,
 };
@@ -137,9 +139,16 @@ export function insertDeployment(
   succession: Succession | null = null,
   alongside?: Alongside,
 ): Promise<boolean> {
-  const { id, tenant, module, version, edition, files } = deployment;
+  const { id, tenant, module, version, edition, files, searchable = null } = deployment;
   return database.transaction(async (connection) => {
-    const inserted = await connection.run<IdRow>(INSERT_DEPLOYMENT, [id, tenant, module, version, edition]);
+    const inserted = await connection.run<IdRow>(INSERT_DEPLOYMENT, [
+      id,
+      tenant,
+      module,
+      version,
+      edition,
+      searchable,
+    ]);
     if (inserted.length === 0) return false;
     await connection.run(INSERT_DEPLOYMENT_FILES, [
       id,

@@ -50,6 +50,7 @@ import * as oldReads from './migrations/0024-old-reads.ts';
 import * as format from './migrations/0025-format.ts';
 import * as oldReleases from './migrations/0026-old-releases.ts';
 import * as send from './migrations/0027-send.ts';
+import * as searchable from './migrations/0028-searchable.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -87,6 +88,7 @@ export const migrations: readonly Migration[] = [
   format,
   oldReleases,
   send,
+  searchable,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

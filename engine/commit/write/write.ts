@@ -48,6 +48,7 @@ import { park, sentRows, type DirectSinks } from './outgoing.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
 import { writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
 import { writeEnds, writeRuns } from './task-writes.ts';
+import { writeTerms } from './term-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
 import { writeUserTasks } from './user-task-writes.ts';
 import { expectCount } from './write-conflict.ts';
@@ -220,6 +221,7 @@ function writeMain(
   if (drops.length > 0) writes.push(deleteInstances(runner, drops, keepsHistory));
   if (newValues.length > 0) writes.push(insertValues(runner, newValues));
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
+  writes.push(...writeTerms(runner, kept, options.models));
   if (replies.size > 0) writes.push(recordReplies(runner, [...replies.values()]));
   if (gone.length > 0 && keepsHistory) {
     const goneIds = gone.map((work) => work.origin.id);

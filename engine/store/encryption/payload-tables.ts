@@ -44,6 +44,14 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     hashColumn: 'id',
   },
   {
+    name: 'instance_term',
+    key: { instance_id: 'uuid', id: 'text' },
+    owner: 'tenant',
+    columns: { data: 'text' },
+    isLockedByInstance: true,
+    hashColumn: 'id',
+  },
+  {
     name: 'worker_query',
     key: { id: 'uuid' },
     owner: 'instance_id',

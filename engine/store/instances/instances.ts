@@ -87,6 +87,7 @@ export const DELETE_INSTANCES = {
   name: 'delete_instances',
   text: `
 WITH gone AS (DELETE FROM instance WHERE id = ANY($1::uuid[]) RETURNING id),
+terms AS (DELETE FROM instance_term WHERE instance_id = ANY($1::uuid[])),
 large AS (DELETE FROM instance_value WHERE instance_id = ANY($1::uuid[]))
 DELETE FROM history
 USING gone

@@ -1,4 +1,5 @@
 /** What operators read of instances: lists, one instance whole, its journal, its open work. */
+import type { Knex } from 'knex';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
@@ -25,6 +26,8 @@ export interface InstanceFilter extends Scoped, Created {
   readonly key?: string | null;
   /** With a token at this element. */
   readonly elementId?: string | null;
+  /** Only among these. */
+  readonly ids?: readonly string[] | null;
 }
 
 export interface InstanceSummary {
@@ -75,6 +78,12 @@ const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, pr
   failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
   created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt"`;
 
+/** Takes the key twice. */
+export const IDS_BY_KEY =
+  'SELECT id FROM instance WHERE business_key = ? UNION ALL SELECT instance_id FROM alias WHERE value = ?';
+
+export const INSTANCE_LIST = 'list_instances';
+
 /**
  * LIST_INSTANCES, newest first: ids are drawn in time order, so the primary key is the order. Uses the
  * primary key, or `instance_failed` for the failed ones, `instance_business_key`, or the primary key of `alias`.
@@ -84,7 +93,12 @@ export function listInstances(
   filter: InstanceFilter,
   page: PageRequest,
 ): Promise<Page<InstanceSummary>> {
-  const builder = rowsInScope(database, 'instance', filter.scope).select(database.knex.raw(SUMMARY_COLUMNS));
+  const builder = instancesMatching(database, filter).select(database.knex.raw(SUMMARY_COLUMNS));
+  return readPageById(database, { list: INSTANCE_LIST, builder, page, open: openSummaries }, 'desc');
+}
+
+export function instancesMatching(database: Database, filter: InstanceFilter): Knex.QueryBuilder {
+  const builder = rowsInScope(database, 'instance', filter.scope);
   // As text of the statement, so that a plan for any values can use the partial index.
   const isOfFailed = filter.failureCode !== null || filter.failureElement !== null;
   if (filter.status === 'failed' || isOfFailed) builder.whereRaw(`instance.status = 'failed'`);
@@ -98,14 +112,14 @@ export function listInstances(
     'module',
   ]);
   whereCreated(builder, filter);
+  if (filter.ids) builder.whereRaw('instance.id = ANY(?::uuid[])', [[...filter.ids]]);
   const { alias, key = null, elementId = null } = filter;
   if (elementId !== null) {
     const isAt = `?::text = ANY(string_to_array(instance.active_elements, ' '))`;
     builder.whereRaw(`instance.ended_at IS NULL AND ${isAt}`, [elementId]);
   }
   if (key !== null) {
-    const ids = `SELECT id FROM instance WHERE business_key = ? UNION ALL SELECT instance_id FROM alias WHERE value = ?`;
-    builder.whereRaw(`instance.id = ANY(ARRAY(${ids}))`, [key, key]);
+    builder.whereRaw(`instance.id = ANY(ARRAY(${IDS_BY_KEY}))`, [key, key]);
   }
   if (alias !== null) {
     builder.whereIn('instance.id', (inner) => {
@@ -116,7 +130,7 @@ export function listInstances(
       whereEqual(aliases, filter, ['tenant', 'module']);
     });
   }
-  return readPageById(database, { list: 'list_instances', builder, page, open: openSummaries }, 'desc');
+  return builder;
 }
 
 /** Selects an `InstanceRow`. A snapshot and its large values belong together, so they come in one statement if they fit. */

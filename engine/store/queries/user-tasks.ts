@@ -12,8 +12,17 @@ import { returningFirst } from '../driver/returning.ts';
 import { SET_SETTINGS } from '../driver/session-settings.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { UserTaskWrite } from '../instances/user-tasks.ts';
-import { decodeCursor, readPage, runComposed, UUID_PART, type Page, type PageRequest } from './list.ts';
+import {
+  decodeCursor,
+  encodeCursor,
+  readPage,
+  runComposed,
+  UUID_PART,
+  type Page,
+  type PageRequest,
+} from './list.ts';
 import { inScopeSql } from './scope.ts';
+import { isIndexedSql, type Lookup } from './search.ts';
 
 export interface UserTaskRow extends UserTaskWrite {
   readonly id: string;
@@ -55,6 +64,8 @@ interface Filters {
   inboxOf: Person;
   dueBefore: Date;
   dueAfter: Date;
+  /** Of the instances that an index finds. */
+  lookup: Lookup;
 }
 
 const DUE = `COALESCE(due_at, 'infinity')`;
@@ -86,6 +97,7 @@ const CONDITIONS: { readonly [Name in keyof Filters]: (value: Filters[Name]) => 
   ],
   dueBefore: (at) => [`${DUE} < ?`, at],
   dueAfter: (at) => [`${DUE} > ? AND ${DUE} < 'infinity'`, at],
+  lookup: isIndexedSql,
 };
 
 /** What each order sorts by before the id, which is in the order of creation. Ascending, `priority` has the highest first. */
@@ -130,7 +142,7 @@ export async function listUserTasks(
 ): Promise<Page<UserTaskRow>> {
   const order = ORDERS[page.order];
   const [direction, after] = page.isReversed === true ? ['DESC', '<'] : ['ASC', '>'];
-  const list = `list_user_tasks_${page.order}_${direction.toLowerCase()}`;
+  const list = listOf(page);
   const builder = matching(database, access, filter)
     .select(database.knex.raw(COLUMNS))
     .orderByRaw(order === null ? `id ${direction}` : `${order.sql} ${direction}, id ${direction}`)
@@ -142,8 +154,23 @@ export async function listUserTasks(
       [...key],
     );
   }
-  const keyOf = (row: UserTaskRow): string[] => (order === null ? [row.id] : [order.keyOf(row), row.id]);
-  return planned(database, (runner) => readPage(runner, { list, builder, page, open }, keyOf));
+  return planned(database, (runner) =>
+    readPage(runner, { list, builder, page, open }, (row) => keyOf(page, row)),
+  );
+}
+
+function listOf({ order, isReversed }: UserTaskPageRequest): string {
+  return `list_user_tasks_${order}_${isReversed === true ? 'desc' : 'asc'}`;
+}
+
+function keyOf(page: UserTaskPageRequest, row: UserTaskRow): readonly string[] {
+  const order = ORDERS[page.order];
+  return order === null ? [row.id] : [order.keyOf(row), row.id];
+}
+
+/** The cursor of the rows after this one, in the page's order. */
+export function cursorAfterTask(page: UserTaskPageRequest, row: UserTaskRow): string {
+  return encodeCursor(listOf(page), keyOf(page, row));
 }
 
 /** COUNT_USER_TASKS. @param limit it stops counting there; null: never */

@@ -7,9 +7,17 @@ import {
   listInstances,
   type InstanceSummary,
 } from '../../../engine/store/queries/instances.ts';
-import type { Page, PageRequest } from '../../../engine/store/queries/list.ts';
+import type { PageRequest } from '../../../engine/store/queries/list.ts';
+import {
+  cursorAfter,
+  listIndexedInstances,
+  listScannedInstances,
+  type Candidate,
+} from '../../../engine/store/queries/search.ts';
 import type { Services } from '../services.ts';
+import { deploymentsWithin, searchList, type SearchedList, type SearchPage } from '../views/value-search.ts';
 import * as q from './query-parameters.ts';
+import { valueFilter, valueQueryOf } from './value-filter.ts';
 
 /** Each field is given as a string, as in a query. */
 export const instanceFilter = {
@@ -28,22 +36,36 @@ export const instanceFilter = {
   elementId: q.text('Only with a token at this element of their own process.'),
   failureCode: q.text('Only failed with this code.'),
   failureElement: q.text('Only failed at this element.'),
+  ...valueFilter,
 };
 
 export type InstanceQuery = z.output<z.ZodObject<typeof instanceFilter>>;
 
 /**
  * A page of the instances that match, newest first. Only a `nextCursor` of null ends the list: a page may be short, or
- * even empty, before that.
+ * even empty, before that. A search by value lists what an index finds before what it scans, each newest first.
+ * @param ids only among these instances
  * @throws EngineError SUTRA.HTTP.QUERY_INVALID, SUTRA.OPERATE.CURSOR_INVALID
  */
 export async function findInstances(
-  { database }: Pick<Services, 'database' | 'deployments'>,
+  services: Pick<Services, 'database' | 'deployments'>,
   scope: Scope,
-  { aliasName, aliasValue, ...filter }: InstanceQuery,
+  { aliasName, aliasValue, variable, value, ...same }: InstanceQuery,
   page: PageRequest,
-): Promise<Page<InstanceSummary>> {
-  return listInstances(database, { scope, ...filter, alias: aliasOf(aliasName, aliasValue) }, page);
+  ids: readonly string[] | null = null,
+): Promise<SearchPage<InstanceSummary>> {
+  const { database } = services;
+  const filter = { scope, ids, ...same, alias: aliasOf(aliasName, aliasValue) };
+  const wanted = valueQueryOf({ variable, value });
+  if (wanted === null) return listInstances(database, filter, page);
+  const list: SearchedList<Candidate, InstanceSummary> = {
+    concerns: deploymentsWithin(scope, filter),
+    indexed: ids === null ? (lookup, batch) => listIndexedInstances(database, filter, lookup, batch) : null,
+    scanned: (deploymentIds, batch) => listScannedInstances(database, filter, deploymentIds, batch),
+    cursorAfter: ({ instanceId }) => cursorAfter(instanceId),
+    resultOf: (_, instance) => instance,
+  };
+  return searchList(services, list, wanted, page);
 }
 
 function aliasOf(name: string | null, value: string | null): { name: string; value: string } | null {

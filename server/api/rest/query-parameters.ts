@@ -1,6 +1,7 @@
 /** The zod schemas of query parameters. One that is absent reaches the handler as null, an integer as its default. */
 import { z } from 'zod';
 import { isUuid } from '../../../base/new-id.ts';
+import { isValuePath, PATH_RULE } from '../../../definitions/values/value-path.ts';
 import { MAX_CURSOR_CHARACTERS } from '../../../engine/store/queries/list.ts';
 import { orNull, refuse } from './request-fields.ts';
 
@@ -38,6 +39,11 @@ export function text(description: string, maxLength = MAX_CHARACTERS): z.ZodType
 export function uuid(description: string): z.ZodType<string | null> {
   const read = (given: string): string | undefined => (isUuid(given) ? given.toLowerCase() : undefined);
   return orNull(parameter({ read, wanted: 'a UUID' })).meta({ description, type: 'string', format: 'uuid' });
+}
+
+export function valuePath(description: string): z.ZodType<string | null> {
+  const read = (given: string): string | undefined => (isValuePath(given) ? given : undefined);
+  return orNull(parameter({ read, wanted: PATH_RULE })).meta({ description, type: 'string' });
 }
 
 export function choice<Value extends string>(

@@ -18,6 +18,7 @@ import { deleteUserTasks } from '../../../engine/store/instances/user-tasks.ts';
 import type { Page } from '../../../engine/store/queries/list.ts';
 import {
   countUserTasks,
+  cursorAfterTask,
   listUserTasks,
   readUserTask,
   type UserTaskAccess,
@@ -29,6 +30,14 @@ import type { InstanceAfterTurn } from '../../../engine/turns/turn.ts';
 import type { Caller } from '../http/access.ts';
 import type { Grant } from '../http/grants.ts';
 import type { Services } from '../services.ts';
+import {
+  deploymentsWithin,
+  hasValue,
+  searchList,
+  type SearchedList,
+  type SearchPage,
+  type ValueQuery,
+} from '../views/value-search.ts';
 import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
 
 export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances'>;
@@ -61,6 +70,31 @@ export class UserTasks {
     const rows = [];
     for (const task of found.rows) rows.push(await withSafeName(this.#services, task));
     return { ...found, rows };
+  }
+
+  /** The tasks whose instance holds the value. A caller who may not read the instance finds only what the task shows. */
+  search(
+    filter: UserTaskFilter,
+    query: ValueQuery,
+    page: UserTaskPageRequest,
+  ): Promise<SearchPage<UserTaskRow>> {
+    const services = this.#services;
+    const access = this.#access();
+    const scope = access.all && access.own && [...access.all, ...access.own];
+    const [tenant = null] = filter.tenants?.length === 1 ? filter.tenants : [];
+    const list: SearchedList<UserTaskRow, UserTaskRow> = {
+      concerns: deploymentsWithin(scope, { tenant, module: filter.module ?? null, deploymentId: null }),
+      indexed: (lookup, batch) =>
+        listUserTasks(services.database, access, { ...filter, lookup }, { ...page, ...batch }),
+      scanned: (_, batch) => listUserTasks(services.database, access, filter, { ...page, ...batch }),
+      cursorAfter: (task) => cursorAfterTask(page, task),
+      resultOf: async (task) => {
+        const isShown =
+          this.#holds('read', task) || hasValue((await readTask(services, task))?.shown ?? null, query);
+        return isShown ? withSafeName(services, task) : null;
+      },
+    };
+    return searchList(services, list, query, page);
   }
 
   count(filter: UserTaskFilter, limit: number | null): Promise<number> {

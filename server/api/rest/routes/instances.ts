@@ -84,8 +84,8 @@ export const instanceRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('A page of instances.', 'InstancePage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async ({ query: { limit, cursor, ...filter }, scope }, services) => {
-      const page = await findInstances(services, scope, filter, { limit, cursor });
-      return jsonAnswer(200, { instances: page.rows.map(summaryView), nextCursor: page.nextCursor });
+      const { rows, ...rest } = await findInstances(services, scope, filter, { limit, cursor });
+      return jsonAnswer(200, { instances: rows.map(summaryView), ...rest });
     },
   }),
   defineRoute({

@@ -9,6 +9,7 @@ import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, orNull, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { valueFilter, valueQueryOf } from '../value-filter.ts';
 import { COMMAND_CODES, commandAnswer } from './instances.ts';
 
 const tag = 'user tasks';
@@ -49,6 +50,7 @@ const listParameters = {
   module: q.text('Only of this module.'),
   dueBefore: q.instant('Only due before this instant.'),
   dueAfter: q.instant('Only due after this instant.'),
+  ...valueFilter,
   order: q.choice(
     USER_TASK_ORDERS,
     'Oldest first (the default), earliest due date first, or highest priority first.',
@@ -70,7 +72,19 @@ export const userTaskRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('A page of user tasks.', 'UserTaskPage') },
     codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
     handle: async (call, services) => {
-      const { limit, cursor, order, mine, assigned, candidateGroup, processId, tenant, ...same } = call.query;
+      const {
+        limit,
+        cursor,
+        order,
+        mine,
+        assigned,
+        candidateGroup,
+        processId,
+        tenant,
+        variable,
+        value,
+        ...same
+      } = call.query;
       const { principal } = call.caller;
       if (mine === true && principal === null) {
         const message =
@@ -85,12 +99,13 @@ export const userTaskRoutes: readonly RestRoute[] = [
         tenants: tenant === null ? null : [tenant],
         ...same,
       };
-      const page = await new UserTasks(services, call).list(filter, {
-        limit,
-        cursor,
-        order: order ?? 'created',
-      });
-      return jsonAnswer(200, { userTasks: page.rows.map(taskView), nextCursor: page.nextCursor });
+      const tasks = new UserTasks(services, call);
+      const wanted = valueQueryOf({ variable, value });
+      const page = { limit, cursor, order: order ?? 'created' };
+      const { rows: found, ...rest } = await (wanted === null
+        ? tasks.list(filter, page)
+        : tasks.search(filter, wanted, page));
+      return jsonAnswer(200, { userTasks: found.map(taskView), ...rest });
     },
   }),
   defineRoute({

@@ -18,6 +18,7 @@ import {
   orNull,
   page,
   schemaRef,
+  searchedPage,
   stringMap,
   text,
   uuid,
@@ -184,7 +185,7 @@ const dryRunFields = {
 
 const instances: Readonly<Record<string, Schema>> = {
   Instance: object(instanceFields),
-  InstancePage: page('instances', 'Instance'),
+  InstancePage: searchedPage('instances', 'Instance'),
   InstanceDetail: object({
     ...instanceFields,
     variables: orNull({ type: 'object', description: 'Of the process itself; null when they are withheld.' }),

@@ -43,6 +43,15 @@ export function page(field: string, item: string): Schema {
   return object({ [field]: listOf(schemaRef(item)), nextCursor: orNull(text) });
 }
 
+/** A page of a list that can be searched by value. */
+export function searchedPage(field: string, item: string): Schema {
+  return object({
+    [field]: listOf(schemaRef(item)),
+    nextCursor: orNull(text),
+    'search?': schemaRef('ValueSearch'),
+  });
+}
+
 /** The fields of a retry policy. */
 export function backoffFields(delay: Schema): Readonly<Record<string, Schema>> {
   const number = { type: 'number' };

@@ -1,4 +1,4 @@
-/** JSON Schemas of the responses about processes, queues, throughput and settings. */
+/** JSON Schemas of the responses about searches, processes, queues, throughput and settings. */
 import { count, flag, instant, listOf, object, oneOf, orNull, text, type Schema } from './parts.ts';
 
 const isCut: Schema = {
@@ -43,6 +43,28 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
     },
     isCut,
   }),
+  ValueSearch: object(
+    {
+      variable: orNull(text),
+      value: text,
+      indexedPaths: { ...listOf(text), description: 'The searchable paths whose index was read.' },
+      isHidden: {
+        ...flag,
+        description:
+          'A live package hides this variable, or some variable if none was named. A hidden value never matches.',
+      },
+      scannedCount: {
+        ...count,
+        description: 'The rows that this request read one by one, without an index.',
+      },
+      reachedAt: {
+        ...orNull(instant),
+        description: 'When the last of them was created. Null: the scan has ended, or not begun.',
+      },
+      isComplete: { ...flag, description: 'False: more may match. Ask again with `nextCursor`.' },
+    },
+    'What a search by value has covered.',
+  ),
   QueueList: object({
     queues: listOf(
       object({

@@ -1,5 +1,16 @@
 /** The JSON Schemas of the responses about user tasks. */
-import { count, instant, listOf, object, oneOf, orNull, page, text, uuid, type Schema } from './parts.ts';
+import {
+  count,
+  instant,
+  listOf,
+  object,
+  oneOf,
+  orNull,
+  searchedPage,
+  text,
+  uuid,
+  type Schema,
+} from './parts.ts';
 
 const task = {
   id: uuid,
@@ -26,7 +37,7 @@ const task = {
 
 export const userTaskSchemas: Readonly<Record<string, Schema>> = {
   UserTask: object(task),
-  UserTaskPage: page('userTasks', 'UserTask'),
+  UserTaskPage: searchedPage('userTasks', 'UserTask'),
   UserTaskDetail: object({
     ...task,
     description: orNull(text),

@@ -1,0 +1,236 @@
+/** The statements of a search by value (`server/api/views/value-search.ts`). They find candidates, and never look into a payload. */
+import type { Knex } from 'knex';
+import { persistenceUnavailable } from '../driver/connection-errors.ts';
+import type { Database, Statement } from '../driver/database.ts';
+import { onlyRow, returningRows } from '../driver/returning.ts';
+import { termIds, type Term } from '../instances/terms.ts';
+import {
+  IDS_BY_KEY,
+  INSTANCE_LIST,
+  instancesMatching,
+  openInstanceRow,
+  selectInstanceRow,
+  type InstanceFilter,
+  type InstanceRow,
+} from './instances.ts';
+import { decodeCursor, encodeCursor, runComposed, UUID_PART, type Page, type PageRequest } from './list.ts';
+
+export interface SearchedDeployment {
+  readonly id: string;
+  readonly tenant: string;
+  readonly module: string;
+  readonly searchable: readonly string[];
+}
+
+/**
+ * Uses `instance_live` and `instance_ended`. No index says whether a deployment has ended instances. But those of a retired
+ * one ended before it retired, or within moments if a replica heard of it late, so they are gone once all that old are.
+ */
+export const LIST_SEARCHED_DEPLOYMENTS: Statement = {
+  name: 'list_searched_deployments',
+  text: `
+SELECT d.id, d.tenant, d.module, COALESCE(d.searchable, '{}') AS searchable
+FROM deployment AS d
+WHERE d.state <> 'retired'
+  OR d.retired_at + interval '1 hour' >= (SELECT min(ended_at) FROM instance WHERE ended_at > '-infinity')
+  OR d.id = (SELECT min(deployment_id) FROM instance WHERE deployment_id >= d.id AND ended_at IS NULL)`,
+};
+
+/** The deployments that may have instances. */
+export const listSearchedDeployments = returningRows<SearchedDeployment>(LIST_SEARCHED_DEPLOYMENTS);
+
+/** What finds instances without reading them. */
+export interface Lookup {
+  readonly termIds: readonly string[];
+  /** A business key, or the value of an alias. */
+  readonly key: string | null;
+}
+
+export const HAS_NEEDED_KEYS: Statement = {
+  name: 'has_needed_keys',
+  text: `
+SELECT NOT EXISTS (SELECT FROM encryption WHERE NOT needed <@ $1::text[]) AS "hasAll"`,
+};
+
+/** @throws SUTRA.PERSISTENCE_UNAVAILABLE if this replica lacks a key, and would miss the terms that were written with it */
+export async function lookupOf(
+  database: Database,
+  terms: readonly Term[],
+  key: string | null,
+): Promise<Lookup> {
+  const { cipher } = database;
+  const labels = cipher.keyLabels?.split(',') ?? [];
+  if (terms.length > 0 && !onlyRow(await database.run<{ hasAll: boolean }>(HAS_NEEDED_KEYS, [labels])).hasAll)
+    throw persistenceUnavailable('this replica lacks an encryption key of the search index', undefined);
+  return { termIds: [...new Set(terms.flatMap((term) => termIds(cipher, term)))], key };
+}
+
+/** Uses `instance_term_search`. Each term gives its newest rows, however many it has. */
+export const LIST_INDEXED_IDS: Statement = {
+  name: 'list_indexed_ids',
+  text: `
+SELECT DISTINCT t.instance_id AS id
+FROM unnest($1::text[]) AS k (id)
+CROSS JOIN LATERAL (
+  SELECT instance_id
+  FROM instance_term
+  WHERE (id, instance_id) < (k.id, $2::uuid) AND id >= k.id AND id <> ''
+  ORDER BY id DESC, instance_id DESC
+  LIMIT $3::integer
+) AS t
+ORDER BY t.instance_id DESC
+LIMIT $3::integer`,
+};
+
+/** A condition on the column `instance_id`: the lookup finds that instance. */
+export function isIndexedSql({ termIds: ids, key }: Lookup): readonly [string, ...Knex.RawBinding[]] {
+  const byTerm = `SELECT instance_id FROM instance_term WHERE id = ANY (?::text[]) AND id <> ''`;
+  if (key === null) return [`instance_id IN (${byTerm})`, [...ids]];
+  return [`instance_id IN (${byTerm} UNION ALL ${IDS_BY_KEY})`, [...ids], key, key];
+}
+
+/** A row of a list that may match. */
+export interface Candidate {
+  readonly instanceId: string;
+  readonly createdAt: Date;
+}
+
+export interface Candidates<Row> extends Page<Row> {
+  /** When the last row was created that the statement passed over, if that is beyond its last result. */
+  readonly reachedAt?: Date;
+}
+
+const LAST_ID = 'ffffffff-ffff-ffff-ffff-ffffffffffff';
+const FIRST_ID = '00000000-0000-0000-0000-000000000000';
+
+function idOfCursor(cursor: string | null): string {
+  return cursor === null ? LAST_ID : (decodeCursor(INSTANCE_LIST, cursor, [UUID_PART])[0] ?? LAST_ID);
+}
+
+export function cursorAfter(id: string): string {
+  return encodeCursor(INSTANCE_LIST, [id]);
+}
+
+function candidatesIn(database: Database, filter: InstanceFilter): Knex.QueryBuilder {
+  return instancesMatching(database, filter)
+    .select({ instanceId: 'id', createdAt: 'created_at' })
+    .orderBy('id', 'desc');
+}
+
+/** LIST_KEYED_IDS. Uses `instance_business_key` and `alias_pkey`. */
+function listKeyedIds(
+  database: Database,
+  key: string,
+  before: string,
+  limit: number,
+): Promise<readonly { id: string }[]> {
+  const { knex } = database;
+  const keyed = knex.from(knex.raw(`(${IDS_BY_KEY} OFFSET 0) AS keyed`, [key, key])).distinct('id');
+  return runComposed(
+    database,
+    'list_keyed_ids',
+    keyed.where('id', '<', before).orderBy('id', 'desc').limit(limit),
+  );
+}
+
+/** LIST_INDEXED_INSTANCES, newest first. Uses the primary key. */
+export async function listIndexedInstances(
+  database: Database,
+  filter: InstanceFilter,
+  lookup: Lookup,
+  { limit, cursor }: PageRequest,
+): Promise<Candidates<Candidate>> {
+  const before = idOfCursor(cursor);
+  const found = await Promise.all([
+    database.run<{ id: string }>(LIST_INDEXED_IDS, [lookup.termIds, before, limit]),
+    lookup.key === null ? [] : listKeyedIds(database, lookup.key, before, limit),
+  ]);
+  const ids = [...new Set(found.flat().map(({ id }) => id))].toSorted().toReversed().slice(0, limit);
+  if (ids.length === 0) return { rows: [], nextCursor: null };
+  const builder = candidatesIn(database, filter).whereRaw('id = ANY (?::uuid[])', [ids]);
+  const last = ids[limit - 1];
+  return {
+    rows: await runComposed<Candidate>(database, 'list_indexed_instances', builder),
+    nextCursor: last === undefined ? null : cursorAfter(last),
+  };
+}
+
+/** One statement passes over so many instances at most, however few of them the filter lets through. A guess: 10 ms. */
+const WINDOW_ROWS = 10_000;
+
+/** Uses the primary key. */
+export const FIND_WINDOW_END: Statement = {
+  name: 'find_window_end',
+  text: `
+SELECT id, created_at AS "createdAt"
+FROM instance
+WHERE id = (SELECT id FROM instance WHERE id < $1::uuid ORDER BY id DESC OFFSET ${WINDOW_ROWS} LIMIT 1)`,
+};
+
+/** LIST_SCANNED_INSTANCES, newest first. Uses the primary key. @param deploymentIds null: all */
+export async function listScannedInstances(
+  database: Database,
+  filter: InstanceFilter,
+  deploymentIds: readonly string[] | null,
+  { limit, cursor }: PageRequest,
+): Promise<Candidates<Candidate>> {
+  const before = idOfCursor(cursor);
+  // These filters have indexes, which find their few rows without a window.
+  const isNarrow = Boolean(filter.ids ?? filter.key ?? filter.alias) || filter.status === 'failed';
+  const [end] = isNarrow
+    ? []
+    : await database.run<{ id: string; createdAt: Date }>(FIND_WINDOW_END, [before]);
+  // Only the time in the id is kept, because the instance may be outside the caller's scope.
+  const from = end === undefined ? FIRST_ID : end.id.slice(0, 13) + FIRST_ID.slice(13);
+  const builder = candidatesIn(database, filter)
+    .where('id', '<', before)
+    .where('id', '>=', from)
+    .limit(limit);
+  if (deploymentIds !== null) builder.whereRaw('deployment_id = ANY (?::text[])', [[...deploymentIds]]);
+  const rows = await runComposed<Candidate>(database, 'list_scanned_instances', builder);
+  const last = rows[limit - 1];
+  if (last !== undefined) return { rows, nextCursor: cursorAfter(last.instanceId) };
+  return end === undefined
+    ? { rows, nextCursor: null }
+    : { rows, nextCursor: cursorAfter(from), reachedAt: end.createdAt };
+}
+
+/** Uses the primary keys and `alias_instance`. It leaves out the instances that the lookup of $2 and $3 finds. */
+export const MEASURE_CANDIDATES: Statement = {
+  name: 'measure_candidates',
+  text: `
+SELECT i.id, octet_length(i.snapshot)
+  + (SELECT COALESCE(sum(octet_length(v.data)), 0) FROM instance_value AS v WHERE v.instance_id = i.id) AS bytes
+FROM instance AS i
+WHERE i.id = ANY ($1::uuid[])
+  AND (cardinality($2::text[]) = 0
+    OR NOT ARRAY(SELECT t.id FROM instance_term AS t WHERE t.instance_id = i.id) && $2::text[])
+  AND ($3::text IS NULL OR i.business_key IS DISTINCT FROM $3::text
+    AND $3::text <> ALL (ARRAY(SELECT a.value FROM alias AS a WHERE a.instance_id = i.id)))`,
+};
+
+/** The stored size of each of the instances that exists, and that `without` does not find. */
+export async function measureCandidates(
+  database: Database,
+  ids: readonly string[],
+  without: Lookup | null,
+): Promise<ReadonlyMap<string, number>> {
+  const values = [ids, without?.termIds ?? [], without?.key ?? null];
+  const rows = await database.run<{ id: string; bytes: number }>(MEASURE_CANDIDATES, values);
+  return new Map(rows.map(({ id, bytes }) => [id, bytes]));
+}
+
+/** Uses the primary keys. */
+export const READ_CANDIDATES: Statement = {
+  name: 'read_candidates',
+  text: `${selectInstanceRow()}
+WHERE id = ANY ($1::uuid[])`,
+};
+
+export async function readCandidates(
+  database: Database,
+  ids: readonly string[],
+): Promise<ReadonlyMap<string, InstanceRow>> {
+  const rows = await database.run<InstanceRow>(READ_CANDIDATES, [ids]);
+  return new Map(rows.map((row) => [row.id, openInstanceRow(database, row)]));
+}

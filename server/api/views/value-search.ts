@@ -1,0 +1,310 @@
+/**
+ * Finds the rows of a list whose instance holds a value. See docs/reference/search.md.
+ *
+ * F1 A match is decided on the instance as operators are shown it, so a hidden value never matches. The index only names
+ *    candidates, and nothing in the answer counts them.
+ * F2 A search has two stages. The first reads the instances that an index finds. The second scans those that no index covers,
+ *    and leaves out the first stage's. The cursor names the stage, and is null only when both are done.
+ * F3 One request works for a bounded time, and holds one chunk of instances in memory.
+ */
+import { sensitiveNameIn } from '../../../definitions/package/searchable.ts';
+import { numberLiteral, readNumberLiteral } from '../../../definitions/values/number-literal.ts';
+import { isFeelNumber } from '../../../definitions/values/number.ts';
+import { leafText, someLeafAt } from '../../../definitions/values/value-path.ts';
+import type { Context } from '../../../definitions/values/value.ts';
+import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
+import { READ_CHUNK_BYTES } from '../../../engine/store/instances/values.ts';
+import type { InstanceRow, InstanceSummary } from '../../../engine/store/queries/instances.ts';
+import {
+  decodeCursor,
+  encodeCursor,
+  type Page,
+  type PageRequest,
+} from '../../../engine/store/queries/list.ts';
+import {
+  listSearchedDeployments,
+  lookupOf,
+  measureCandidates,
+  readCandidates,
+  type Candidate,
+  type Candidates,
+  type Lookup,
+  type SearchedDeployment,
+} from '../../../engine/store/queries/search.ts';
+import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
+import { sensitiveValuesOf, snapshotView } from './instance-view.ts';
+import { processesOf, withParts, type SensitiveDeps } from './sensitive-data.ts';
+
+export interface ValueQuery {
+  /** Null: any variable at any depth, the business key, or an alias. */
+  readonly variable: string | null;
+  readonly value: string;
+}
+
+/** What a page of results says about its search. `ValueSearch` in the OpenAPI document describes the fields. */
+export interface SearchReport extends ValueQuery {
+  readonly indexedPaths: readonly string[];
+  readonly isHidden: boolean;
+  readonly scannedCount: number;
+  readonly reachedAt: Date | null;
+  readonly isComplete: boolean;
+}
+
+export interface SearchPage<Row> extends Page<Row> {
+  /** Absent: the list was not searched by value. */
+  readonly search?: SearchReport;
+}
+
+/** A list that can be searched. Its two readers give rows in the list's order, with its other filters applied. */
+export interface SearchedList<Row extends Candidate, Result> {
+  /** Whether instances of the deployment can be behind its rows. */
+  readonly concerns: (deployment: Omit<SearchedDeployment, 'searchable'>) => boolean;
+  /** Null: the list is so short that it is only scanned. */
+  readonly indexed: ((lookup: Lookup, page: PageRequest) => Promise<Candidates<Row>>) | null;
+  /** @param deploymentIds only their instances need to be read; null: all */
+  readonly scanned: (deploymentIds: readonly string[] | null, page: PageRequest) => Promise<Candidates<Row>>;
+  readonly cursorAfter: (row: Row) => string;
+  /** For a row whose instance matches. Null: it is not listed all the same. */
+  readonly resultOf: (row: Row, instance: InstanceSummary) => Promise<Result | null> | Result;
+}
+
+/** A request begins no further chunk after this time, so that a page comes within a second. */
+const BUDGET_MS = 500;
+/** The same once an index has found something, which should not wait for the scan. */
+const BUDGET_AFTER_HIT_MS = 50;
+/** The engine's thread parses one batch between other work. A guess: some milliseconds. */
+const BATCH_ROWS = 250;
+
+const CURSOR = 'search';
+type Stage = 'indexed' | 'scanned';
+
+interface Position {
+  readonly stage: Stage;
+  /** The list's own cursor. */
+  readonly cursor: string | null;
+}
+
+interface Plan {
+  /** Null: no index applies. */
+  readonly lookup: Lookup | null;
+  readonly indexedPaths: readonly string[];
+  /** The deployments whose instances must be scanned. Null: all. */
+  readonly unindexed: readonly string[] | null;
+}
+
+const SCAN_ALL: Plan = { lookup: null, indexedPaths: [], unindexed: null };
+
+/** What the search has learnt when it has passed a position. */
+interface Step<Result> {
+  /** Null: the end. */
+  readonly after: Position | null;
+  readonly result?: Result | null;
+  readonly isScanned?: boolean;
+  readonly reachedAt?: Date | undefined;
+  /** The next step needs the database. */
+  readonly isPause: boolean;
+}
+
+/** @throws EngineError SUTRA.OPERATE.CURSOR_INVALID */
+export async function searchList<Row extends Candidate, Result>(
+  deps: SensitiveDeps,
+  list: SearchedList<Row, Result>,
+  query: ValueQuery,
+  { limit, cursor }: PageRequest,
+): Promise<SearchPage<Result>> {
+  const startedAt = performance.now();
+  const plan = list.indexed === null ? SCAN_ALL : await planOf(deps, list, query);
+  const rows: Result[] = [];
+  let position: Position | null = positionOf(cursor);
+  let [scannedCount, budgetMs] = [0, BUDGET_MS];
+  let reachedAt: Date | null = null;
+  for await (const step of stepsOf(deps, list, query, plan, position)) {
+    const { result = null, isScanned = false } = step;
+    // A full page goes on to the next match, to tell whether there is one.
+    if (result !== null && rows.length === limit) break;
+    if (result !== null) rows.push(result);
+    if (result !== null && !isScanned) budgetMs = BUDGET_AFTER_HIT_MS;
+    if (isScanned) scannedCount += 1;
+    position = step.after;
+    reachedAt = step.reachedAt ?? reachedAt;
+    if (step.isPause && performance.now() - startedAt > budgetMs) break;
+  }
+  const isComplete = position === null;
+  return {
+    rows,
+    nextCursor: position && encodeCursor(CURSOR, [position.stage, position.cursor ?? '']),
+    search: {
+      ...query,
+      indexedPaths: plan.indexedPaths,
+      isHidden: isHidden(deps, list, query),
+      scannedCount,
+      reachedAt: isComplete ? null : reachedAt,
+      isComplete,
+    },
+  };
+}
+
+function positionOf(cursor: string | null): Position {
+  if (cursor === null) return { stage: 'indexed', cursor: null };
+  const [stage, inner] = decodeCursor(CURSOR, cursor, [/^(?:indexed|scanned)$/, /^[\w-]*$/]);
+  return { stage: stage as Stage, cursor: inner || null };
+}
+
+async function planOf(
+  { database }: SensitiveDeps,
+  { concerns }: Pick<SearchedList<never, never>, 'concerns'>,
+  { variable, value }: ValueQuery,
+): Promise<Plan> {
+  const deployments = (await listSearchedDeployments(database)).filter(concerns);
+  const declared = new Map<string, { tenant: string; path: string }>();
+  for (const { tenant, searchable } of deployments)
+    for (const path of searchable)
+      if ((variable ?? path) === path) declared.set(`${tenant} ${path}`, { tenant, path });
+  const terms = [...declared.values()].flatMap((place) => textsOf(value).map((text) => ({ text, ...place })));
+  const indexedPaths = [...new Set(terms.map(({ path }) => path))].toSorted();
+  if (variable === null)
+    return { lookup: await lookupOf(database, terms, value), indexedPaths, unindexed: null };
+  if (terms.length === 0) return SCAN_ALL;
+  const unindexed = deployments
+    .filter(({ searchable }) => !searchable.includes(variable))
+    .map(({ id }) => id);
+  return { lookup: await lookupOf(database, terms, null), indexedPaths, unindexed };
+}
+
+function isHidden(
+  { deployments }: SensitiveDeps,
+  { concerns }: Pick<SearchedList<never, never>, 'concerns'>,
+  { variable }: ValueQuery,
+): boolean {
+  return deployments.live().some(({ model: { deploymentId: id, identity, processes } }) => {
+    const [first] = processes.values();
+    if (first?.sensitiveNames === undefined || !concerns({ id, ...identity })) return false;
+    return variable === null || sensitiveNameIn(variable, processes.values()) !== undefined;
+  });
+}
+
+async function* stepsOf<Row extends Candidate, Result>(
+  deps: SensitiveDeps,
+  list: SearchedList<Row, Result>,
+  query: ValueQuery,
+  { lookup, unindexed }: Plan,
+  start: Position,
+): AsyncGenerator<Step<Result>> {
+  const { indexed } = list;
+  const scanStart: Position | null = unindexed?.length === 0 ? null : { stage: 'scanned', cursor: null };
+  let at: Position | null = start.stage === 'indexed' && lookup === null ? scanStart : start;
+  while (at !== null) {
+    const { stage, cursor }: Position = at;
+    const page = { limit: BATCH_ROWS, cursor };
+    const isScanned = stage === 'scanned' || lookup === null || indexed === null;
+    const batch: Candidates<Row> = await (isScanned ? list.scanned(unindexed, page) : indexed(lookup, page));
+    for await (const chunk of chunksOf(deps, batch.rows, isScanned ? lookup : null)) {
+      for (const [index, [row, stored]] of chunk.entries()) {
+        const instance =
+          stored !== undefined && mayMatch(stored, query) ? await matching(deps, stored, query) : null;
+        yield {
+          after: { stage, cursor: list.cursorAfter(row) },
+          result: instance && (await list.resultOf(row, instance)),
+          isScanned,
+          reachedAt: isScanned ? row.createdAt : undefined,
+          isPause: index === chunk.length - 1 && row !== batch.rows.at(-1),
+        };
+      }
+    }
+    const isStageDone = batch.nextCursor === null;
+    at = isStageDone ? (isScanned ? null : scanStart) : { stage, cursor: batch.nextCursor };
+    // The scan always gets its first batch, so that a small database is searched whole in one request.
+    yield { after: at, reachedAt: batch.reachedAt, isPause: !isStageDone };
+  }
+}
+
+/** The rows with their instances, a few megabytes at a time. An instance is undefined if it is gone, or `without` finds it. */
+async function* chunksOf<Row extends Candidate>(
+  { database }: SensitiveDeps,
+  rows: readonly Row[],
+  without: Lookup | null,
+): AsyncGenerator<readonly (readonly [Row, InstanceRow | undefined])[]> {
+  if (rows.length === 0) return;
+  const sizes = await measureCandidates(
+    database,
+    rows.map(({ instanceId }) => instanceId),
+    without,
+  );
+  let chunk: Row[] = [];
+  let bytes = 0;
+  for (const row of rows) {
+    chunk.push(row);
+    bytes += sizes.get(row.instanceId) ?? 0;
+    if (bytes < READ_CHUNK_BYTES && row !== rows.at(-1)) continue;
+    const ids = chunk.map(({ instanceId }) => instanceId).filter((id) => sizes.has(id));
+    const stored = await readCandidates(database, ids);
+    yield chunk.map((each) => [each, stored.get(each.instanceId)]);
+    [chunk, bytes] = [[], 0];
+  }
+}
+
+/** The value as it is written, and then as a number if it is one: `7.50` finds the number 7.5 too. */
+function textsOf(value: string): readonly string[] {
+  const number = readNumberLiteral(value);
+  return number === null ? [value] : [...new Set([value, numberLiteral(number)])];
+}
+
+/** Most instances do not have the value anywhere in their text, and need not be parsed. */
+function mayMatch({ snapshot, largeValues, businessKey }: InstanceRow, { value }: ValueQuery): boolean {
+  if (snapshot === null || largeValues === null || businessKey === value) return true;
+  // Release 0.1.0 spelled numbers with many digits in another way.
+  if (typeof (readNumberLiteral(value) ?? 0) !== 'number') return true;
+  const stored = [snapshot, ...Object.values(largeValues)];
+  return textsOf(value).some((text) =>
+    stored.some((each) => each.includes(JSON.stringify(text).slice(1, -1))),
+  );
+}
+
+export function hasValue(variables: Context | null, { variable, value }: ValueQuery): boolean {
+  const [, asNumber = value] = textsOf(value);
+  return someLeafAt(
+    variables,
+    variable,
+    (leaf) => leafText(leaf) === (isFeelNumber(leaf) ? asNumber : value),
+  );
+}
+
+/** F1. Null: it does not match. */
+async function matching(
+  deps: SensitiveDeps,
+  row: InstanceRow,
+  query: ValueQuery,
+): Promise<InstanceSummary | null> {
+  const whole = await wholeInstance(deps.database, row);
+  if (whole === null) return null;
+  const { summary, snapshot: own } = whole;
+  const keys = [
+    summary.businessKey,
+    ...(summary.endedAt === null ? own.aliases.map(({ value }) => value) : []),
+  ];
+  const isKey = query.variable === null && keys.includes(query.value);
+  if (!isKey && !own.scopes.some(({ variables }) => hasValue(variables, query))) return null;
+  // The parts are not searched, but their sensitive values hide copies elsewhere.
+  const snapshot = await withParts(deps, own);
+  const processOf = await processesOf(deps, snapshot);
+  if (isKey && sensitiveValuesOf(snapshot, processOf).redact(query.value) === query.value) return summary;
+  const view = snapshotView(snapshot, processOf);
+  const shown = [view, ...view.scopes.filter(({ partId }) => partId === null)];
+  return shown.some(({ variables }) => hasValue(variables, query)) ? summary : null;
+}
+
+/** For `SearchedList.concerns`: the deployments in a scope, narrowed by a list's filters. */
+export function deploymentsWithin(
+  scope: Scope,
+  filter: {
+    readonly tenant: string | null;
+    readonly module: string | null;
+    readonly deploymentId: string | null;
+  },
+): SearchedList<never, never>['concerns'] {
+  const { tenant, module, deploymentId } = filter;
+  return (each) =>
+    isInScope(scope, each) &&
+    isInScope([{ tenant, module, channels: null }], each) &&
+    (deploymentId ?? each.id) === each.id;
+}
