@@ -1,8 +1,18 @@
-import { Command } from 'commander';
-import { loadSettings } from '../config/load.ts';
+import { Command, Option } from 'commander';
+import { LiveSettings } from '../config/ceilings.ts';
+import { loadSettings, processSecrets, type LoadedSettings } from '../config/load.ts';
+import type { RunningEngine } from '../server/engine.ts';
 import { shutdownOnSignals } from '../server/lifecycle.ts';
+import type { EngineHost } from '../server/processes/engine-host.ts';
 import { loadEngine } from './load-engine.ts';
+import { processCount } from './process-count.ts';
 import { compileSooner, tuneV8 } from './tune-v8.ts';
+
+interface ServeOptions {
+  readonly config?: string;
+  readonly processes?: number;
+  readonly supervised?: boolean;
+}
 
 export function serveCommand(): Command {
   return new Command('serve')
@@ -11,6 +21,12 @@ export function serveCommand(): Command {
       '-c, --config <file>',
       'configuration file (default: $SUTRA_CONFIG, else sutra.yaml if there is one)',
     )
+    .option(
+      '--processes <count>',
+      'run so many replicas behind the port; auto: one for each core',
+      processCount,
+    )
+    .addOption(new Option('--supervised', 'this is one of the processes of --processes').hideHelp())
     .addHelpText(
       'after',
       `
@@ -21,20 +37,44 @@ Every setting is a key of the file or an environment variable; the environment w
   SUTRA_DEPLOYMENTS_DIR   a folder of packages, watched
 
 A second process with the same SUTRA_DATASOURCE_URL and another port is a second replica.
+SIGHUP reads the ceilings of the file again.
 'sutra config' prints every setting, its value and where it came from; docs/reference/config.md explains them.`,
     )
-    .action(async (options: { config?: string }) => {
-      const loaded = loadSettings(options.config === undefined ? {} : { configFile: options.config });
-      for (const warning of loaded.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
-      tuneV8();
-      // Only here: the other commands, and the help, need not wait for a whole engine to load.
-      const { startEngine } = await loadEngine();
-      const engine = await startEngine({ settings: loaded.settings, secrets: loaded.secrets });
-      compileSooner();
-      shutdownOnSignals(engine.lifecycle, (code) => process.exit(code));
-      process.stdout.write(`sutra is ready at ${engine.url}\n`);
-      // Standard output has only the line above, which scripts read.
-      if (process.stderr.isTTY && loaded.settings.console?.isEnabled !== false)
-        process.stderr.write(`the console is at ${engine.url}/console\n`);
-    });
+    .action(serve);
+}
+
+async function serve({ config, processes, supervised }: ServeOptions): Promise<void> {
+  // Only here: the other commands, and the help, need not wait for these to load.
+  if (supervised === true) return (await import('../server/processes/supervised.ts')).joinSupervisor(start);
+  const load = (): LoadedSettings => loadSettings(config === undefined ? {} : { configFile: config });
+  const loaded = load();
+  for (const warning of loaded.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
+  const live = new LiveSettings(loaded);
+  (await import('../server/processes/reload-on-hangup.ts')).reloadOnHangup(live, load);
+  const url = processes === undefined ? await serveAlone(live) : await supervise(live, processes);
+  process.stdout.write(`sutra is ready at ${url}\n`);
+  // Standard output has only the line above, which scripts read.
+  if (process.stderr.isTTY && loaded.settings.console?.isEnabled !== false)
+    process.stderr.write(`the console is at ${url}/console\n`);
+}
+
+async function start(host: EngineHost): Promise<RunningEngine> {
+  tuneV8();
+  const { startEngine } = await loadEngine();
+  const engine = await startEngine({ settings: host.live.settings, secrets: processSecrets(), host });
+  compileSooner();
+  return engine;
+}
+
+async function serveAlone(live: LiveSettings): Promise<string> {
+  const engine = await start({ live });
+  shutdownOnSignals(engine.lifecycle, (code) => process.exit(code));
+  return engine.url;
+}
+
+async function supervise(live: LiveSettings, count: number): Promise<string> {
+  const { Supervisor } = await import('../server/processes/supervisor.ts');
+  const supervisor = new Supervisor({ count, args: ['serve', '--supervised'], live });
+  shutdownOnSignals(supervisor.lifecycle, (code) => process.exit(code));
+  return supervisor.start();
 }

@@ -45,6 +45,13 @@ export const configCodes = {
     meaning: 'Two values are each valid but cannot hold together.',
     remedy: 'Change one of the two. A default counts as well: it may be the one to set.',
   },
+  'SUTRA.CONFIG.PROCESSES_UNAVAILABLE': {
+    httpStatus: 500,
+    retry: 'after-change',
+    meaning:
+      '`sutra serve --processes` cannot run: the database is embedded, or a process manager runs the command in cluster mode.',
+    remedy: 'Nothing was started. Set sutra.datasource.url to a PostgreSQL server, or leave out --processes.',
+  },
   'SUTRA.CONFIG.SECRET_UNRESOLVED': {
     httpStatus: 500,
     retry: 'after-change',

@@ -70,7 +70,7 @@ export class ConfigError extends EngineError {
   constructor(found: readonly Finding[]) {
     const faults = found.map((fault) => ({ ...fault, message: hideDatabaseUrl(fault.message) }));
     const count = `${faults.length} ${faults.length === 1 ? 'fault' : 'faults'}`;
-    const lines = faults.map((fault) => `  ${describePlace(fault.place)}${fault.message} [${fault.code}]`);
+    const lines = faults.map((fault) => `  ${describeFault(fault)}`);
     super('SUTRA.CONFIG.INVALID', [`the configuration has ${count}:`, ...lines].join('\n'), {
       attributes: { faults },
     });
@@ -79,14 +79,22 @@ export class ConfigError extends EngineError {
   }
 }
 
+export function describeFault({ place, message, code }: Finding): string {
+  return `${describePlace(place)}${message} [${code}]`;
+}
+
 /** @throws ConfigError SUTRA.CONFIG.INVALID with every fault of file and environment. */
 export function loadSettings(options: LoadOptions = {}): LoadedSettings {
   const loaded = new Loader(options).load();
-  loadedEntries.set(loaded.settings, loaded.entries);
+  rememberEntries(loaded.settings, loaded.entries);
   return loaded;
 }
 
 const loadedEntries = new WeakMap<Settings, readonly SettingEntry[]>();
+
+export function rememberEntries(settings: Settings, entries: readonly SettingEntry[]): void {
+  loadedEntries.set(settings, entries);
+}
 
 /** The entries that `loadSettings` returned with these settings. Null: a program built the settings itself. */
 export function entriesOf(settings: Settings): readonly SettingEntry[] | null {

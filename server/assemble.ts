@@ -14,7 +14,7 @@ import type { Settings } from '../config/settings.ts';
 import type { DirectSinks } from '../engine/commit/write/outgoing.ts';
 import type { Written } from '../engine/commit/write/write.ts';
 import { bufferingOf } from '../engine/deployments/buffering.ts';
-import { CeilingCheck } from '../engine/deployments/ceiling-check.ts';
+import { CeilingCheck, packageCeilings } from '../engine/deployments/ceiling-check.ts';
 import { Deployer } from '../engine/deployments/deployer.ts';
 import { FolderWatch } from '../engine/deployments/folder-watch.ts';
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
@@ -47,6 +47,7 @@ import { createHttpServer } from './create-http-server.ts';
 import { deadLetterCommands } from './dead-letter-commands.ts';
 import { deliveryCommands } from './delivery-commands.ts';
 import { instanceBackfill } from './instance-backfill.ts';
+import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
 import { runServices } from './run-services.ts';
@@ -62,6 +63,7 @@ export interface EngineDeps {
   readonly log: Log;
   readonly tracer: Tracer | null;
   readonly isReady: () => boolean;
+  readonly host?: EngineHost | undefined;
 }
 
 export interface Components {
@@ -130,6 +132,7 @@ export function assemble(deps: EngineDeps): Components {
     inbound: intake,
     transports,
     metrics,
+    siblings: deps.host?.siblings,
     log,
     isReady,
   };
@@ -248,11 +251,12 @@ function directSinks(transports: readonly Transport[]): DirectSinks {
 }
 
 function createRegistry(
-  { settings, functions, database, log }: EngineDeps,
+  { settings, functions, database, log, host }: EngineDeps,
   transports: () => readonly Transport[],
 ): DeploymentRegistry {
   const registeredNames = Object.keys(functions);
   const ceilings = new CeilingCheck(database, settings, log);
+  host?.live.onReload(({ changed }) => changed.length > 0 && ceilings.checkAgain());
   return new DeploymentRegistry({
     database,
     pollIntervalMs: settings.deployments.pollIntervalMs,
@@ -272,7 +276,7 @@ function createDeployer(
   return new Deployer({
     database,
     registry,
-    ceilings: { maxBufferMs: settings.buffer.maxDurationMs, ...settings.externalTask },
+    ceilings: packageCeilings(settings),
     access,
     transports,
     registeredNames: new Set(Object.keys(functions)),
@@ -287,7 +291,9 @@ function httpTransport(
   meter: Services['metrics']['meter'],
 ): HttpTransport {
   return createHttpTransport({
-    maxHoldMs: settings.http.maxHoldMs,
+    get maxHoldMs() {
+      return settings.http.maxHoldMs;
+    },
     maxPayloadBytes: settings.codec.maxPayloadBytes,
     log,
     meter,

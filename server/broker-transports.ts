@@ -17,7 +17,14 @@ export function brokerTransports(
 ): readonly Transport[] {
   const { maxPayloadBytes } = settings.codec;
   const memory = new MemoryGate(heapLimits.requestBytes);
-  const options = { ...parts, memory, maxPayloadBytes, maxHoldMs: settings.http.maxHoldMs };
+  const options = {
+    ...parts,
+    memory,
+    maxPayloadBytes,
+    get maxHoldMs() {
+      return settings.http.maxHoldMs;
+    },
+  };
   const adapters = [rabbitmq, nats, mqtt(settings.mqtt?.replicaName ?? null), file(maxPayloadBytes)];
   const transports = adapters.map((adapter) => new BrokerTransport(adapter, options));
   parts.meter.gauge('sutra_broker_up', () =>

@@ -24,6 +24,7 @@ import { openTracer } from '../engine/telemetry/open-tracer.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
 import { assemble, type Components } from './assemble.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
+import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 
 export interface EngineOptions {
@@ -36,6 +37,8 @@ export interface EngineOptions {
   readonly log?: Log;
   /** An open database, used instead of opening the one of the settings. It is closed with the engine. */
   readonly database?: Database;
+  /** Only for `sutra serve`. */
+  readonly host?: EngineHost;
 }
 
 export interface RunningEngine {
@@ -71,7 +74,7 @@ export async function startEngine(given: GivenOptions): Promise<RunningEngine> {
 }
 
 async function startParts(options: EngineOptions, database: Database, log: Log): Promise<RunningEngine> {
-  const { settings, secrets, registered: functions = {} } = options;
+  const { settings, secrets, registered: functions = {}, host } = options;
   if (settings.limits?.isStrict === true) useStrictLimits();
   let isStarted = false;
   const isReady = (): boolean => isStarted && !lifecycle.isStopping;
@@ -79,7 +82,7 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
   let tracer: Tracer | null;
   try {
     tracer = await openTracer(processEnvironment(), log);
-    components = assemble({ settings, secrets, functions, database, tracer, log, isReady });
+    components = assemble({ settings, secrets, functions, database, tracer, log, isReady, host });
   } catch (error) {
     await database.close();
     throw error;

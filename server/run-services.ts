@@ -1,6 +1,7 @@
 /** Wires runs, their channels and replays. */
 import type { PullTransport } from '../channels/pull/pull-transport.ts';
 import { TurnBudget } from '../definitions/feel.ts';
+import { packageCeilings } from '../engine/deployments/ceiling-check.ts';
 import type { Deployer } from '../engine/deployments/deployer.ts';
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Intake } from '../engine/intake/intake.ts';
@@ -21,14 +22,14 @@ export function runServices(
   { registry, deployer, intake, pull }: RunParts,
 ): Pick<Services, 'runs' | 'runChannels' | 'replays'> {
   const published = (): Promise<void> => deployer.published();
-  const ceilings = { maxBufferMs: settings.buffer.maxDurationMs, ...settings.externalTask };
+  const ceilings = packageCeilings(settings);
   const channels = new RunChannels({ database, registry, ceilings, published });
   const shared = {
     database,
     channels,
     outboxRowOf: intake.outboxRowOf,
     services: registry.services,
-    maxRetries: settings.externalTask.maxRetries,
+    ceilings,
     released: (counts: ReadonlyMap<string, number>) => pull.dispatcher.parked(counts),
   };
   return {

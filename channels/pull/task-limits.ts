@@ -19,21 +19,39 @@ export interface Limit {
 
 /** Durations are in milliseconds. */
 export type TaskLimits = Readonly<
-  Record<'maxTasks' | 'lockDuration' | 'wait' | 'retries' | 'retryTimeout' | 'retryAfter' | 'priority', Limit>
+  Record<
+    | 'maxTasks'
+    | 'lockDuration'
+    | 'wait'
+    | 'retries'
+    | 'attempts'
+    | 'retryTimeout'
+    | 'retryAfter'
+    | 'priority',
+    Limit
+  >
 >;
 
+/** Each `max` follows a reload of the settings, so keep the limit and not its number. */
 export function taskLimits(settings: Settings['externalTask']): TaskLimits {
-  const limit = (min: number, max: number, key: string): Limit => ({
+  const limit = (
+    min: number,
+    field: Exclude<keyof typeof settings & `max${string}`, 'maxAttempts'>,
+    key: string,
+  ): Limit => ({
     min,
-    max,
+    get max() {
+      return settings[field];
+    },
     maxKey: `sutra.external-task.${key}`,
   });
   return {
-    maxTasks: limit(1, settings.maxTasks, 'max-tasks'),
-    lockDuration: limit(1, settings.maxLockDurationMs, 'max-lock-duration'),
-    wait: limit(0, settings.maxAsyncResponseTimeoutMs, 'max-async-response-timeout'),
-    retries: limit(0, settings.maxRetries, 'max-retries'),
-    retryTimeout: limit(0, settings.maxRetryTimeoutMs, 'max-retry-timeout'),
+    maxTasks: limit(1, 'maxTasks', 'max-tasks'),
+    lockDuration: limit(1, 'maxLockDurationMs', 'max-lock-duration'),
+    wait: limit(0, 'maxAsyncResponseTimeoutMs', 'max-async-response-timeout'),
+    retries: limit(0, 'maxRetries', 'max-retries'),
+    attempts: limit(1, 'maxRetries', 'max-retries'),
+    retryTimeout: limit(0, 'maxRetryTimeoutMs', 'max-retry-timeout'),
     retryAfter: { min: 1_000, max: 86_400_000, maxKey: null },
     // The range of PostgreSQL's `integer`.
     priority: { min: -(2 ** 31), max: 2 ** 31 - 1, maxKey: null },

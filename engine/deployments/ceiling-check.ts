@@ -6,6 +6,7 @@
  */
 import { formatDuration } from '../../base/iso8601.ts';
 import type { Settings } from '../../config/settings.ts';
+import type { TaskCeilings } from '../../definitions/channels/task-policy.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { lowerPolicies } from '../store/tasks/lower-policies.ts';
@@ -13,6 +14,24 @@ import type { Log } from '../telemetry/observe.ts';
 import type { LiveDeployment } from './routing.ts';
 
 type Ceilings = Pick<Settings, 'externalTask' | 'codec' | 'buffer'>;
+
+/** What a new package is checked against. It follows a reload of the settings. */
+export function packageCeilings({ externalTask, buffer }: Ceilings): TaskCeilings {
+  return {
+    get maxLockDurationMs() {
+      return externalTask.maxLockDurationMs;
+    },
+    get maxRetries() {
+      return externalTask.maxRetries;
+    },
+    get maxRetryTimeoutMs() {
+      return externalTask.maxRetryTimeoutMs;
+    },
+    get maxBufferMs() {
+      return buffer.maxDurationMs;
+    },
+  };
+}
 
 interface Excess {
   /** In `channels.yaml`. */
@@ -27,6 +46,7 @@ export class CeilingCheck {
   readonly #settings: Ceilings;
   readonly #log: Log;
   #checkedIds: ReadonlySet<string> = new Set();
+  #live: readonly LiveDeployment[] = [];
 
   constructor(database: StatementRunner, settings: Ceilings, log: Log) {
     this.#database = database;
@@ -34,8 +54,15 @@ export class CeilingCheck {
     this.#log = log;
   }
 
+  /** After the ceilings have changed. If it fails, the next change of the deployments checks them all. */
+  checkAgain(): void {
+    this.#checkedIds = new Set();
+    this.check(this.#live).catch((error: unknown) => this.#log.error('ceilings.not-lowered', { error }));
+  }
+
   /** Takes all live deployments, and checks those that were not live the last time. */
   async check(live: readonly LiveDeployment[]): Promise<void> {
+    this.#live = live;
     const withTasks = new Set<string>();
     for (const { id: deploymentId, model } of live.filter(({ id }) => !this.#checkedIds.has(id))) {
       for (const channel of model.channels.values()) {

@@ -15,7 +15,7 @@ import { TurnBudget } from '../../definitions/feel.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { dedupKeyOf, withKey } from '../codec/dedup.ts';
 import { validatePayload } from '../codec/validate.ts';
-import { runBatch } from '../commit/batch.ts';
+import { runBatch, type BatchOptions } from '../commit/batch.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
 import { RowCache } from '../commit/read/row-cache.ts';
 import { outboxRows, type OutboxRowOf } from '../commit/write/outbox-row.ts';
@@ -146,7 +146,9 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       maxDeadLetters: options.settings.deadLetter.maxCount,
       bufferLimits: options.settings.buffer,
       costLimits: options.settings.feel,
-      maxRetries: options.settings.externalTask.maxRetries,
+      get maxRetries() {
+        return options.settings.externalTask.maxRetries;
+      },
       graceMs: options.settings.externalTask.defaultLockDurationMs,
       retryDefaults: { random: options.random ?? Math.random, ...options.settings.externalTask },
       committed: (written: Written, instances: Parameters<InstanceWatch['committed']>[0]) => {
@@ -158,15 +160,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       meter: options.meter,
       log: options.log,
     };
-    this.#queue = new TurnQueue({
-      // Under load, two commits under way keep the disk busy while the next batch collects; embedded has one connection.
-      maxConcurrent: Math.min(2, options.database.poolSize),
-      minBeside,
-      maxBatch,
-      ...options.settings.intake,
-      run: (turns) => runBatch(turns, batchOptions),
-      refused: (refusal) => options.meter.add('sutra_turns_refused_total', 1, { ...refusal }),
-    });
+    this.#queue = this.#createQueue(batchOptions);
     const submit: SubmitTurn = (request) => this.#queue.submit(request);
     this.commands = new InstanceCommands(submit);
     this.tasks = new TaskCalls({ submit, timerDue: () => options.timerDue?.(), ...batchOptions });
@@ -186,6 +180,24 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.buffer = this.#createBuffer(submit);
     this.sent = this.#createSent(submit);
     this.#observe(meter);
+  }
+
+  #createQueue(batchOptions: BatchOptions): TurnQueue {
+    const options = this.#options;
+    return new TurnQueue({
+      // Under load, two commits under way keep the disk busy while the next batch collects; embedded has one connection.
+      maxConcurrent: Math.min(2, options.database.poolSize),
+      minBeside,
+      maxBatch,
+      get maxInFlight() {
+        return options.settings.intake.maxInFlight;
+      },
+      get maxWaitMs() {
+        return options.settings.intake.maxWaitMs;
+      },
+      run: (turns) => runBatch(turns, batchOptions),
+      refused: (refusal) => options.meter.add('sutra_turns_refused_total', 1, { ...refusal }),
+    });
   }
 
   #observe(meter: Meter): void {

@@ -35,7 +35,7 @@ export interface TaskMaking {
   readonly outboxRowOf: OutboxRowOf;
   readonly services: Pick<ServiceCatalog, 'ofChannel'>;
   /** `sutra.external-task.max-retries`. */
-  readonly maxRetries: number;
+  readonly ceilings: { readonly maxRetries: number };
 }
 
 export interface StepTask extends OutgoingRow {
@@ -99,7 +99,8 @@ export function stepTask(
   };
   const hasAttempts = fallback === null || (task?.retries ?? null) !== null;
   const retries =
-    wishes.maxAttempts ?? (hasAttempts ? row.retries : Math.min(fallback.maxAttempts, making.maxRetries));
+    wishes.maxAttempts ??
+    (hasAttempts ? row.retries : Math.min(fallback.maxAttempts, making.ceilings.maxRetries));
   const { delayMs = null, runAtMs = null } = wishes;
   const time = (delayMs ?? runAtMs) === null ? null : { delayMs, runAtMs };
   // A channel may have no retries; its task still gets one attempt.

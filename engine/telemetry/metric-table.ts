@@ -29,6 +29,11 @@ export const metricTable = {
     kind: 'gauge',
     help: 'Time until the certificate in use expires. Only with TLS.',
   },
+  sutra_process_up: {
+    kind: 'gauge',
+    help: 'With `--processes`: 1 if the process has answered this scrape, otherwise 0.',
+    labels: ['process_number'],
+  },
   sutra_http_channel_messages_total: {
     kind: 'counter',
     help: 'Messages received on HTTP channels, by result: accepted or duplicate.',

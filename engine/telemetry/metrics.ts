@@ -10,6 +10,8 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import { metricTable, type MetricName, type MetricRow } from './metric-table.ts';
 import type { GaugeValue, Log, Meter } from './observe.ts';
 
+export const METRICS_CONTENT_TYPE: string = Registry.PROMETHEUS_CONTENT_TYPE;
+
 export interface Metrics {
   readonly meter: Meter;
   /** The Prometheus text format. */
@@ -33,7 +35,7 @@ export function createMetrics(options: MetricsOptions): Metrics {
   if (options.hasProcessMetrics ?? true) collectDefaultMetrics({ register: registry });
   return {
     meter: new TableMeter(registry, options),
-    render: async () => ({ contentType: registry.contentType, text: await registry.metrics() }),
+    render: async () => ({ contentType: METRICS_CONTENT_TYPE, text: await registry.metrics() }),
   };
 }
 

@@ -112,7 +112,9 @@ export class TurnQueue implements Service {
     this.#nowMs = options.nowMs ?? (() => performance.now());
     this.#busyShare = options.busyShare ?? eventLoopShare();
     this.#pacing = new Pacing({
-      maxWaitMs: options.maxWaitMs,
+      get maxWaitMs() {
+        return options.maxWaitMs;
+      },
       maxRoom: options.maxBatch,
       busyShare: options.busyShare ?? eventLoopShare(),
     });

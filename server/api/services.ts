@@ -23,6 +23,7 @@ import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { Requester, StartedByConditions, StartedProcess } from '../../engine/intake/process-starts.ts';
 import type { ThrownFromOutside } from '../../engine/intake/throw-signal.ts';
 import type { Scope } from '../../engine/ports/scope.ts';
+import type { Siblings } from '../../engine/ports/siblings.ts';
 import type { AddressedInboundPort, Transport } from '../../engine/ports/transport.ts';
 import type { Replays } from '../../engine/runs/replay.ts';
 import type { RunChannels } from '../../engine/runs/run-channels.ts';
@@ -145,6 +146,8 @@ export interface Services {
   readonly inbound: AddressedInboundPort;
   readonly transports: readonly Pick<Transport, 'name' | 'health' | 'connections'>[];
   readonly metrics: Metrics;
+  /** Undefined: this process is alone behind its port. */
+  readonly siblings?: Siblings | undefined;
   readonly log: Log;
   /** Has everything started, and is nothing stopping? The database is probed beside this. */
   readonly isReady: () => boolean;

@@ -32,13 +32,18 @@ export class EngineProcess {
     return this.#errors.slice(-4_000);
   }
 
+  /** The last 20,000 characters of it. */
+  get log(): string {
+    return this.#errors;
+  }
+
   get pid(): number | undefined {
     return this.#child?.pid;
   }
 
   /** Resolves once it says that it is ready. */
-  start(): Promise<void> {
-    const child = spawn(process.execPath, [...this.#command, 'serve'], {
+  start(...flags: string[]): Promise<void> {
+    const child = spawn(process.execPath, [...this.#command, 'serve', ...flags], {
       env: { PATH: process.env['PATH'], ...this.#env },
       cwd: fileURLToPath(new URL('.', import.meta.url)),
       stdio: ['ignore', 'pipe', 'pipe'],

@@ -4,7 +4,7 @@
  */
 import { z } from 'zod';
 import { isBase64 } from '../../../base/base64.ts';
-import { lengthViolation, type Violation } from '../../../channels/pull/task-limits.ts';
+import { lengthViolation, type Limit, type Violation } from '../../../channels/pull/task-limits.ts';
 import type { Context } from '../../../definitions/values/value.ts';
 import { isJsonObject } from '../http/parse-request.ts';
 
@@ -56,18 +56,18 @@ export function text(maxLength: number): z.ZodString {
 }
 
 /** From 1 to `maxItems` entries, counted before any is read. `maxKey`: the setting behind the bound, if there is one. */
-export function list<Item>(
-  item: z.ZodType<Item>,
-  maxItems: number,
-  maxKey: string | null = null,
-): z.ZodType<Item[]> {
-  const why = maxKey === null ? '' : `, as ${maxKey} says`;
+export function list<Item>(item: z.ZodType<Item>, most: number | Limit): z.ZodType<Item[]> {
   const counted = (value: unknown, context: z.core.ParsePayload): unknown => {
+    const { max: maxItems, maxKey } = typeof most === 'number' ? { max: most, maxKey: null } : most;
     if (!Array.isArray(value) || (value.length > 0 && value.length <= maxItems)) return value;
+    const why = maxKey === null ? '' : `, as ${maxKey} says`;
     const reason = `has ${value.length} entries; from 1 to ${maxItems} are taken${why}`;
     return refuse(context, { reason, attributes: { value: value.length, limit: maxItems } });
   };
-  return z.preprocess(counted, z.array(item).meta({ minItems: 1, ...(maxKey === null ? { maxItems } : {}) }));
+  return z.preprocess(
+    counted,
+    z.array(item).meta({ minItems: 1, ...(typeof most === 'number' && { maxItems: most }) }),
+  );
 }
 
 /** Passed on as it is: zod would copy it, and drop a key `__proto__`. Exact JSON is a context of plain values. */

@@ -135,7 +135,7 @@ export function adminRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRo
 }
 
 function taskRoutes(tasks: Services['tasks']): readonly RestRoute[] {
-  const retries = orNull(count({ ...tasks.limits.retries, min: 1 }));
+  const retries = orNull(count(tasks.limits.attempts));
   // The body `null` counts as an empty one here.
   const rearm = taskBody('RearmRequest', object({ retries }), OPTIONAL);
   const codes = [

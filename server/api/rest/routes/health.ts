@@ -2,6 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { within } from '../../../../base/within.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
+import type { ProcessReports } from '../../../../engine/ports/siblings.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import { probeDatabase } from '../../../../engine/store/queries/deployments.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -27,10 +28,13 @@ const connectionsRoute = defineRoute({
   },
 });
 
-export function healthRoutes(
-  deps: Pick<Services, 'database' | 'isReady' | 'transports'>,
-): readonly RestRoute[] {
+type Readiness = ProcessReports['readiness'];
+type Deps = Pick<Services, 'database' | 'isReady' | 'transports' | 'siblings'>;
+
+export function healthRoutes(deps: Deps): readonly RestRoute[] {
+  const { siblings } = deps;
   const probe = new DatabaseProbe(deps.database);
+  siblings?.answer('readiness', () => readinessOf(deps, probe));
   return [
     defineRoute({
       method: 'GET',
@@ -54,26 +58,41 @@ export function healthRoutes(
       answers: { 200: jsonDoc('It can.', 'Ready') },
       codes: ['SUTRA.HEALTH.NOT_READY'],
       handle: async () => {
-        if (!deps.isReady()) throw notReady('starting-or-stopping', 'this replica is starting or stopping');
-        for (const transport of deps.transports) {
-          const { isUp, detail } = transport.health();
-          if (!isUp)
-            throw notReady(
-              'transport',
-              `the ${transport.name} transport is down: ${detail ?? 'no reason given'}`,
-            );
+        const reports = siblings ? await siblings.ask('readiness') : [await readinessOf(deps, probe)];
+        const degraded = new Set<string>();
+        // A process that is down gets no connections, so the others can still take work. One that is not ready does get some.
+        for (const report of reports) {
+          if (report?.isReady === false) throw notReady(report.reason, report.message);
+          for (const name of report?.degraded ?? ['processes']) degraded.add(name);
         }
-        const problem = await probe.problem(PROBE_LIMIT_MS);
-        if (problem !== null) throw notReady('database', problem);
-        const degraded = deps.transports
-          .filter((transport) => transport.connections?.().some(({ state }) => state === 'down'))
-          .map(({ name }) => name);
-        const more = degraded.length === 0 ? {} : { degraded };
-        return jsonAnswer(200, { status: 'ready', database: deps.database.kind, ...more });
+        const ready = reports.filter((report) => report !== null).length;
+        if (ready === 0) throw notReady('processes', 'no process has answered in time');
+        return jsonAnswer(200, {
+          status: 'ready',
+          database: deps.database.kind,
+          ...(degraded.size > 0 && { degraded: [...degraded] }),
+          ...(siblings && { processes: { ready, wanted: reports.length } }),
+        });
       },
     }),
     connectionsRoute,
   ];
+}
+
+async function readinessOf({ isReady, transports }: Deps, probe: DatabaseProbe): Promise<Readiness> {
+  const unready = (reason: string, message: string): Readiness => ({ isReady: false, reason, message });
+  if (!isReady()) return unready('starting-or-stopping', 'this replica is starting or stopping');
+  for (const transport of transports) {
+    const { isUp, detail } = transport.health();
+    if (!isUp)
+      return unready('transport', `the ${transport.name} transport is down: ${detail ?? 'no reason given'}`);
+  }
+  const problem = await probe.problem(PROBE_LIMIT_MS);
+  if (problem !== null) return unready('database', problem);
+  const degraded = transports
+    .filter((transport) => transport.connections?.().some(({ state }) => state === 'down'))
+    .map(({ name }) => name);
+  return { isReady: true, degraded };
 }
 
 function notReady(reason: string, message: string): EngineError {

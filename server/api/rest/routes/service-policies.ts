@@ -88,11 +88,14 @@ function backoffOf(given: z.output<typeof policyFields>, context: z.core.ParsePa
   );
 }
 
-function policyRequest(maxRetries: number): z.ZodType<{ expectedVersion: number; policy: ServicePolicy }> {
+function policyRequest(ceilings: {
+  readonly maxRetries: number;
+}): z.ZodType<{ expectedVersion: number; policy: ServicePolicy }> {
   return policyFields.transform((given, context) => {
     const { expectedVersion, preset, defaultTimeout, maxConcurrent, rateLimitPerMinute, circuit } = given;
     const backoff = backoffOf(given, context);
     const attempts = backoff?.maxAttempts ?? 0;
+    const { maxRetries } = ceilings;
     if (attempts > maxRetries) {
       const why = `has ${attempts} attempts; at most ${maxRetries} are taken, as sutra.external-task.max-retries says`;
       return refuse(context, { reason: why }, 'preset');
@@ -193,7 +196,7 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
       operationId: 'setServicePolicy',
       summary:
         "Replaces a service's policy; a rule that is left out is removed. Parked tasks keep their backoff and timeout.",
-      body: jsonBody('ServicePolicyRequest', policyRequest(settings.externalTask.maxRetries)),
+      body: jsonBody('ServicePolicyRequest', policyRequest(settings.externalTask)),
       answers: { 200: jsonDoc('In force on every replica.', 'ServicePolicyAnswer') },
       codes: [...CHANGE_CODES, 'SUTRA.SERVICE.VERSION_CONFLICT'],
       auditDetail: ({ query, body }) => ({ ...query, ...body }),

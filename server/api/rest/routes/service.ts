@@ -1,5 +1,7 @@
 /** The routes for metrics, settings and the OpenAPI document. */
 import { entriesOf } from '../../../../config/load.ts';
+import { mergeMetrics } from '../../../../engine/telemetry/merge-metrics.ts';
+import { METRICS_CONTENT_TYPE } from '../../../../engine/telemetry/metrics.ts';
 import { bytesAnswer, jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { openApiDocument } from '../openapi.ts';
@@ -7,27 +9,12 @@ import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
 /** `allRoutes` is read at the first request: the description describes itself too. */
 export function serviceRoutes(
-  { metrics, settings, backlog }: Pick<Services, 'metrics' | 'settings' | 'backlog'>,
+  deps: Pick<Services, 'metrics' | 'settings' | 'backlog' | 'siblings'>,
   allRoutes: () => readonly RestRoute[],
 ): readonly RestRoute[] {
   let document: Readonly<Record<string, unknown>> | null = null;
   return [
-    defineRoute({
-      method: 'GET',
-      path: '/metrics',
-      grant: 'metrics:read',
-      operationId: 'getMetrics',
-      tag: 'service',
-      summary: 'Metrics in the Prometheus text format.',
-      answers: {
-        200: { description: 'All metrics.', contentType: 'text/plain', schema: { type: 'string' } },
-      },
-      handle: async () => {
-        await backlog.beforeScrape();
-        const { contentType, text } = await metrics.render();
-        return bytesAnswer(200, contentType, Buffer.from(text));
-      },
-    }),
+    metricsRoute(deps),
     defineRoute({
       method: 'GET',
       path: '/admin/settings',
@@ -40,7 +27,7 @@ export function serviceRoutes(
       handle: ({ caller }) => {
         // The settings belong to the installation, so the admin of one tenant does not see them.
         caller.authorize('metrics:read');
-        return Promise.resolve(jsonAnswer(200, { settings: entriesOf(settings) }));
+        return Promise.resolve(jsonAnswer(200, { settings: entriesOf(deps.settings) }));
       },
     }),
     defineRoute({
@@ -63,4 +50,31 @@ export function serviceRoutes(
       },
     }),
   ];
+}
+
+function metricsRoute({
+  metrics,
+  backlog,
+  siblings,
+}: Pick<Services, 'metrics' | 'backlog' | 'siblings'>): RestRoute {
+  const ownMetrics = async (): Promise<string> => {
+    await backlog.beforeScrape();
+    return (await metrics.render()).text;
+  };
+  siblings?.answer('metrics', ownMetrics);
+  return defineRoute({
+    method: 'GET',
+    path: '/metrics',
+    grant: 'metrics:read',
+    operationId: 'getMetrics',
+    tag: 'service',
+    summary: 'Metrics in the Prometheus text format.',
+    answers: {
+      200: { description: 'All metrics.', contentType: 'text/plain', schema: { type: 'string' } },
+    },
+    handle: async () => {
+      const text = siblings ? mergeMetrics(await siblings.ask('metrics')) : await ownMetrics();
+      return bytesAnswer(200, METRICS_CONTENT_TYPE, Buffer.from(text));
+    },
+  });
 }

@@ -1,7 +1,7 @@
 /** What the routes of runs and of contracts share: their fields, and the module that a request means. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { Limit, TaskLimits } from '../../../../channels/pull/task-limits.ts';
+import type { TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import { MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../../../../definitions/model/backoff.ts';
 import { isLabel, LABEL_RULE } from '../../../../definitions/package/identity.ts';
 import type { Value } from '../../../../definitions/values/value.ts';
@@ -21,8 +21,15 @@ export const anyValue = z.custom<Value>((value) => value !== undefined, 'is requ
 export const attemptTimeout = duration({ min: 1, max: MAX_BACKOFF_MS, maxKey: null });
 
 export function attemptCount({ retries }: TaskLimits): z.ZodType<number> {
-  const own: Limit = { min: 1, max: MAX_BACKOFF_ATTEMPTS, maxKey: null };
-  return count(retries.max < own.max ? { ...retries, min: 1, max: Math.max(retries.max, 1) } : own);
+  return count({
+    min: 1,
+    get max() {
+      return Math.min(Math.max(retries.max, 1), MAX_BACKOFF_ATTEMPTS);
+    },
+    get maxKey() {
+      return retries.max < MAX_BACKOFF_ATTEMPTS ? retries.maxKey : null;
+    },
+  });
 }
 
 interface Module {

@@ -51,7 +51,11 @@ const service: Readonly<Record<string, Schema>> = {
   Ready: object({
     status: { const: 'ready' },
     database: oneOf(['postgresql', 'embedded']),
-    'degraded?': { ...listOf(text), description: 'The transports that have a connection which is down.' },
+    'degraded?': {
+      ...listOf(text),
+      description: 'The transports that have a connection which is down, and `processes` if a process is.',
+    },
+    'processes?': { ...object({ ready: count, wanted: count }), description: 'Only with `--processes`.' },
   }),
   ConnectionList: object({
     connections: listOf(

@@ -26,10 +26,10 @@ export interface TaskList {
 export function taskListBody(
   name: string,
   entry: z.ZodType,
-  { max, maxKey }: Limit,
+  limit: Limit,
   options: BodyOptions = {},
 ): RestBody<TaskList> {
-  const tasks = list(z.unknown().meta(jsonSchemaOf(entry)), max, maxKey).check(rule(repetitionIn));
+  const tasks = list(z.unknown().meta(jsonSchemaOf(entry)), limit).check(rule(repetitionIn));
   return taskBody(name, object({ workerId, tasks }), {
     isJudgedApart: (path) => path.length === 3 && path[0] === 'tasks',
     ...options,

@@ -1,0 +1,19 @@
+/** The replicas that `sutra serve --processes` runs behind one port. A probe or a scrape reaches one of them, which asks them all. */
+
+/** What a process answers to each question. */
+export interface ProcessReports {
+  /** In the Prometheus text format. */
+  readonly metrics: string;
+  readonly readiness:
+    | { readonly isReady: true; readonly degraded: readonly string[] }
+    | { readonly isReady: false; readonly reason: string; readonly message: string };
+}
+
+export type Question = keyof ProcessReports;
+
+export interface Siblings {
+  /** Sets how this process answers. */
+  answer<Asked extends Question>(question: Asked, report: () => Promise<ProcessReports[Asked]>): void;
+  /** An answer for each process, this one included, in the order of their numbers. Null: it is down, or did not answer in time. */
+  ask<Asked extends Question>(question: Asked): Promise<readonly (ProcessReports[Asked] | null)[]>;
+}
