@@ -28,6 +28,14 @@ export function toPlainJson(data: unknown): string {
 
 const largeJson = new LargeValueMemo<Buffer>();
 
+/** As `toPlainJson`, in UTF-8. A large value is encoded only once. */
+export function toRememberedJson(value: Value): Buffer {
+  if (typeof value !== 'object' || value === null) return Buffer.from(toPlainJson(value));
+  const bytes = largeJson.get(value) ?? Buffer.from(toPlainJson(value));
+  largeJson.offer(value, bytes);
+  return bytes;
+}
+
 /** As `toPlainJson`, in UTF-8. A large entry of a context is encoded only once, however many messages carry it. */
 export function toPlainJsonBytes(value: Value): Buffer {
   if (!isContext(value) || !Object.values(value).some((entry) => knownMemorySize(entry) > 0))
@@ -42,9 +50,7 @@ export function toPlainJsonBytes(value: Value): Buffer {
       pending += toPlainJson(entry);
       continue;
     }
-    const bytes = largeJson.get(entry) ?? Buffer.from(toPlainJson(entry));
-    largeJson.offer(entry, bytes);
-    parts.push(Buffer.from(pending), bytes);
+    parts.push(Buffer.from(pending), toRememberedJson(entry));
     pending = '';
   }
   parts.push(Buffer.from(`${pending}}`));

@@ -56,8 +56,12 @@ const LONG_NUMBER = /(?:^|[:,[]) ?-?(?:[\d.]{16}|[\d.]+e[+-]3)/;
 /** The inverse of `stringifyWithValues`. @throws SyntaxError when `text` is not JSON. */
 export function parseWithValues(text: string): unknown {
   const parsed: unknown = JSON.parse(text);
-  // Our own text spells the key in one way only; text inside a string shows the same and costs a walk.
-  return text.includes('"$temporal"') || LONG_NUMBER.test(text) ? untag(parsed, 0) : parsed;
+  return mayHaveTags(text) || LONG_NUMBER.test(text) ? untag(parsed, 0) : parsed;
+}
+
+/** False: `stringifyWithValues` has written plain JSON. Our own text spells the key in one way only, but a string may show the same. */
+export function mayHaveTags(text: string): boolean {
+  return text.includes('"$temporal"');
 }
 
 export function tooDeep(): EngineError {

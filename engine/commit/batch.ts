@@ -20,6 +20,7 @@ import { isOfNewerRelease } from '../deployments/stored-edition.ts';
 import type { Parking } from '../ports/transport.ts';
 import { hasIdledTooLong, isRepeatable } from '../store/driver/connection-errors.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
+import { knownFormat } from '../store/format/format.ts';
 import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
 import { isWriteConflict } from '../store/instances/writes.ts';
 import { graceRejectedTasks } from '../store/tasks/settle.ts';
@@ -290,6 +291,7 @@ async function carry(
     maxAuditBytes: options.maxAuditBytes,
     largeValues: options.largeValues,
     valueIds: state.valueIds,
+    mayReferToValues: knownFormat(options.database) >= 3,
     maxDeadLetters: options.maxDeadLetters,
     buffering: bufferingOf(options.liveDeployments()),
   });

@@ -29,6 +29,19 @@ export interface SentContent {
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string;
   readonly body: Uint8Array;
+  /** In their order in the body, which is then JSON that the engine wrote. Undefined: it has none. */
+  readonly bodyValues?: readonly BodyValue[] | undefined;
+}
+
+/** A large value of an instance, and where its JSON is in the body of a task. */
+export interface BodyValue {
+  /** The SHA-256 of that JSON, as base64url. */
+  readonly id: string;
+  /** The keys that lead to it. Empty: it is the body. */
+  readonly path: readonly string[];
+  /** In bytes, as `length` is. */
+  readonly offset: number;
+  readonly length: number;
 }
 
 /** One row of the outbox on its way out. */

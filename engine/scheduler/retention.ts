@@ -21,6 +21,7 @@ import {
   purgeInstances,
   purgeReceipts,
   purgeReleases,
+  purgeTaskValues,
   purgeWorkers,
   type Purge,
 } from '../store/maintenance/purge.ts';
@@ -84,6 +85,7 @@ export class Retention implements Service {
     const { database } = this.#options;
     const swept = {
       instances: await this.#purge(purgeInstances, instance.retentionMs, INSTANCE_BATCH),
+      taskValues: await this.#purge(purgeTaskValues, 0, INSTANCE_BATCH),
       ...(run && { runRows: await this.#purge(() => purgeRuns(database, run, ROW_BATCH), 0, ROW_BATCH) }),
       // After the instances: where both are kept as long, the history of those that have just gone goes too.
       historyRows: await this.#purge(purgeHistory, history.retentionMs, ROW_BATCH),

@@ -51,6 +51,7 @@ import * as format from './migrations/0025-format.ts';
 import * as oldReleases from './migrations/0026-old-releases.ts';
 import * as send from './migrations/0027-send.ts';
 import * as searchable from './migrations/0028-searchable.ts';
+import * as taskValues from './migrations/0029-task-values.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -89,6 +90,7 @@ export const migrations: readonly Migration[] = [
   oldReleases,
   send,
   searchable,
+  taskValues,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

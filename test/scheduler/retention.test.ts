@@ -69,6 +69,7 @@ for (const target of testDatabases()) {
       const retention = new Retention({ database, settings: settings(HOUR_MS), log: silentLog });
       assert.deepEqual(await retention.sweep(), {
         instances: 205,
+        taskValues: 0,
         historyRows: 206,
         inboxRows: 1_050,
         receipts: 1,
@@ -79,6 +80,7 @@ for (const target of testDatabases()) {
       });
       assert.deepEqual(await retention.sweep(), {
         instances: 0,
+        taskValues: 0,
         historyRows: 0,
         inboxRows: 0,
         receipts: 0,

@@ -71,6 +71,7 @@ export function lockedTask(
     headers: row.headers,
     contentType: row.contentType,
     body: row.body,
+    bodyValues: row.bodyValues,
     retries: row.retries,
     priority: row.priority,
     generation: lock.generation,

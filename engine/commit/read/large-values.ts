@@ -11,7 +11,7 @@
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { memorySize } from '../../../definitions/values/memory-size.ts';
-import { encodeValue } from '../../../definitions/values/value-codec.ts';
+import { encodeValue, mayHaveTags } from '../../../definitions/values/value-codec.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { instanceSize } from '../../core/data/instance-size.ts';
 import {
@@ -33,6 +33,7 @@ import {
   type ValueKey,
   type ValueRow,
 } from '../../store/instances/values.ts';
+import { valueBytes } from '../../store/tasks/bodies.ts';
 import type { BatchSize } from '../batch-size.ts';
 
 /** Characters of all texts together. A guess: what a replica at full load works on in some seconds. */
@@ -66,6 +67,8 @@ export interface WrittenSnapshot {
   readonly inserts: readonly ValueRow[];
   /** What it named when it was read, and no longer names. */
   readonly deletes: readonly ValueKey[];
+  /** The ids of the values that it names. Null: there are none. */
+  readonly values: ReadonlyMap<Value, string> | null;
 }
 
 export class LargeValues {
@@ -138,13 +141,15 @@ export class LargeValues {
         return id;
       },
       keep: (value, valueText) => {
-        const id = valueIdOf(valueText);
+        const bytes = Buffer.from(valueText);
+        const id = valueIdOf(bytes);
+        if (!mayHaveTags(valueText)) valueBytes.set(id, bytes);
         named.push({ id, value, text: known.has(id) ? null : valueText });
         this.#remember({ instanceId, id }, value, valueText.length);
         return id;
       },
     });
-    if (named.length === 0 && known.size === 0) return { text, inserts: [], deletes: [] };
+    if (named.length === 0 && known.size === 0) return { text, inserts: [], deletes: [], values: null };
     const kept = new Map(named.map((each) => [each.id, each]));
     const inserts = [...kept.values()]
       .filter(({ id }) => !known.has(id))
@@ -153,7 +158,7 @@ export class LargeValues {
     const hasEnded = snapshot.status === 'completed' || snapshot.status === 'terminated';
     for (const { id } of hasEnded ? [...deletes, ...named] : deletes)
       if (this.#remembered.get(id)?.instanceId === instanceId) this.#forget(id);
-    return { text, inserts, deletes };
+    return { text, inserts, deletes, values: new Map(named.map(({ value, id }) => [value, id])) };
   }
 
   /** A string cannot be the key of a weak map, so it is looked for among the instance's own values. */
@@ -193,6 +198,7 @@ export class LargeValues {
     const freed = this.#remembered.get(id);
     if (freed === undefined) return;
     this.#remembered.delete(id);
+    valueBytes.delete(id);
     this.#length -= freed.length;
     this.#bytes -= freed.bytes;
   }

@@ -19,19 +19,22 @@ import type { SendEffect } from '../../core/state/effect.ts';
 import type { ServiceCatalog } from '../../deployments/service-catalog.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
 import type { InstanceOrigin } from '../../turns/instance-work.ts';
+import { encodeTaskBody, type StoredValues } from './task-body.ts';
 
 export type OutboxRowOf = (
   origin: InstanceOrigin,
   send: SendEffect,
   /** Of the deployment whose process sends, which may be a called one. */
   model: PackageModel | undefined,
+  /** Those to which a task may refer. */
+  values?: StoredValues,
 ) => OutboxRow;
 
 export function outboxRows(
   { externalTask }: Pick<Settings, 'externalTask'>,
   services: Pick<ServiceCatalog, 'ofChannel'>,
 ): OutboxRowOf {
-  return (origin, send, model) => {
+  return (origin, send, model, values) => {
     const channel = send.registeredName === null ? channelOfTask(model, send.channel) : undefined;
     // `registered:` functions fetch tasks like any worker.
     const transport = send.registeredName === null ? channel?.transport : pull.name;
@@ -40,7 +43,9 @@ export function outboxRows(
         `deployment ${send.deploymentId} sends to channel ${send.channel}, which it does not declare`,
       );
     }
-    const encoded = encodeBody(send.contentType, send.body);
+    const referring =
+      values && transport === pull.name ? encodeTaskBody(send.contentType, send.body, values) : null;
+    const encoded = referring ?? encodeBody(send.contentType, send.body);
     const task = channel?.task ?? null;
     const service = channel && transport === pull.name ? services.ofChannel(model, channel) : undefined;
     const terms = termsOf(send, task, service?.policy);
@@ -66,6 +71,7 @@ export function outboxRows(
       headers: send.headers,
       contentType: encoded.contentType,
       body: encoded.body,
+      bodyValues: referring?.bodyValues,
       expectsAnswer: send.expectsAnswer,
       retries:
         atMost(send.retry?.maxAttempts ?? task?.retries, externalTask.maxRetries) ??

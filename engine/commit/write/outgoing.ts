@@ -5,6 +5,7 @@ import type { Parking, TransactionalSink } from '../../ports/transport.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
+import type { StoredValues } from './task-body.ts';
 
 /** By transport: sinks that take what turns send in the turns' own commit. The others' rows go into the outbox. */
 export type DirectSinks = ReadonlyMap<string, TransactionalSink>;
@@ -20,16 +21,17 @@ export interface SentRows {
   readonly direct: ReadonlyMap<TransactionalSink, readonly OutboxRow[]>;
 }
 
-/** Splits what the instances send. */
+/** Splits what the instances send. @param values by instance */
 export function sentRows(
   works: readonly InstanceWork[],
   { outboxRowOf, models, sinks }: SendOptions,
+  values: ReadonlyMap<string, StoredValues> | null,
 ): SentRows {
   const outbox: OutboxRow[] = [];
   const direct = new Map<TransactionalSink, OutboxRow[]>();
   for (const work of works) {
     for (const send of work.sends) {
-      const row = outboxRowOf(work.origin, send, models.get(send.deploymentId));
+      const row = outboxRowOf(work.origin, send, models.get(send.deploymentId), values?.get(work.origin.id));
       const sink = sinks.get(row.transport);
       if (sink === undefined) outbox.push(row);
       else if (direct.get(sink)?.push(row) === undefined) direct.set(sink, [row]);

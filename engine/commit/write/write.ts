@@ -47,6 +47,7 @@ import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
 import { writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
+import type { StoredValues } from './task-body.ts';
 import { writeEnds, writeRuns } from './task-writes.ts';
 import { writeTerms } from './term-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
@@ -80,6 +81,8 @@ export interface WriteOptions {
   readonly largeValues: LargeValues;
   /** By instance: the large values that its snapshot named when it was read. */
   readonly valueIds: ReadonlyMap<string, ReadonlySet<string>>;
+  /** No replica can run that would take such a task's stored body for the whole. */
+  readonly mayReferToValues: boolean;
   /** `sutra.dead-letter.max-count`. */
   readonly maxDeadLetters: number;
   readonly buffering: Buffering;
@@ -117,9 +120,11 @@ export function writeBatch(
   options: WriteOptions,
 ): Promise<Written> {
   const changed = [...applied.works.values()].filter((work) => work.hasChanged);
-  const sent = sentRows(changed, options);
+  const instances = instanceRowsOf(changed, options);
+  const sent = sentRows(changed, options, instances.values);
   const timers = timersOf(changed, settled);
-  const { writes: main, waiting } = writeMain(transaction, changed, settled, options);
+  const { waiting } = instances;
+  const main = writeMain(transaction, changed, instances, settled, options);
   const parts = writeParts(transaction, changed);
   const calls = writeCalls(transaction, changed, options.models);
   const aliases = writeAliases(transaction, changed, options.models);
@@ -199,13 +204,13 @@ function isAborted(failure: unknown): boolean {
 function writeMain(
   runner: StatementRunner,
   works: readonly InstanceWork[],
+  { inserts, updates, newValues, oldValues, waiting }: InstanceRows,
   settled: SettledRows,
   options: WriteOptions,
-): { readonly writes: Promise<unknown>[]; readonly waiting: readonly CachedInstance[] } {
+): Promise<unknown>[] {
   const { dropsEnded, keepsHistory } = options;
   const gone = dropsEnded ? works.filter((work) => work.hasEnded) : [];
   const kept = gone.length === 0 ? works : works.filter((work) => !work.hasEnded);
-  const { inserts, updates, newValues, oldValues, waiting } = instanceRowsOf(kept, options);
   const replies = repliesByKey(works);
   const rows: TurnWrites = {
     inserts,
@@ -227,7 +232,7 @@ function writeMain(
     const goneIds = gone.map((work) => work.origin.id);
     writes.push(insertHistoryEnds(runner, goneIds));
   }
-  return { writes, waiting };
+  return writes;
 }
 
 /** Its transaction is known with the answer. */
@@ -244,19 +249,30 @@ interface InstanceRows {
   readonly newValues: ValueRow[];
   readonly oldValues: ValueKey[];
   readonly waiting: WaitingInstance[];
+  /** By instance: those to which its new tasks may refer. Null: no instance has any. */
+  values: Map<string, StoredValues> | null;
 }
 
 function instanceRowsOf(
   works: readonly InstanceWork[],
-  { largeValues, valueIds, models }: WriteOptions,
+  { largeValues, valueIds, models, dropsEnded, mayReferToValues }: WriteOptions,
 ): InstanceRows {
-  const rows: InstanceRows = { inserts: [], updates: [], newValues: [], oldValues: [], waiting: [] };
+  const rows: InstanceRows = {
+    inserts: [],
+    updates: [],
+    newValues: [],
+    oldValues: [],
+    waiting: [],
+    values: null,
+  };
   for (const work of works) {
+    if (dropsEnded && work.hasEnded) continue;
     const { id, deploymentId, tenant, module } = work.origin;
     const written = largeValues.write(snapshotOf(work), work.isNew ? undefined : valueIds.get(id));
     (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written, models));
     for (const row of written.inserts) rows.newValues.push(row);
     for (const key of written.deletes) rows.oldValues.push(key);
+    if (mayReferToValues && written.values !== null) (rows.values ??= new Map()).set(id, written.values);
     const callKeys = callKeysOf(snapshotOf(work));
     if (callKeys.length === 0) continue;
     const { turn } = work;

@@ -30,10 +30,14 @@ export function withoutDamaged<Row>(open: OpenRows<Row>, cipher: PayloadCipher, 
       open(cipher, [row]);
       return true;
     } catch (error) {
-      if (error instanceof EngineError && error.code === 'SUTRA.ENCRYPTION.DATA_DAMAGED') return false;
+      if (isDamage(error)) return false;
       throw error;
     }
   });
+}
+
+export function isDamage(error: unknown): boolean {
+  return error instanceof EngineError && error.code === 'SUTRA.ENCRYPTION.DATA_DAMAGED';
 }
 
 /** SQL that selects the beginning of a payload, which says whether it is encrypted. */

@@ -44,6 +44,13 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     hashColumn: 'id',
   },
   {
+    name: 'task_value',
+    key: { row_id: 'uuid' },
+    owner: 'instance_id',
+    columns: { data: 'text' },
+    hashColumn: 'id',
+  },
+  {
     name: 'instance_term',
     key: { instance_id: 'uuid', id: 'text' },
     owner: 'tenant',

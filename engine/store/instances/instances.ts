@@ -3,6 +3,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningIdSet, returningNothing, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import type { StoredReply } from './inbox.ts';
+import { dropValues } from './values.ts';
 
 export interface LockedInstance {
   readonly id: string;
@@ -86,9 +87,8 @@ export const instancesExist = returningIdSet(INSTANCES_EXIST);
 export const DELETE_INSTANCES = {
   name: 'delete_instances',
   text: `
-WITH gone AS (DELETE FROM instance WHERE id = ANY($1::uuid[]) RETURNING id),
-terms AS (DELETE FROM instance_term WHERE instance_id = ANY($1::uuid[])),
-large AS (DELETE FROM instance_value WHERE instance_id = ANY($1::uuid[]))
+WITH gone AS (DELETE FROM instance WHERE id = ANY($1::uuid[]) RETURNING id),${dropValues('WHERE instance_id = ANY($1::uuid[])')},
+terms AS (DELETE FROM instance_term WHERE instance_id = ANY($1::uuid[]))
 DELETE FROM history
 USING gone
 WHERE history.instance_id = ANY($1::uuid[])

@@ -22,7 +22,7 @@ export interface ValueRow extends ValueKey {
   readonly data: string;
 }
 
-export function valueIdOf(data: string): string {
+export function valueIdOf(data: string | Uint8Array): string {
   return createHash('sha256').update(data).digest('base64url');
 }
 
@@ -41,23 +41,31 @@ function keyColumns({ cipher }: StatementRunner, keys: readonly ValueKey[]): [st
   return [stored.map((key) => key.instanceId), stored.map((key) => key.id)];
 }
 
-/** Uses `instance_value_pkey`. */
-export const READ_VALUES = {
-  name: 'read_values',
-  text: `
+const dataIn = (table: string): string => `
+    SELECT ${table}.data
+    FROM ${table}
+    WHERE ${table}.instance_id = k.instance_id AND ${table}.id = k.id`;
+
+/** @param data a query for the text of the key `k` */
+const reading = (data: string): string => `
 SELECT instance_id AS "instanceId", id, data
 FROM (
   SELECT k.instance_id, k.id, v.data,
     sum(octet_length(v.data)) OVER (ROWS UNBOUNDED PRECEDING) - octet_length(v.data) AS bytes_before
   FROM unnest($1::uuid[], $2::text[]) AS k (instance_id, id)
-  CROSS JOIN LATERAL (
-    SELECT instance_value.data
-    FROM instance_value
-    WHERE instance_value.instance_id = k.instance_id AND instance_value.id = k.id
-    OFFSET 0
+  CROSS JOIN LATERAL (${data}
+    LIMIT 1
   ) AS v
 ) AS found
-WHERE bytes_before < $3::integer`,
+WHERE bytes_before < $3::integer`;
+
+/** Uses `instance_value_pkey`. */
+export const READ_VALUES = { name: 'read_values', text: reading(dataIn('instance_value')) };
+
+/** Uses `instance_value_pkey` and `task_value_id`. One statement, so that a value which moves is seen in one of the tables. */
+export const READ_TASK_VALUES = {
+  name: 'read_task_values',
+  text: reading(`${dataIn('instance_value')}\n    UNION ALL${dataIn('task_value')}`),
 };
 
 /** Bytes of text that one statement reads, plus one row. Texts and their values together would fill the heap. A guess. */
@@ -73,8 +81,9 @@ export function firstChunkOf(column: string): string {
 export async function readValues(
   runner: StatementRunner,
   keys: readonly ValueKey[],
+  statement = READ_VALUES,
 ): Promise<readonly ValueRow[]> {
-  const rows = await runner.run<ValueRow>(READ_VALUES, [...keyColumns(runner, keys), READ_CHUNK_BYTES]);
+  const rows = await runner.run<ValueRow>(statement, [...keyColumns(runner, keys), READ_CHUNK_BYTES]);
   return rows.map((row) => openValue(runner.cipher, row));
 }
 
@@ -83,9 +92,10 @@ export async function forEachValue(
   runner: StatementRunner,
   keys: readonly ValueKey[],
   take: (row: ValueRow) => void,
+  statement = READ_VALUES,
 ): Promise<void> {
   for (let missing = keys; missing.length > 0;) {
-    const rows = await readValues(runner, missing);
+    const rows = await readValues(runner, missing, statement);
     if (rows.length === 0) return;
     for (const row of rows) take(row);
     // Equal ids are equal values, whichever instance holds them.
@@ -111,19 +121,41 @@ export async function insertValues(runner: StatementRunner, rows: readonly Value
   ]);
 }
 
+/**
+ * Clauses of a WITH, and the only way to delete values: those that a task refers to move to `task_value`, where the retention
+ * sweep finds them. Uses `external_task_instance`.
+ * @param rows says behind DELETE which rows are meant
+ */
+export const dropValues = (rows: string): string => `
+dropped_value AS (
+  DELETE FROM instance_value
+  ${rows}
+  RETURNING instance_value.instance_id, instance_value.id, instance_value.data, instance_value.tag
+), moved_value AS (
+  INSERT INTO task_value (instance_id, id, data, task_ids)
+  SELECT v.instance_id, v.id, v.data, referring.ids
+  FROM dropped_value AS v
+  CROSS JOIN LATERAL (
+    SELECT array_agg(t.id) AS ids
+    FROM external_task AS t
+    WHERE t.instance_id = v.instance_id AND v.tag = ANY (t.value_tags)
+  ) AS referring
+  WHERE referring.ids IS NOT NULL
+)`;
+
 /** Uses `instance_value_pkey`. */
 export const DELETE_VALUES = {
   name: 'delete_values',
   text: `
-DELETE FROM instance_value
-USING unnest($1::uuid[], $2::text[]) AS k (instance_id, id)
-CROSS JOIN LATERAL (
-  SELECT kept.ctid
-  FROM instance_value AS kept
-  WHERE kept.instance_id = k.instance_id AND kept.id = k.id
-  OFFSET 0
-) AS found
-WHERE instance_value.ctid = found.ctid`,
+WITH${dropValues(`USING unnest($1::uuid[], $2::text[]) AS k (instance_id, id)
+  CROSS JOIN LATERAL (
+    SELECT kept.ctid
+    FROM instance_value AS kept
+    WHERE kept.instance_id = k.instance_id AND kept.id = k.id
+    OFFSET 0
+  ) AS found
+  WHERE instance_value.ctid = found.ctid`)}
+SELECT`,
 };
 
 export async function deleteValues(runner: StatementRunner, keys: readonly ValueKey[]): Promise<void> {

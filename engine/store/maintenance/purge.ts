@@ -7,6 +7,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
+import { dropValues } from '../instances/values.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
 
 export type Purge = (runner: StatementRunner, retentionMs: number, limit: number) => Promise<number>;
@@ -19,14 +20,14 @@ function purgeOf(statement: Statement): Purge {
 const CUTOFF = `now() - $1::double precision * interval '1 millisecond'`;
 
 /** @param isDue a condition on the row `r` @param alongside further clauses of the WITH, which may read `gone` */
-const deleting = (table: string, key: 'id' | 'ctid', isDue: string, alongside = ''): string => `
+const deleting = (table: string, key: 'id' | 'ctid', isDue: string, alongside = '', limit = '$2'): string => `
 WITH gone AS (
   DELETE FROM ${table}
   WHERE ${key} = ANY(ARRAY(
     SELECT r.${key}
     FROM ${table} AS r
     WHERE ${isDue}
-    LIMIT $2::integer
+    LIMIT ${limit}::integer
     FOR UPDATE OF r SKIP LOCKED))
   RETURNING ${key})${alongside}
 SELECT count(*)::integer AS deleted
@@ -105,10 +106,7 @@ WITH gone AS (
 ), told AS (
   DELETE FROM incident
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone)) AND (resolved_at IS NOT NULL OR kind = 'instance-failed')
-), large AS (
-  DELETE FROM instance_value
-  WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
-), terms AS (
+),${dropValues('WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))')}, terms AS (
   DELETE FROM instance_term
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
 ), parts AS (
@@ -124,6 +122,22 @@ FROM gone`,
 
 /** Ended instances, without their history. Failed ones have not ended. */
 export const purgeInstances = purgeOf(PURGE_INSTANCES);
+
+/** A scan of the values that only tasks have kept, which are few. Uses `external_task_pkey`. */
+export const PURGE_TASK_VALUES: Statement = {
+  name: 'purge_task_values',
+  text: deleting(
+    'task_value',
+    'ctid',
+    'NOT EXISTS (SELECT FROM external_task AS t WHERE t.id = ANY (r.task_ids) OFFSET 0)',
+    '',
+    '$1',
+  ),
+};
+
+/** They have no retention of their own: a value goes after the last of its tasks. */
+export const purgeTaskValues: Purge = async (runner, _retentionMs, limit) =>
+  onlyRow(await runner.run<{ readonly deleted: number }>(PURGE_TASK_VALUES, [limit])).deleted;
 
 /**
  * Uses `history_end_ended` and `history_pkey`. The journals of several instances, in the order of their ids, as far as

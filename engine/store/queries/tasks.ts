@@ -2,8 +2,9 @@
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
-import { returningFirst, returningRows } from '../driver/returning.ts';
+import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { withWholeBodies } from '../tasks/bodies.ts';
 import { WORKER_ID } from '../tasks/lock-owner.ts';
 import { readPageById, whereEqual, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -92,14 +93,16 @@ export function listExternalTasks(
 export const READ_EXTERNAL_TASK = {
   name: 'read_external_task',
   text: `
-SELECT ${SUMMARY_COLUMNS}, headers, content_type AS "contentType", body, last_error_details AS "lastErrorDetails"
+SELECT ${SUMMARY_COLUMNS}, headers, content_type AS "contentType", body, value_bytes AS "valueBytes",
+  last_error_details AS "lastErrorDetails"
 FROM external_task
 WHERE id = $1::uuid`,
 };
 
-export const readExternalTask = returningFirst<TaskRow, [id: string]>(READ_EXTERNAL_TASK, {
-  open: openTasks,
-});
+export async function readExternalTask(database: Database, id: string): Promise<TaskRow | null> {
+  const rows = openTasks(database.cipher, await database.run<TaskRow>(READ_EXTERNAL_TASK, [id]));
+  return (await withWholeBodies(database, rows))[0] ?? null;
+}
 
 /** Uses `external_task_instance`. */
 export const READ_INSTANCE_TASKS = {

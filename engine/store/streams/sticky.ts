@@ -5,6 +5,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
+import { BODY_BYTES } from '../tasks/bodies.ts';
 import { lockEnd } from '../tasks/contract-rules.ts';
 import { openFetched, type FetchedTask, type LivePair } from '../tasks/fetch.ts';
 import type { NewLock } from '../tasks/tasks.ts';
@@ -74,7 +75,7 @@ export function preferWorkers(
 export const READ_STICKY_TASKS: Statement = {
   name: 'read_sticky_tasks',
   text: `
-SELECT t.id, t.channel, t.deployment_id AS "deploymentId", octet_length(t.body) AS "sizeBytes"
+SELECT t.id, t.channel, t.deployment_id AS "deploymentId", ${BODY_BYTES} AS "sizeBytes"
 FROM external_task AS t
 WHERE t.id = ANY (ARRAY(SELECT task_id FROM sticky_task WHERE lock_owner = $1::text AND expires_at > now()))
   AND ${IS_UNTOUCHED}
@@ -111,7 +112,7 @@ RETURNING t.id, t.channel, t.tenant, t.module, t.version, t.deployment_id AS "de
   t.element_id AS "elementId", t.instance_id AS "instanceId", t.idempotency_key AS "idempotencyKey", t.headers,
   t.content_type AS "contentType", t.body, t.generation, t.retries, t.priority, t.visible_at AS "lockExpiresAt",
   date_part('epoch', t.visible_at - now()) * 1000 AS "lockMs", t.created_at AS "createdAt", t.deadline,
-  t.policy, 0 AS "lostLocks", 0 AS "group", 0 AS position`,
+  t.policy, t.value_bytes AS "valueBytes", 0 AS "lostLocks", 0 AS "group", 0 AS position`,
 };
 
 export async function lockStickyTask(
@@ -121,7 +122,8 @@ export async function lockStickyTask(
   defaultLockDurationMs: number,
 ): Promise<FetchedTask | null> {
   const values = [id, workerId, tokenHash, lockDurationMs, defaultLockDurationMs, deploymentId];
-  return openFetched(connection, await connection.run<FetchedTask>(LOCK_STICKY_TASK, values))[0] ?? null;
+  const rows = await connection.run<FetchedTask>(LOCK_STICKY_TASK, values);
+  return (await openFetched(connection, rows))[0] ?? null;
 }
 
 /** Uses `sticky_task_owner`, `external_task_pkey`. A task that a turn is writing is skipped, and waits to the end. */

@@ -1,6 +1,7 @@
 /**
  * The text of the claim: what is fetchable, who gets it, and the locks. What it must do is in `fetch.ts`.
  */
+import { BODY_BYTES } from './bodies.ts';
 import { IS_SETTLED, lockEnd } from './contract-rules.ts';
 import { fairCandidates, withinAllowance } from './fair-claim.ts';
 
@@ -57,7 +58,7 @@ const isReady = (pair: string): string => `${isQueuedOn(pair)}
 
 /** The fetchable tasks of one level, in the order of the index; one more than wanted, to know of more. */
 const readyTasks = (priorities: string, moreColumns = ''): string => `
-    SELECT t.id, t.ctid AS address, t.priority, t.visible_at, octet_length(t.body) AS size_bytes${moreColumns}
+    SELECT t.id, t.ctid AS address, t.priority, t.visible_at, ${BODY_BYTES} AS size_bytes${moreColumns}
     FROM external_task AS t
     WHERE ${isReady('level')}
       AND t.priority ${priorities} level.priority
@@ -190,7 +191,7 @@ granted AS (
     AND NOT EXISTS (SELECT FROM locked WHERE is_expired)
   RETURNING t.id, t.channel, t.tenant, t.module, t.version, t.deployment_id, t.process_id, t.element_id,
     t.instance_id, t.idempotency_key, t.headers, t.content_type, t.body, t.generation, t.retries, t.priority,
-    t.visible_at, t.created_at, t.deadline, t.policy, t.lost_locks, l.group_no, l.position
+    t.visible_at, t.created_at, t.deadline, t.policy, t.lost_locks, t.value_bytes, l.group_no, l.position
 )`;
 
 /** The tasks; then a row for each that was picked in vain, and one for what is left of each queue. */
@@ -201,13 +202,13 @@ SELECT NULL::uuid AS "contendedId", NULL::integer AS "leftoverCount", NULL::inte
   g.instance_id AS "instanceId", g.idempotency_key AS "idempotencyKey", g.headers,
   g.content_type AS "contentType", g.body, g.generation, g.retries, g.priority,
   g.visible_at AS "lockExpiresAt", round(date_part('epoch', g.visible_at - now()) * 1e6) / 1000 AS "lockMs",
-  g.created_at AS "createdAt", g.deadline, g.policy, g.lost_locks AS "lostLocks"${moreColumns}
+  g.created_at AS "createdAt", g.deadline, g.policy, g.lost_locks AS "lostLocks", g.value_bytes AS "valueBytes"${moreColumns}
 FROM granted AS g
 UNION ALL
 SELECT CASE WHEN w.is_picked THEN w.id END, count(*)::integer, w.queue,
   bool_or(w.id IN (SELECT id FROM locked WHERE is_expired)),
   NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL,
-  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL${left}
+  NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL, NULL${left}
 WHERE w.id NOT IN (SELECT g.id FROM granted AS g)
 GROUP BY 1, w.queue`;
 

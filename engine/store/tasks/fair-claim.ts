@@ -6,6 +6,7 @@
  * R2 The walk over the keys is as long as the claim has room, however many keys and tasks there are.
  * R3 A task without a key is taken when it is among the oldest. It was parked by a deployment without `fairness-key`.
  */
+import { BODY_BYTES } from './bodies.ts';
 
 /** Of a task `t`, as `external_task_fair` has it. */
 const FAIRNESS_KEY = `(t.policy ->> 'fairnessKey') COLLATE "C"`;
@@ -86,7 +87,7 @@ keyed AS (
     FROM fair_key AS f
   ) AS k
   CROSS JOIN LATERAL (
-    SELECT t.id, t.ctid AS address, t.visible_at, octet_length(t.body) AS size_bytes
+    SELECT t.id, t.ctid AS address, t.visible_at, ${BODY_BYTES} AS size_bytes
     FROM external_task AS t
     WHERE ${isReady('k')}
       AND t.priority = k.priority

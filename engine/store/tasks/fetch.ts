@@ -22,6 +22,7 @@
 import type { Sent, SentContent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
+import { withWholeBodies } from './bodies.ts';
 import {
   CLAIM,
   CLAIM_IN_FULL,
@@ -199,12 +200,15 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
       if (typeof row.nextKey === 'string') nextKeys?.set(queue, row.nextKey);
     }
   }
-  const result = { tasks: openFetched(connection, tasks), contendedIds, expiredIds, leftover };
+  const result = { tasks: await openFetched(connection, tasks), contendedIds, expiredIds, leftover };
   return nextKeys === null ? result : { nextKeys, ...result };
 }
 
-export function openFetched(connection: Connection, tasks: readonly FetchedTask[]): readonly FetchedTask[] {
-  return withoutDamaged(openTasks, connection.cipher, tasks);
+export function openFetched(
+  connection: Connection,
+  tasks: readonly FetchedTask[],
+): Promise<readonly FetchedTask[]> {
+  return withWholeBodies(connection, withoutDamaged(openTasks, connection.cipher, tasks), 'skip');
 }
 
 /** The cheapest statement that can do the claim, and the values that it takes beyond those of the usual one. */

@@ -5,6 +5,7 @@ import type { TaskUpgrade } from '../../ports/task-completion.ts';
 import type { Sent } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { withWholeBodies } from './bodies.ts';
 
 export interface ReplayableTask extends Omit<Sent, 'version' | 'idempotencyKey'> {
   readonly expectsAnswer: boolean;
@@ -23,7 +24,7 @@ export const READ_REPLAYABLE_TASK: Statement = {
   text: `
 SELECT id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId", process_id AS "processId",
   element_id AS "elementId", expects_answer AS "expectsAnswer", state, generation AS attempts, policy -> 'contract' AS terms, policy,
-  last_error AS "lastError", content_type AS "contentType", body
+  last_error AS "lastError", content_type AS "contentType", body, value_bytes AS "valueBytes"
 FROM external_task
 WHERE id = $1::uuid`,
 };
@@ -34,7 +35,8 @@ export async function readReplayableTask(
   runner: StatementRunner,
   id: string,
 ): Promise<ReplayableTask | null> {
-  return openTasks(runner.cipher, await runner.run<ReplayableTask>(READ_REPLAYABLE_TASK, [id]))[0] ?? null;
+  const rows = openTasks(runner.cipher, await runner.run<ReplayableTask>(READ_REPLAYABLE_TASK, [id]));
+  return (await withWholeBodies(runner, rows))[0] ?? null;
 }
 
 /** Uses the primary key. The wait that a boundary event has for the task stays. */

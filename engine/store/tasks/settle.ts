@@ -7,11 +7,13 @@
  *    `readTasks` tells "locked elsewhere" from "gone".
  * S3 One statement a function, whatever the number of rows.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Sent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningChannelCounts, returningCount, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { withWholeBodies } from './bodies.ts';
 import { lockEnd } from './contract-rules.ts';
 
 /** What decisions read of the column `policy`. */
@@ -75,7 +77,8 @@ export const readTasks = returningRows<TaskRecord & { readonly readMs: number },
 export const LOCK_TASKS_FOR_COMPLETION: Statement = {
   name: 'lock_tasks_for_completion',
   text: `
-SELECT ${COLUMNS}, CASE WHEN id = ANY ($2::uuid[]) THEN body END AS body, last_error AS "lastError"
+SELECT ${COLUMNS}, CASE WHEN id = ANY ($2::uuid[]) THEN body END AS body, value_bytes AS "valueBytes",
+  last_error AS "lastError"
 FROM external_task
 WHERE id = ANY ($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
@@ -88,9 +91,11 @@ export async function lockTasksForCompletion(
   connection: Connection,
   ids: readonly string[],
   idsWithBody = ids,
-): Promise<TaskRecord[]> {
+): Promise<readonly TaskRecord[]> {
   const rows = await connection.run<TaskRecord>(LOCK_TASKS_FOR_COMPLETION, [ids, idsWithBody]);
-  return openTasks(connection.cipher, rows);
+  const tasks = await withWholeBodies(connection, openTasks(connection.cipher, rows));
+  if (tasks.length < rows.length) throw new InvariantError('a large value of a locked task is not stored');
+  return tasks;
 }
 
 /** Index: external_task_pkey. */

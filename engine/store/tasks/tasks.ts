@@ -20,7 +20,8 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningChannelCounts } from '../driver/returning.ts';
-import { formOf, RowParameters, type Form } from '../driver/row-parameters.ts';
+import { formOf, RowParameters, type Columns, type Form } from '../driver/row-parameters.ts';
+import { storedBody } from './bodies.ts';
 import { attemptEnd } from './contract-rules.ts';
 
 /**
@@ -74,7 +75,12 @@ GROUP BY channel`,
 /** Parks at most `limit` due deliveries, the longest due first; answers how many, per channel. */
 export const parkTasks = returningChannelCounts<[limit: number]>(PARK_TASKS);
 
-const NEW_TASKS = new RowParameters<{ readonly row: OutgoingRow; readonly lock: NewLock | null }>({
+interface NewTask {
+  readonly row: OutgoingRow;
+  readonly lock: NewLock | null;
+}
+
+const NEW_TASK_COLUMNS: Columns<NewTask> = {
   id: ['uuid', ({ row }) => row.id],
   deployment_id: ['text', ({ row }) => row.deploymentId],
   tenant: ['text', ({ row }) => row.tenant],
@@ -92,21 +98,39 @@ const NEW_TASKS = new RowParameters<{ readonly row: OutgoingRow; readonly lock: 
   deadline_ms: ['double precision', ({ row }) => row.deadlineMs],
   headers: ['jsonb', ({ row }, cipher) => cipher.sealJson(JSON.stringify(row.headers), row.id)],
   content_type: ['text', ({ row }) => row.contentType],
-  body: ['bytea', ({ row }, cipher) => cipher.seal(row.body, row.id)],
+  body: ['bytea', ({ row }, cipher) => cipher.seal(storedBody(row), row.id)],
   lock_owner: ['text', ({ lock }) => lock?.workerId ?? null],
   lock_token_hash: ['bytea', ({ lock }) => lock?.tokenHash ?? null],
   lock_ms: ['double precision', ({ lock }) => lock?.lockDurationMs ?? null],
+};
+
+const NEW_TASKS = new RowParameters(NEW_TASK_COLUMNS);
+
+const NEW_TASKS_WITH_VALUES = new RowParameters<NewTask>({
+  ...NEW_TASK_COLUMNS,
+  value_bytes: ['integer', ({ row }) => row.bodyValues?.reduce((sum, { length }) => sum + length, 0) ?? null],
+  value_keys: [
+    'text',
+    ({ row }, cipher) =>
+      row.bodyValues?.flatMap(({ id }) => cipher.keyedHashes(id, row.instanceId)).join() ?? null,
+  ],
 });
+
+/** Uses `instance_value_pkey`. The turn has written the values before. */
+const OF_VALUES = `, r.value_bytes,
+    (SELECT array_agg(v.tag)
+      FROM instance_value AS v
+      WHERE v.instance_id = r.instance_id AND v.id = ANY (string_to_array(r.value_keys, ',')))`;
 
 /**
  * As `PARK_TASKS` writes them; the reserved headers never get out of the core. A row with a lock owner is born locked:
  * its worker has been waiting for it. Not once its deadline has passed: then there is no attempt to begin.
  */
-const inserting = (form: Form): string => `
+const inserting = (form: Form, tasks = NEW_TASKS): string => `
 WITH parked AS (
   INSERT INTO external_task (id, deployment_id, tenant, module, version, process_id, channel, instance_id,
     element_id, idempotency_key, expects_answer, task_type, retries, policy, priority, deadline,
-    headers, content_type, body, lock_owner, lock_token_hash, locked_at, generation, visible_at)
+    headers, content_type, body, lock_owner, lock_token_hash, locked_at, generation, visible_at${tasks === NEW_TASKS ? '' : ', value_bytes, value_tags'})
   SELECT r.id, r.deployment_id, r.tenant, r.module, r.version, r.process_id, r.channel, r.instance_id,
     r.element_id, r.idempotency_key, r.expects_answer, r.channel, r.retries, r.policy, r.priority,
     to_timestamp(r.deadline_ms / 1000), r.headers, r.content_type, r.body,
@@ -117,10 +141,10 @@ WITH parked AS (
     CASE
       WHEN born.is_locked THEN LEAST(to_timestamp(r.deadline_ms / 1000), ${attemptEnd('now()', 'r.policy')},
         now() + interval '1 millisecond'
-        * COALESCE(r.lock_ms, (r.policy ->> 'lockDurationMs')::double precision, $${NEW_TASKS.parameterCount + 1}::double precision))
+        * COALESCE(r.lock_ms, (r.policy ->> 'lockDurationMs')::double precision, $${tasks.parameterCount + 1}::double precision))
       ELSE now()
-    END
-  FROM ${NEW_TASKS.text(form).rows} AS r
+    END${tasks === NEW_TASKS ? '' : OF_VALUES}
+  FROM ${tasks.text(form).rows} AS r
   CROSS JOIN LATERAL (
     SELECT r.lock_owner IS NOT NULL
       AND (r.deadline_ms IS NULL OR to_timestamp(r.deadline_ms / 1000) > now()) AS is_locked
@@ -133,6 +157,10 @@ WHERE p.lock_owner IS NOT NULL`;
 
 export const INSERT_TASK: Statement = { name: 'insert_task', text: inserting('one') };
 export const INSERT_TASKS: Statement = { name: 'insert_tasks', text: inserting('many') };
+export const INSERT_TASKS_WITH_VALUES: Statement = {
+  name: 'insert_tasks_with_values',
+  text: inserting('many', NEW_TASKS_WITH_VALUES),
+};
 
 /** The lock with which a task is born, unless its deadline has passed. */
 export interface NewLock {
@@ -161,6 +189,10 @@ export function insertTasks(
 ): Promise<readonly BornLocked[]> {
   const form = formOf(rows);
   const tasks = rows.map((row, index) => ({ row, lock: locks[index] ?? null }));
+  if (rows.some((row) => row.bodyValues !== undefined)) {
+    const columns = NEW_TASKS_WITH_VALUES.values('many', tasks, runner.cipher);
+    return runner.run<BornLocked>(INSERT_TASKS_WITH_VALUES, [...columns, defaultLockDurationMs]);
+  }
   const values = [...NEW_TASKS.values(form, tasks, runner.cipher), defaultLockDurationMs];
   return runner.run<BornLocked>(form === 'one' ? INSERT_TASK : INSERT_TASKS, values);
 }

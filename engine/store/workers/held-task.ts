@@ -1,5 +1,6 @@
 /** Reads a task for the holder of its lock. */
 import type { Connection, Statement } from '../driver/database.ts';
+import { withWholeBodies } from '../tasks/bodies.ts';
 import { attemptEnd } from '../tasks/contract-rules.ts';
 import { HELD, type TaskClaimant } from '../tasks/lock.ts';
 
@@ -8,6 +9,7 @@ export interface HeldTask {
   readonly module: string;
   readonly channel: string;
   readonly deploymentId: string;
+  readonly instanceId: string;
   readonly idempotencyKey: string;
   readonly contentType: string;
   /** Empty unless it was asked for. */
@@ -29,6 +31,7 @@ export const READ_HELD_TASK: Statement = {
   text: `
 SELECT t.tenant, t.module, t.channel, t.deployment_id AS "deploymentId", t.idempotency_key AS "idempotencyKey",
   t.content_type AS "contentType", CASE WHEN $4::boolean THEN t.body ELSE '' END AS body, t.generation,
+  t.instance_id AS "instanceId", t.value_bytes AS "valueBytes",
   (t.policy ->> 'lockDurationMs')::double precision AS "lockDurationMs", t.locked_at AS "lockedAt",
   t.visible_at AS "lockExpiresAt", LEAST(t.deadline, ${attemptEnd('t.locked_at')}) AS deadline, now() AS "readAt"
 FROM external_task AS t
@@ -43,5 +46,7 @@ export async function readHeldTask(
 ): Promise<HeldTask | null> {
   const [row] = await connection.run<HeldTask>(READ_HELD_TASK, [taskId, workerId, tokenHash, hasBody]);
   if (row === undefined) return null;
-  return hasBody ? { ...row, body: connection.cipher.open(row.body, taskId) } : row;
+  if (!hasBody) return row;
+  const opened = { ...row, body: connection.cipher.open(row.body, taskId) };
+  return (await withWholeBodies(connection, [opened]))[0] ?? null;
 }

@@ -1,15 +1,12 @@
 /** A task's body inside a JSON answer. The stored bytes are copied, which keeps numbers exact and saves writing them again. */
 import { isUtf8 } from 'node:buffer';
+import type { SentContent } from '../../../engine/ports/transport.ts';
 import { bodyFormOf } from '../http/media-type.ts';
 
 /** A JSON value or a string, as JSON in UTF-8. Null: the body is of another type, or does not match its type. */
-export function bodyJson({
-  contentType,
-  body,
-}: {
-  readonly contentType: string;
-  readonly body: Uint8Array;
-}): Buffer | null {
+export function bodyJson({ contentType, body, bodyValues }: Omit<SentContent, 'headers'>): Buffer | null {
+  // The engine wrote such a body, so it need not be checked.
+  if (bodyValues !== undefined) return Buffer.from(body.buffer, body.byteOffset, body.length);
   const form = bodyFormOf(contentType);
   if ((form !== 'json' && form !== 'text') || !isUtf8(body)) return null;
   const bytes = Buffer.isBuffer(body) ? body : Buffer.from(body);

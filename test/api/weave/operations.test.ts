@@ -81,6 +81,15 @@ for (const target of anyDatabase()) {
       assert.match(await history.text(), /"status":"completed"/);
     });
 
+    it('gives the whole input of a task with a large value, at its claim and at a renewal', async () => {
+      const { start, take, post } = await project(admin, worker, 'large');
+      const payload = { note: 'ü'.repeat(3_000) };
+      await start(payload);
+      const lease = await take();
+      assert.deepEqual(lease.input, { payload });
+      assert.deepEqual((await post('tasks/heartbeat', lease.proof)).body.input, { payload });
+    });
+
     it('never gives more leases than the limit or the capacity', async () => {
       const { start, claim } = await project(admin, worker, 'limit', { capacity: 3 });
       await Promise.all([1, 2, 3, 4].map(() => start()));

@@ -72,7 +72,12 @@ for (const target of testDatabases()) {
             const plan = await planOf(connection, statement, values);
             assert.doesNotMatch(plan, /Seq Scan on/, plan);
             assert.ok(plan.includes(index), `${index} is not in\n${plan}`);
-            const conditions = plan.split('\n').filter((line) => line.includes('Index Cond: '));
+            // A value that is deleted is first looked for among the tasks of its instance.
+            const own = plan.replace(
+              /using external_task_instance .*\n.*Index Cond: \(instance_id = v\./,
+              '',
+            );
+            const conditions = own.split('\n').filter((line) => line.includes('Index Cond: '));
             assert.equal(conditions.length, 1, plan);
             for (const column of columns)
               assert.match(conditions[0] ?? '', new RegExp(`\\b${column} = `), plan);

@@ -53,9 +53,12 @@ export function jobJson(task: LockedTask, wording: JobWording): string {
 }
 
 function variablesJson(
-  { contentType, body }: Pick<LockedTask, 'contentType' | 'body'>,
+  { contentType, body, bodyValues }: Pick<LockedTask, 'contentType' | 'body' | 'bodyValues'>,
   { fetchVariables }: JobWording,
 ): string {
+  // A body with a large variable in it is an object that the engine wrote.
+  if (fetchVariables === null && bodyValues?.[0]?.path[0] !== undefined)
+    return new TextDecoder().decode(body);
   const { variables, json } = storedVariables(contentType, body);
   if (fetchVariables === null) return json ?? toPlainJson(variables);
   const wanted = fetchVariables.filter((name) => Object.hasOwn(variables, name));

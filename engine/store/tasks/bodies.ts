@@ -1,0 +1,124 @@
+/**
+ * Task bodies that refer to their instance's large values, so that a value is stored once for all its tasks. The column `body`
+ * then has a line of JSON that says where the values belong, and behind it the rest of the body.
+ *
+ * B1 Every reader gets the whole body, byte for byte. It is joined from stored bytes; no value is parsed.
+ * B2 A value stays as long as a task refers to it (`dropValues` in `../instances/values.ts`).
+ * B3 Only the column `value_bytes` says that a body has this form. No sender's bytes can pass for a reference.
+ */
+import { heapLimits } from '../../../base/heap-limits.ts';
+import { SizedCache } from '../../../base/sized-cache.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { BodyValue, SentContent } from '../../ports/transport.ts';
+import { isDamage } from '../encryption/open-rows.ts';
+import { forEachValue, READ_TASK_VALUES, type ValueKey } from '../instances/values.ts';
+
+/** A guess: the values of the tasks that a replica at full load makes in some seconds. */
+const MAX_CACHED_BYTES = 32 * 1024 * 1024;
+
+/**
+ * The JSON of values whose stored text is that JSON, by id. An id is the hash of these bytes, so an entry is never stale, and
+ * all engines of a process can share the cache and its bound.
+ */
+export const valueBytes = new SizedCache<Buffer>(Math.min(MAX_CACHED_BYTES, heapLimits.batchBytes));
+
+/** SQL: the size of the whole body of a task `t`. */
+export const BODY_BYTES = 'octet_length(t.body) + COALESCE(t.value_bytes, 0)';
+
+const LINE_FEED = 0x0a;
+
+/** What the column `body` holds, before encryption. */
+export function storedBody({ body, bodyValues }: SentContent): Uint8Array {
+  if (bodyValues === undefined) return body;
+  const parts: Uint8Array[] = [Buffer.from(`${JSON.stringify(bodyValues)}\n`)];
+  let position = 0;
+  for (const { offset, length } of bodyValues) {
+    parts.push(body.subarray(position, offset));
+    position = offset + length;
+  }
+  parts.push(body.subarray(position));
+  return Buffer.concat(parts);
+}
+
+/** A task's row, decrypted. */
+export interface StoredTask {
+  readonly instanceId: string;
+  /** Null: it was not asked for. */
+  readonly body: Uint8Array | null;
+  /** The column `value_bytes`. */
+  readonly valueBytes?: number | null;
+}
+
+/**
+ * Gives the tasks their whole bodies. It runs a statement only for values that this process has not cached. A task whose
+ * values are gone is left out: it has ended since its row was read.
+ * @param onDamage `skip` is for claims: a task with a damaged value is left out too, so that it does not hold up the others
+ */
+export async function withWholeBodies<Task extends StoredTask>(
+  runner: StatementRunner,
+  tasks: readonly Task[],
+  onDamage: 'throw' | 'skip' = 'throw',
+): Promise<readonly Task[]> {
+  if (tasks.every((task) => typeof task.valueBytes !== 'number')) return tasks;
+  const found = new Map<string, Buffer>();
+  const missing = new Map<string, ValueKey>();
+  const splits = tasks.map(splitOf);
+  tasks.forEach(({ instanceId }, index) => {
+    for (const { id } of splits[index]?.bodyValues ?? []) {
+      const bytes = valueBytes.get(id);
+      if (bytes === undefined) missing.set(`${instanceId} ${id}`, { instanceId, id });
+      else found.set(id, bytes);
+    }
+  });
+  const read = (keys: readonly ValueKey[]): Promise<void> =>
+    forEachValue(
+      runner,
+      keys,
+      ({ id, data }) => {
+        const bytes = Buffer.from(data);
+        found.set(id, bytes);
+        valueBytes.set(id, bytes);
+      },
+      READ_TASK_VALUES,
+    );
+  const skipDamage = (error: unknown): void => {
+    if (onDamage === 'throw' || !isDamage(error)) throw error;
+  };
+  await read([...missing.values()]).catch(async (error: unknown) => {
+    skipDamage(error);
+    for (const key of missing.values()) if (!found.has(key.id)) await read([key]).catch(skipDamage);
+  });
+  return tasks.filter((task, index) => {
+    const split = splits[index];
+    if (split === undefined) return true;
+    const body = joined(split, found);
+    if (body !== null) Object.assign(task, { body, bodyValues: split.bodyValues });
+    return body !== null;
+  });
+}
+
+interface SplitBody {
+  readonly bodyValues: readonly BodyValue[];
+  readonly rest: Uint8Array;
+}
+
+function splitOf({ body, valueBytes: leftOut }: StoredTask): SplitBody | undefined {
+  if (body === null || typeof leftOut !== 'number') return undefined;
+  const end = body.indexOf(LINE_FEED);
+  const line = Buffer.from(body.buffer, body.byteOffset, end).toString();
+  return { bodyValues: JSON.parse(line) as readonly BodyValue[], rest: body.subarray(end + 1) };
+}
+
+function joined({ bodyValues, rest }: SplitBody, found: ReadonlyMap<string, Buffer>): Buffer | null {
+  const parts: Uint8Array[] = [];
+  let [position, leftOut] = [0, 0];
+  for (const { id, offset, length } of bodyValues) {
+    const bytes = found.get(id);
+    if (bytes?.length !== length) return null;
+    parts.push(rest.subarray(position, offset - leftOut), bytes);
+    position = offset - leftOut;
+    leftOut += length;
+  }
+  parts.push(rest.subarray(position));
+  return Buffer.concat(parts);
+}
