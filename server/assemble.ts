@@ -19,7 +19,7 @@ import { Deployer } from '../engine/deployments/deployer.ts';
 import { FolderWatch } from '../engine/deployments/folder-watch.ts';
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { AddJob } from '../engine/intake/dead-letters.ts';
-import { Intake } from '../engine/intake/intake.ts';
+import { Intake, type IntakeOptions } from '../engine/intake/intake.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
@@ -64,6 +64,17 @@ export interface EngineDeps {
   readonly tracer: Tracer | null;
   readonly isReady: () => boolean;
   readonly host?: EngineHost | undefined;
+  readonly simulation?: Simulation;
+}
+
+/** What the simulator puts in the place of the clock and of everything outside. */
+export interface Simulation {
+  readonly nowMs: () => number;
+  readonly access: PackageAccess;
+  readonly fetch: typeof fetch;
+  readonly brokers: readonly Transport[];
+  /** Holds every lock. */
+  readonly workerId: string;
 }
 
 export interface Components {
@@ -86,14 +97,24 @@ export interface Components {
   readonly registeredWorker: RegisteredWorker;
   readonly transports: readonly Transport[];
   readonly server: HttpServer;
+  readonly services: Services;
+  readonly pull: PullTransport;
 }
 
 /** Functions that run at once in this process. A guess; they share one event loop. */
 const registeredConcurrency = 16;
 
 export function assemble(deps: EngineDeps): Components {
-  const { settings, database, log, isReady } = deps;
-  const metrics = createMetrics({ log });
+  const parts = assembleParts(deps);
+  return { ...parts, server: createHttpServer(parts.services) };
+}
+
+/** A scenario needs no routes, whose schemas take longer to build than it takes to run. */
+export type Parts = Omit<Components, 'server'>;
+
+export function assembleParts(deps: EngineDeps): Parts {
+  const { settings, database, log, isReady, simulation } = deps;
+  const metrics = createMetrics({ log, hasProcessMetrics: simulation === undefined });
   const { meter } = metrics;
   meter.gauge('sutra_database_statements', () => database.statementCount());
 
@@ -101,15 +122,11 @@ export function assemble(deps: EngineDeps): Components {
   const committed = (written: Written): void => wakeAfter(written, loops, pull.dispatcher);
   const intakeParts = { database, deployments: registry, settings, committed, meter, log };
   const timerDue = (): void => loops.timerLoop.noticeDue(0);
-  const intake = new Intake({ ...intakeParts, timerDue, tracer: deps.tracer, sinks: () => sinks });
+  const intake = createIntake(deps, { ...intakeParts, timerDue }, () => sinks);
   const replicaId = randomUUID();
   const pullParts = { calls: intake.tasks, serviceList: registry.services, replicaId };
   const pull = createPullTransport({ ...intakeParts, ...pullParts });
-  const access = packageAccess(settings, deps.secrets);
-  const http = httpTransport(deps, access, meter);
-  const brokers = brokerTransports(settings, { inbound: intake, access, database, meter, log });
-  const builtIn = [http.transport, pull.transport, createLocalTransport()];
-  const transports: readonly Transport[] = [...builtIn, ...brokers];
+  const { access, http, transports } = createTransports(deps, intake, pull, meter);
   const sinks = directSinks(transports);
   const loops = createLoops(deps, { intake, registry, transports, tasks: pull.tasks }, meter);
   const { relay, startTimerLoop, signals } = loops;
@@ -148,8 +165,36 @@ export function assemble(deps: EngineDeps): Components {
     folderWatch: folderWatch(deps, deployer),
     registeredWorker: createRegisteredWorker(deps, { tasks: pull.tasks, deployments: registry }, replicaId),
     transports,
-    server: createHttpServer(services),
+    ...{ services, pull },
   };
+}
+
+function createTransports(
+  deps: EngineDeps,
+  inbound: Intake,
+  pull: PullTransport,
+  meter: Meter,
+): {
+  readonly access: PackageAccess;
+  readonly http: HttpTransport;
+  readonly transports: readonly Transport[];
+} {
+  const { settings, database, log, simulation } = deps;
+  const access = simulation?.access ?? packageAccess(settings, deps.secrets);
+  const http = httpTransport(deps, access, meter);
+  const brokers =
+    simulation?.brokers ?? brokerTransports(settings, { inbound, access, database, meter, log });
+  return { access, http, transports: [http.transport, pull.transport, createLocalTransport(), ...brokers] };
+}
+
+function createIntake(
+  { tracer, simulation }: EngineDeps,
+  parts: IntakeOptions,
+  sinks: () => DirectSinks,
+): Intake {
+  if (simulation === undefined) return new Intake({ ...parts, tracer, sinks });
+  // No jitter, so that every run takes the same way. Tasks pass the outbox, where a scenario sees what was sent.
+  return new Intake({ ...parts, nowMs: simulation.nowMs, random: () => 0.5 });
 }
 
 type Loops = Pick<
@@ -214,14 +259,14 @@ function wakeAfter(written: Written, loops: Loops, dispatcher: PullTransport['di
 }
 
 function createRegisteredWorker(
-  { functions, log }: EngineDeps,
+  { functions, log, simulation }: EngineDeps,
   engine: Pick<RegisteredWorkerOptions, 'tasks' | 'deployments'>,
   replicaId: string,
 ): RegisteredWorker {
   return new RegisteredWorker({
     ...engine,
     functions,
-    workerId: `registered-${replicaId}`,
+    workerId: simulation?.workerId ?? `registered-${replicaId}`,
     concurrency: registeredConcurrency,
     log,
   });
@@ -286,7 +331,7 @@ function createDeployer(
 }
 
 function httpTransport(
-  { settings, secrets, log }: EngineDeps,
+  { settings, secrets, log, simulation }: EngineDeps,
   access: PackageAccess,
   meter: Services['metrics']['meter'],
 ): HttpTransport {
@@ -298,7 +343,7 @@ function httpTransport(
     log,
     meter,
     access,
-    fetch: proxiedFetch(secrets),
+    fetch: simulation?.fetch ?? proxiedFetch(secrets),
   });
 }
 

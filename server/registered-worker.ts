@@ -76,6 +76,11 @@ export class RegisteredWorker implements Service {
     return Promise.resolve();
   }
 
+  /** For the test engine, which fetches by itself and does not start this worker. */
+  execute(task: LockedTask): Promise<void> {
+    return this.#execute(task, () => {});
+  }
+
   async stop(): Promise<void> {
     this.#stopping.abort();
     await this.#loop;

@@ -18,7 +18,11 @@ interface RunParts {
 }
 
 export function runServices(
-  { settings, database }: Pick<Services, 'settings' | 'database'>,
+  {
+    settings,
+    database,
+    simulation,
+  }: Pick<Services, 'settings' | 'database'> & { readonly simulation?: { readonly nowMs: () => number } },
   { registry, deployer, intake, pull }: RunParts,
 ): Pick<Services, 'runs' | 'runChannels' | 'replays'> {
   const published = (): Promise<void> => deployer.published();
@@ -37,7 +41,7 @@ export function runServices(
     runs: new Runs({
       sink: pull.sink,
       deferred: (channel, delayMs) => pull.dispatcher.deferred(channel, delayMs),
-      newBudget: () => new TurnBudget(Date.now(), settings.feel),
+      newBudget: () => new TurnBudget(simulation?.nowMs() ?? Date.now(), settings.feel),
       ...shared,
     }),
     replays: new Replays({ registry, turns: intake.tasks, published, ...shared }),

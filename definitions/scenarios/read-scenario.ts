@@ -28,7 +28,7 @@ const yamlCodes = {
 const MAX_DEPTH = 40;
 
 /** A Monday morning: always the same, so that what a scenario finds does not depend on the day it is run. */
-const DEFAULT_START = '2030-01-07T09:00:00Z';
+export const DEFAULT_START = '2030-01-07T09:00:00Z';
 
 export interface ScenariosReading {
   readonly scenarios: readonly Scenario[];

@@ -17,8 +17,7 @@ export interface DueWorkOptions {
   readonly database: Database;
   readonly timers: TimerPort;
   readonly starts: StartTimerPort & SignalPort;
-  /** Null: no channel of the package can buffer. */
-  readonly buffer: BufferPort | null;
+  readonly buffer: BufferPort;
   readonly report: (mismatch: Mismatch) => void;
 }
 
@@ -44,7 +43,6 @@ export class DueWork {
   /** Delivers the buffered messages that can be, and expires those whose time is up; whether there was something. */
   async runBuffer(): Promise<boolean> {
     const { database, buffer } = this.#options;
-    if (buffer === null) return false;
     const isUnswept = (await buffer.sweep()) === 'more';
     const { rows, hasMore } = await takeBufferChecks(database, [...this.#given], BATCH);
     await this.#fire(

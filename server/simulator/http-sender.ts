@@ -85,7 +85,10 @@ export class HttpSender {
   }
 }
 
-function credentialsOf(binding: PathBinding, { body, headers }: SendStep): Readonly<Record<string, string>> {
+export function credentialsOf(
+  binding: PathBinding,
+  { body, headers }: Pick<SendStep, 'body' | 'headers'>,
+): Readonly<Record<string, string>> {
   if (binding.kind === 'ambiguous') return {};
   const id = headers['webhook-id'] ?? headers['x-github-delivery'] ?? headers['idempotency-key'] ?? newId();
   return credentialHeaders(binding.credentials, body, id);

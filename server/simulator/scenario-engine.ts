@@ -1,31 +1,31 @@
 /**
- * One engine for one scenario: the parts of a real one, without a port and without loops. Nothing here happens by
- * itself: the run asks for each pass, so that a scenario takes the same way every time.
+ * The engine of a scenario or a test: assembled as a real one is, with no loop started. Nothing here happens by
+ * itself: `VirtualClock` asks for each pass, so that a run takes the same way every time.
  *
  * E1 Messages come in through the real HTTP intake and the real inbound path; what is refused is refused as there.
- * E2 The relay's own passes take deliveries out; peers are dialled through the real sink, by the scenario's `fetch`.
+ * E2 The relay's own passes take deliveries out; peers are called through the real sink, by the given `fetch`.
  */
-import { createHttpTransport, type HttpTransport } from '../../channels/http/http-transport.ts';
-import { createLocalTransport } from '../../channels/local/local-transport.ts';
-import { createPullTransport, type PullTransport } from '../../channels/pull/pull-transport.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
+import { secretSource } from '../../config/secrets.ts';
 import type { Settings } from '../../config/settings.ts';
-import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { registeredNamesOf } from '../../definitions/scenarios/check-names.ts';
-import { Deployer } from '../../engine/deployments/deployer.ts';
-import { DeploymentRegistry } from '../../engine/deployments/registry.ts';
-import { Intake } from '../../engine/intake/intake.ts';
-import type { InboundPort, Transport } from '../../engine/ports/transport.ts';
-import type { Database } from '../../engine/store/driver/database.ts';
+import type { PackageFile } from '../../definitions/model/package-model.ts';
+import type { InboundPort } from '../../engine/ports/transport.ts';
+import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { silentLog, silentMeter } from '../../engine/telemetry/observe.ts';
-import { bindTransports } from '../bind-transports.ts';
+import { assembleParts, type Parts } from '../assemble.ts';
+import type { RegisteredFunction } from '../registered-function.ts';
 import { scriptedBrokers } from './scripted-brokers.ts';
+import { VirtualClock, WORKER_ID, type VirtualClockOptions } from './virtual-clock.ts';
 
-export interface ScenarioEngineOptions {
-  readonly database: Database;
+export interface ScenarioEngineOptions extends Pick<
+  VirtualClockOptions,
+  'workers' | 'report' | 'moved' | 'maxRounds'
+> {
+  /** Empty and migrated. */
+  readonly database: EmbeddedDatabase;
   readonly settings: Settings;
-  readonly nowMs: () => number;
-  readonly model: PackageModel;
+  /** A package that names another function is refused. The engine calls none of them by itself. */
+  readonly functions: Readonly<Record<string, RegisteredFunction>>;
   readonly fetch: typeof fetch;
   /** Stands before the engine's own inbound path. */
   readonly inbound: (engine: InboundPort) => InboundPort;
@@ -44,90 +44,53 @@ const access: PackageAccess = {
 const HOLD_MS = 86_400_000;
 
 export class ScenarioEngine {
-  readonly registry: DeploymentRegistry;
-  readonly intake: Intake;
-  readonly pull: PullTransport;
-  readonly http: HttpTransport;
-  readonly transports: readonly Transport[];
+  readonly parts: Parts;
+  readonly clock: VirtualClock;
   readonly #options: ScenarioEngineOptions;
-  readonly #registeredNames: readonly string[];
 
   constructor(options: ScenarioEngineOptions) {
-    const { database, settings, nowMs, model } = options;
+    const { database, settings, functions, fetch } = options;
+    const { maxPayloadBytes } = settings.codec;
+    const network = { maxPayloadBytes, access, fetch, meter: silentMeter, log: silentLog };
     this.#options = options;
-    this.#registeredNames = registeredNamesOf(model);
-    this.registry = this.#createRegistry();
-    const observed = { meter: silentMeter, log: silentLog };
-    this.intake = new Intake({
+    this.parts = assembleParts({
+      settings: { ...settings, http: { ...settings.http, maxHoldMs: HOLD_MS, tls: null } },
+      secrets: secretSource({}),
+      functions,
       database,
-      deployments: this.registry,
-      settings,
-      committed: () => {},
-      nowMs,
-      // No jitter: a scenario takes the same way every time.
-      random: () => 0.5,
-      ...observed,
+      log: silentLog,
+      tracer: null,
+      isReady: () => true,
+      simulation: {
+        nowMs: () => this.clock.nowMs,
+        workerId: WORKER_ID,
+        access,
+        fetch,
+        brokers: scriptedBrokers(network),
+      },
     });
-    this.pull = createPullTransport({
-      database,
-      settings,
-      calls: this.intake.tasks,
-      replicaId: 'scenario',
-      ...observed,
-    });
-    const network = {
-      maxHoldMs: HOLD_MS,
-      maxPayloadBytes: settings.codec.maxPayloadBytes,
-      access,
-      fetch: options.fetch,
-      ...observed,
-    };
-    this.http = createHttpTransport(network);
-    this.transports = [
-      this.http.transport,
-      this.pull.transport,
-      createLocalTransport(),
-      ...scriptedBrokers(network),
-    ];
+    this.clock = new VirtualClock({ ...options, parts: this.parts });
   }
 
-  async start(): Promise<void> {
-    await this.intake.start();
-    const inbound = this.#options.inbound(this.intake);
+  async start(atMs: number): Promise<void> {
+    const { intake, transports } = this.parts;
+    await this.clock.set(atMs);
+    await intake.start();
+    const inbound = this.#options.inbound(intake);
     // A scenario sends one message at a time, so there is always room.
-    this.http.transport.source?.open({ deliver: (delivery) => inbound.deliver(delivery), admit: () => {} });
+    const port = { deliver: inbound.deliver.bind(inbound), admit: () => {} };
+    for (const { source } of transports) source?.open(port);
   }
 
   async stop(): Promise<void> {
-    await this.intake.stop();
-    for (const transport of this.transports) await transport.stop();
-    await this.registry.stop();
+    const { intake, transports, registry } = this.parts;
+    await intake.stop();
+    for (const transport of transports) await transport.stop();
+    await registry.stop();
   }
 
   /** @throws EngineError SUTRA.DEPLOYMENT.INVALID and the other refusals of a deployment. */
   async deploy(files: readonly PackageFile[], folderName: string): Promise<void> {
-    const { database, settings } = this.#options;
-    const deployer = new Deployer({
-      database,
-      registry: this.registry,
-      ceilings: { maxBufferMs: settings.buffer.maxDurationMs, ...settings.externalTask },
-      access,
-      transports: this.transports,
-      registeredNames: new Set(this.#registeredNames),
-      activated: () => {},
-      log: silentLog,
-    });
-    await deployer.deploy(files, folderName);
-  }
-
-  #createRegistry(): DeploymentRegistry {
-    const { database, settings } = this.#options;
-    return new DeploymentRegistry({
-      database,
-      pollIntervalMs: settings.deployments.pollIntervalMs,
-      log: silentLog,
-      changed: (deployments, services) =>
-        bindTransports(this.transports, deployments, this.#registeredNames, services),
-    });
+    await this.parts.services.deployments.deploy(files, folderName, null, null);
   }
 }

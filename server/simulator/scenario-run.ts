@@ -1,15 +1,13 @@
 /**
  * One run of one scenario: its steps in order, and after each everything that follows from it.
  *
- * R1 After a step the engine comes to rest before the next one: deliveries have gone out, workers have answered,
- *    what is due has been fired. Time does not pass meanwhile.
- * R2 Time passes only by `after`, from one due time to the next, so that what comes due first happens first.
- * R3 A run ends: rounds and due times are bounded.
+ * R1 After a step the engine comes to rest before the next one. Time passes only by `after`.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
 import { transportKindOf } from '../../definitions/channels/transports.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import { registeredNamesOf } from '../../definitions/scenarios/check-names.ts';
 import type { CompleteStep, Scenario, ScenarioStep, SendStep } from '../../definitions/scenarios/scenario.ts';
 import { plusDate } from '../../definitions/time/calendar-text.ts';
 import { processToStart } from '../../engine/deployments/start-points.ts';
@@ -17,8 +15,6 @@ import { throwSignal } from '../../engine/intake/throw-signal.ts';
 import type { BufferedOutcome, InboundOutcome } from '../../engine/ports/transport.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { AnswerBook } from './answer-book.ts';
-import { Deliveries } from './deliveries.ts';
-import { DueWork } from './due-work.ts';
 import { findInstances, findUserTask } from './found-instances.ts';
 import { HttpSender, refusalReply } from './http-sender.ts';
 import type { Found, FoundReply } from './judge.ts';
@@ -35,7 +31,7 @@ export interface ScenarioRunOptions {
   readonly settings: Settings;
   /** Empty and migrated. */
   readonly database: EmbeddedDatabase;
-  /** Until the engine must be at rest after a step. Default: 1,000, far more than any flow needs that ends; a guess. */
+  /** As `VirtualClockOptions`. */
   readonly maxRounds?: number | undefined;
 }
 
@@ -45,75 +41,63 @@ export interface ScenarioOutcome {
   readonly troubles: readonly Mismatch[];
 }
 
-const MAX_ROUNDS = 1_000;
-/** A timer a minute for more than three days; a guess. */
-const MAX_DUE_TIMES = 5_000;
-
 export class ScenarioRun {
   readonly #options: ScenarioRunOptions;
   readonly #troubles: Mismatch[] = [];
   readonly #faults: unknown[] = [];
   readonly #sender: HttpSender;
   readonly #engine: ScenarioEngine;
-  readonly #deliveries: Deliveries;
-  readonly #due: DueWork;
-  readonly #workers: ScriptedWorkers;
   /** Of the first message; null: none has been sent, or it was on no HTTP channel. */
   #firstReply: Promise<FoundReply> | null = null;
   #hasSent = false;
-  #nowMs = 0;
 
   constructor(options: ScenarioRunOptions) {
     const { scenario, database, settings, model } = options;
     this.#options = options;
-    const nowMs = (): number => this.#nowMs;
     const report = (trouble: Mismatch): void => {
-      this.#troubles.push(trouble);
+      this.#troubles.push(
+        trouble.code === 'SUTRA.SCENARIO.NEVER_AT_REST' ? { ...trouble, place: scenario.place } : trouble,
+      );
     };
-    const book = new AnswerBook(scenario.answers, nowMs, settings.feel);
+    const book = new AnswerBook(scenario.answers, () => this.#engine.clock.nowMs, settings.feel);
     this.#sender = new HttpSender({
-      intake: () => this.#engine.http.intake,
+      intake: () => this.#engine.parts.services.httpChannel,
       maxHoldMs: settings.http.maxHoldMs,
     });
     this.#engine = new ScenarioEngine({
       database,
       settings,
-      nowMs,
-      model,
+      report,
+      maxRounds: options.maxRounds,
+      // The scenario answers for them.
+      functions: Object.fromEntries(registeredNamesOf(model).map((name) => [name, (): void => {}])),
+      workers: new ScriptedWorkers({ tasks: () => this.#engine.parts.pull.tasks, book, model, report }),
+      moved: (nowMs) => this.#sender.letGo(nowMs),
       inbound: (engine) => this.#sender.before(engine),
       fetch: scriptedPeers({
         book,
         report,
-        deliveryOf: (key) => this.#deliveries.byKey(key),
+        deliveryOf: (key) => this.#engine.clock.deliveries.byKey(key),
         broke: (error) => this.#faults.push(error),
       }),
-    });
-    const { intake, transports, pull } = this.#engine;
-    this.#deliveries = new Deliveries({ database, transports, loopback: intake, settings: settings.outbox });
-    const buffers = [...options.model.channels.values()].some(({ bufferMs }) => bufferMs !== undefined);
-    const buffer = buffers ? intake.buffer : null;
-    this.#due = new DueWork({ database, timers: intake, starts: intake.starts, buffer, report });
-    this.#workers = new ScriptedWorkers({
-      database,
-      tasks: pull.tasks,
-      gates: pull.dispatcher.services,
-      book,
-      model,
-      report,
     });
   }
 
   /** @throws EngineError when the package cannot be deployed. */
   async run(): Promise<ScenarioOutcome> {
     const { scenario, files, folderName, database } = this.#options;
-    await this.#setClock(scenario.startsAtMs);
-    await this.#engine.start();
+    await this.#engine.start(scenario.startsAtMs);
     try {
       await this.#engine.deploy(files, folderName);
       await this.#steps();
+      if (this.#faults.length > 0) throw this.#faults[0];
       await this.#sender.letGo(Infinity);
       const reply = await this.#firstReply;
-      const found = { instances: await findInstances(database), sent: this.#deliveries.sent, reply };
+      const found = {
+        instances: await findInstances(database),
+        sent: this.#engine.clock.deliveries.sent,
+        reply,
+      };
       return { found, troubles: this.#troubles };
     } finally {
       await this.#engine.stop();
@@ -124,9 +108,9 @@ export class ScenarioRun {
   async #steps(): Promise<void> {
     const { steps } = this.#options.scenario;
     // A start timer may be due at once, and then fires before time passes.
-    if ((steps[0]?.kind ?? 'after') === 'after' && !(await this.#rest())) return;
+    if ((steps[0]?.kind ?? 'after') === 'after' && !(await this.#engine.clock.rest())) return;
     for (const step of steps) {
-      if (!(await this.#take(step)) || !(await this.#rest())) return;
+      if (!(await this.#take(step)) || !(await this.#engine.clock.rest())) return;
     }
   }
 
@@ -134,14 +118,16 @@ export class ScenarioRun {
     const { database, model } = this.#options;
     switch (step.kind) {
       case 'after':
-        return this.#pass(plusDate(this.#nowMs, step.months ?? 0, 0) + step.durationMs);
+        return this.#engine.clock.pass(
+          plusDate(this.#engine.clock.nowMs, step.months ?? 0, 0) + step.durationMs,
+        );
       case 'send':
         return this.#send(step);
       case 'start':
         return this.#attempt(step, `the start of ${step.process}`, async () => {
           const request = { processId: step.process, tenant: null, module: null };
-          const process = processToStart(this.#engine.registry.live(), request);
-          await this.#engine.intake.starts.startProcess(process, step.variables, null);
+          const process = processToStart(this.#engine.parts.registry.live(), request);
+          await this.#engine.parts.intake.starts.startProcess(process, step.variables, null);
         });
       case 'signal':
         return this.#attempt(step, `the signal ${step.name}`, async () => {
@@ -177,7 +163,7 @@ export class ScenarioRun {
       return false;
     }
     return this.#attempt(step, `the completion of ${step.element}`, async () => {
-      const { commands } = this.#engine.intake;
+      const { commands } = this.#engine.parts.intake;
       await commands.run(task.instanceId, {
         kind: 'completeUserTask',
         tokenId: task.tokenId,
@@ -211,10 +197,10 @@ export class ScenarioRun {
     const channel = channels.get(step.channel);
     const sent =
       channel !== undefined && transportKindOf(channel)?.isRemote === true
-        ? await this.#sender.send(channel, step, this.#nowMs)
+        ? await this.#sender.send(channel, step, this.#engine.clock.nowMs)
         : null;
     if (sent !== null) return sent;
-    const outcome = await this.#engine.intake.deliver({
+    const outcome = await this.#engine.parts.intake.deliver({
       tenant: identity.tenant,
       module: identity.module,
       channel: step.channel,
@@ -240,59 +226,5 @@ export class ScenarioRun {
     const compared = { expected: wanted ?? 'accepted', found: code };
     const text = `${what} was refused: ${message} [${code}]`;
     this.#troubles.push(mismatch('SUTRA.SCENARIO.MESSAGE_REFUSED', text, step.place, compared));
-  }
-
-  /** Everything that follows without time passing (R1). False: there is no end to it. */
-  async #rest(): Promise<boolean> {
-    const { maxRounds = MAX_ROUNDS } = this.#options;
-    for (let round = 0; round < maxRounds; round += 1) {
-      // First, as in an engine: a buffered message reaches its wait before a worker or a peer can end that wait.
-      if (await this.#due.runBuffer()) continue;
-      const hasSent = await this.#deliveries.run();
-      const hasFired = await this.#due.run();
-      const hasWorked = await this.#workers.work();
-      if (this.#faults.length > 0) throw this.#faults[0];
-      if (!hasSent && !hasFired && !hasWorked) return true;
-    }
-    return this.#endless(`the engine was not at rest after ${String(maxRounds)} rounds`);
-  }
-
-  /** From due time to due time (R2). */
-  async #pass(untilMs: number): Promise<boolean> {
-    for (let count = 0; count < MAX_DUE_TIMES; count += 1) {
-      const nextMs = await this.#nextDueAtMs();
-      const isLast = nextMs === null || nextMs > untilMs;
-      await this.#setClock(isLast ? untilMs : nextMs);
-      await this.#sender.letGo(this.#nowMs);
-      if (!(await this.#rest())) return false;
-      if (isLast) return true;
-    }
-    return this.#endless(`more than ${String(MAX_DUE_TIMES)} times came due while time passed`);
-  }
-
-  async #nextDueAtMs(): Promise<number | null> {
-    const nowMs = this.#nowMs;
-    const waits = [await this.#deliveries.nextDueInMs(), await this.#workers.nextDueInMs()];
-    const times = [
-      await this.#due.nextDueAtMs(),
-      ...waits.map((inMs) => (inMs === null ? null : nowMs + inMs)),
-    ];
-    // What is due already, and at rest, is not going to move at this time.
-    const ahead = times.flatMap((atMs) => (atMs !== null && Math.ceil(atMs) > nowMs ? [atMs] : []));
-    return ahead.length === 0 ? null : Math.min(...ahead);
-  }
-
-  /**
-   * Moves the embedded database's own clock, so that due times, locks and `now()` are reckoned as in production.
-   * Due times have microseconds, the clock whole milliseconds: rounded up, what is due at `atMs` is due.
-   */
-  async #setClock(atMs: number): Promise<void> {
-    this.#nowMs = Math.ceil(atMs);
-    await this.#options.database.setClock(this.#nowMs);
-  }
-
-  #endless(message: string): false {
-    this.#troubles.push(mismatch('SUTRA.SCENARIO.NEVER_AT_REST', message, this.#options.scenario.place));
-    return false;
   }
 }

@@ -154,6 +154,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   server: { ours: [...api, 'server/api'], packages: ['node:'] },
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   worker: { ours: [], packages: [] },
+  'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },
   console: {
     ours: [],
     packages: ['preact', 'bpmn-js', 'diagram-js', '@bpmn-io/form-js-viewer', 'decimal.js'],

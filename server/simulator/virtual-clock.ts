@@ -1,0 +1,170 @@
+/**
+ * Does the work of an engine's loops on request, and moves the database's clock.
+ *
+ * V1 `rest` does everything that follows without time passing: deliveries go out, what is due fires, workers answer.
+ * V2 Time passes from one due time to the next, so that what comes due first happens first. It never goes back.
+ * V3 Every call ends: rounds and due times are bounded.
+ * V4 Calls may overlap, as replicas do. A worker can therefore call the engine, and wait for what that leads to.
+ */
+import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
+import { ANY_RELEASE } from '../../channels/pull/dispatch/queue.ts';
+import type { Settings } from '../../config/settings.ts';
+import { bufferingOf } from '../../engine/deployments/buffering.ts';
+import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
+import { nextVisibleAt } from '../../engine/store/tasks/fetch.ts';
+import { dueLostLocks, nextLockExpiry } from '../../engine/store/tasks/lost-locks.ts';
+import type { Parts } from '../assemble.ts';
+import { Deliveries } from './deliveries.ts';
+import { DueWork } from './due-work.ts';
+import { mismatch, type Mismatch } from './mismatch.ts';
+
+/** Whoever does the tasks. They are locked for `WORKER_ID`. */
+export interface SimulatedWorkers {
+  /** Tasks of other channels stay open. */
+  channels(): readonly string[];
+  /** False: the task may come back at once and without end, so the round is over. */
+  work(task: LockedTask): Promise<boolean>;
+}
+
+export interface VirtualClockOptions {
+  readonly database: EmbeddedDatabase;
+  readonly settings: Settings;
+  readonly parts: Parts;
+  readonly workers: SimulatedWorkers;
+  readonly report: (mismatch: Mismatch) => void;
+  /** Called when time has passed, before anything fires. */
+  readonly moved?: (nowMs: number) => Promise<void>;
+  /** Until the engine must be at rest. Default: 1,000, far more than any flow needs that ends; a guess. */
+  readonly maxRounds?: number | undefined;
+}
+
+export const WORKER_ID = 'scenario';
+/** 100 years: a lock never expires here, so that a task left open is not fetched again. */
+const LOCK_MS = 100 * 366 * 86_400_000;
+const LOST_LOCK_BATCH = 200;
+const MAX_ROUNDS = 1_000;
+/** A timer a minute for more than three days; a guess. */
+const MAX_DUE_TIMES = 5_000;
+
+export class VirtualClock {
+  readonly deliveries: Deliveries;
+  readonly #options: VirtualClockOptions;
+  readonly #due: DueWork;
+  #nowMs = -Infinity;
+
+  constructor(options: VirtualClockOptions) {
+    const { database, settings, report } = options;
+    const { intake, transports } = options.parts;
+    this.#options = options;
+    this.deliveries = new Deliveries({ database, transports, loopback: intake, settings: settings.outbox });
+    this.#due = new DueWork({
+      database,
+      timers: intake,
+      starts: intake.starts,
+      buffer: intake.buffer,
+      report,
+    });
+  }
+
+  get nowMs(): number {
+    return this.#nowMs;
+  }
+
+  /**
+   * Moves the embedded database's own clock, so that due times, locks and `now()` are reckoned as in production.
+   * Due times have microseconds, the clock whole milliseconds: rounded up, what is due at `atMs` is due.
+   */
+  async set(atMs: number): Promise<void> {
+    this.#nowMs = Math.max(this.#nowMs, Math.ceil(atMs));
+    await this.#options.database.setClock(this.#nowMs);
+  }
+
+  /** V1. False: there is no end to it, which is reported. */
+  async rest(): Promise<boolean> {
+    const { parts, maxRounds = MAX_ROUNDS } = this.#options;
+    const canBuffer = bufferingOf(parts.registry.live()).size > 0;
+    for (let round = 0; round < maxRounds; round += 1) {
+      // First, as in an engine: a buffered message reaches its wait before a worker or a peer can end that wait.
+      if (canBuffer && (await this.#due.runBuffer())) continue;
+      const hasSent = await this.deliveries.run();
+      const hasFired = await this.#due.run();
+      const hasWorked = await this.#work();
+      if (!hasSent && !hasFired && !hasWorked) return true;
+    }
+    return this.#endless(`the engine was not at rest after ${String(maxRounds)} rounds`);
+  }
+
+  /** V2. False as for `rest`. @param isDone asked after each due time; true stops the clock there */
+  async pass(untilMs: number, isDone?: () => Promise<boolean>): Promise<boolean> {
+    for (let count = 0; count < MAX_DUE_TIMES; count += 1) {
+      const nextMs = await this.#nextDueAtMs();
+      const isLast = nextMs === null || nextMs > untilMs;
+      await this.set(isLast ? untilMs : nextMs);
+      await this.#options.moved?.(this.#nowMs);
+      if (!(await this.rest())) return false;
+      if (isLast || (await isDone?.()) === true) return true;
+    }
+    return this.#endless(`more than ${String(MAX_DUE_TIMES)} times came due while time passed`);
+  }
+
+  /** Whether there was something. */
+  async #work(): Promise<boolean> {
+    const { database, parts, workers } = this.#options;
+    const lost = await dueLostLocks(database, LOST_LOCK_BATCH);
+    for (const id of lost) await parts.pull.tasks.settleLostLock(id);
+    let hasWorked = lost.length > 0;
+    for (let task = await this.#fetch(); task !== null; task = await this.#fetch()) {
+      hasWorked = true;
+      if (!(await workers.work(task))) break;
+    }
+    return hasWorked;
+  }
+
+  async #fetch(): Promise<LockedTask | null> {
+    const channels = this.#options.workers.channels();
+    if (channels.length === 0) return null;
+    const demand = {
+      workerId: WORKER_ID,
+      channels,
+      access: { scope: null, release: ANY_RELEASE },
+      maxTasks: 1,
+      lockDurationMs: LOCK_MS,
+      waitMs: 0,
+    };
+    const { tasks } = await this.#options.parts.pull.tasks.fetch(demand, new AbortController().signal);
+    return tasks[0] ?? null;
+  }
+
+  async #nextDueAtMs(): Promise<number | null> {
+    const nowMs = this.#nowMs;
+    const waits = [await this.deliveries.nextDueInMs(), ...(await this.#taskWaitsMs())];
+    const times = [
+      await this.#due.nextDueAtMs(),
+      (await nextLockExpiry(this.#options.database)).nextDueAtMs,
+      ...waits.map((inMs) => (inMs === null ? null : nowMs + inMs)),
+    ];
+    // What is due already, and at rest, is not going to move at this time.
+    const ahead = times.flatMap((atMs) => (atMs !== null && Math.ceil(atMs) > nowMs ? [atMs] : []));
+    return ahead.length === 0 ? null : Math.min(...ahead);
+  }
+
+  /** In how many milliseconds there may be a task to fetch. */
+  async #taskWaitsMs(): Promise<readonly number[]> {
+    const { database, parts, workers } = this.#options;
+    const pairs = workers
+      .channels()
+      .flatMap((channel) =>
+        parts.registry.live().map(({ id }) => ({ queue: `${id} ${channel}`, channel, deploymentId: id })),
+      );
+    const due = await nextVisibleAt(database, pairs);
+    const delays = [...due.values()].filter((delayMs) => delayMs > 0);
+    if (delays.length === due.size) return delays;
+    // A task that is due and was not fetched waits at a gate.
+    return [...delays, ...(await parts.pull.dispatcher.services.opensInMs(database))];
+  }
+
+  #endless(message: string): false {
+    this.#options.report(mismatch('SUTRA.SCENARIO.NEVER_AT_REST', message, {}));
+    return false;
+  }
+}

@@ -1,0 +1,96 @@
+/** Reads the options of a test engine, and starts it. What was started is stopped again if any step fails. */
+import { fileURLToPath } from 'node:url';
+import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { loadSettings } from '../../config/load.ts';
+import { findingCodes } from '../../definitions/lint/finding-codes.ts';
+import { formatFindings } from '../../definitions/lint/format.ts';
+import { folderNameOf, readPackageFolder } from '../../definitions/package/folder.ts';
+import { DEFAULT_START } from '../../definitions/scenarios/read-scenario.ts';
+import { parseZonedTime } from '../../definitions/time/calendar-text.ts';
+import type { Client, Handlers, PackageTypes, TypedClient, WorkerOptions } from '../../worker/index.ts';
+import { openScenarioDatabase } from '../simulator/run-scenarios.ts';
+import { RunningTestEngine } from './running-test-engine.ts';
+import type { TestEngine, TestEngineOptions } from './test-engine.ts';
+
+const OPTIONS: readonly string[] = [
+  'packages',
+  'handlers',
+  'registered',
+  'at',
+  'fetch',
+  'credentials',
+  'env',
+  'classify',
+  'parseJson',
+  'stringify',
+] satisfies (keyof TestEngineOptions)[];
+
+/** Whatever `env` says: nobody else may reach a test, and no two may share a port. */
+const FIXED_ENV = {
+  SUTRA_HTTP_HOST: '127.0.0.1',
+  SUTRA_HTTP_PORT: '0',
+  SUTRA_AUTH_MODE: 'off',
+  SUTRA_ADMIN_OPEN: 'true',
+};
+
+/**
+ * Starts an engine on an empty database in memory, and deploys the packages. Call `stop` when the test is over.
+ * @throws TypeError for a wrong option; EngineError when a package is refused, with its files and lines
+ */
+export function createTestEngine<Bodies extends object = Readonly<Record<string, unknown>>>(
+  options: Bodies extends PackageTypes ? never : TestEngineOptions<WorkerOptions<Bodies>['channels']>,
+): Promise<TestEngine<Client>>;
+/** The same, checked against the types that `sutra types` writes. */
+export function createTestEngine<Types extends PackageTypes>(
+  options: TestEngineOptions<Handlers<Types>>,
+): Promise<TestEngine<TypedClient<Types>>>;
+export async function createTestEngine(options: TestEngineOptions<object>): Promise<TestEngine<unknown>> {
+  const unknown = Object.keys(options).find((name) => !OPTIONS.includes(name));
+  if (unknown !== undefined)
+    throw new TypeError(`createTestEngine has no option ${quoteText(unknown)}; it has ${OPTIONS.join(', ')}`);
+  const { packages = [], at = DEFAULT_START, env } = options;
+  const folders = foldersOf(packages);
+  const atMs = instantOf(at);
+  // This folder has no sutra.yaml: a test must not depend on where it is run.
+  const { settings } = loadSettings({ env: { ...env, ...FIXED_ENV }, cwd: import.meta.dirname });
+  const engine = new RunningTestEngine(options, settings, await openScenarioDatabase());
+  try {
+    await engine.start(atMs);
+    for (const folder of folders) await deploy(engine, folder);
+    await engine.advance('PT0S');
+    return engine;
+  } catch (error) {
+    await engine.stop();
+    throw error;
+  }
+}
+
+function foldersOf(packages: unknown): readonly string[] {
+  if (!Array.isArray(packages)) throw new TypeError('packages must be a list of folders');
+  return packages.map((folder: string | URL) =>
+    typeof folder === 'string' ? folder : fileURLToPath(folder),
+  );
+}
+
+function instantOf(at: string | Date): number {
+  const time = parseZonedTime(
+    at instanceof Date && !Number.isNaN(at.getTime()) ? at.toISOString() : String(at),
+  );
+  if (typeof time === 'string')
+    throw new TypeError(`at must be an instant such as ${DEFAULT_START}: ${time}`);
+  return time.atMs;
+}
+
+/** A test runner shows only the message, so that gets every finding. */
+async function deploy(engine: RunningTestEngine, folder: string): Promise<void> {
+  try {
+    await engine.deploy(await readPackageFolder(folder), folderNameOf(folder));
+  } catch (error) {
+    if (!(error instanceof EngineError) || !Array.isArray(error.attributes['findings'])) throw error;
+    const findings = formatFindings(error.attributes['findings'] as Finding[], { codes: findingCodes });
+    throw new EngineError(error.code, `the package in ${folder} is refused:\n${findings}`, {
+      attributes: error.attributes,
+    });
+  }
+}

@@ -1,0 +1,262 @@
+/** The simulator's engine behind its real HTTP API, with a program's handlers as its workers. */
+import { EngineError } from '../../base/engine-error.ts';
+import { InvariantError } from '../../base/invariant-error.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
+import type { Settings } from '../../config/settings.ts';
+import { transportKindOf } from '../../definitions/channels/transports.ts';
+import type { PackageFile } from '../../definitions/model/package-model.ts';
+import { REGISTERED } from '../../definitions/scenarios/check-names.ts';
+import type { ScenarioCode } from '../../definitions/scenarios/codes.ts';
+import { parsePeriod, plusDate } from '../../definitions/time/calendar-text.ts';
+import { LAST_DUE_AT_MS } from '../../definitions/time/local-time.ts';
+import type { InboundPort } from '../../engine/ports/transport.ts';
+import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
+import { ClientCaller, type ClientCall } from '../../worker/client/client-caller.ts';
+import { fetchAnyPort } from '../../worker/http/any-port.ts';
+import { isJsonType } from '../../worker/http/body.ts';
+import { Client, WaitTimeoutError, type WaitOptions } from '../../worker/index.ts';
+import { readOptions } from '../../worker/options.ts';
+import type { HttpServer } from '../api/http/http-server.ts';
+import { createHttpServer } from '../create-http-server.ts';
+import { credentialsOf } from '../simulator/http-sender.ts';
+import type { Mismatch } from '../simulator/mismatch.ts';
+import { ScenarioEngine } from '../simulator/scenario-engine.ts';
+import { HandlerRunner, REAL_LOCK_MS } from './handler-runner.ts';
+import type { SentMessage, TaskFailure, TestEngine, TestEngineOptions } from './test-engine.ts';
+
+/** A handler's call to the client runs the work that it makes. This ends a job that enqueues itself without a delay. */
+const MAX_NESTED_HANDLERS = 100;
+
+/** What exists once the port is open. */
+interface Connected {
+  readonly url: string;
+  readonly client: Client;
+  readonly caller: ClientCaller;
+}
+
+export class RunningTestEngine implements TestEngine<Client> {
+  readonly #options: TestEngineOptions<object>;
+  readonly #database: EmbeddedDatabase;
+  readonly #engine: ScenarioEngine;
+  readonly #server: HttpServer;
+  /** Thrown by the next call that ends. */
+  readonly #troubles: Mismatch[] = [];
+  #connected: Connected | null = null;
+  #handlers: HandlerRunner | null = null;
+  #stopping: Promise<void> | null = null;
+
+  constructor(options: TestEngineOptions<object>, settings: Settings, database: EmbeddedDatabase) {
+    const { registered: functions = {} } = options;
+    const functionChannels = Object.keys(functions).map((name) => REGISTERED + name);
+    this.#options = options;
+    this.#database = database;
+    this.#engine = new ScenarioEngine({
+      database,
+      settings,
+      functions,
+      fetch: options.fetch ?? (() => Promise.resolve(new Response(null, { status: 202 }))),
+      inbound: (engine) => this.#holdingUntilRest(engine),
+      report: (trouble) => this.#troubles.push(trouble),
+      workers: {
+        channels: () => (this.#stopping ? [] : [...(this.#handlers?.channels ?? []), ...functionChannels]),
+        work: (task) => this.#work(task),
+      },
+    });
+    this.#server = createHttpServer(this.#engine.parts.services);
+  }
+
+  async start(atMs: number): Promise<void> {
+    const { handlers = {}, credentials = {}, classify, parseJson, stringify } = this.#options;
+    await this.#engine.start(atMs);
+    const url = `http://127.0.0.1:${String(await this.#server.start())}`;
+    const connection = { baseUrl: url, ...(parseJson && { parseJson }), ...(stringify && { stringify }) };
+    // The engine is in this process: a call that gets no answer would get none again.
+    const ofClient = { ...connection, retryFor: 'PT0S', callTimeout: 'PT1H', fetch: this.#signingFetch() };
+    this.#connected = {
+      url,
+      client: this.#resting(new Client(ofClient)),
+      caller: new ClientCaller(ofClient),
+    };
+    if (Object.keys(handlers).length === 0) return;
+    this.#handlers = new HandlerRunner(
+      readOptions({ ...connection, classify, channels: handlers }),
+      credentials,
+    );
+  }
+
+  deploy(files: readonly PackageFile[], folderName: string): Promise<void> {
+    return this.#engine.deploy(files, folderName);
+  }
+
+  get client(): Client {
+    return this.#connection().client;
+  }
+
+  get url(): string {
+    return this.#connection().url;
+  }
+
+  get now(): Date {
+    return new Date(this.#engine.clock.nowMs);
+  }
+
+  get failures(): readonly TaskFailure[] {
+    return [...(this.#handlers?.failures ?? [])];
+  }
+
+  get sent(): readonly SentMessage[] {
+    const { clock, parts } = this.#engine;
+    return clock.deliveries.sent.flatMap(({ deploymentId, channel, headers, contentType, body }) => {
+      const kind = transportKindOf(parts.registry.loadedModel(deploymentId)?.channels.get(channel));
+      if (kind === undefined || kind.hasWorkers) return [];
+      const text = Buffer.from(body).toString();
+      const isJson = isJsonType(contentType) && text !== '';
+      return [{ channel, headers, body: isJson ? this.#connection().caller.parse(text) : text }];
+    });
+  }
+
+  advance = (duration: string): Promise<void> =>
+    this.#call(async () => {
+      const untilMs = this.#after(duration);
+      if (await this.#engine.clock.rest()) await this.#engine.clock.pass(untilMs);
+    });
+
+  completeUserTask = async (elementId: string, variables = {}): Promise<void> => {
+    const path = `/sutra/user-tasks?limit=1&elementId=${encodeURIComponent(elementId)}`;
+    const [task] = (await this.request<{ userTasks: { id: string }[] }>('GET', path)).userTasks;
+    if (task === undefined) {
+      const code: ScenarioCode = 'SUTRA.SCENARIO.NOT_WAITING';
+      throw new EngineError(code, `no instance waits for a person at ${quoteText(elementId)}`);
+    }
+    await this.request('POST', `/sutra/user-tasks/${task.id}/complete`, { variables });
+  };
+
+  request = <Answer>(method: string, path: string, body?: unknown): Promise<Answer> =>
+    this.#thenRest(async () => {
+      if (!path.startsWith('/'))
+        throw new TypeError('request takes a method, and a path such as "/sutra/incidents"');
+      const { caller } = this.#connection();
+      const { text } = await caller.call({ method: method as ClientCall['method'], path, body });
+      return caller.parse(text) as Answer;
+    });
+
+  /** A property, as the other methods are, so that it can be passed to a runner's `after`. */
+  stop = (): Promise<void> => (this.#stopping ??= this.#stop());
+
+  async #stop(): Promise<void> {
+    await this.#handlers?.stop();
+    await this.#server.close();
+    await this.#engine.stop();
+    await this.#database.close();
+  }
+
+  async #work(task: LockedTask): Promise<boolean> {
+    if (task.channel.startsWith(REGISTERED))
+      await this.#engine.parts.registeredWorker.execute({ ...task, lockMs: REAL_LOCK_MS });
+    else await this.#handlers?.run(task);
+    return true;
+  }
+
+  /** The client, with each method followed by its work. A proxy, so that it has every method that the SDK has. */
+  #resting(client: Client): Client {
+    return new Proxy(client, {
+      get: (target, name) => {
+        const member: unknown = Reflect.get(target, name);
+        if (typeof member !== 'function' || typeof name !== 'string' || name in Object.prototype)
+          return member;
+        const call = (...args: unknown[]): Promise<unknown> =>
+          Reflect.apply(member, target, args) as Promise<unknown>;
+        if (!name.startsWith('waitFor')) return (...args: unknown[]) => this.#thenRest(() => call(...args));
+        return (subject: unknown, options: WaitOptions = {}) =>
+          this.#wait(() => call(subject, { ...options, timeout: 'PT0S' }), options.timeout ?? 'PT5M');
+      },
+    });
+  }
+
+  /** @param look rejects with a WaitTimeoutError while the subject has not ended */
+  #wait(look: () => Promise<unknown>, timeout: string): Promise<unknown> {
+    const { clock } = this.#engine;
+    const hasEnded = (): Promise<boolean> =>
+      look().then(
+        () => true,
+        (error: unknown) => !(error instanceof WaitTimeoutError),
+      );
+    return this.#call(async () => {
+      const untilMs = this.#after(timeout);
+      if ((await clock.rest()) && !(await hasEnded())) await clock.pass(untilMs, hasEnded);
+    })
+      .then(look)
+      .catch((error: unknown) => {
+        if (!(error instanceof WaitTimeoutError)) throw error;
+        throw new WaitTimeoutError(error.message.replace('PT0S', `${timeout} of virtual time`));
+      });
+  }
+
+  #thenRest<Result>(act: () => Promise<Result>): Promise<Result> {
+    return this.#call(async () => {
+      const result = await act();
+      await this.#engine.clock.rest();
+      return result;
+    });
+  }
+
+  /** @throws EngineError for what went wrong in the work that followed */
+  async #call<Result>(act: () => Promise<Result>): Promise<Result> {
+    if (this.#stopping !== null) throw new Error('the test engine has stopped');
+    const isNested = (this.#handlers?.runningCount ?? 0) >= MAX_NESTED_HANDLERS;
+    if (isNested) {
+      const code: ScenarioCode = 'SUTRA.SCENARIO.NEVER_AT_REST';
+      throw new EngineError(code, `${String(MAX_NESTED_HANDLERS)} handlers wait for work that they made`);
+    }
+    const result = await act().catch((error: unknown) => {
+      throw this.#stopping === null ? error : new Error('the test engine has stopped', { cause: error });
+    });
+    const [trouble] = this.#troubles.splice(0);
+    if (trouble !== undefined) throw new EngineError(trouble.code, trouble.message);
+    return result;
+  }
+
+  /** A channel that waits for a reply gets it, or answers `running` as soon as the engine is at rest. */
+  #holdingUntilRest(engine: InboundPort): InboundPort {
+    return {
+      deliver: async (delivery) => {
+        const outcome = await engine.deliver(delivery);
+        if (outcome.instanceId === null) return outcome;
+        return {
+          ...outcome,
+          settled: async (holdMs) => {
+            const atRest = new AbortController();
+            const rest = this.#engine.clock.rest().finally(() => atRest.abort());
+            return (await Promise.all([outcome.settled(holdMs, atRest.signal), rest]))[0];
+          },
+        };
+      },
+    };
+  }
+
+  /** Adds the credentials or the signature that a channel's `auth` asks for. */
+  #signingFetch(): typeof fetch {
+    const send = fetchAnyPort(fetch);
+    return (url, init) => {
+      const binding = this.#engine.parts.services.httpChannel.match(new URL(new Request(url).url).pathname);
+      if (binding === null || typeof init?.body !== 'string') return send(url, init);
+      const headers = Object.fromEntries(new Headers(init.headers));
+      const proof = credentialsOf(binding, { headers, body: Buffer.from(init.body) });
+      return send(url, { ...init, headers: { ...proof, ...headers } });
+    };
+  }
+
+  #after(duration: unknown): number {
+    const period = typeof duration === 'string' ? parsePeriod(duration) : 'it is no string';
+    if (typeof period === 'string') throw new TypeError(`give an ISO-8601 duration such as "P1M": ${period}`);
+    const atMs = plusDate(this.#engine.clock.nowMs, period.months, period.days) + period.ms;
+    if (atMs > LAST_DUE_AT_MS) throw new TypeError(`${String(duration)} leads beyond the year 9999`);
+    return atMs;
+  }
+
+  #connection(): Connected {
+    if (this.#connected === null) throw new InvariantError('the test engine has not started');
+    return this.#connected;
+  }
+}

@@ -1,0 +1,60 @@
+/** The types of the test engine. They are public, so this file imports nothing of the engine. */
+import type { Task, WorkerOptions } from '../../worker/index.ts';
+import type { RegisteredFunction } from '../registered-function.ts';
+
+export interface TestEngineOptions<Handlers = WorkerOptions['channels']> extends Pick<
+  WorkerOptions,
+  'classify' | 'parseJson' | 'stringify'
+> {
+  /** Package folders, deployed in this order. Jobs need none. */
+  readonly packages?: readonly (string | URL)[];
+  /** As a worker's `channels`. Tasks of other channels stay open. */
+  readonly handlers?: Handlers;
+  /** As for `startEngine`. */
+  readonly registered?: Readonly<Record<string, RegisteredFunction>>;
+  /** When the clock starts. Default: 2030-01-07T09:00:00Z, a Monday. */
+  readonly at?: string | Date;
+  /** Answers for the services that outbound channels call. Default: 202 to everything. */
+  readonly fetch?: typeof fetch;
+  /** What `context.credential(slot)` gives, by slot. */
+  readonly credentials?: Readonly<Record<string, string>>;
+  /** Settings, by the names of their environment variables. The process's own environment is not read. */
+  readonly env?: Readonly<Record<string, string>>;
+}
+
+export interface TaskFailure {
+  readonly task: Task;
+  /** What the handler threw, or why the engine refused its result. */
+  readonly error: unknown;
+  /** No attempt is left. */
+  readonly isTerminal: boolean;
+}
+
+export interface SentMessage {
+  readonly channel: string;
+  readonly headers: Readonly<Record<string, string>>;
+  /** A JSON value, or the text of any other type. */
+  readonly body: unknown;
+}
+
+/** Each call that changes something resolves when all that follows from it without time passing is done. */
+export interface TestEngine<Client> {
+  /** `waitForResult` and `waitForInstance` let virtual time pass, up to their `timeout`. */
+  readonly client: Client;
+  /** Of the engine's HTTP API, on loopback. After a call of your own to it, `advance('PT0S')` does what follows. */
+  readonly url: string;
+  /** The virtual time. A handler's own `Date.now()` stays real. */
+  readonly now: Date;
+  /** Every failed attempt so far, in order. */
+  readonly failures: readonly TaskFailure[];
+  /** What processes have sent on channels without workers, in order. */
+  readonly sent: readonly SentMessage[];
+  /** Lets an ISO-8601 duration such as `P1M` pass, and does all work that falls due, in order. */
+  advance(duration: string): Promise<void>;
+  /** Completes the oldest open user task at the element, as a person does. Its form checks the variables. */
+  completeUserTask(elementId: string, variables?: Readonly<Record<string, unknown>>): Promise<void>;
+  /** Calls any route of the HTTP API, and gives its JSON answer. @throws CallError */
+  request<Answer = unknown>(method: string, path: string, body?: unknown): Promise<Answer>;
+  /** Aborts handlers that still run, and frees everything. May be called again. */
+  stop(): Promise<void>;
+}
