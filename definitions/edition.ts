@@ -172,6 +172,11 @@ export const behaviours = {
     now: '`retry` on a channel, on a service, or without `max-attempts` on a call says how a worker’s failures are retried.',
     before: 'It is refused.',
   },
+  'limits-per-key': {
+    since: 3,
+    now: '`concurrency-key`, `max-concurrent-per-key` and `per-minute-per-key` of a channel limit the tasks of each key.',
+    before: 'They are refused.',
+  },
 } as const satisfies Record<string, BehaviourRow>;
 
 export type Behaviour = keyof typeof behaviours;

@@ -66,13 +66,15 @@ function sharingOf(
   model: PackageModel,
   channel: ChannelDefinition,
   services: ServiceCatalog,
-): Pick<ChannelEndpoint, 'gate' | 'isFair'> {
-  const fairness = channel.task?.fairnessKey === undefined ? {} : ({ isFair: true } as const);
+): Pick<ChannelEndpoint, 'gate' | 'isFair' | 'keyLimit'> {
+  const { fairnessKey, keyLimit } = channel.task ?? {};
+  const fairness =
+    fairnessKey === undefined ? {} : ({ isFair: true, ...(keyLimit && { keyLimit }) } as const);
   const service = services.ofChannel(model, channel);
-  if (service === undefined || !isGated(service)) return fairness;
+  if (service === undefined || (keyLimit === undefined && !isGated(service))) return fairness;
   const { id, tenant, module, name, policy } = service;
-  const rules = { hasLimit: policy.maxConcurrent !== null, hasCircuit: policy.circuit !== null };
-  return { gate: { id, tenant, module, name, ...rules }, ...fairness };
+  const hasLimit = (policy.maxConcurrent ?? keyLimit?.maxConcurrent ?? null) !== null;
+  return { gate: { id, tenant, module, name, hasLimit, hasCircuit: policy.circuit !== null }, ...fairness };
 }
 
 function workerRulesOf({

@@ -139,7 +139,10 @@ function expressionsOf(entry: YamlEntry, { name, dedupKey, task }: ChannelDefini
   };
   place('dedupKey', dedupKey, entry, 'dedup-key');
   if (task !== null) place('priority', task.priority, entry.entry('task', 'task'), 'priority');
-  if (task?.fairnessKey) place('fairnessKey', task.fairnessKey, entry.entry('task', 'task'), 'fairness-key');
+  if (task?.keyLimit)
+    place('concurrencyKey', task.fairnessKey ?? null, entry.entry('task', 'task'), 'concurrency-key');
+  else if (task?.fairnessKey)
+    place('fairnessKey', task.fairnessKey, entry.entry('task', 'task'), 'fairness-key');
   return placed;
 }
 

@@ -4,11 +4,12 @@
  */
 import { formatDuration } from '../../base/iso8601.ts';
 import { channelNameFault } from '../bpmn/q-values.ts';
-import type { Edition } from '../edition.ts';
+import { hasBehaviour, type Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { constantOf } from '../lint-checks/constant-values.ts';
 import type { TaskPolicy } from '../model/package-model.ts';
 import { MAX_ATTEMPTS } from '../model/retry.ts';
+import { MAX_CONCURRENT, MAX_PER_MINUTE } from '../model/service-policy.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityFault } from '../model/task-priority.ts';
 import type { YamlEntry } from '../yaml/reader.ts';
 import { readDuration } from './read-duration.ts';
@@ -35,6 +36,7 @@ const taskKeys = [
   'sticky',
   ...CONTRACT_KEYS,
 ] as const;
+const LIMIT_KEYS = ['max-concurrent-per-key', 'per-minute-per-key'] as const;
 export const MAX_STICKY_MS = 60_000;
 
 /** Null when there is none, or when it is no mapping, which is noted. */
@@ -45,7 +47,8 @@ export function readTaskPolicy(
 ): TaskPolicy | null {
   const entry = channel.entry('task', 'task');
   if (entry === undefined) return null;
-  entry.refuseUnknownKeys([...retryKeyIn(edition), ...taskKeys]);
+  const perKey = hasBehaviour({ edition }, 'limits-per-key') ? ['concurrency-key', ...LIMIT_KEYS] : [];
+  entry.refuseUnknownKeys([...retryKeyIn(edition), ...taskKeys, ...perKey]);
   const retry = readRetry(entry, ceilings?.maxRetries);
   const contract = readContract(entry, retry, ceilings?.maxRetries);
   return {
@@ -55,6 +58,7 @@ export function readTaskPolicy(
     priority: readPriority(entry),
     ...(retry === null ? {} : { retry }),
     ...readSharing(entry),
+    ...readKeyLimit(entry),
     ...readSticky(entry),
     ...readWorkerRules(entry),
     ...(contract === null ? {} : { contract }),
@@ -86,6 +90,30 @@ function readSharing(entry: YamlEntry): Pick<TaskPolicy, 'service' | 'fairnessKe
     ...(service === undefined ? {} : { service }),
     ...(fairnessKey === undefined ? {} : { fairnessKey }),
   };
+}
+
+function readKeyLimit(entry: YamlEntry): Pick<TaskPolicy, 'fairnessKey' | 'keyLimit'> {
+  const contradict = (key: string, why: string): void =>
+    entry.error('SUTRA.CHANNELS.KEYS_CONTRADICT', why, key);
+  const limits = LIMIT_KEYS.filter((key) => entry.has(key));
+  if (!entry.has('concurrency-key')) {
+    for (const key of limits) contradict(key, `${key} needs a concurrency-key, such as payload.customerId`);
+    return {};
+  }
+  if (limits.length === 0) contradict('concurrency-key', `concurrency-key needs ${LIMIT_KEYS.join(' or ')}`);
+  if (entry.has('fairness-key'))
+    contradict(
+      'fairness-key',
+      'a channel has one key, and concurrency keys take turns too; remove fairness-key',
+    );
+  if (entry.has('sticky'))
+    contradict('sticky', 'a task with a concurrency-key cannot prefer a worker; remove sticky');
+  const fairnessKey = entry.expression('concurrency-key');
+  const keyLimit = {
+    maxConcurrent: entry.integer('max-concurrent-per-key', 1, MAX_CONCURRENT) ?? null,
+    perMinute: entry.integer('per-minute-per-key', 1, MAX_PER_MINUTE) ?? null,
+  };
+  return fairnessKey === undefined ? {} : { fairnessKey, keyLimit };
 }
 
 function readSticky(entry: YamlEntry): Pick<TaskPolicy, 'stickyMs'> {

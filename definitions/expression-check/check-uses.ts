@@ -56,7 +56,12 @@ function checkChannelExpression(use: ChannelExpression, payloads: PayloadTypes):
   if (role !== 'dedupKey') names.delete('event');
   const scope = { names, unknownNames: 'error' } as const;
   const { findings } = checkExpression(expression.tree, scope, expectations[role]);
-  const key = { dedupKey: 'dedup-key', priority: 'priority', fairnessKey: 'fairness-key' }[role];
+  const key = {
+    dedupKey: 'dedup-key',
+    priority: 'priority',
+    fairnessKey: 'fairness-key',
+    concurrencyKey: 'concurrency-key',
+  }[role];
   return findings.map(({ code, severity, message, from }) => ({
     code,
     severity,

@@ -21,7 +21,7 @@ export interface ModelExpression extends PlacedExpression {
 
 /** One expression of `channels.yaml`. */
 export interface ChannelExpression extends PlacedExpression {
-  readonly role: 'dedupKey' | 'priority' | 'fairnessKey';
+  readonly role: 'dedupKey' | 'priority' | 'fairnessKey' | 'concurrencyKey';
   readonly channel: string;
 }
 
@@ -109,6 +109,11 @@ export const expectations: Readonly<Record<ExpressionRole | ChannelExpression['r
   },
   loopCondition: condition,
   fairnessKey: { what: 'the fairness key', kinds: ['string', 'number'], wanted: 'a string or a number' },
+  concurrencyKey: {
+    what: 'the concurrency key',
+    kinds: ['string', 'number'],
+    wanted: 'a string or a number',
+  },
   priority: { what: 'the priority', kinds: ['number'], wanted: 'a number' },
   recordKey: { what: 'the key of the record', ...key },
   value: data,

@@ -36,6 +36,12 @@ export interface ChannelAuth {
   readonly name: string | null;
 }
 
+/** What each concurrency key of a channel may use. At most one of the two is null. */
+export interface KeyLimit {
+  readonly maxConcurrent: number | null;
+  readonly perMinute: number | null;
+}
+
 /** `task:` of a pull channel. Null fields take the operator's default at parking. */
 export interface TaskPolicy {
   readonly lockDurationMs: number | null;
@@ -46,7 +52,9 @@ export interface TaskPolicy {
   readonly priority: CompiledExpression | null;
   /** Absent: the channel's name says its service. */
   readonly service?: string;
+  /** `fairness-key`, or with `keyLimit` the `concurrency-key`. */
   readonly fairnessKey?: CompiledExpression;
+  readonly keyLimit?: KeyLimit;
   /** How long a task waits for the worker that had its instance's last one. Absent: it prefers nobody. */
   readonly stickyMs?: number;
   /** The digest of the only release whose workers get the tasks. Absent: any worker does. */

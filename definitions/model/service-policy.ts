@@ -47,7 +47,11 @@ export function serviceOf(channel: {
   readonly name: string;
   readonly task: { readonly service?: string } | null;
 }): string {
-  return channel.task?.service ?? /^(.+?)@./.exec(channel.name)?.[1] ?? channel.name;
+  return channel.task?.service ?? withoutVersion(channel.name);
+}
+
+export function withoutVersion(channel: string): string {
+  return /^(.+?)@./.exec(channel)?.[1] ?? channel;
 }
 
 /** Whether tasks must pass a gate to be handed out. */

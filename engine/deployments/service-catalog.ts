@@ -108,5 +108,10 @@ export async function seedServices(
       return null;
     });
   }
+  // The limits of keys are counted under the lock of the service's row, so every replica must know of one.
+  for (const channel of model.channels.values()) {
+    if (channel.task?.keyLimit === undefined) continue;
+    await changeService(transaction, { tenant, module, name: serviceOf(channel) }, () => ({}));
+  }
   return warnings;
 }

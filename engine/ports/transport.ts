@@ -122,7 +122,7 @@ export interface ServiceGate {
   readonly tenant: string;
   readonly module: string;
   readonly name: string;
-  /** On the number of locks. */
+  /** On the number of locks, of the service or of each key. */
   readonly hasLimit: boolean;
   readonly hasCircuit: boolean;
 }
@@ -146,6 +146,8 @@ export interface ChannelEndpoint {
   readonly gate?: ServiceGate;
   /** Its tasks have a fairness key. */
   readonly isFair?: true;
+  /** Each of those keys has these limits, and the channel has a `gate`. */
+  readonly keyLimit?: { readonly maxConcurrent: number | null; readonly perMinute: number | null };
   /** Of a channel with a `task:` block: what decides which workers may serve it. */
   readonly task?: {
     /** The digest of the only release that may. Null: any worker may. */

@@ -42,7 +42,7 @@ export const runCodes = {
     httpStatus: 422,
     retry: 'never',
     meaning:
-      "The input of a step does not satisfy the input schema of its channel's contract, or gives the channel's expressions no priority or fairness key.",
+      "The input of a step does not satisfy the input schema of its channel's contract, or gives the channel's expressions no priority, fairness key or concurrency key.",
     remedy: 'Nothing was changed. The message names the place in the input.',
   },
   'SUTRA.RUN.CHANNEL_INVALID': {

@@ -152,7 +152,16 @@ export class Replays {
       const notJson = inputSchemaName === null ? null : 'The stored input is not JSON.';
       const inputError = input.ok ? inputViolation(model, channel.name, input.value as Value) : notJson;
       const make = task.terms?.isStep === true ? stepTask : taskOn;
-      const wishes = { input: null, idempotencyKey: '', maxAttempts: null, timeoutMs: null, priority: 0 };
+      // Claims find the tasks of a channel with limits by key. A task that has none gets its own.
+      const key = channel.task?.keyLimit && { fairnessKey: task.id };
+      const wishes = {
+        input: null,
+        idempotencyKey: '',
+        maxAttempts: null,
+        timeoutMs: null,
+        priority: 0,
+        ...key,
+      };
       const made = make(this.#options, served, { id: task.instanceId, name: task.processId }, wishes);
       const { deploymentId, policy } = made;
       return {

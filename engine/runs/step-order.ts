@@ -39,7 +39,8 @@ export function stepOrder(
   const { priority: ranking = null, fairnessKey: sharing } = task ?? {};
   const priority = wished ?? (ranking === null ? 0 : judged('priority', ranking, priorityFrom));
   if (sharing === undefined) return { priority };
-  return { priority, fairnessKey: judged('fairness key', sharing, fairnessKeyFrom) };
+  const what = task?.keyLimit === undefined ? 'fairness key' : 'concurrency key';
+  return { priority, fairnessKey: judged(what, sharing, fairnessKeyFrom) };
 }
 
 function priorityFrom(value: Value): number | null {

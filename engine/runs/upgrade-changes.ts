@@ -29,6 +29,8 @@ const NAMES: Readonly<Record<string, string | null>> = {
   isReplayForbidden: 'replay safety',
   policyVersion: 'policy version',
   stickyMs: 'sticky',
+  keyLimit: 'limits for each key',
+  delayMs: null,
   contract: null,
   retries: null,
   priority: null,

@@ -22,6 +22,7 @@ import {
   purgeReceipts,
   purgeReleases,
   purgeTaskValues,
+  purgeTaskKeys,
   purgeWorkers,
   type Purge,
 } from '../store/maintenance/purge.ts';
@@ -97,6 +98,7 @@ export class Retention implements Service {
       incidents: await this.#purge(purgeIncidents, instance.retentionMs, ROW_BATCH),
       ...(audit && { auditEntries: await this.#purge(purgeAuditEntries, audit.retentionMs, ROW_BATCH) }),
       workers: await this.#purge(purgeWorkers, WORKER_RETENTION_MS, ROW_BATCH),
+      taskKeys: await this.#purge(purgeTaskKeys, 60_000, ROW_BATCH),
       releases: await this.#purge(purgeReleases, WORKER_RETENTION_MS, ROW_BATCH),
     };
     for (const deploymentId of await reopenDeployments(database)) {

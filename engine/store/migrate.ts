@@ -52,6 +52,7 @@ import * as oldReleases from './migrations/0026-old-releases.ts';
 import * as send from './migrations/0027-send.ts';
 import * as searchable from './migrations/0028-searchable.ts';
 import * as taskValues from './migrations/0029-task-values.ts';
+import * as taskKeys from './migrations/0030-task-keys.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -91,6 +92,7 @@ export const migrations: readonly Migration[] = [
   send,
   searchable,
   taskValues,
+  taskKeys,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -76,6 +76,7 @@ for (const target of testDatabases()) {
         deadLetters: 1,
         incidents: 0,
         workers: 0,
+        taskKeys: 0,
         releases: 0,
       });
       assert.deepEqual(await retention.sweep(), {
@@ -87,6 +88,7 @@ for (const target of testDatabases()) {
         deadLetters: 0,
         incidents: 0,
         workers: 0,
+        taskKeys: 0,
         releases: 0,
       });
       assert.equal(await countRows(database, 'history'), 2);

@@ -1,5 +1,6 @@
 /** Gates hold across replicas, also when one misses a notification or is killed. */
 import assert from 'node:assert/strict';
+import { setMaxListeners } from 'node:events';
 import { test } from 'node:test';
 import { setTimeout as pause } from 'node:timers/promises';
 import { postgresqlOnly } from '../support/database.ts';
@@ -10,12 +11,14 @@ import { metric, stage, TASKS } from './stage.ts';
 
 const [MAX_CONCURRENT, PER_MINUTE, WORKERS, TASK_COUNT] = [5, 120, 64, 200];
 
-/** Each hand-out notes how many locks its channel has, as a statement after the claim sees them. */
+/** Each hand-out notes how many locks and older tasks its channel or key has, as a statement after the claim sees them. */
 const AUDIT = `
-CREATE TABLE hand_out (channel text, locks integer);
+CREATE TABLE hand_out (channel text, locks integer, older integer);
 CREATE FUNCTION note_hand_out() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-  INSERT INTO hand_out SELECT NEW.channel, count(*) FROM external_task
-  WHERE channel = NEW.channel AND lock_owner IS NOT NULL AND visible_at > clock_timestamp();
+  INSERT INTO hand_out SELECT NEW.channel, count(*) FILTER (WHERE lock_owner IS NOT NULL AND visible_at > clock_timestamp()),
+    count(*) FILTER (WHERE created_at < NEW.created_at)
+  FROM external_task
+  WHERE channel = NEW.channel AND policy -> 'fairnessKey' IS NOT DISTINCT FROM NEW.policy -> 'fairnessKey';
   RETURN NULL;
 END $$;
 CREATE TRIGGER claimed AFTER UPDATE ON external_task FOR EACH ROW WHEN (NEW.generation > OLD.generation) EXECUTE FUNCTION note_hand_out();
@@ -23,7 +26,7 @@ CREATE TRIGGER handed AFTER INSERT ON external_task FOR EACH ROW WHEN (NEW.gener
 
 for (const target of postgresqlOnly()) {
   test(
-    'with two replicas, 64 workers and kills, concurrency and rate are reached and never exceeded',
+    'with two replicas, 64 workers and kills, concurrency and rate are reached and never exceeded, and keys keep their order',
     { timeout: 180_000 },
     async (t) => {
       const store = await target.create();
@@ -33,6 +36,7 @@ for (const target of postgresqlOnly()) {
         new EngineProcess(await freePort(), store.env),
       ];
       const stopping = new AbortController();
+      setMaxListeners(0, stopping.signal);
       const workers = [];
       t.after(async () => {
         stopping.abort();
@@ -44,15 +48,17 @@ for (const target of postgresqlOnly()) {
       await database.knex.raw(AUDIT);
       const clients = replicas.map(({ url }) => new TestEngine({ url }, null));
       const services = { narrow: { 'max-concurrent': MAX_CONCURRENT }, slow: { 'per-minute': PER_MINUTE } };
-      const it = await stage(clients[0], 'kills', { narrow: null, slow: null }, services);
-      await Promise.all([it.park(TASK_COUNT, 'narrow'), it.park(TASK_COUNT, 'slow')]);
+      const ordered = { 'concurrency-key': 'payload.order.key', 'max-concurrent-per-key': 1 };
+      const it = await stage(clients[0], 'kills', { narrow: null, ordered, slow: null }, services);
+      const keyed = [1, 2, 3, 4].map((key) => it.park(TASK_COUNT / 4, 'ordered', { key }));
+      await Promise.all([it.park(TASK_COUNT, 'narrow'), it.park(TASK_COUNT, 'slow'), ...keyed]);
 
       const work = async (index) => {
         const [client, workerId] = [clients[index % 2], `w${index}`];
         const post = (path, body) =>
           client.call('POST', `${TASKS}/${path}`, { workerId, ...body }, {}, stopping.signal);
         const demand = {
-          channels: ['narrow', 'slow'],
+          channels: ['narrow', 'ordered', 'slow'],
           maxTasks: 1 + (index % 3),
           lockDuration: 'PT1S',
           asyncResponseTimeout: 'PT5S',
@@ -73,17 +79,18 @@ for (const target of postgresqlOnly()) {
 
       const rows = async (text) => (await database.knex.raw(text)).rows;
       const left = async () =>
-        (await rows(`SELECT count(*)::integer AS n FROM external_task WHERE channel = 'narrow'`))[0].n;
+        (await rows(`SELECT count(*)::integer AS n FROM external_task WHERE channel <> 'slow'`))[0].n;
       for (const [index, share] of [0.9, 0.6, 0.3].entries()) {
-        await eventually(async () => (await left()) < share * TASK_COUNT);
+        await eventually(async () => (await left()) < share * 2 * TASK_COUNT);
         await replicas[index % 2].kill();
         await replicas[index % 2].start();
       }
       await eventually(async () => (await left()) === 0);
-      const [narrow, slow] = await rows(
-        'SELECT max(locks), count(*)::integer FROM hand_out GROUP BY channel ORDER BY channel',
+      const [narrow, byKey, slow] = await rows(
+        'SELECT max(locks), max(older) AS older, count(*)::integer FROM hand_out GROUP BY channel ORDER BY channel',
       );
       assert.equal(narrow.max, MAX_CONCURRENT);
+      assert.deepEqual([byKey.max, byKey.older], [1, 0]);
       // A slow machine may reach the second minute.
       const [{ minutes }] = await rows(
         `SELECT ceil(extract(epoch FROM now() - min(deployed_at)) / 60)::integer AS minutes FROM deployment`,

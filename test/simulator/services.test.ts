@@ -19,3 +19,23 @@ later: [{ after: PT1H }]
 expect: { status: completed, sent: [{ channel: log, body: { at: "2030-01-01T09:01:00Z" } }] }`;
   assertPassed((await runAll(texts, { run })).get('run'));
 });
+
+test('a key that waits for its retry, and then for its rate, goes on at those times', async () => {
+  const texts = {
+    'package.yaml': 'labels: { tenant: test, module: main, version: 1.0.0 }',
+    'channels.yaml': `channels:
+  - { name: log, transport: pull }
+  - name: pay
+    transport: pull
+    task: { concurrency-key: '"all"', max-concurrent-per-key: 1, per-minute-per-key: 2, retry: { delay: PT10S } }`,
+    'flows/p.yaml': `steps:
+  - parallel: [[{ call: pay, id: first }], [{ call: pay, id: second }]]
+  - { send: log, body: "={ at: now() }" }`,
+  };
+  const run = `at: 2030-01-01T09:00:00Z
+start: { process: p }
+workers: { pay: [{ failure: down }, { result: {} }, { result: {} }] }
+later: [{ after: PT1H }]
+expect: { status: completed, sent: [{ channel: log, body: { at: "2030-01-01T09:01:00Z" } }] }`;
+  assertPassed((await runAll(texts, { run })).get('run'));
+});

@@ -12,7 +12,7 @@ import type { LockedTask } from './claim-plan.ts';
 import type { EmptyQueues } from './empty-queues.ts';
 import { claimThrough, type Gate, type GatedClaim, type Stop } from './gates.ts';
 import type { LiveQueues } from './live-queues.ts';
-import { gateOf, type Queue } from './queue.ts';
+import { gateOf, keyLimitOf, type Queue } from './queue.ts';
 import type { ServiceGates } from './service-gates.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
 
@@ -155,10 +155,12 @@ function claimOnce<Fetch extends WaitingFetch>(
         const id = gateOf(queue)?.id;
         if (queue.endpoints[0]?.isFair !== true)
           return id === undefined ? null : { group: id, count: countOf(id), nextKey: null };
+        const perKey = keyLimitOf(queue);
         return {
           group: id ?? queue.key,
           count: Math.min(countOf(id), MAX_FAIR_TASKS),
           nextKey: nextKeys.get(queue.key) ?? '',
+          ...(perKey && { perKey }),
         };
       };
       return planClaim(passing, live, request, askedOf, allowed === undefined ? roomOf : maxTasksOf, limitOf);

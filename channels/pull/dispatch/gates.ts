@@ -6,9 +6,11 @@
  * A2 Tasks are handed to their fetches only after the commit.
  * A3 A hand-off passes no gate, so it never serves a fetch that a gate concerns.
  * A4 The gates of services (`service-gates.ts`) limit queues instead of fetches. They share the transaction.
+ * A5 A channel with a concurrency key always passes its service's gate. The claim itself keeps each key within its limits.
  */
 import type { Connection, Database } from '../../../engine/store/driver/database.ts';
 import { fetchAndLock, type FetchedTask, type FetchResult } from '../../../engine/store/tasks/fetch.ts';
+import { debitKeys, type KeyDebit } from '../../../engine/store/tasks/key-limits.ts';
 import type { ClaimPlan } from './claim-plan.ts';
 import type { ServiceGates, ServicePassage } from './service-gates.ts';
 import type { WaitingFetch } from './waiting-fetches.ts';
@@ -82,8 +84,10 @@ export async function claimThrough<Fetch extends WaitingFetch>(
       planFor(passing, (fetch) => room.get(fetch) ?? 0, passage?.allowed),
     );
     const debited = passage?.debit((id) => (claim === null ? [] : tasksOfGate(claim, id)));
+    const debits = claim === null ? [] : keyDebitsOf(claim);
+    const keysDebited = debits.length === 0 ? null : debitKeys(transaction, debits);
     transaction.commitBehind();
-    await debited;
+    await Promise.all([debited, keysDebited]);
     return { claim, stopped };
   });
 }
@@ -96,6 +100,15 @@ function tasksOfGate(
   return result.tasks.filter((task) =>
     pairs.some(({ channel, deploymentId }) => channel === task.channel && deploymentId === task.deploymentId),
   );
+}
+
+function keyDebitsOf({ plan, result }: NonNullable<GatedClaim<unknown>['claim']>): readonly KeyDebit[] {
+  const pairs = plan.request.pairs.filter(({ limit }) => limit?.perKey !== undefined);
+  if (pairs.length === 0) return [];
+  return result.tasks.flatMap(({ id: taskId, channel, deploymentId, policy: { fairnessKey: key } }) => {
+    const limit = pairs.find((pair) => pair.channel === channel && pair.deploymentId === deploymentId)?.limit;
+    return limit?.perKey === undefined || key === undefined ? [] : { taskId, key, limit: limit.perKey };
+  });
 }
 
 async function run<Fetch>(

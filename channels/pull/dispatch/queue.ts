@@ -7,12 +7,14 @@
  * U3 While nothing tells the deployments of a channel apart, they share one queue, whose key is the channel's name.
  *    An installation without scopes then pays nothing for having many tenants.
  */
+import { withoutVersion } from '../../../definitions/model/service-policy.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import type { ChannelEndpoint, ServiceGate } from '../../../engine/ports/transport.ts';
+import type { ScopedKeyLimit } from '../../../engine/store/tasks/key-limits.ts';
 
 export type QueueEndpoint = Pick<
   ChannelEndpoint,
-  'name' | 'deploymentId' | 'tenant' | 'module' | 'task' | 'gate' | 'isFair'
+  'name' | 'deploymentId' | 'tenant' | 'module' | 'task' | 'gate' | 'isFair' | 'keyLimit'
 >;
 
 export interface Queue {
@@ -35,16 +37,23 @@ export const ANY_RELEASE = '*';
 
 /** Endpoints of one channel with the same partition share a queue. */
 export function partitionOf(
-  { tenant, module, task, gate, isFair }: QueueEndpoint,
+  { tenant, module, task, gate, isFair, keyLimit }: QueueEndpoint,
   isScoped: boolean,
 ): string {
   const place = isScoped || isFair === true ? JSON.stringify([tenant, module]) : '';
-  return `${place}${task?.release ?? ''}${gate?.id ?? ''}${isFair === true ? 'fair' : ''}`;
+  const keys = keyLimit === undefined ? 'fair' : 'keys';
+  return `${place}${task?.release ?? ''}${gate?.id ?? ''}${isFair === true ? keys : ''}`;
 }
 
 /** The gate of its service. Undefined: its tasks pass none. */
 export function gateOf(queue: Queue | undefined): ServiceGate | undefined {
   return queue?.endpoints[0]?.gate;
+}
+
+/** Those of its newest deployment, so that a new limit also holds for the backlog. Undefined: its keys have none. */
+export function keyLimitOf({ channel, endpoints: [first] }: Queue): ScopedKeyLimit | undefined {
+  if (first?.keyLimit === undefined || first.gate === undefined) return undefined;
+  return { scope: `${first.gate.id} ${withoutVersion(channel)}`, ...first.keyLimit };
 }
 
 export function admits(queue: Queue, { scope, release }: QueueAccess): boolean {

@@ -13,10 +13,11 @@ import type { ServiceGate } from '../../../engine/ports/transport.ts';
 import type { Connection } from '../../../engine/store/driver/database.ts';
 import { readGates, tryLockGates, writeGate, type GateState } from '../../../engine/store/services/gates.ts';
 import type { FetchedTask } from '../../../engine/store/tasks/fetch.ts';
+import { nextKeyOpeningMs } from '../../../engine/store/tasks/key-limits.ts';
 import type { Meter } from '../../../engine/telemetry/observe.ts';
 import { afterClaim, allowanceOf } from '../services/allowance.ts';
 import type { LiveQueues } from './live-queues.ts';
-import { gateOf, type Queue } from './queue.ts';
+import { gateOf, keyLimitOf, type Queue } from './queue.ts';
 import { TICK_MS } from './wake-timer.ts';
 
 /**
@@ -56,7 +57,8 @@ export interface ServicePassage {
 }
 
 interface Memory {
-  readonly gate: ServiceGate;
+  /** With `hasLimit` if any of its queues has. */
+  gate: ServiceGate;
   readonly queues: string[];
   /** `isUntilEnd`: the end of a task can open it. */
   closed: { readonly isUntilEnd: boolean; readonly timer: NodeJS.Timeout | null } | null;
@@ -87,13 +89,15 @@ export class ServiceGates {
     for (const queue of this.#options.live.declared().values()) {
       const gate = gateOf(queue);
       if (gate === undefined) continue;
-      getOrAdd(byId, gate.id, () => ({
+      const memory = getOrAdd(byId, gate.id, () => ({
         gate,
         queues: [],
         closed: null,
         endCount: 0,
         busyCount: 0,
-      })).queues.push(queue.key);
+      }));
+      memory.queues.push(queue.key);
+      if (gate.hasLimit) memory.gate = gate;
     }
     this.#byId = byId;
     for (const memory of closed) this.#wake(memory, FETCHES_AT_OPENING, 'elsewhere');
@@ -154,13 +158,17 @@ export class ServiceGates {
     };
   }
 
-  /** For each gate that time alone will open: in how many milliseconds, by the database's clock. */
+  /** For each gate, and the first key, that time alone will open: in how many milliseconds, by the database's clock. */
   async opensInMs(connection: Connection): Promise<readonly number[]> {
     const states = this.isInUse ? await readGates(connection, [...this.#byId.keys()], () => []) : [];
-    return states.flatMap((state) => {
+    const delays = states.flatMap((state) => {
       const { opensAtMs } = allowanceOf(state);
       return opensAtMs === null ? [] : [opensAtMs - state.nowMs];
     });
+    const { live } = this.#options;
+    const keyed = [...live.declared().values()].filter(keyLimitOf).map(({ key }) => key);
+    const keyMs = keyed.length === 0 ? null : await nextKeyOpeningMs(connection, live.pairsOf(keyed));
+    return keyMs === null ? delays : [keyMs, ...delays];
   }
 
   #of(queue: Queue | undefined): Memory | undefined {

@@ -5,12 +5,8 @@
  *    open up to a second late, and never early.
  * W2 An open circuit lets one task through, the probe, each time it has been open for `openMs`. It never has two probes out.
  */
-import {
-  EXPIRY_MARGIN_MS,
-  withLocks,
-  type GateState,
-  type Starts,
-} from '../../../engine/store/services/gates.ts';
+import { withLocks, type GateState, type Starts } from '../../../engine/store/services/gates.ts';
+import { EXPIRY_MARGIN_MS } from '../../../engine/store/tasks/contract-rules.ts';
 
 export const GATE_STATUSES = [
   'open',

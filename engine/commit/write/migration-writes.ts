@@ -47,16 +47,17 @@ export function writeMigrations(
 function migratedCalls(work: InstanceWork, models: ReadonlyMap<string, PackageModel>): MigratedCall[] {
   return [...(work.migratedCalls?.values() ?? [])].map((call) => {
     const { idempotencyKey, deploymentId, processId, elementId, terminalWait } = call;
-    const identity = models.get(deploymentId)?.identity;
-    if (identity === undefined) throw new Error(`deployment ${deploymentId} is not loaded`);
+    const model = models.get(deploymentId);
+    if (model === undefined) throw new Error(`deployment ${deploymentId} is not loaded`);
     return {
       instanceId: work.origin.id,
       idempotencyKey,
       deploymentId,
-      version: identity.version,
+      version: model.identity.version,
       processId,
       elementId,
       terminalPolicy: terminalPolicyOf(terminalWait),
+      needsKey: [...model.channels.values()].some(({ task }) => task?.keyLimit !== undefined),
     };
   });
 }

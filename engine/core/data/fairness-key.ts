@@ -1,4 +1,4 @@
-/** The fairness key of a task: `task: fairness-key` of channels.yaml, evaluated over the request's `payload` and `header`. */
+/** The fairness key of a task: `task: fairness-key` or `concurrency-key` of channels.yaml, evaluated over the request's `payload` and `header`. */
 import { toPlainJson } from '../../../definitions/values/plain-json.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -32,6 +32,6 @@ export function taskFairnessKey(
   if (key !== null) return key;
   throw new ElementFailure(
     'SUTRA.CORE.FAIRNESS_KEY_INVALID',
-    `the fairness key that channel ${channel} gives the task of ${elementId} is ${value === null ? 'null' : `a ${kindOf(value)}`}; it must be a string or a number (expression: ${expression.text})`,
+    `the fairness or concurrency key that channel ${channel} gives the task of ${elementId} is ${value === null ? 'null' : `a ${kindOf(value)}`}; it must be a string or a number (expression: ${expression.text})`,
   );
 }

@@ -75,7 +75,7 @@ export const coreCodes = {
   'SUTRA.CORE.FAIRNESS_KEY_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'The fairness key of a channel (task: fairness-key) gave a task neither a string nor a number.',
+    meaning: 'The fairness-key or concurrency-key of a channel gave a task neither a string nor a number.',
     remedy:
       'The instance is kept at the element, and nothing was sent. Correct what the expression reads, and retry it.',
   },

@@ -20,6 +20,8 @@ export interface MigratedCall {
   readonly elementId: string;
   /** Of its policy, that which comes from the model's boundary events; empty: nothing. */
   readonly terminalPolicy: object;
+  /** The other deployment has concurrency keys. Its claims find tasks by key, so one that has none gets its own. */
+  readonly needsKey: boolean;
 }
 
 function callColumns(calls: readonly MigratedCall[]): readonly unknown[] {
@@ -31,16 +33,19 @@ function callColumns(calls: readonly MigratedCall[]): readonly unknown[] {
     calls.map((call) => call.processId),
     calls.map((call) => call.elementId),
     calls.map((call) => JSON.stringify(call.terminalPolicy)),
+    calls.map((call) => call.needsKey),
   ];
 }
 
 /** The rows `m` of the statements below. */
-const CALLS = `unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::jsonb[])
-    AS m (instance_id, idempotency_key, deployment_id, version, process_id, element_id, terminal_policy)`;
+const CALLS = `unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::jsonb[], $8::boolean[])
+    AS m (instance_id, idempotency_key, deployment_id, version, process_id, element_id, terminal_policy, needs_key)`;
 
 /** Of the row `r`. */
 const MIGRATED_COLUMNS = `deployment_id = m.deployment_id, version = m.version, process_id = m.process_id,
-    element_id = m.element_id, policy = (r.policy - 'terminalWaitId' - 'terminalPartId') || m.terminal_policy`;
+    element_id = m.element_id,
+    policy = CASE WHEN m.needs_key THEN jsonb_build_object('fairnessKey', r.id) ELSE '{}' END
+      || (r.policy - 'terminalWaitId' - 'terminalPartId') || m.terminal_policy`;
 
 /** Uses `outbox_instance`. A poisoned row too: the other model sends it once it is requeued. */
 export const MIGRATE_OUTBOX_ROWS = {

@@ -8,6 +8,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
 import { dropValues } from '../instances/values.ts';
+import { isKeyFree } from '../tasks/key-limits.ts';
 import { isLockedBy } from '../workers/registration-id.ts';
 
 export type Purge = (runner: StatementRunner, retentionMs: number, limit: number) => Promise<number>;
@@ -41,6 +42,15 @@ export const PURGE_INBOX: Statement = {
 
 /** Dedup keys and their outcomes. A message that comes again after this is a new one. */
 export const purgeInbox = purgeOf(PURGE_INBOX);
+
+/** A scan. An index of `used_at` would be written by every claim. */
+export const PURGE_TASK_KEYS: Statement = {
+  name: 'purge_task_keys',
+  text: deleting('task_key', 'ctid', `r.used_at <= ${CUTOFF} AND ${isKeyFree('r')}`),
+};
+
+/** Concurrency keys that no task holds. The retention must be at least the minute of their rate. */
+export const purgeTaskKeys = purgeOf(PURGE_TASK_KEYS);
 
 /** Uses `receipt_created`. */
 export const PURGE_RECEIPTS: Statement = {

@@ -9,12 +9,9 @@ import type { ServicePolicy } from '../../../definitions/model/service-policy.ts
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningIdSet } from '../driver/returning.ts';
 import { isQueuedOn, LEVELS, maxLevels } from '../tasks/claim.ts';
+import { IS_LOCKED } from '../tasks/contract-rules.ts';
 import type { LivePair } from '../tasks/fetch.ts';
 
-/** An extension that began just before a lock expired may commit just after it. So the lock counts a little longer. */
-export const EXPIRY_MARGIN_MS = 250;
-
-const IS_LOCKED = `t.lock_owner IS NOT NULL AND t.visible_at > now() - interval '${EXPIRY_MARGIN_MS} milliseconds'`;
 const epochMs = (instant: string): string => `(EXTRACT(EPOCH FROM ${instant}) * 1000)::double precision`;
 
 /** The time of the last hand-out within one second, and how many there were in that second. */

@@ -1,4 +1,4 @@
-/** The policies of services, and whether they are paused. A service has a row once it has had either. */
+/** The policies of services, and whether they are paused. A service has a row once it has had either, or a channel with a concurrency key. */
 import { newId } from '../../../base/new-id.ts';
 import { isGated, NO_POLICY, type ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import type { Connection, Statement } from '../driver/database.ts';

@@ -49,11 +49,14 @@ level (queue, channel, deployment_id, wanted, priority, depth) AS (
   WHERE level.depth < ${maxLevels}
 )`;
 
-/** Of a task `t`: it is queued on `pair`, and may be handed out now. */
-const isReady = (pair: string): string => `${isQueuedOn(pair)}
+/** Of a task `t`: it is queued on `pair`, and its time has come. */
+const isDue = (pair: string): string => `${isQueuedOn(pair)}
       AND t.visible_at <= now()
       AND (t.deadline IS NULL OR t.deadline > now())
-      AND ${IS_SETTLED}
+      AND ${IS_SETTLED}`;
+
+/** Of a task `t`: it is queued on `pair`, and may be handed out now. */
+const isReady = (pair: string): string => `${isDue(pair)}
       AND t.id <> ALL ($1::uuid[])`;
 
 /** The fetchable tasks of one level, in the order of the index; one more than wanted, to know of more. */
@@ -245,9 +248,15 @@ WITH RECURSIVE${ASKED},${oldestAs('found')},${LIMITED}${answer('', allFound(''))
 
 const NEXT_KEY = `(array_agg(w.key ORDER BY w.priority DESC, w.visible_at) FILTER (WHERE w.key IS NOT NULL))[1]`;
 
-/** That with fairness keys: one parameter more. Uses `external_task_fair`. The first key that is left has the next turn. */
-export const FAIR_CLAIM = `
-WITH RECURSIVE${ASKED},${fairCandidates({ isReady, readyTasks, maxLevels, nextKeys: '$21' })},${LIMITED}${answer(
+/** Uses `external_task_fair`. The first key that is left has the next turn. */
+const fairClaim = (hasKeyLimits: boolean): string => `
+WITH RECURSIVE${ASKED},${fairCandidates({ isReady, isDue, readyTasks, maxLevels, nextKeys: '$21', hasKeyLimits })},${LIMITED}${answer(
   ', NULL::text AS "nextKey"',
   `,\n  ${NEXT_KEY}${allFound(', f.key')}`,
 )}`;
+
+/** The claim within allowances, with fairness keys: one parameter more. */
+export const FAIR_CLAIM = fairClaim(false);
+
+/** That with limits for each key: three parameters more. */
+export const CLAIM_WITHIN_KEY_LIMITS = fairClaim(true);

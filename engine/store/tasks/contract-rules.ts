@@ -9,6 +9,12 @@ export const HAS_CONTRACT = `t.policy -> 'contract' IS NOT NULL`;
  */
 export const IS_SETTLED = `(t.lock_owner IS NULL OR t.policy -> 'contract' IS NULL)`;
 
+/** An extension that began just before a lock expired may commit just after it. So a gate counts the lock a little longer. */
+export const EXPIRY_MARGIN_MS = 250;
+
+/** Of a task `t`: its lock counts at a gate. */
+export const IS_LOCKED = `t.lock_owner IS NOT NULL AND t.visible_at > now() - interval '${EXPIRY_MARGIN_MS} milliseconds'`;
+
 /** Of a task `t`: it is terminal and has suspended its instance, so only a turn may change it. */
 export const IS_SUSPENDING = `(t.state = 'failed' AND t.policy -> 'contract' ->> 'onTerminal' IS NOT DISTINCT FROM 'suspend')`;
 

@@ -5,8 +5,11 @@
  * R1 Within one priority, keys take turns in their own order, beginning at the queue's `nextKey` and wrapping around.
  * R2 The walk over the keys is as long as the claim has room, however many keys and tasks there are.
  * R3 A task without a key is taken when it is among the oldest. It was parked by a deployment without `fairness-key`.
+ * R4 A concurrency key is a fairness key with limits (`key-limits.ts`). The walk passes over a key that has no room in one
+ *    step, whatever its backlog. The others offer their first tasks over all deployments and priorities of the queue.
  */
 import { BODY_BYTES } from './bodies.ts';
+import { keyGate, scopeOf } from './key-limits.ts';
 
 /** Of a task `t`, as `external_task_fair` has it. */
 const FAIRNESS_KEY = `(t.policy ->> 'fairnessKey') COLLATE "C"`;
@@ -17,11 +20,15 @@ export const MAX_FAIR_TASKS = 128;
 export interface ClaimParts {
   /** Of a task `t` and a row with the pair's columns: it is of that pair, and may be handed out now. */
   readonly isReady: (pair: string) => string;
+  /** As `isReady`, also for the tasks that an earlier round found locked by others. */
+  readonly isDue: (pair: string) => string;
   /** The fetchable tasks of a `level`, oldest first. */
   readonly readyTasks: (priorities: string, moreColumns?: string) => string;
   readonly maxLevels: number;
   /** The parameter with the `nextKey` of each pair. */
   readonly nextKeys: string;
+  /** A queue of the claim has limits for its keys. */
+  readonly hasKeyLimits: boolean;
 }
 
 const place = (row: string): string =>
@@ -29,8 +36,14 @@ const place = (row: string): string =>
     .map((name) => `${row}.${name}`)
     .join(', ');
 
+/** Of a key `k`. One whose first task was found locked by others gives nothing, so the walk goes on for each of those. */
+const LIMITED_REACH = 'k.wanted + CASE WHEN k.room IS NULL THEN 0 ELSE cardinality($1::uuid[]) END';
+
 /** `fair_key`: for each level, the keys that have a task, in the order of their turns. */
-function fairKeys({ isReady, maxLevels, nextKeys }: ClaimParts): string {
+function fairKeys({ isReady, maxLevels, nextKeys, hasKeyLimits }: ClaimParts): string {
+  const [gateOf, gateColumns, step, reach] = hasKeyLimits
+    ? [keyGate, ', gate.room, gate.holder_id', '(COALESCE(gate.room, 1) > 0)::integer', LIMITED_REACH]
+    : [() => '', '', '1', 'k.wanted'];
   const firstKey = (row: string, condition: string, isWrapped: string): string => `(
       SELECT ${FAIRNESS_KEY} AS key, ${isWrapped} AS is_wrapped
       FROM external_task AS t
@@ -48,35 +61,100 @@ fair_level AS (
   FROM level
   WHERE level.depth < ${maxLevels}
 ),
-fair_key (queue, channel, deployment_id, wanted, priority, next_key, key, is_wrapped, depth) AS (
-  SELECT ${place('l')}, first.key, first.is_wrapped, 1
+fair_key AS (
+  SELECT ${place('l')}, first.key, first.is_wrapped, ${step} AS depth${gateColumns}
   FROM fair_level AS l
   CROSS JOIN LATERAL (
     ${firstKey('l', `${FAIRNESS_KEY} >= l.next_key`, 'false')}
     UNION ALL
     ${firstKey('l', `${FAIRNESS_KEY} < l.next_key`, 'true')}
     LIMIT 1
-  ) AS first
+  ) AS first${gateOf('l', 'first.key')}
   UNION ALL
-  SELECT ${place('k')}, next.key, next.is_wrapped, k.depth + 1
+  SELECT ${place('k')}, next.key, next.is_wrapped, k.depth + ${step}${gateColumns}
   FROM fair_key AS k
   CROSS JOIN LATERAL (
     ${firstKey('k', `NOT k.is_wrapped AND ${FAIRNESS_KEY} > k.key`, 'false')}
     UNION ALL
     ${firstKey('k', `${FAIRNESS_KEY} > CASE WHEN k.is_wrapped THEN k.key ELSE '' END AND ${FAIRNESS_KEY} < k.next_key`, 'true')}
     LIMIT 1
-  ) AS next
-  WHERE k.depth <= k.wanted
+  ) AS next${gateOf('k', 'next.key')}
+  WHERE k.depth <= ${reach}
 )`;
 }
+
+/**
+ * `limited`: the tasks that the keys with limits have room for (R4). A task that was found locked by others keeps its place,
+ * so that the one behind it does not overtake it. The keys of the last level are found by a scan.
+ */
+function limitedTasks({ isReady, isDue, maxLevels }: ClaimParts): string {
+  const task = `t.id, t.ctid AS address, t.channel, t.priority, t.visible_at, ${BODY_BYTES} AS size_bytes`;
+  const ofLevel = (depth: string, priorities: string): string => `
+    SELECT own.id, own.address, own.channel, own.priority, own.visible_at, own.size_bytes
+    FROM level
+    CROSS JOIN LATERAL (
+      SELECT ${task}
+      FROM external_task AS t
+      WHERE ${isDue('level')}
+        AND t.priority ${priorities} level.priority
+        AND ${FAIRNESS_KEY} = k.key
+      ORDER BY t.priority DESC, t.visible_at, t.id
+      LIMIT LEAST(k.room, GREATEST(k.reach + 2 - k.key_count, 1))
+    ) AS own
+    WHERE k.holder_id IS NULL AND level.queue = k.queue AND level.depth ${depth} ${maxLevels}`;
+  return `
+open_key AS (
+  SELECT k.queue, k.key, k.is_wrapped, k.room, k.holder_id, ${LIMITED_REACH} AS reach,
+    row_number() OVER (PARTITION BY k.queue ORDER BY max(k.priority) DESC, k.is_wrapped, k.key) AS turn,
+    count(*) OVER (PARTITION BY k.queue) AS key_count
+  FROM (
+    SELECT f.queue, f.wanted, f.priority, f.key, f.is_wrapped, f.room, f.holder_id
+    FROM fair_key AS f
+    UNION ALL
+    SELECT level.queue, level.wanted, low.priority, low.key, false, gate.room, gate.holder_id
+    FROM level
+    CROSS JOIN LATERAL (
+      SELECT t.policy ->> 'fairnessKey' AS key, max(t.priority) AS priority
+      FROM external_task AS t
+      WHERE ${isReady('level')}
+        AND t.priority <= level.priority
+      GROUP BY 1
+    ) AS low${keyGate('level', 'low.key')}
+    WHERE level.depth = ${maxLevels} AND ${scopeOf('level')} IS NOT NULL AND low.key IS NOT NULL
+  ) AS k
+  WHERE k.room > 0
+  GROUP BY k.queue, k.wanted, k.key, k.is_wrapped, k.room, k.holder_id
+),
+limited AS (
+  SELECT ready.id, ready.address, k.queue, ready.channel, ready.priority, ready.visible_at, ready.size_bytes,
+    k.key, k.is_wrapped, k.room,
+    row_number() OVER (PARTITION BY ${scopeOf('k')}, k.key ORDER BY ready.priority DESC, ready.visible_at, ready.id) AS round
+  FROM open_key AS k
+  CROSS JOIN LATERAL (
+    (SELECT ${task} FROM external_task AS t WHERE t.id = k.holder_id OFFSET 0)
+    UNION ALL${ofLevel('<', '=')}
+    UNION ALL${ofLevel('=', '<=')}
+  ) AS ready
+  WHERE k.turn <= k.reach + 1
+),`;
+}
+
+const LIMITED_TASKS = `
+  UNION ALL
+  SELECT l.id, l.address, l.queue, l.channel, l.priority, l.visible_at, l.size_bytes, l.key, l.is_wrapped, l.round
+  FROM limited AS l
+  WHERE l.round <= l.room AND l.id <> ALL ($1::uuid[])`;
+
+const HAS_KEY = `, t.policy ->> 'fairnessKey' IS NOT NULL AS has_key`;
 
 /**
  * `found`: the candidates, with a `visible_at` that puts them in the order of their turns. Those with a key count as one
  * deployment, because turns between deployments would undo the turns between keys.
  */
 export function fairCandidates(parts: ClaimParts): string {
-  const { isReady, readyTasks, maxLevels } = parts;
-  return `${fairKeys(parts)},
+  const { isReady, readyTasks, maxLevels, hasKeyLimits } = parts;
+  const ifLimited = (text: string): string => (hasKeyLimits ? text : '');
+  return `${fairKeys(parts)},${ifLimited(limitedTasks(parts))}
 keyed AS (
   SELECT ready.id, ready.address, k.queue, k.channel, k.priority, ready.visible_at, ready.size_bytes,
     k.key, k.is_wrapped,
@@ -84,7 +162,7 @@ keyed AS (
   FROM (
     SELECT ${place('f')}, f.key, f.is_wrapped,
       count(*) OVER (PARTITION BY f.channel, f.deployment_id, f.priority) AS key_count
-    FROM fair_key AS f
+    FROM fair_key AS f${ifLimited(' WHERE f.room IS NULL')}
   ) AS k
   CROSS JOIN LATERAL (
     SELECT t.id, t.ctid AS address, t.visible_at, ${BODY_BYTES} AS size_bytes
@@ -94,7 +172,7 @@ keyed AS (
       AND ${FAIRNESS_KEY} = k.key
     ORDER BY t.visible_at, t.id
     LIMIT k.wanted + 2 - k.key_count
-  ) AS ready
+  ) AS ready${ifLimited(LIMITED_TASKS)}
 ),
 found AS (
   SELECT c.id, c.address, c.queue, c.channel, c.queue::text AS deployment_id, c.priority,
@@ -106,7 +184,7 @@ found AS (
   SELECT ready.id, ready.address, level.queue, level.channel, level.deployment_id, ready.priority, ready.visible_at,
     ready.size_bytes, NULL
   FROM level
-  CROSS JOIN LATERAL (${readyTasks('=', `, t.policy ->> 'fairnessKey' IS NOT NULL AS has_key`)}
+  CROSS JOIN LATERAL (${readyTasks('=', HAS_KEY)}
   ) AS ready
   WHERE level.depth < ${maxLevels}
     AND NOT ready.has_key
@@ -114,9 +192,9 @@ found AS (
   SELECT ready.id, ready.address, level.queue, level.channel, level.deployment_id, ready.priority, ready.visible_at,
     ready.size_bytes, NULL
   FROM level
-  CROSS JOIN LATERAL (${readyTasks('<=')}
+  CROSS JOIN LATERAL (${readyTasks('<=', ifLimited(HAS_KEY))}
   ) AS ready
-  WHERE level.depth = ${maxLevels}
+  WHERE level.depth = ${maxLevels}${ifLimited(` AND (${scopeOf('level')} IS NULL OR NOT ready.has_key)`)}
 )`;
 }
 

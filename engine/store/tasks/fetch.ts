@@ -26,12 +26,14 @@ import { withWholeBodies } from './bodies.ts';
 import {
   CLAIM,
   CLAIM_IN_FULL,
+  CLAIM_WITHIN_KEY_LIMITS,
   CLAIM_WITHIN_LIMITS,
   FAIR_CLAIM,
   isQueuedOn,
   LEVELS,
   maxLevels,
 } from './claim.ts';
+import type { ScopedKeyLimit } from './key-limits.ts';
 import type { StoredPolicy } from './settle.ts';
 
 export interface LivePair {
@@ -52,6 +54,8 @@ export interface QueueLimit {
   readonly count: number;
   /** The fairness key whose turn is next, or any text before it. Null: the queue has no keys. */
   readonly nextKey: string | null;
+  /** Its keys have limits. The claim's transaction must hold the gate's row, and debit the keys. */
+  readonly perKey?: ScopedKeyLimit;
 }
 
 export interface FetchPair extends QueuePair {
@@ -147,6 +151,12 @@ export const FETCH_AND_LOCK_WITHIN_LIMITS: Statement = {
 /** For claims that have a queue with fairness keys. */
 export const FETCH_AND_LOCK_FAIRLY: Statement = { name: 'fetch_and_lock_fairly', text: FAIR_CLAIM };
 
+/** For claims that have a queue with concurrency keys. */
+export const FETCH_AND_LOCK_BY_KEY: Statement = {
+  name: 'fetch_and_lock_by_key',
+  text: CLAIM_WITHIN_KEY_LIMITS,
+};
+
 const openTasks = opening<FetchedTask>((task) => task.id, ['body'], ['headers']);
 
 type FetchRow =
@@ -187,7 +197,8 @@ export async function fetchAndLock(connection: Connection, request: FetchRequest
   const contendedIds: string[] = [];
   const expiredIds: string[] = [];
   const leftover = new Map<string, number>();
-  const nextKeys = statement === FETCH_AND_LOCK_FAIRLY ? new Map<string, string>() : null;
+  const isFair = statement === FETCH_AND_LOCK_FAIRLY || statement === FETCH_AND_LOCK_BY_KEY;
+  const nextKeys = isFair ? new Map<string, string>() : null;
   for (const row of rows) {
     if (row.id !== null) {
       tasks.push(row);
@@ -228,7 +239,11 @@ function statementFor(request: FetchRequest): readonly [Statement, readonly unkn
     ];
     const nextKeys = pairs.map(({ limit }) => limit?.nextKey ?? null);
     if (nextKeys.every((key) => key === null)) return [FETCH_AND_LOCK_WITHIN_LIMITS, values];
-    return [FETCH_AND_LOCK_FAIRLY, [...values, nextKeys.map((key) => key ?? '')]];
+    values.push(nextKeys.map((key) => key ?? ''));
+    if (pairs.every(({ limit }) => limit?.perKey === undefined)) return [FETCH_AND_LOCK_FAIRLY, values];
+    for (const field of ['scope', 'maxConcurrent', 'perMinute'] as const)
+      values.push(pairs.map(({ limit }) => limit?.perKey?.[field] ?? null));
+    return [FETCH_AND_LOCK_BY_KEY, values];
   }
   const isUsual = shares.every(({ terms, shareCount }) => terms === undefined && shareCount === 1);
   return isUsual ? [FETCH_AND_LOCK, []] : [FETCH_AND_LOCK_IN_FULL, furtherValues(request)];

@@ -21,6 +21,8 @@ export interface StoredPolicy {
   readonly contract?: TaskTerms;
   /** Null: the operator's default. */
   readonly retryTimeoutMs?: number | null;
+  /** The hash of its fairness or concurrency key. */
+  readonly fairnessKey?: string;
   /** The call has a boundary event that catches the task turning terminal. */
   readonly terminalWaitId?: number;
 }

@@ -41,6 +41,7 @@ const READABLE = {
   worker_stream: 'channels queries access',
   worker_release: 'digest capabilities metadata',
   task_attempt: 'token_hash completion_id reason_code error_code',
+  task_key: 'scope key',
   user_task: 'assignee candidate_users candidate_groups form_key',
 };
 

@@ -28,7 +28,16 @@ const renewed = { deployment_id: 'dep-2', version: '2.0.0', process_id: 'order',
 
 function called(instanceId: string, idempotencyKey: string, terminalPolicy: object = {}): MigratedCall {
   const { deployment_id: deploymentId, version, process_id: processId, element_id: elementId } = renewed;
-  return { instanceId, idempotencyKey, deploymentId, version, processId, elementId, terminalPolicy };
+  return {
+    instanceId,
+    idempotencyKey,
+    deploymentId,
+    version,
+    processId,
+    elementId,
+    terminalPolicy,
+    needsKey: false,
+  };
 }
 
 async function migrate(

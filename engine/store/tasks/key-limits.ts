@@ -1,0 +1,150 @@
+/**
+ * The limits of concurrency keys: what a key has room for, as part of the fair claim, and what a claim has used of it.
+ * Both need the lock of the service's gate (`../services/gates.ts`), which makes them exact across replicas.
+ *
+ * L1 A key's row lists the tasks that were handed out. Each is looked up, so no end of a task has to write the row.
+ * L2 With a limit of 1, the listed task keeps the key while it is open and not held: through its retry waits, an unlock
+ *    and a lost lock. So the key's next task begins only when that one is done or terminal.
+ * L3 A hand-out counts against the rate for 60 seconds, and for up to one more, because those of one second count together.
+ */
+import type { KeyLimit } from '../../../definitions/model/package-model.ts';
+import type { Connection, Statement } from '../driver/database.ts';
+import { EXPIRY_MARGIN_MS, IS_LOCKED, IS_SETTLED } from './contract-rules.ts';
+
+export interface ScopedKeyLimit extends KeyLimit {
+  /** Queues with the same scope share their keys. */
+  readonly scope: string;
+}
+
+const MINUTE_AGO = `now() - interval '1 minute'`;
+
+/** The tasks `t` that the row `g` of a key lists, and that meet the condition. */
+const listed = (condition: string, row = 'g'): string => `unnest(${row}.task_ids) AS listed (id)
+        CROSS JOIN LATERAL (
+          SELECT t.id, t.channel, t.deployment_id, t.created_at, t.visible_at <= now() AND ${IS_SETTLED} AS is_due
+          FROM external_task AS t
+          WHERE t.id = listed.id AND ${condition}
+          LIMIT 1
+        ) AS t`;
+
+/** Of a task `t` (L2). Not asked as open, so that the planner goes by the id. */
+const KEEPS_KEY = `t.state NOT IN ('failed', 'blocked') AND NOT t.held AND (t.deadline IS NULL OR t.deadline > now())`;
+
+/** The parameters of a claim that have the limits, by pair. */
+const [SCOPES, MAX_CONCURRENT, PER_MINUTE] = ['$22::text[]', '$23::integer[]', '$24::integer[]'];
+
+const ofQueue = (parameter: string, row: string): string => `(${parameter})[${row}.queue + 1]`;
+
+/** Of a row with a `queue`. Null: that queue has no limits for its keys. */
+export const scopeOf = (row: string): string => `${ofQueue(SCOPES, row)} COLLATE "C"`;
+
+/**
+ * Joins `gate`, for a key of the queue and channel of `row`. `room` is the number of its tasks that may be handed out; null
+ * if the queue has no limits. If `holder_id` is set, it is the only task that may.
+ */
+export function keyGate(row: string, key: string): string {
+  const [maxConcurrent, perMinute] = [ofQueue(MAX_CONCURRENT, row), ofQueue(PER_MINUTE, row)];
+  return `
+  CROSS JOIN LATERAL (
+    SELECT used.holder_id,
+      CASE WHEN used.is_holder_away THEN 0
+        ELSE LEAST(${maxConcurrent} - COALESCE(used.lock_count, 0), ${perMinute} - COALESCE(used.start_count, 0))
+      END AS room
+    FROM (SELECT) AS always
+    LEFT JOIN LATERAL (
+      SELECT holder.id AS holder_id, NOT holder.is_ready AS is_holder_away,
+        (SELECT count(*)::integer FROM ${listed(IS_LOCKED)}) AS lock_count,
+        (SELECT sum(s.count)::integer FROM unnest(g.start_times, g.start_counts) AS s (at, count) WHERE s.at > ${MINUTE_AGO})
+          AS start_count
+      FROM task_key AS g
+      LEFT JOIN LATERAL (
+        SELECT t.id, t.is_due AND EXISTS (
+          SELECT FROM pair WHERE pair.queue = ${row}.queue AND pair.channel = t.channel AND pair.deployment_id = t.deployment_id
+        ) AS is_ready
+        FROM ${listed(KEEPS_KEY)}
+        WHERE ${maxConcurrent} = 1
+        ORDER BY t.created_at, t.id
+        LIMIT 1
+      ) AS holder ON true
+      WHERE g.scope = ${scopeOf(row)} AND g.key = ${key}
+      OFFSET 0
+    ) AS used ON true
+    OFFSET 0
+  ) AS gate`;
+}
+
+/** Uses the primary keys. A listed task that has no lock is dropped: under L2, nothing else is handed out while it counts. */
+export const DEBIT_KEYS: Statement = {
+  name: 'debit_keys',
+  text: `
+INSERT INTO task_key AS g (scope, key, task_ids, start_times, start_counts)
+SELECT d.scope, d.key, COALESCE(array_agg(d.id) FILTER (WHERE d.has_limit), '{}'),
+  CASE WHEN bool_or(d.has_rate) THEN ARRAY[now()] ELSE '{}' END,
+  CASE WHEN bool_or(d.has_rate) THEN ARRAY[count(*)::integer] ELSE '{}' END
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::boolean[], $5::boolean[]) AS d (id, scope, key, has_limit, has_rate)
+GROUP BY d.scope, d.key
+ON CONFLICT (scope, key) DO UPDATE
+SET used_at = now(),
+  task_ids = excluded.task_ids || ARRAY(SELECT t.id FROM ${listed(IS_LOCKED)} WHERE t.id <> ALL (excluded.task_ids)),
+  (start_times, start_counts) = (
+    SELECT COALESCE(array_agg(second.at), '{}'), COALESCE(array_agg(second.count), '{}')
+    FROM (
+      SELECT max(s.at) AS at, sum(s.count)::integer AS count
+      FROM unnest(g.start_times || excluded.start_times, g.start_counts || excluded.start_counts) AS s (at, count)
+      WHERE s.at > ${MINUTE_AGO}
+      GROUP BY date_trunc('second', s.at)
+    ) AS second
+  )`,
+};
+
+export interface KeyDebit {
+  readonly taskId: string;
+  readonly key: string;
+  readonly limit: ScopedKeyLimit;
+}
+
+/** Notes the tasks that a claim has handed out, in its transaction. */
+export function debitKeys(transaction: Connection, debits: readonly KeyDebit[]): Promise<unknown> {
+  return transaction.run(DEBIT_KEYS, [
+    debits.map(({ taskId }) => taskId),
+    debits.map(({ limit }) => limit.scope),
+    debits.map(({ key }) => key),
+    debits.map(({ limit }) => limit.maxConcurrent !== null),
+    debits.map(({ limit }) => limit.perMinute !== null),
+  ]);
+}
+
+/** Of a key's row: it limits nothing, once its last hand-out is a minute ago. */
+export const isKeyFree = (row: string): string =>
+  `NOT EXISTS (SELECT FROM ${listed(`t.state <> 'failed'`, row)})`;
+
+/** Scans `task_key`, and `external_task_fetch` for the pairs. It is for a virtual clock; replicas find these times by polling. */
+export const NEXT_KEY_OPENING: Statement = {
+  name: 'next_key_opening',
+  text: `
+SELECT (EXTRACT(EPOCH FROM min(next.at) - now()) * 1000)::double precision AS "delayMs"
+FROM (
+  SELECT unnest(start_times) + interval '1 minute' AS at
+  FROM task_key
+  UNION ALL
+  SELECT due.at
+  FROM unnest($1::text[], $2::text[]) AS pair (channel, deployment_id)
+  CROSS JOIN LATERAL (
+    SELECT t.visible_at + (t.lock_owner IS NOT NULL)::integer * interval '${EXPIRY_MARGIN_MS} milliseconds' AS at
+    FROM external_task AS t
+    WHERE t.channel = pair.channel COLLATE "C" AND t.deployment_id = pair.deployment_id COLLATE "C"
+      AND t.state = 'open' AND NOT t.held
+    OFFSET 0
+  ) AS due
+) AS next
+WHERE next.at > now()`,
+};
+
+/** In how many milliseconds time alone may let a task of the pairs pass. Null: never. */
+export async function nextKeyOpeningMs(
+  connection: Connection,
+  pairs: readonly { readonly channel: string; readonly deploymentId: string }[],
+): Promise<number | null> {
+  const values = [pairs.map(({ channel }) => channel), pairs.map(({ deploymentId }) => deploymentId)];
+  return (await connection.run<{ delayMs: number | null }>(NEXT_KEY_OPENING, values))[0]?.delayMs ?? null;
+}
