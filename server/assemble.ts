@@ -20,6 +20,7 @@ import { FolderWatch } from '../engine/deployments/folder-watch.ts';
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { AddJob } from '../engine/intake/dead-letters.ts';
 import { Intake, type IntakeOptions } from '../engine/intake/intake.ts';
+import { StartCommands, type StartCommandOptions } from '../engine/intake/start-commands.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
@@ -40,20 +41,17 @@ import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import { Identity } from './api/identity/identity.ts';
+import { ServiceCommands } from './api/service-commands.ts';
 import type { Services } from './api/services.ts';
 import { bindTransports } from './bind-transports.ts';
 import { brokerTransports } from './broker-transports.ts';
 import { createHttpServer } from './create-http-server.ts';
-import { deadLetterCommands } from './dead-letter-commands.ts';
-import { deliveryCommands } from './delivery-commands.ts';
 import { instanceBackfill } from './instance-backfill.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
 import { RegisteredWorker, type RegisteredWorkerOptions } from './registered-worker.ts';
 import { runServices } from './run-services.ts';
 import { SentJobs } from './sent-jobs.ts';
-import { serviceCommands } from './service-commands.ts';
-import { startCommands } from './start-commands.ts';
 
 export interface EngineDeps {
   readonly settings: Settings;
@@ -136,17 +134,13 @@ export function assembleParts(deps: EngineDeps): Parts {
     settings,
     database,
     identity: new Identity({ settings, database, fetch: proxiedFetch(deps.secrets), log }),
-    policies: serviceCommands({ database, registry, log }),
+    policies: new ServiceCommands({ database, registry, log }),
     ...workerServices(deps, pull),
-    instances: intake.commands,
-    starts: startCommands({ database, registry, starts: intake.starts, wakeSignals: () => signals.wake() }),
+    ...intakeServices(intake, { database, registry, wakeSignals: () => signals.wake() }, addJob),
     ...runServices(deps, { registry, deployer, intake, pull }),
     deployments: deploymentCommands(deployer, registry),
-    deliveries: deliveryCommands({ database, log, wake: (transport) => relay.wake(new Set([transport])) }),
-    deadLetters: deadLetterCommands({ database, letters: intake.deadLetters, addJob, meter, log }),
-    buffer: intake.buffer,
+    relay,
     httpChannel: http.intake,
-    inbound: intake,
     transports,
     metrics,
     siblings: deps.host?.siblings,
@@ -278,6 +272,23 @@ function proxiedFetch(secrets: SecretSource): typeof fetch {
     const found = secrets.resolve(`env:${name}`);
     return found.ok ? found.secret : undefined;
   });
+}
+
+function intakeServices(
+  intake: Intake,
+  starts: Omit<StartCommandOptions, 'starts'>,
+  addJob: AddJob,
+): Pick<Services, 'instances' | 'starts' | 'deadLetters' | 'buffer' | 'inbound'> {
+  return {
+    instances: intake.commands,
+    starts: new StartCommands({ starts: intake.starts, ...starts }),
+    deadLetters: {
+      replay: (id, correction, actor) => intake.deadLetters.replay(id, correction, actor, addJob),
+      discard: (id) => intake.deadLetters.discard(id),
+    },
+    buffer: intake.buffer,
+    inbound: intake,
+  };
 }
 
 function workerServices(

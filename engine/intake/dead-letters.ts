@@ -143,23 +143,37 @@ export class DeadLetters {
   ): Promise<ReplayedLetter> {
     for (let reads = 0; reads < MAX_READS; reads += 1) {
       const letter = await readDeadLetter(this.#options.database, id);
-      if (letter === null) {
-        throw new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', `There is no dead letter ${id}.`, {
-          attributes: { deadLetterId: id },
-        });
-      }
-      if (letter.kind === 'job' && addJob !== undefined) return this.#replayJob(letter, correction, addJob);
-      if (correction !== null && letter.kind !== 'message') {
+      if (letter === null) throw notFound(id);
+      const isJob = letter.kind === 'job' && addJob !== undefined;
+      if (correction !== null && letter.kind !== 'message' && !isJob) {
         throw new EngineError(
           'SUTRA.DEAD_LETTER.NOT_A_MESSAGE',
           `Dead letter ${id} is a ${letter.kind}; only the body of a message can be corrected.`,
           { attributes: { deadLetterId: id } },
         );
       }
-      const replayed = await this.#replay(letter, correction, actor);
-      if (replayed !== null) return replayed;
+      const replayed = await (isJob
+        ? this.#replayJob(letter, correction, addJob)
+        : this.#replay(letter, correction, actor));
+      if (replayed === null) continue;
+      const isCorrected = correction !== null;
+      this.#options.log.info('dead-letter.replayed', { deadLetterId: id, ...replayed, isCorrected });
+      return replayed;
     }
     throw busyError(id);
+  }
+
+  /** @throws EngineError SUTRA.DEAD_LETTER.NOT_FOUND */
+  async discard(id: string): Promise<void> {
+    const { database, meter, log } = this.#options;
+    const [discarded] = await database.transaction(async (runner) => {
+      const gone = await deleteDeadLetters(runner, [id]);
+      if (gone.length > 0) await resolveDeadLetterIncidents(runner, [id]);
+      return gone;
+    });
+    if (discarded === undefined) throw notFound(id);
+    meter.add('sutra_dead_letters_discarded_total', 1, { kind: discarded.kind });
+    log.info('dead-letter.discarded', { deadLetterId: id, kind: discarded.kind });
   }
 
   /** Null: the letter has gone or changed since it was read. */
@@ -263,6 +277,11 @@ export class DeadLetters {
   #count(outcome: 'applied' | 'duplicate' | 'refused'): void {
     this.#options.meter.add('sutra_dead_letters_replayed_total', 1, { outcome });
   }
+}
+
+function notFound(deadLetterId: string): EngineError {
+  const message = `there is no dead letter ${deadLetterId}`;
+  return new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', message, { attributes: { deadLetterId } });
 }
 
 /** Null: it was not taken. Of a broadcast the first instance is named. */

@@ -150,7 +150,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/api/weave': { ours: protocol, packages: ['zod'] },
   'server/api/console': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api/rest': { ours: protocol, packages: ['ws', 'zod', 'node:'] },
-  'server/api': { ours: [...api, 'server/api'], packages: [] },
+  'server/api': { ours: [...api, 'server/api'], packages: ['node:'] },
   server: { ours: [...api, 'server/api'], packages: ['node:'] },
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   worker: { ours: [], packages: [] },

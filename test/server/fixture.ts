@@ -138,10 +138,6 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       model: () => Promise.resolve(null),
       live: () => [],
     },
-    deliveries: {
-      requeue: () => Promise.reject(unexpected('requeue')),
-      discard: () => Promise.reject(unexpected('discard')),
-    },
     deadLetters: {
       replay: () => Promise.reject(unexpected('replay')),
       discard: () => Promise.reject(unexpected('discard')),

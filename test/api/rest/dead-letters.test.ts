@@ -4,11 +4,10 @@ import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
 import { encodeValue } from '../../../definitions/values/value-codec.ts';
-import type { LetterCorrection } from '../../../engine/intake/dead-letters.ts';
+import { DeadLetters, type LetterCorrection } from '../../../engine/intake/dead-letters.ts';
 import { insertDeadLetters, type DeadLetterWrite } from '../../../engine/store/dead-letters.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
-import { deadLetterCommands } from '../../../server/dead-letter-commands.ts';
 import {
   adminHeaders,
   assertProblem,
@@ -48,17 +47,13 @@ for (const target of testDatabases()) {
     ];
     before(async () => {
       database = await target.open();
-      const commands = deadLetterCommands({
-        ...{ database, meter: silentMeter, log: silentLog },
-        letters: {
-          replay: (_id, correction) => {
-            corrections.push(correction);
-            return refusal === null
-              ? Promise.resolve({ instanceId, isDuplicate: false })
-              : Promise.reject(refusal);
-          },
-        },
-      });
+      const commands = new DeadLetters({ database, meter: silentMeter, log: silentLog });
+      commands.replay = (_id, correction) => {
+        corrections.push(correction);
+        return refusal === null
+          ? Promise.resolve({ instanceId, isDuplicate: false })
+          : Promise.reject(refusal);
+      };
       server = await startTestServer({ database, deadLetters: commands });
       for (const letter of letters) await insertDeadLetters(database, [letter], 100);
     });

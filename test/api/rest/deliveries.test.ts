@@ -3,8 +3,6 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { silentLog } from '../../../engine/telemetry/observe.ts';
-import { deliveryCommands } from '../../../server/delivery-commands.ts';
 import { becomes } from '../../deployments/states.ts';
 import {
   adminHeaders,
@@ -28,11 +26,8 @@ for (const target of testDatabases()) {
     const woken: string[] = [];
     before(async () => {
       database = await target.open();
-      const wake = (transport: string): void => void woken.push(transport);
-      server = await startTestServer({
-        database,
-        deliveries: deliveryCommands({ database, log: silentLog, wake }),
-      });
+      const wake = (transports) => woken.push(...transports);
+      server = await startTestServer({ database, relay: { wake } });
       await seedOutbox(database, { number: 1, instance: 1 });
       await seedOutbox(database, { number: 2, instance: 1, state: 'poisoned' });
       await seedOutbox(database, { number: 3, instance: 2, state: 'poisoned', channel: 'mail' });

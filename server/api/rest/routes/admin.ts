@@ -1,4 +1,7 @@
 /** The admin routes that deploy and drain packages and repair stuck work. */
+import { EngineError } from '../../../../base/engine-error.ts';
+import { discardDelivery, requeueDelivery } from '../../../../engine/store/outbox/repair.ts';
+import { readDeliveryState } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { packageBody, packageOf } from '../package-upload.ts';
@@ -73,6 +76,15 @@ const drainRoute = defineRoute({
 
 const deliveryCodes = ['SUTRA.DELIVERY.NOT_FOUND', 'SUTRA.DELIVERY.NOT_POISONED', 'SUTRA.OPERATE.ID_INVALID'];
 
+/** Says why a delivery was not changed: it is not there, or the relay has not given it up. */
+async function refuse(database: Services['database'], id: string): Promise<never> {
+  const more = { attributes: { deliveryId: id } };
+  if ((await readDeliveryState(database, id)) === null)
+    throw new EngineError('SUTRA.DELIVERY.NOT_FOUND', `there is no delivery ${id}`, more);
+  const message = `delivery ${id} is not poisoned; it is still being tried`;
+  throw new EngineError('SUTRA.DELIVERY.NOT_POISONED', message, more);
+}
+
 const deliveryRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
@@ -84,8 +96,11 @@ const deliveryRoutes: readonly RestRoute[] = [
     params: { id: uuidOf('a delivery id') },
     answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
     codes: deliveryCodes,
-    handle: async ({ params }, { deliveries }) => {
-      const { id, ...rest } = await deliveries.requeue(params.id);
+    handle: async ({ params }, { database, relay, log }) => {
+      const { id, ...rest } =
+        (await requeueDelivery(database, params.id)) ?? (await refuse(database, params.id));
+      log.info('outbox.delivery-requeued', { deliveryId: id, transport: rest.transport });
+      relay.wake(new Set([rest.transport]));
       return jsonAnswer(200, { deliveryId: id, ...rest, status: 'OPEN' });
     },
   }),
@@ -99,8 +114,10 @@ const deliveryRoutes: readonly RestRoute[] = [
     params: { id: uuidOf('a delivery id') },
     answers: { 200: jsonDoc('Removed.', 'DiscardDeliveryAnswer') },
     codes: deliveryCodes,
-    handle: async ({ params }, { deliveries }) => {
-      const { id, ...rest } = await deliveries.discard(params.id);
+    handle: async ({ params }, { database, log }) => {
+      const { id, ...rest } =
+        (await discardDelivery(database, params.id)) ?? (await refuse(database, params.id));
+      log.info('outbox.delivery-discarded', { deliveryId: id, transport: rest.transport });
       return jsonAnswer(200, { deliveryId: id, ...rest, status: 'DISCARDED' });
     },
   }),

@@ -1,28 +1,38 @@
 /** What operators see of services and change about them. A service exists while a live deployment has a pull channel of it. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { EngineError } from '../base/engine-error.ts';
-import { getOrAdd } from '../base/get-or-add.ts';
-import { quoteText } from '../base/quote-text.ts';
-import { transportKindOf } from '../definitions/channels/transports.ts';
-import { NO_POLICY, serviceOf } from '../definitions/model/service-policy.ts';
-import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
-import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
-import { serviceKey } from '../engine/deployments/service-catalog.ts';
-import { isInScope } from '../engine/ports/scope.ts';
-import { afterCommit } from '../engine/store/driver/connection-errors.ts';
-import type { Database } from '../engine/store/driver/database.ts';
-import { requireFormat } from '../engine/store/format/format.ts';
-import { readGates } from '../engine/store/services/gates.ts';
-import { changeService, type ServiceName, type ServiceSettings } from '../engine/store/services/policies.ts';
-import type { LivePair } from '../engine/store/tasks/fetch.ts';
-import type { Log } from '../engine/telemetry/observe.ts';
-import type { ServiceCommands, ServiceFilter } from './api/services.ts';
-import type { ServiceReading } from './api/views/service-view.ts';
+import { EngineError } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { transportKindOf } from '../../definitions/channels/transports.ts';
+import { NO_POLICY, serviceOf, type ServicePolicy } from '../../definitions/model/service-policy.ts';
+import { DEPLOYMENTS_CHANGED } from '../../engine/deployments/deployer.ts';
+import type { DeploymentRegistry } from '../../engine/deployments/registry.ts';
+import { serviceKey } from '../../engine/deployments/service-catalog.ts';
+import { isInScope, type Scope } from '../../engine/ports/scope.ts';
+import { afterCommit } from '../../engine/store/driver/connection-errors.ts';
+import type { Database } from '../../engine/store/driver/database.ts';
+import { requireFormat } from '../../engine/store/format/format.ts';
+import { readGates } from '../../engine/store/services/gates.ts';
+import {
+  changeService,
+  type ServiceName,
+  type ServiceSettings,
+} from '../../engine/store/services/policies.ts';
+import type { LivePair } from '../../engine/store/tasks/fetch.ts';
+import type { Log } from '../../engine/telemetry/observe.ts';
+import type { ServiceReading } from './views/service-view.ts';
 
 export interface ServiceCommandOptions {
   readonly database: Database;
   readonly registry: Pick<DeploymentRegistry, 'live' | 'sync' | 'services'>;
   readonly log: Log;
+}
+
+/** Null: any. */
+export interface ServiceFilter {
+  readonly scope: Scope;
+  readonly tenant: string | null;
+  readonly module: string | null;
 }
 
 interface LiveService extends ServiceName {
@@ -31,31 +41,49 @@ interface LiveService extends ServiceName {
 
 const UNSET: ServiceSettings = { policyVersion: 0, policy: NO_POLICY, pausedAt: null, pauseReason: null };
 
-export function serviceCommands(options: ServiceCommandOptions): ServiceCommands {
-  return {
-    list: async (filter) => read(options, await findAll(options, filter)),
-    get: async (name, filter) => readOne(options, await findOne(options, name, filter)),
-    setPolicy: (name, filter, policy, expectedVersion) =>
-      change(options, name, filter, 'service.policy-set', ({ policyVersion }) => {
-        if (policyVersion === expectedVersion) return { policyVersion: policyVersion + 1, policy };
-        throw new EngineError(
-          'SUTRA.SERVICE.VERSION_CONFLICT',
-          `the policy of service ${quoteText(name)} has version ${policyVersion}, not ${expectedVersion}`,
-          { attributes: { policyVersion, expectedVersion } },
-        );
-      }),
-    pause: (name, filter, reason) =>
-      change(options, name, filter, 'service.paused', (row, now) => ({
-        pausedAt: row.pausedAt ?? now,
-        pauseReason: reason ?? row.pauseReason,
-      })),
-    resume: (name, filter) =>
-      change(options, name, filter, 'service.resumed', () => ({
-        pausedAt: null,
-        pauseReason: null,
-        closesCircuit: true,
-      })),
-  };
+/** A change resolves when every replica obeys it. See docs/reference/policies.md. @throws SUTRA.SERVICE.* */
+export class ServiceCommands {
+  readonly #options: ServiceCommandOptions;
+
+  constructor(options: ServiceCommandOptions) {
+    this.#options = options;
+  }
+
+  async list(filter: ServiceFilter): Promise<readonly ServiceReading[]> {
+    return read(this.#options, await findAll(this.#options, filter));
+  }
+
+  async get(name: string, filter: ServiceFilter): Promise<ServiceReading> {
+    return readOne(this.#options, await findOne(this.#options, name, filter));
+  }
+
+  setPolicy(
+    name: string,
+    filter: ServiceFilter,
+    policy: ServicePolicy,
+    expectedVersion: number,
+  ): Promise<ServiceReading> {
+    return change(this.#options, name, filter, 'service.policy-set', ({ policyVersion }) => {
+      if (policyVersion === expectedVersion) return { policyVersion: policyVersion + 1, policy };
+      throw new EngineError(
+        'SUTRA.SERVICE.VERSION_CONFLICT',
+        `the policy of service ${quoteText(name)} has version ${policyVersion}, not ${expectedVersion}`,
+        { attributes: { policyVersion, expectedVersion } },
+      );
+    });
+  }
+
+  pause(name: string, filter: ServiceFilter, reason: string | null): Promise<ServiceReading> {
+    return change(this.#options, name, filter, 'service.paused', (row, now) => ({
+      pausedAt: row.pausedAt ?? now,
+      pauseReason: reason ?? row.pauseReason,
+    }));
+  }
+
+  resume(name: string, filter: ServiceFilter): Promise<ServiceReading> {
+    const resumed = { pausedAt: null, pauseReason: null, closesCircuit: true } as const;
+    return change(this.#options, name, filter, 'service.resumed', () => resumed);
+  }
 }
 
 /** By tenant, module and name. */

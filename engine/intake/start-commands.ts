@@ -1,0 +1,88 @@
+/**
+ * Starts that no channel brings, and signals: what the request means among all that is deployed, then the work itself.
+ * Without an `idempotencyKey` the same again is done again. A null tenant is the only one in scope.
+ * @throws SUTRA.TENANT.AMBIGUOUS, SUTRA.PROCESS.*, refusals.
+ */
+import type { Context, Value } from '../../definitions/values/value.ts';
+import type { DeploymentRegistry } from '../deployments/registry.ts';
+import type { LiveDeployment } from '../deployments/routing.ts';
+import { requireTenant, requireWholeTenant } from '../deployments/scope-checks.ts';
+import {
+  conditionalStartsOf,
+  processToStart,
+  tenantOf,
+  type ProcessRequest,
+} from '../deployments/start-points.ts';
+import { isInScope, type Scope } from '../ports/scope.ts';
+import type { Database } from '../store/driver/database.ts';
+import type { ProcessStarts, Requester, StartedByConditions, StartedProcess } from './process-starts.ts';
+import { throwSignal, type ThrownFromOutside } from './throw-signal.ts';
+
+export interface StartCommandOptions {
+  readonly database: Database;
+  readonly registry: Pick<DeploymentRegistry, 'live' | 'refuseNewer'>;
+  readonly starts: Pick<ProcessStarts, 'startProcess' | 'startByConditions'>;
+  /** Called after a commit that put signals on their way. */
+  readonly wakeSignals: () => void;
+}
+
+export class StartCommands {
+  readonly #options: StartCommandOptions;
+
+  constructor(options: StartCommandOptions) {
+    this.#options = options;
+  }
+
+  async startProcess(
+    request: ProcessRequest,
+    variables: Context,
+    idempotencyKey: string | null,
+    scope: Scope,
+    requester: Requester,
+  ): Promise<StartedProcess> {
+    const { registry, starts } = this.#options;
+    const deployments = this.#live(scope);
+    const isKnown = deployments.some(
+      ({ state, model }) => state === 'active' && model.processes.has(request.processId),
+    );
+    if (!isKnown || request.module !== null) registry.refuseNewer(request.tenant, request.module, scope);
+    return starts.startProcess(processToStart(deployments, request), variables, idempotencyKey, requester);
+  }
+
+  async startByConditions(
+    tenant: string | null,
+    variables: Context,
+    idempotencyKey: string | null,
+    scope: Scope,
+    { trace }: Requester,
+  ): Promise<StartedByConditions> {
+    const deployments = this.#live(scope);
+    const whose = tenantOf(deployments, tenant);
+    if (whose === null) return { started: [], failed: [], isDuplicate: false };
+    requireTenant(scope, whose);
+    const conditional = conditionalStartsOf(deployments, whose);
+    return this.#options.starts.startByConditions(whose, conditional, variables, idempotencyKey, trace);
+  }
+
+  async throwSignal(
+    tenant: string | null,
+    name: string,
+    payload: Value,
+    idempotencyKey: string | null,
+    scope: Scope,
+    { trace }: Requester,
+  ): Promise<ThrownFromOutside> {
+    const whose = tenantOf(this.#live(scope), tenant);
+    if (whose === null) return { instances: 0, starts: 0, isDuplicate: false };
+    requireWholeTenant(scope, whose);
+    const signal = { tenant: whose, name, payload, idempotencyKey, ...(trace && { trace }) };
+    const thrown = await throwSignal(this.#options.database, signal);
+    if (!thrown.isDuplicate && thrown.instances + thrown.starts > 0) this.#options.wakeSignals();
+    return thrown;
+  }
+
+  #live(scope: Scope): readonly LiveDeployment[] {
+    const live = this.#options.registry.live();
+    return scope === null ? live : live.filter(({ model }) => isInScope(scope, model.identity));
+  }
+}
