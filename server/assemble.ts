@@ -41,6 +41,7 @@ import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
 import type { HttpServer } from './api/http/http-server.ts';
 import { Identity } from './api/identity/identity.ts';
+import { OperationLoop } from './api/rest/operations/operation-loop.ts';
 import { ServiceCommands } from './api/service-commands.ts';
 import type { Services } from './api/services.ts';
 import { bindTransports } from './bind-transports.ts';
@@ -89,6 +90,7 @@ export interface Components {
   readonly stalledSessionLoop: Service;
   readonly retention: Retention;
   readonly backfills: Service;
+  readonly operations: Service;
   /** Null: the pool has one connection, which is not to be held by a vacuum. */
   readonly vacuum: VacuumLoop | null;
   readonly folderWatch: FolderWatch | null;
@@ -137,6 +139,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     policies: new ServiceCommands({ database, registry, log }),
     ...workerServices(deps, pull),
     ...intakeServices(intake, { database, registry, wakeSignals: () => signals.wake() }, addJob),
+    operations: { wake: () => operations.wake() },
     ...runServices(deps, { registry, deployer, intake, pull }),
     deployments: deploymentCommands(deployer, registry),
     relay,
@@ -147,15 +150,15 @@ export function assembleParts(deps: EngineDeps): Parts {
     log,
     isReady,
   };
+  const operations = new OperationLoop(services);
   return {
     identity: services.identity,
+    operations,
     registry,
     intake,
     ...loops,
     sendLoop: createSendLoop(services, intake),
-    retention: new Retention({ database, settings, log }),
-    backfills: createBackfillLoop(database, new Map([['instance-search', instanceBackfill(services)]]), log),
-    vacuum: createVacuumLoop({ database, log }),
+    ...housekeeping(services),
     folderWatch: folderWatch(deps, deployer),
     registeredWorker: createRegisteredWorker(deps, { tasks: pull.tasks, deployments: registry }, replicaId),
     transports,
@@ -189,6 +192,15 @@ function createIntake(
   if (simulation === undefined) return new Intake({ ...parts, tracer, sinks });
   // No jitter, so that every run takes the same way. Tasks pass the outbox, where a scenario sees what was sent.
   return new Intake({ ...parts, nowMs: simulation.nowMs, random: () => 0.5 });
+}
+
+function housekeeping(services: Services): Pick<Components, 'retention' | 'backfills' | 'vacuum'> {
+  const { database, settings, log } = services;
+  return {
+    retention: new Retention({ database, settings, log }),
+    backfills: createBackfillLoop(database, new Map([['instance-search', instanceBackfill(services)]]), log),
+    vacuum: createVacuumLoop({ database, log }),
+  };
 }
 
 type Loops = Pick<

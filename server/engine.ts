@@ -125,6 +125,7 @@ async function start(components: Components, database: Database): Promise<number
     registeredWorker,
     retention,
     components.backfills,
+    components.operations,
     vacuum,
   ];
   for (const service of [...transports, intake, ...loops]) await service?.start();
@@ -155,6 +156,7 @@ function stopSteps(
     { name: 'buffer', run: () => components.bufferLoop.stop() },
     { name: 'lost-locks', run: () => components.lostLockLoop.stop() },
     { name: 'backfills', run: () => components.backfills.stop() },
+    { name: 'operations', run: () => components.operations.stop() },
     { name: 'relay', run: () => relay.stop() },
     { name: 'intake', run: () => intake.stop() },
     { name: 'requests', run: () => server.drained() },

@@ -22,7 +22,7 @@ import type { Services } from './api/services.ts';
 const MAX_TOGETHER = 32;
 
 /** The database has checked the sender's grant. */
-const GRANTED: Caller = { principal: null, authorize: () => {}, scope: () => null };
+const GRANTED: Caller = { principal: null, authority: null, authorize: () => {}, scope: () => null };
 
 interface CheckedJob extends Pick<SentJob, 'tenant' | 'module'> {
   /** As the route has parsed it. */

@@ -1,7 +1,7 @@
 /**
  * Speaks to a running engine over HTTP.
  *
- * C1 A key goes only to /admin routes until the engine asks for it elsewhere. No credential is in a message.
+ * C1 A key goes only to /admin routes and to changes of operations until the engine asks for it elsewhere. No credential is in a message.
  * C2 Each answer is one of: a JSON object; a `Refusal` with the engine's own code and detail; or an error that says that
  *    no engine answered. Nothing else leaves here.
  * C3 Only a request that the engine has certainly not taken is sent again by itself: one it had no capacity for, or
@@ -115,7 +115,7 @@ export class EngineClient {
 
   async #request(request: Request): Promise<Row> {
     for (let sends = 1; ; sends += 1) {
-      const isSignedIn = this.#isAuthRequired || request.path.startsWith('/admin/');
+      const isSignedIn = this.#isAuthRequired || needsAdminKey(request);
       const response = await this.#send(request, isSignedIn ? await this.#credential() : undefined);
       if (await this.#isPrefixUnknown(response)) {
         this.#prefix = '';
@@ -226,6 +226,10 @@ export class EngineClient {
     const code: CliCode = 'SUTRA.CLI.ENGINE_UNREACHABLE';
     return new EngineError(code, `no engine answers at ${this.#url.origin}: ${reasonOf(cause)}`, { cause });
   }
+}
+
+function needsAdminKey({ method, path }: Request): boolean {
+  return path.startsWith('/admin/') || (method === 'POST' && path.startsWith('/sutra/operations'));
 }
 
 function reasonOf(cause: unknown): string {

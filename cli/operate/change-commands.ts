@@ -14,13 +14,34 @@ import {
   deadLetterFilters,
   failedInstanceFilters,
   messageFilters,
+  OPEN_STATUSES,
+  openInstanceFilters,
   poisonedDeliveryFilters,
   terminalTaskFilters,
 } from './filters.ts';
 import { deadLetterList, deliveryList, instanceList, messageList, taskList } from './pages.ts';
-import { DEFAULT_CONCURRENCY, runChange, type ChangeCommand, type ChangeOptions } from './run-change.ts';
+import {
+  DEFAULT_CONCURRENCY,
+  runChange,
+  type ChangeCommand,
+  type ChangeOptions,
+  type Found,
+} from './run-change.ts';
 
 const MAX_CONCURRENCY = 64;
+
+/** The instances that have not ended. Only failed ones have a code and an element of their failure. */
+export const openInstances: Found = {
+  route: instanceList,
+  state: ({ status, code, element }) => {
+    if (typeof status === 'string') return [{ status }];
+    return (code === undefined && element === undefined ? OPEN_STATUSES : ['failed']).map((each) => ({
+      status: each,
+    }));
+  },
+  filters: openInstanceFilters,
+  columns: instanceColumns,
+};
 
 const retry: ChangeCommand = {
   name: 'instance retry',
@@ -29,6 +50,7 @@ const retry: ChangeCommand = {
   idField: 'instanceId',
   send: (client, id, { reason }) =>
     client.post(`/admin/instances/${id}/retry`, reason === undefined ? undefined : { reason }),
+  operation: () => ({ action: 'retry' }),
   found: {
     route: instanceList,
     state: { status: 'failed' },
@@ -102,6 +124,8 @@ const cancel: ChangeCommand = {
   idField: 'instanceId',
   send: (client, id, { reason }) =>
     client.post(`/sutra/instances/${id}/cancel`, reason === undefined ? undefined : { reason }),
+  operation: () => ({ action: 'cancel' }),
+  found: openInstances,
 };
 const discardTask: ChangeCommand = {
   name: 'task discard',
@@ -138,20 +162,34 @@ export function changeCommands(): readonly Command[] {
 }
 
 export function changeCommand(change: ChangeCommand): Command {
-  const { found, noun, preview } = change;
+  const { found, noun } = change;
   const command = operateCommand(change.name).description(change.description);
   const ids = new Argument(found === undefined ? '<id...>' : '[id...]', `${noun} ids`).argParser(uuids);
   command.addArgument(ids);
-  if (found !== undefined) {
-    addFilters(command, found.filters)
-      .option('--all', 'all that there are, when there is no other filter')
-      .option('--limit <number>', 'so many at most, of what the filter finds', count)
-      .option('--dry-run', preview === undefined ? 'only say which' : 'only say what would happen to each')
-      .option('--concurrency <number>', 'so many at once', concurrency, DEFAULT_CONCURRENCY);
-  }
-  return command.action((given: readonly string[] | undefined, options: ChangeOptions) =>
-    runChange(change, given ?? [], options, (message) => command.error(`error: ${message}`)),
+  return withSetOptions(command, change).action(
+    (given: readonly string[] | undefined, options: ChangeOptions) =>
+      runChange(change, given ?? [], options, (message) => command.error(`error: ${message}`)),
   );
+}
+
+/** The filters, and the options that go with them. */
+export function withSetOptions(command: Command, { found, preview, operation }: ChangeCommand): Command {
+  if (found === undefined) return command;
+  addFilters(command, found.filters)
+    .option('--all', 'all that there are, when there is no other filter')
+    .option('--limit <number>', 'so many at most, of what the filter finds', count)
+    .option(
+      '--dry-run',
+      preview === undefined
+        ? 'change nothing; only say what would be done'
+        : 'only say what would happen to each',
+    );
+  if (operation === undefined)
+    return command.option('--concurrency <number>', 'so many at once', concurrency, DEFAULT_CONCURRENCY);
+  return command
+    .option('--concurrency <number>', "so many at once (default: the engine's choice)", concurrency)
+    .option('--stop-when-failing', 'pause when nearly all of what a filter finds fail')
+    .option('--detach', "print the operation's id, and do not wait for it");
 }
 
 function concurrency(text: string): number {

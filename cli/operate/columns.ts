@@ -53,6 +53,18 @@ export const runColumns: Columns = (nowMs) => [
   field('NAME', 'name'),
 ];
 
+export const operationColumns: Columns = (nowMs) => [
+  id,
+  whole('ACTION', 'action'),
+  whole('STATE', 'state'),
+  age('AGE', 'createdAt', nowMs),
+  whole('MATCHED', 'matched'),
+  whole('SUCCEEDED', 'succeeded'),
+  whole('FAILED', 'failed'),
+  field('BY', 'actor'),
+  field('REASON', 'reason'),
+];
+
 export const stepColumns: Columns = (nowMs) => [
   whole('STEP', 'id'),
   whole('STATUS', 'status'),

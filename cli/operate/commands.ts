@@ -8,6 +8,7 @@ import { listCommands } from './list-commands.ts';
 import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
 import { nouns } from './nouns.ts';
+import { operationCommands } from './operations/commands.ts';
 import { principalCommands } from './principal-commands.ts';
 import { releaseCommands } from './release-commands.ts';
 import { runCommands } from './run-commands.ts';
@@ -25,6 +26,7 @@ export function operateCommands(): readonly Command[] {
     moveCommand(),
     migrateCommand(),
     ...changeCommands(),
+    ...operationCommands(),
     ...userTaskCommands(),
     ...runCommands(),
     ...principalCommands(),

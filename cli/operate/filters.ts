@@ -68,6 +68,22 @@ export const instanceFilters: readonly Filter[] = [
 /** Of what `sutra instance retry` runs again. */
 export const failedInstanceFilters: readonly Filter[] = [...whichFailed, ...whichInstances];
 
+/** The statuses of instances that have not ended. */
+export const OPEN_STATUSES = ['running', 'failed'] as const;
+
+/** Of what is migrated, moved or cancelled. */
+export const openInstanceFilters: readonly Filter[] = [
+  {
+    option: new Option('--status <status>', 'only in this status').choices(OPEN_STATUSES),
+    query: (value) => ({ status: String(value) }),
+  },
+  ...failedInstanceFilters,
+];
+
+export const operationFilters: readonly Filter[] = [
+  asked('--state <state>', 'running, paused, cancelled or done', 'state'),
+];
+
 export const taskFilters: readonly Filter[] = [
   asked('--state <state>', 'open, failed or blocked; failed is terminal', 'state'),
   onChannel,

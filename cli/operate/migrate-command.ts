@@ -1,21 +1,10 @@
 /** `sutra instance migrate`: lets instances go on with another deployment, or says for each whether it can. */
-import { InvalidArgumentError, Option, type Command } from 'commander';
+import { InvalidArgumentError, type Command } from 'commander';
 import type { EngineClient } from '../client/engine-client.ts';
 import { textOf, type Row } from '../client/row.ts';
-import { changeCommand } from './change-commands.ts';
-import { instanceColumns } from './columns.ts';
-import { failedInstanceFilters, type Filter } from './filters.ts';
+import { changeCommand, openInstances } from './change-commands.ts';
 import { formatMigrations } from './migrate-view.ts';
-import { instanceList } from './pages.ts';
 import type { ChangeCommand, ChangeOptions } from './run-change.ts';
-
-/** Those that have not ended. */
-const STATUSES = ['running', 'failed'] as const;
-
-const ofStatus: Filter = {
-  option: new Option('--status <status>', 'only in this status').choices(STATUSES),
-  query: (value) => ({ status: String(value) }),
-};
 
 const migrate: ChangeCommand = {
   name: 'instance migrate',
@@ -24,16 +13,18 @@ const migrate: ChangeCommand = {
   idField: 'instanceId',
   done: 'migrated',
   send: (client, id, options) => ask(client, id, options, {}),
+  operation: ({ to, map }) => ({
+    action: 'migrate',
+    deploymentId: to,
+    ...(map === undefined ? {} : { elements: map }),
+  }),
   preview: {
     send: (client, id, options) => ask(client, id, options, { dryRun: true }),
     format: formatMigrations,
     verb: 'migrated',
   },
   found: {
-    route: instanceList,
-    state: (options) => statusesOf(options).map((status) => ({ status })),
-    filters: [ofStatus, ...failedInstanceFilters],
-    columns: instanceColumns,
+    ...openInstances,
     // What is there already is not asked again: the same command may be repeated.
     isMeant: (row, { to }) => textOf(row, 'deploymentId') !== to,
   },
@@ -54,12 +45,6 @@ function ask(client: EngineClient, id: string, options: ChangeOptions, more: Row
     ...(reason === undefined ? {} : { reason }),
     ...more,
   });
-}
-
-/** Only failed ones have a code and an element of their failure. */
-function statusesOf({ status, code, element }: ChangeOptions): readonly string[] {
-  if (typeof status === 'string') return [status];
-  return code === undefined && element === undefined ? STATUSES : ['failed'];
 }
 
 function mapping(

@@ -1,7 +1,8 @@
-/** `sutra instance move`: puts a token of an instance somewhere else, or says what that would do. */
+/** `sutra instance move`: puts a token of one instance or of many somewhere else, or says what that would do. */
 import { InvalidArgumentError, type Command } from 'commander';
 import { parseExactJson } from '../../definitions/values/exact-json.ts';
 import { isRow, rowOf, textOf, type Row } from '../client/row.ts';
+import { openInstances, withSetOptions } from './change-commands.ts';
 import {
   count,
   EXIT_REFUSED,
@@ -12,41 +13,61 @@ import {
   runAgainstEngine,
   terminalWidth,
   uuid,
-  type OperateOptions,
 } from './command.ts';
+import { hasFilter } from './filters.ts';
 import { formatMovePreview } from './move-view.ts';
+import { runChange, type ChangeCommand, type ChangeOptions } from './run-change.ts';
 
-interface MoveOptions extends OperateOptions {
+interface MoveOptions extends ChangeOptions {
   readonly from: string;
   readonly to: string;
   readonly token?: number;
   readonly variables?: Row;
-  readonly dryRun?: true;
-  readonly reason?: string;
 }
 
+function fieldsOf({ from, to, token, variables: written }: ChangeOptions): Row {
+  return {
+    moves: [{ from, to, ...(token === undefined ? {} : { tokenId: token }) }],
+    ...(written === undefined ? {} : { variables: written }),
+  };
+}
+
+const move: ChangeCommand = {
+  name: 'instance move',
+  description: 'Put a token of an instance at another element of the same process or sub-process.',
+  noun: 'instance',
+  idField: 'instanceId',
+  send: (client, id, { dryRun, reason, ...options }) =>
+    client.post(`/admin/instances/${id}/move`, {
+      ...fieldsOf(options),
+      ...(dryRun === undefined ? {} : { dryRun }),
+      ...(reason === undefined ? {} : { reason }),
+    }),
+  operation: (options) => ({ action: 'move', ...fieldsOf(options) }),
+  found: { ...openInstances, fixed: ({ from }) => ({ elementId: String(from) }) },
+};
+
 export function moveCommand(): Command {
-  return operateCommand('instance move')
-    .description('Put a token of an instance at another element of the same process or sub-process.')
-    .argument('<id>', 'the instance', uuid)
+  const command = operateCommand(move.name)
+    .description(move.description)
+    .argument('[id]', 'the instance', uuid)
     .requiredOption('--from <element>', 'the element where the token is')
     .requiredOption('--to <element>', 'the element that it is to begin at')
     .option('--token <number>', 'which token, when several are there', count)
     .option('--variables <json>', 'variables of the process that are written first', variables)
-    .option('--reason <text>', 'why, for the history')
-    .option('--dry-run', 'only say what would happen')
-    .action((id: string, options: MoveOptions) =>
-      runAgainstEngine(options, async (client) => {
-        const { from, to, token, variables: written, dryRun, reason } = options;
-        const answer = await client.post(`/admin/instances/${id}/move`, {
-          moves: [{ from, to, ...(token === undefined ? {} : { tokenId: token }) }],
-          ...(written === undefined ? {} : { variables: written }),
-          ...(dryRun === undefined ? {} : { dryRun }),
-          ...(reason === undefined ? {} : { reason }),
-        });
-        report(id, answer, options);
-      }),
+    .option('--reason <text>', 'why, for the history');
+  const refuse = (message: string): never => command.error(`error: ${message}`);
+  return withSetOptions(command, move).action((id: string | undefined, options: MoveOptions) => {
+    if (id === undefined) return runChange(move, [], options, refuse);
+    if (
+      (options.all ?? options.limit ?? options.detach) !== undefined ||
+      hasFilter(openInstances.filters, options)
+    )
+      return refuse('give an id or filters, not both');
+    return runAgainstEngine(options, async (client) =>
+      report(id, await move.send(client, id, options), options),
     );
+  });
 }
 
 function report(id: string, answer: Row, { json, dryRun }: MoveOptions): void {

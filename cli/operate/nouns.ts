@@ -23,6 +23,10 @@ export const nouns: Readonly<Record<string, Noun>> = {
       block: 'block',
     },
   },
+  operation: {
+    description: 'Follow and steer changes to many instances at once.',
+    verbs: { list: null, show: null, pause: null, resume: null, cancel: null },
+  },
   task: {
     description: 'Find and repair the tasks that workers fetch.',
     verbs: {

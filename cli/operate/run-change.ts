@@ -6,6 +6,7 @@
  *    the order of ids, which a change does not move.
  * D3 A dry run sends no change.
  * D4 What was done is reported even when the rest could not be.
+ * D5 Instances that a filter finds are changed by an operation in the engine. The command only follows it.
  */
 import type { EngineClient, Query } from '../client/engine-client.ts';
 import { shown, type Row } from '../client/row.ts';
@@ -29,6 +30,7 @@ import {
   type OperateOptions,
 } from './command.ts';
 import { hasFilter, queryOf, type Filter } from './filters.ts';
+import { followOwn, OPERATIONS, resultsOf, stopNotice } from './operations/follow.ts';
 import { readPages, type ListRoute } from './pages.ts';
 import { formatTable } from './table.ts';
 
@@ -37,6 +39,8 @@ export interface ChangeOptions extends OperateOptions, Readonly<Record<string, u
   readonly limit?: number;
   readonly concurrency?: number;
   readonly dryRun?: true;
+  readonly detach?: true;
+  readonly stopWhenFailing?: true;
   readonly reason?: string;
   readonly retries?: number;
 }
@@ -49,6 +53,8 @@ export interface ChangeCommand {
   readonly idField: 'instanceId' | 'taskId' | 'deliveryId' | 'deadLetterId' | 'messageId' | 'id';
   readonly send: Send;
   readonly found?: Found;
+  /** The action and its own fields, if the engine changes what a filter finds by itself. */
+  readonly operation?: (options: ChangeOptions) => Row;
   /** A dry run asks the engine about each thing what the change would do, instead of saying only which they are. */
   readonly preview?: Preview;
   /** As of `ChangeResult`. */
@@ -65,10 +71,12 @@ interface Preview {
 }
 
 /** How a filter finds what is to be changed. */
-interface Found {
+export interface Found {
   readonly route: ListRoute;
   /** What is asked beside the filters. Of several, one list is read after the other. */
   readonly state: Query | ((options: ChangeOptions) => readonly Query[]);
+  /** A filter that follows from the command's own options. */
+  readonly fixed?: (options: ChangeOptions) => Query;
   /** Is the row meant? Absent: all are. */
   readonly isMeant?: (row: Row, options: ChangeOptions) => boolean;
   readonly filters: readonly Filter[];
@@ -90,6 +98,9 @@ export async function runChange(
   if (ids.length > 0 && (isFiltered || options.limit !== undefined || saysWhich)) {
     refuse('give ids, or filters with --limit and --dry-run; not both');
   }
+  if ((options.detach ?? options.stopWhenFailing) === true && (ids.length > 0 || options.dryRun === true)) {
+    refuse('--detach and --stop-when-failing go with filters, and not with --dry-run');
+  }
   if (ids.length === 0 && !isFiltered) {
     refuse('nothing is named: give ids, or a filter, or --all');
   }
@@ -97,7 +108,15 @@ export async function runChange(
     if (found === undefined || ids.length > 0) {
       await changeNamed(change, client, ids, options);
     } else if (saysWhich) await sayWhich(change, found, client, options);
-    else await changeFound(change, found, client, options);
+    else if (change.operation === undefined || options.dryRun === true)
+      await changeFound(change, found, client, options);
+    else
+      await changeInEngine(
+        change,
+        client,
+        { ...change.operation(options), filter: filterOf(found, options) },
+        options,
+      );
   });
 }
 
@@ -130,6 +149,49 @@ function sendOf({ send, preview }: ChangeCommand, { dryRun }: ChangeOptions): Se
 
 function named({ done }: ChangeCommand, result: ChangeResult): ChangeResult {
   return done === undefined ? result : { ...result, done };
+}
+
+function statesOf({ state }: Found, options: ChangeOptions): readonly Query[] {
+  return typeof state === 'function' ? state(options) : [state];
+}
+
+/** Several states are those of instances that have not ended, which `onlyApplicable` selects. */
+function filterOf(found: Found, options: ChangeOptions): Query {
+  const [state, ...others] = statesOf(found, options);
+  return {
+    ...queryOf(found.filters, options),
+    ...found.fixed?.(options),
+    ...(others.length === 0 ? state : {}),
+  };
+}
+
+async function changeInEngine(
+  change: ChangeCommand,
+  client: EngineClient,
+  request: Row,
+  options: ChangeOptions,
+): Promise<void> {
+  const { limit, concurrency, reason, stopWhenFailing = false } = options;
+  const given = Object.entries({ limit, concurrency, reason }).filter(([, value]) => value !== undefined);
+  const begun = await client.post(OPERATIONS, {
+    ...request,
+    ...Object.fromEntries(given),
+    onlyApplicable: true,
+    stopWhenFailing,
+  });
+  if (options.detach === true) {
+    if (options.json === true) printJson(begun);
+    else print(shown(begun, 'id'));
+    return;
+  }
+  const operation = await followOwn(client, begun);
+  await withReport(change, { ...options, onlyNotDone: true }, async (results) => {
+    for await (const result of resultsOf(client, operation)) results.push(named(change, result));
+  });
+  const notice = stopNotice(operation);
+  if (notice === null) return;
+  note(notice);
+  process.exitCode = EXIT_REFUSED;
 }
 
 async function changeFound(
@@ -223,11 +285,11 @@ async function* wantedRows(
   options: ChangeOptions,
 ): AsyncGenerator<readonly Row[]> {
   let left = options.limit ?? Number.POSITIVE_INFINITY;
-  const states = typeof found.state === 'function' ? found.state(options) : [found.state];
+  const states = statesOf(found, options);
   // A thing that changes its state meanwhile is in two of the lists.
   const seen = new Set<string>();
   for (const state of states) {
-    const query = { ...queryOf(found.filters, options), ...state };
+    const query = { ...queryOf(found.filters, options), ...found.fixed?.(options), ...state };
     for await (const page of readPages(client, found.route, query)) {
       const meant = page.filter(
         (row) => found.isMeant?.(row, options) !== false && !seen.has(shown(row, 'id')),

@@ -30,3 +30,6 @@ export function namesOf(diagram: ProcessDiagram | undefined): NameOf {
   const names = new Map(diagram?.elements.map(({ id, name }) => [id, name]));
   return (id) => (id === null ? '' : names.get(id) || id);
 }
+
+/** The kinds of elements to which no token can be moved. */
+export const NO_MOVE_TARGETS: ReadonlySet<string> = new Set(['startEvent', 'boundaryEvent']);

@@ -4,6 +4,7 @@ const PATHS = {
   process: 'M3 9h6v6H3zM9 12h4M13 6v12M13 6h3M13 18h3M16 3.5h5v5h-5zM16 15.5h5v5h-5z',
   list: 'M9 6h11M9 12h11M9 18h11M4 6h1M4 12h1M4 18h1',
   alert: 'M12 4l9.5 16h-19zM12 10v4.5M12 17.4v.1',
+  repeat: 'M4 11V7h15M16 4l3 3-3 3M20 13v4H5M8 14l-3 3 3 3',
   letter: 'M3 6h18v13H3zM3 7l9 7 9-7',
   queue: 'M12 3l9 5-9 5-9-5zM3 12.5l9 5 9-5M3 17l9 5 9-5',
   service: 'M4 4h16v7H4zM4 13h16v7H4zM8 7.5h.1M8 16.5h.1',

@@ -8,6 +8,7 @@ import { DeploymentPage, Deployments } from '../views/deployments.tsx';
 import { Incidents } from '../views/incidents.tsx';
 import { InstancePage } from '../views/instance/instance.tsx';
 import { Instances } from '../views/instances.tsx';
+import { OperationPage, Operations } from '../views/operations.tsx';
 import { Overview } from '../views/overview.tsx';
 import { PrincipalPage, Principals } from '../views/principals.tsx';
 import { ProcessPage } from '../views/process.tsx';
@@ -38,6 +39,7 @@ export const views: readonly View[] = [
   { group: 'Monitor', segment: 'instances', label: 'Instances', icon: 'list', needs: ['read'], List: Instances, Detail: InstancePage },
   { group: 'Monitor', segment: 'runs', label: 'Runs', icon: 'run', needs: ['read'], List: Runs, Detail: RunPage },
   { group: 'Monitor', segment: 'incidents', label: 'Incidents', icon: 'alert', needs: ['read'], List: Incidents },
+  { group: 'Monitor', segment: 'operations', label: 'Operations', icon: 'repeat', needs: ['read'], List: Operations, Detail: OperationPage },
   { group: 'Monitor', segment: 'dead-letters', label: 'Dead letters', icon: 'letter', needs: ['operate'], List: DeadLetters, Detail: DeadLetterPage },
   { group: 'Monitor', segment: 'queues', label: 'Queues', icon: 'queue', needs: ['read'], List: Queues, Detail: QueuePage },
   { group: 'Monitor', segment: 'services', label: 'Services', icon: 'service', needs: ['read'], List: Services },

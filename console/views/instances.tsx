@@ -10,6 +10,7 @@ import { Card, Page } from '../components/layout.tsx';
 import { PagedTable } from '../components/table.tsx';
 import { InstanceLink, ownerOf, ProcessName, Status, Time, TwoLines } from '../components/values.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
+import { ChangeAll } from './start-operation.tsx';
 
 export const STATUSES = [
   ['', 'All'],
@@ -24,15 +25,25 @@ const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 export function Instances() {
   const { key, status = '', processId = '', elementId = '', from, to, deploymentId } = query();
   const processes = useApi<ProcessList>('/sutra/processes', 'never').data?.processes ?? [];
-  const diagram = useDiagram(processes.find(({ id }) => id === processId)?.deploymentId, processId).data;
+  const latestId = processes.find(({ id }) => id === processId)?.deploymentId;
+  const diagram = useDiagram(latestId, processId).data;
   const names = new Map([
     ['', 'All'],
     [processId, processId || 'All'],
     ...processes.map(({ id, name }) => [id, name ?? id] as const),
   ]);
   useEffect(() => void openUnlessKey(key ?? ''), [key]);
+  const filter = {
+    key,
+    status,
+    processId,
+    elementId,
+    deploymentId,
+    createdAfter: instantOf(from),
+    createdBefore: instantOf(to),
+  };
   return (
-    <Page title="Instances">
+    <Page title="Instances" actions={<ChangeAll filter={filter} deploymentId={deploymentId ?? latestId} />}>
       <Card>
         <Filters>
           <Field key={`key ${key ?? ''}`} label="Business key or id" name="key" initial={key} />
@@ -65,17 +76,7 @@ export function Instances() {
           />
           <Field key={`to ${to ?? ''}`} label="Started before" name="to" type="datetime-local" initial={to} />
         </Filters>
-        <InstanceTable
-          filter={{
-            key,
-            status,
-            processId,
-            elementId,
-            deploymentId,
-            createdAfter: instantOf(from),
-            createdBefore: instantOf(to),
-          }}
-        />
+        <InstanceTable filter={filter} />
       </Card>
     </Page>
   );

@@ -1,12 +1,12 @@
 /** One version of a process: where its instances are, on the diagram and in a list. */
 import { path, withQuery } from '../api/client.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
-import type { Deployment, ElementStatistics, Page as ListPage, ProcessDiagram } from '../api/responses.ts';
+import type { Deployment, ElementStatistics, ProcessDiagram } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { Legend } from '../components/charts.tsx';
 import { Select } from '../components/fields.tsx';
-import { formatCount, formatRelative, plural } from '../components/format.ts';
+import { formatCount, plural } from '../components/format.ts';
 import { Card, CutNotice, Notice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded, Problem } from '../components/loaded.tsx';
 import { ownerOf, Status } from '../components/values.tsx';
@@ -14,6 +14,8 @@ import { Diagram } from '../diagram/diagram.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
 import { DrainAction } from './deployments.tsx';
 import { InstanceTable, STATUSES } from './instances.tsx';
+import { ChangeAll } from './start-operation.tsx';
+import { useVersions, versionOption } from './versions.ts';
 
 export function ProcessPage({ id: deploymentId, part: processId }: { id: string; part: string }) {
   const diagram = useDiagram(deploymentId, processId);
@@ -55,7 +57,15 @@ export function ProcessPage({ id: deploymentId, part: processId }: { id: string;
             />
             <Card
               title={elementId === undefined ? 'Instances' : `Instances at ${namesOf(data)(elementId)}`}
-              actions={<Tabs name="status" label="State" tabs={STATUSES} />}
+              actions={
+                <>
+                  <Tabs name="status" label="State" tabs={STATUSES} />
+                  <ChangeAll
+                    filter={{ deploymentId, processId, elementId, status }}
+                    deploymentId={deploymentId}
+                  />
+                </>
+              }
             >
               <InstanceTable filter={{ deploymentId, processId, elementId, status }} />
             </Card>
@@ -122,21 +132,6 @@ function LiveDiagram({ diagram, url }: { diagram: ProcessDiagram; url: string })
 }
 
 /** The deployments of the same module, newest first. */
-export function useVersions({
-  tenant,
-  module,
-}: {
-  tenant: string;
-  module: string;
-}): readonly Deployment[] | undefined {
-  const url = withQuery('/sutra/deployments', { tenant, module, limit: 200 });
-  return useApi<ListPage<'deployments', Deployment>>(url).data?.deployments;
-}
-
-export function versionOption({ id, version, state, deployedAt }: Deployment) {
-  return [id, `${version}, ${state}, deployed ${formatRelative(deployedAt)}`] as const;
-}
-
 function Versions({ deployment, processId }: { deployment: Deployment; processId: string }) {
   const versions = useVersions(deployment) ?? [];
   if (versions.length < 2) return null;

@@ -1,6 +1,6 @@
 /**
- * Retries the incidents of one cause, each by its own request. The dialog belongs to the shell, because a cause's row
- * disappears when its last incident does.
+ * Retries the incidents of one cause: failed instances by an operation in the engine, and others each by its own request.
+ * The dialog belongs to the shell, because a cause's row disappears when its last incident does.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { get, path, post, refresh, withQuery } from '../api/client.ts';
@@ -17,31 +17,30 @@ import { asError } from '../api/use-api.ts';
 import { Dialog } from '../components/action.tsx';
 import { formatCount, plural } from '../components/format.ts';
 import { Notice } from '../components/layout.tsx';
+import { OperationForm } from './start-operation.tsx';
 
 /** The most incidents of one run. */
 const MAX_INCIDENTS = 10_000;
 const CONCURRENCY = 4;
 
-const RETRIES: Readonly<
-  Record<Incident['kind'], readonly [effect: string, urlOf: (incident: Incident) => string]>
-> = {
-  'instance-failed': [
-    'Each instance runs its failed elements again.',
-    ({ instanceId }) => path`/admin/instances/${instanceId ?? ''}/retry`,
-  ],
-  'task-terminal': [
-    'Each task gets new retries, and workers run it again. If an earlier attempt had its effect, that may happen twice.',
-    ({ subjectId }) => path`/admin/external-tasks/${subjectId ?? ''}/retries`,
-  ],
-  'delivery-poisoned': [
-    'Each delivery is sent again, with the same idempotency key.',
-    ({ subjectId }) => path`/admin/deliveries/${subjectId ?? ''}/requeue`,
-  ],
-  'dead-letter': [
-    'Each dead letter is replayed as if it had just arrived.',
-    ({ subjectId }) => path`/admin/dead-letters/${subjectId ?? ''}/replay`,
-  ],
-};
+type OtherKind = Exclude<Incident['kind'], 'instance-failed'>;
+type OtherGroup = IncidentGroup & { kind: OtherKind };
+
+const RETRIES: Readonly<Record<OtherKind, readonly [effect: string, urlOf: (incident: Incident) => string]>> =
+  {
+    'task-terminal': [
+      'Each task gets new retries, and workers run it again. If an earlier attempt had its effect, that may happen twice.',
+      ({ subjectId }) => path`/admin/external-tasks/${subjectId ?? ''}/retries`,
+    ],
+    'delivery-poisoned': [
+      'Each delivery is sent again, with the same idempotency key.',
+      ({ subjectId }) => path`/admin/deliveries/${subjectId ?? ''}/requeue`,
+    ],
+    'dead-letter': [
+      'Each dead letter is replayed as if it had just arrived.',
+      ({ subjectId }) => path`/admin/dead-letters/${subjectId ?? ''}/replay`,
+    ],
+  };
 
 /** The work of such a task may have been done, so a person must look at each. A retry repairs neither of the other two. */
 const ONE_BY_ONE = new Set(['SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN', SUSPENDED, BLOCKED]);
@@ -70,10 +69,22 @@ export function RetryAllDialog() {
     () => addEventListener('retry-all', (event) => setGroup((event as CustomEvent<IncidentGroup>).detail)),
     [],
   );
-  return group ? <Retrying group={group} onClose={() => setGroup(undefined)} /> : null;
+  if (group === undefined) return null;
+  const close = (): void => setGroup(undefined);
+  const { kind, processId, code, elementId } = group;
+  if (kind !== 'instance-failed') return <Retrying group={{ ...group, kind }} onClose={close} />;
+  return (
+    <Dialog title="Retry all instances with this cause" onClose={close}>
+      <OperationForm
+        action="retry"
+        filter={{ processId, failureCode: code, failureElement: elementId }}
+        onClose={close}
+      />
+    </Dialog>
+  );
 }
 
-function Retrying({ group, onClose }: { group: IncidentGroup; onClose: () => void }) {
+function Retrying({ group, onClose }: { group: OtherGroup; onClose: () => void }) {
   const [progress, setProgress] = useState<Progress>();
   const stopping = useRef(new AbortController());
   useEffect(() => () => stopping.current.abort(), []);
@@ -122,7 +133,7 @@ function Retrying({ group, onClose }: { group: IncidentGroup; onClose: () => voi
 }
 
 async function retryAll(
-  group: IncidentGroup,
+  group: OtherGroup,
   report: (progress: Progress) => void,
   signal: AbortSignal,
 ): Promise<void> {
@@ -138,7 +149,7 @@ async function retryAll(
   const work = async (): Promise<void> => {
     for (const incident of pending) {
       if (signal.aborted) return;
-      const result = await post<CommandResult>(RETRIES[incident.kind][1](incident)).catch(note);
+      const result = await post<CommandResult>(RETRIES[group.kind][1](incident)).catch(note);
       progress[result === null || result.status === 'failed' ? 'failed' : 'retried'] += 1;
       report({ ...progress });
     }

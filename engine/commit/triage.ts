@@ -9,6 +9,7 @@
 import type { EngineError } from '../../base/engine-error.ts';
 import { outcomeOf } from '../ports/task-completion.ts';
 import type { InboxKey, InboxRow } from '../store/instances/inbox.ts';
+import { itemText, type SettledItem } from '../store/operations/items.ts';
 import type { Receipt } from '../store/tasks/receipts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { endAttempt, type AttemptEnd, type EndRules } from '../tasks/end-attempt.ts';
@@ -16,13 +17,14 @@ import { knownTask } from '../tasks/known-tasks.ts';
 import { reportHash } from '../tasks/receipts.ts';
 import { rejectedOutcome } from '../tasks/refusals.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
-import type {
-  InstanceAfterTurn,
-  SentSettlement,
-  Settlement,
-  TaskSettlement,
-  TurnAnswer,
-  TurnRequest,
+import {
+  settledItem,
+  type InstanceAfterTurn,
+  type SentSettlement,
+  type Settlement,
+  type TaskSettlement,
+  type TurnAnswer,
+  type TurnRequest,
 } from '../turns/turn.ts';
 import type { Applied } from './apply/apply.ts';
 import { migrationTargetOf } from './apply/migration-target.ts';
@@ -126,6 +128,8 @@ export class Triage {
     if (isTrigger(settles)) return { key: triggerText(settles), holds: holdsTrigger(settles, this.#locked) };
     if (settles.kind === 'outbox') return { key: settles.id, holds: this.#locked.outboxIds.has(settles.id) };
     if (settles.kind === 'sent') return { key: settles.id, holds: this.#locked.sentIds.has(settles.id) };
+    if (settles.kind === 'item')
+      return { key: itemText(settles), holds: this.#locked.items.has(itemText(settles)) };
     if (settles.kind === 'deadLetter') {
       return { key: settles.id, holds: this.#locked.deadLetterIds.has(settles.id) };
     }
@@ -182,6 +186,7 @@ export class Triage {
     const outboxIds: string[] = [];
     const deadLetterIds: string[] = [];
     const sentIds: string[] = [];
+    const items: SettledItem[] = [];
     const triggers = new TriggerOutcomes(this.#locked, this.#rules.nowMs, this.#rules.models);
     const inbox: InboxRow[] = applied.buffer === null ? [] : [...applied.buffer.inbox];
     const answers = this.#turns.map((turn, index): TurnAnswer => {
@@ -218,11 +223,13 @@ export class Triage {
         return { kind: 'duplicate', instanceId: result.instanceId, key: dedup, task: facts };
       const recordedFor = result.instanceIds[0] ?? task?.instanceId;
       if (dedup !== null && recordedFor !== undefined) inbox.push(inboxRowOf(dedup, recordedFor));
-      return { kind: 'applied', instances: instancesOf(result.instanceIds, applied), task: facts };
+      const instances = instancesOf(result.instanceIds, applied);
+      if (settles?.kind === 'item') items.push(...instances.map((after) => settledItem(settles, after)));
+      return { kind: 'applied', instances, task: facts };
     });
     return {
       answers,
-      settled: { taskIds, receipts, ends, timers, outboxIds, deadLetterIds, sentIds, triggers, inbox },
+      settled: { taskIds, receipts, ends, timers, outboxIds, deadLetterIds, sentIds, items, triggers, inbox },
       rejectedTaskIds: this.#rejected,
     };
   }

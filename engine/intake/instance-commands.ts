@@ -5,9 +5,11 @@
 import { EngineError } from '../../base/engine-error.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
 import type { Stimulus, UserTaskStimulus } from '../core/state/stimulus.ts';
+import type { ItemKey, SettledItem } from '../store/operations/items.ts';
 import { busyError, instanceTarget } from '../turns/turn-answers.ts';
 import { previewOf, type DryTurn, type TurnPreview } from '../turns/turn-preview.ts';
 import {
+  settledItem,
   turnFor,
   type InstanceAfterTurn,
   type SubmitTurn,
@@ -38,6 +40,27 @@ export class InstanceCommands {
   ): Promise<InstanceAfterTurn> {
     const cause = commandCause({ command: stimulus.kind, reason }, this.#actor);
     return appliedTo(instanceId, await this.#turn(instanceId, stimulus, { cause }));
+  }
+
+  /**
+   * As `run`, and the same commit records the outcome in the operation's item.
+   * @returns null: nothing was done, because the item is settled or locked, or its operation is not running
+   */
+  async runItem(
+    { operationId, instanceId, atTurn }: ItemKey & { readonly atTurn: number | null },
+    stimulus: CommandStimulus,
+    reason: string | null,
+  ): Promise<SettledItem | null> {
+    const cause = commandCause({ command: stimulus.kind, reason, operationId }, this.#actor);
+    const target = { ...instanceTarget(instanceId, stimulus), ...(atTurn === null ? {} : { atTurn }) };
+    const item = {
+      kind: 'item',
+      operationId,
+      instanceId,
+      mayStayFailed: stimulus.kind === 'migrate',
+    } as const;
+    const answer = await this.#submit({ ...turnFor(target, item), cause });
+    return answer.kind === 'gone' ? null : settledItem(item, appliedTo(instanceId, answer));
   }
 
   /** The core writes the history of these, with the user's name. */

@@ -19,6 +19,7 @@ import {
   purgeInbox,
   purgeIncidents,
   purgeInstances,
+  purgeOperations,
   purgeReceipts,
   purgeReleases,
   purgeTaskValues,
@@ -45,6 +46,9 @@ const ROW_BATCH = 1_000;
 
 /** Of silent or revoked workers and withdrawn releases. Long enough for a worker on a laptop to survive a holiday weekend. */
 export const WORKER_RETENTION_MS = 7 * 86_400_000;
+
+/** Of operations on sets, from their last change. Long enough to read on Monday what ran the week before. */
+const OPERATION_RETENTION_MS = 7 * 86_400_000;
 
 /** Leaves the embedded database's one session to others for most of the time. A guess. */
 const PAUSE_MS = 50;
@@ -97,6 +101,7 @@ export class Retention implements Service {
       deadLetters: await this.#purge(purgeDeadLetters, deadLetter.retentionMs, INSTANCE_BATCH),
       incidents: await this.#purge(purgeIncidents, instance.retentionMs, ROW_BATCH),
       ...(audit && { auditEntries: await this.#purge(purgeAuditEntries, audit.retentionMs, ROW_BATCH) }),
+      operationRows: await this.#purge(purgeOperations, OPERATION_RETENTION_MS, ROW_BATCH),
       workers: await this.#purge(purgeWorkers, WORKER_RETENTION_MS, ROW_BATCH),
       taskKeys: await this.#purge(purgeTaskKeys, 60_000, ROW_BATCH),
       releases: await this.#purge(purgeReleases, WORKER_RETENTION_MS, ROW_BATCH),

@@ -53,6 +53,7 @@ import * as send from './migrations/0027-send.ts';
 import * as searchable from './migrations/0028-searchable.ts';
 import * as taskValues from './migrations/0029-task-values.ts';
 import * as taskKeys from './migrations/0030-task-keys.ts';
+import * as operations from './migrations/0031-operations.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -93,6 +94,7 @@ export const migrations: readonly Migration[] = [
   searchable,
   taskValues,
   taskKeys,
+  operations,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

@@ -12,6 +12,7 @@ import type { BufferedMessage } from '../store/buffer/messages.ts';
 import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
 import type { InboxKey, StoredReply } from '../store/instances/inbox.ts';
+import type { ItemKey, SettledItem } from '../store/operations/items.ts';
 import type { JournalEntry } from './instance-work.ts';
 import type { DryTurn } from './turn-preview.ts';
 
@@ -35,6 +36,8 @@ export interface InstanceTarget {
   /** A key from outside reaches only instances of the sender's module; null: any, an operator's command. */
   readonly scope: { readonly tenant: string; readonly module: string } | null;
   readonly stimulus: Exclude<Stimulus, { kind: 'start' }>;
+  /** It is refused as busy unless the instance has had exactly so many turns. */
+  readonly atTurn?: number;
 }
 
 /** Give the message to whoever registered one of these alias values. */
@@ -113,7 +116,29 @@ export interface SentSettlement {
   readonly aheadIds: readonly string[];
 }
 
+/** An instance's item of an operation on a set. */
+export interface ItemSettlement extends ItemKey {
+  readonly kind: 'item';
+  /** The command repairs nothing, so it has succeeded also if the instance is still failed. */
+  readonly mayStayFailed: boolean;
+}
+
+/** The outcome of an item whose turn was applied. */
+export function settledItem(
+  { operationId, instanceId, mayStayFailed }: ItemSettlement,
+  { status, failure }: InstanceAfterTurn,
+): SettledItem {
+  return {
+    operationId,
+    instanceId,
+    status,
+    code: mayStayFailed ? null : (failure?.code ?? null),
+    refusal: null,
+  };
+}
+
 export type Settlement =
+  | ItemSettlement
   | TaskSettlement
   | TimerSettlement
   | OutboxSettlement

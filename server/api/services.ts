@@ -40,6 +40,8 @@ export interface Services {
   readonly presence: Pick<Presence, 'catchUp'>;
   readonly backlog: Pick<Backlog, 'read' | 'openEnded' | 'beforeScrape'>;
   readonly instances: Pick<InstanceCommands, keyof InstanceCommands>;
+  /** The loop that takes the steps of operations on sets. */
+  readonly operations: { wake(): void };
   readonly runs: Runs;
   readonly runChannels: RunChannels;
   readonly replays: Replays;

@@ -16,7 +16,7 @@ const otherOptions: ReadonlySet<string> = new Set([
   ...['--grant', '--group', '--no-groups', '--subject', '--no-subject', '--name', '--disable', '--enable'],
   ...['--backoff', '--expires', '--actor', '--target', '--after', '--before'],
   ...['--all', '--limit', '--cursor', '--dry-run', '--concurrency', '--reason', '--retries'],
-  ...['--result', '--error-code', '--error-message', '--include-once'],
+  ...['--result', '--error-code', '--error-message', '--include-once', '--detach', '--stop-when-failing'],
   ...['--from', '--to', '--token', '--variables', '--summary', '--map', '--newest', '--user'],
 ]);
 

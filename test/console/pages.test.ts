@@ -143,10 +143,12 @@ for (const target of hasBrowser ? anyDatabase() : []) {
         await admin.post(`/sutra/instances/${id}/variables`, {
           variables: { order: { shipping: 'express' } },
         });
-      const { button, see } = await tabOf(test, ADMIN_KEY, 'incidents');
+      const { button, see, checkAccessibility } = await tabOf(test, ADMIN_KEY, 'incidents');
       await button('Retry all').click();
-      await button('Retry').click();
-      await see('Finished. 2 of 3 retried, 1 failed again.');
+      await button('Retry 3 instances').click();
+      await see('2 of 3 succeeded, 1 failed.');
+      await see('SUTRA.CORE.NO_FLOW_TAKEN');
+      await checkAccessibility();
     });
 
     it('sends a message, and replays a corrected dead letter', async (test) => {
@@ -340,7 +342,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const principal = await principalWith(admin, [{ role: 'worker', tenant: 'acme' }]);
       const { page, go, checkAccessibility } = await tabOf(test);
       const pages = [
-        ...['services', 'workers', 'runs', `runs/${runId}`, 'tasks'],
+        ...['services', 'workers', 'runs', `runs/${runId}`, 'tasks', 'operations'],
         ...['', 'processes', `processes/${shopId}/fulfilment`, 'instances', `instances/${id}`, 'incidents'],
         ...['dead-letters', `dead-letters/${deadLetterId}`, 'queues', 'queues/book-courier', 'start'],
         ...[

@@ -326,7 +326,8 @@ describe("the operators' commands", () => {
   ])[] = [
     ['nothing is named', ['retry'], {}, 2, /^error: nothing is named: give ids, or a filter, or --all$/m],
     ['ids and a filter', ['retry', UNKNOWN, '--all'], {}, 2, /^error: give ids, or filters/m],
-    ['no id', ['cancel'], {}, 2, /^error: missing required argument 'id'/m],
+    ['no id', ['discard-task'], {}, 2, /^error: missing required argument 'id'/m],
+    ['nothing to cancel', ['cancel'], {}, 2, /^error: nothing is named/m],
     ['an unknown option', ['instances', '--stauts', 'failed'], {}, 2, /unknown option '--stauts'/],
     ['more at once than is good', ['retry', '--all', '--concurrency', '65'], {}, 2, /It must be at most 64/],
     [

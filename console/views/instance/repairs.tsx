@@ -1,13 +1,13 @@
 /** Retry, move, migrate and cancel. */
 import { useState } from 'preact/hooks';
 import { path } from '../../api/client.ts';
-import { namesOf, useDiagram } from '../../api/models.ts';
+import { namesOf, NO_MOVE_TARGETS, useDiagram } from '../../api/models.ts';
 import { BLOCKED, SUSPENDED, type InstanceDetail, type ProcessDiagram } from '../../api/responses.ts';
 import { useCan } from '../../api/session.ts';
 import { DialogButton } from '../../components/action.tsx';
 import { Select } from '../../components/fields.tsx';
 import { Diagram } from '../../diagram/diagram.tsx';
-import { useVersions, versionOption } from '../process.tsx';
+import { useVersions, versionOption } from '../versions.ts';
 import { ownTokens } from './decoration.ts';
 import { PreviewedCommand } from './preview.tsx';
 
@@ -71,8 +71,6 @@ export function Repairs(props: RepairProps) {
   );
 }
 
-const NO_TARGETS = new Set(['startEvent', 'boundaryEvent']);
-
 function Move({ instance, diagram, selected, onClose }: RepairProps & { onClose: () => void }) {
   const nameOf = namesOf(diagram);
   const [tokens] = useState(() => ownTokens(instance));
@@ -84,7 +82,7 @@ function Move({ instance, diagram, selected, onClose }: RepairProps & { onClose:
   const [chosen, choose] = useState(token?.elementId === selected ? null : selected);
   const parentId = diagram?.elements.find(({ id }) => id === token?.elementId)?.parentId;
   const targets =
-    diagram?.elements.filter((each) => each.parentId === parentId && !NO_TARGETS.has(each.kind)) ?? [];
+    diagram?.elements.filter((each) => each.parentId === parentId && !NO_MOVE_TARGETS.has(each.kind)) ?? [];
   const to = targets.find(({ id }) => id === chosen)?.id ?? '';
   const body =
     token && to

@@ -21,6 +21,7 @@ import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { LockedInstance } from '../../store/instances/instances.ts';
 import type { PartsRead } from '../../turns/instance-parts.ts';
 import { InstanceWork, type InstanceOrigin } from '../../turns/instance-work.ts';
+import { busyError } from '../../turns/turn-answers.ts';
 import type { AliasTarget, InstanceTarget, StartTarget } from '../../turns/turn.ts';
 import { BatchSize, tooManyHolders } from '../batch-size.ts';
 import type { BufferState } from '../read/buffer-state.ts';
@@ -252,6 +253,8 @@ class ApplyPass implements TurnSteps {
     if (work === null || (scope !== null && this.#isForeign(work, scope, partId))) {
       return { kind: 'refused', error: notCorrelated() };
     }
+    if (target.kind === 'instance' && (target.atTurn ?? work.turn) !== work.turn)
+      return { kind: 'refused', error: busyError(target.instanceId) };
     let taken = NO_ALIASES;
     for (;;) {
       const advanced = this.#advance.run(work, target.stimulus, partId, taken);

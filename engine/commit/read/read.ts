@@ -25,6 +25,7 @@ import {
 } from '../../store/instances/instances.ts';
 import { findMigrationTargets } from '../../store/instances/migrated-instances.ts';
 import { readAllParts, readParts, type PartKey, type PartRow } from '../../store/instances/parts.ts';
+import { itemText, lockOperationItems } from '../../store/operations/items.ts';
 import { lockOutboxRows, outboxRowsExist } from '../../store/outbox/outbox.ts';
 import { lockSent, sentExist } from '../../store/send-queue.ts';
 import type { TaskRecord } from '../../store/tasks/settle.ts';
@@ -59,6 +60,8 @@ export interface LockedSettlements extends LockedTriggers, KnownTasks {
   readonly outboxIds: ReadonlyMap<string, unknown>;
   readonly deadLetterIds: ReadonlyMap<string, unknown>;
   readonly sentIds: ReadonlyMap<string, unknown>;
+  /** By `itemText`. */
+  readonly items: ReadonlyMap<string, unknown>;
   /** By id: how many processes have received each buffered message. */
   readonly buffered: ReadonlyMap<string, number>;
   /** Tasks, timers (`timerText`), outbox rows, dead letters and triggers that exist but are locked by another commit. */
@@ -74,6 +77,8 @@ const OUTBOX = { lock: lockOutboxRows, find: outboxRowsExist, textOf: (id: strin
 const SENT = { lock: lockSent, find: sentExist, textOf: (id: string) => id };
 const SIGNALS = { lock: lockSignalDeliveries, find: signalDeliveriesExist, textOf: signalText };
 const START_TIMERS = { lock: lockStartTimers, find: startTimersDue, textOf: startTimerText };
+/** One that is locked elsewhere counts as gone: if it stays pending, a later step takes it. */
+const ITEMS = { lock: lockOperationItems, find: () => Promise.resolve([]), textOf: itemText };
 const LETTERS = {
   lock: lockDeadLetters,
   find: deadLettersExist,
@@ -95,10 +100,11 @@ export async function lockSettlements(
   const signalIds = others.flatMap((settles) => (settles.kind === 'signal' ? [settles.id] : []));
   const startKeys = others.filter((settles) => settles.kind === 'startTimer');
   const letters = others.filter((settles) => settles.kind === 'deadLetter');
+  const itemKeys = others.filter((settles) => settles.kind === 'item');
   const sent = unique(
     others.flatMap((settles) => (settles.kind === 'sent' ? [...settles.aheadIds, settles.id] : [])),
   );
-  const [tasks, timers, outboxIds, signals, startTimers, deadLetterIds, sentIds, buffered] =
+  const [tasks, timers, outboxIds, signals, startTimers, deadLetterIds, sentIds, buffered, items] =
     await Promise.all([
       lockTasks(runner, settlements, lockedElsewhere),
       lockRows(runner, TIMERS, timerKeys, lockedElsewhere),
@@ -108,6 +114,7 @@ export async function lockSettlements(
       lockRows(runner, LETTERS, letters, lockedElsewhere),
       lockRows(runner, SENT, sent, lockedElsewhere),
       lockBuffered(runner, others),
+      lockRows(runner, ITEMS, itemKeys, lockedElsewhere),
     ]);
   return {
     timers,
@@ -117,6 +124,7 @@ export async function lockSettlements(
     deadLetterIds,
     sentIds,
     buffered,
+    items,
     lockedElsewhere,
     ...tasks,
   };
@@ -135,6 +143,7 @@ const NOTHING_LOCKED: LockedSettlements = {
   outboxIds: new Map(),
   deadLetterIds: new Map(),
   sentIds: new Map(),
+  items: new Map(),
   buffered: new Map(),
   lockedElsewhere: new Set(),
   signals: new Map(),

@@ -26,6 +26,7 @@ import {
   type InstanceWrite,
   type TurnWrites,
 } from '../../store/instances/writes.ts';
+import { settleOperationItems, type SettledItem } from '../../store/operations/items.ts';
 import { deleteOutboxRows, insertOutboxRows, type OutboxRow } from '../../store/outbox/outbox.ts';
 import { deleteSent } from '../../store/send-queue.ts';
 import type { Receipt } from '../../store/tasks/receipts.ts';
@@ -62,6 +63,7 @@ export interface SettledRows {
   readonly outboxIds: readonly string[];
   readonly deadLetterIds: readonly string[];
   readonly sentIds: readonly string[];
+  readonly items: readonly SettledItem[];
   readonly triggers: SettledTriggers;
   readonly inbox: readonly InboxRow[];
 }
@@ -146,6 +148,7 @@ export function writeBatch(
   const letters = writeLetters(transaction, deadLetterIds, settledTriggers.letters, options.maxDeadLetters);
   const buffer = writeBuffer(transaction, changed, applied.buffer, options.buffering);
   const ofRuns = writeRuns(transaction, settled.ends);
+  if (settled.items.length > 0) others.push(settleOperationItems(transaction, settled.items));
   const awaited = parts.concat(aliases, records, withdrawals, triggers.writes, letters.writes);
   if (awaited.length === 0) transaction.commitBehind();
   const transports = new Set(sent.outbox.map((row) => row.transport));

@@ -64,6 +64,13 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     owner: 'instance_id',
     columns: { request: 'text', response: 'text' },
   },
+  { name: 'operation', key: { id: 'uuid' }, owner: 'id', columns: { request: 'text' } },
+  {
+    name: 'operation_item',
+    key: { operation_id: 'uuid', instance_id: 'uuid' },
+    owner: 'operation_id',
+    columns: { refusal: 'text' },
+  },
   { name: 'user_task', key: { id: 'uuid' }, owner: 'instance_id', columns: { title: 'text' } },
   {
     name: 'outbox',

@@ -252,3 +252,34 @@ export const PURGE_AUDIT_ENTRIES: Statement = {
 };
 
 export const purgeAuditEntries = purgeOf(PURGE_AUDIT_ENTRIES);
+
+/**
+ * A scan of the operations; once a sweep. An operation goes in the call after its last item. One that has stayed paused is
+ * cancelled first, so that nobody resumes a set that is half deleted.
+ */
+export const PURGE_OPERATIONS: Statement = {
+  name: 'purge_operations',
+  text: `
+WITH due AS MATERIALIZED (
+  SELECT id, state FROM operation WHERE state <> 'running' AND updated_at <= ${CUTOFF} FOR UPDATE SKIP LOCKED
+), abandoned AS (
+  UPDATE operation SET state = 'cancelled', code = NULL, updated_at = now()
+  WHERE id IN (SELECT id FROM due WHERE state = 'paused')
+), items AS (
+  DELETE FROM operation_item
+  WHERE ctid = ANY(ARRAY(
+    SELECT ctid FROM operation_item
+    WHERE operation_id = ANY(ARRAY(SELECT id FROM due WHERE state <> 'paused'))
+    LIMIT $2::integer))
+  RETURNING 1
+), gone AS (
+  DELETE FROM operation AS o
+  WHERE id IN (SELECT id FROM due WHERE state <> 'paused')
+    AND NOT EXISTS (SELECT FROM operation_item WHERE operation_id = o.id)
+  RETURNING 1
+)
+SELECT ((SELECT count(*) FROM items) + (SELECT count(*) FROM gone))::integer AS deleted`,
+};
+
+/** Operations on sets that have ended, with their items. */
+export const purgeOperations = purgeOf(PURGE_OPERATIONS);

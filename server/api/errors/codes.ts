@@ -155,6 +155,37 @@ export const serverCodes = {
     meaning: 'The cursor is not one that this list gave out.',
     remedy: 'Use nextCursor of the page before, or start again without a cursor.',
   },
+  'SUTRA.OPERATION.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'never',
+    meaning: "There is no such operation, or it reaches beyond the caller's tenants.",
+    remedy: 'Take the id from GET /sutra/operations. An operation is kept for 7 days after its end.',
+  },
+  'SUTRA.OPERATION.ENDED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The operation is done or was cancelled.',
+    remedy: 'Start another operation for the instances that are left.',
+  },
+  'SUTRA.OPERATION.MOSTLY_FAILING': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The operation has paused itself, because nearly all of its latest instances failed.',
+    remedy: 'The remaining instances are untouched. Read the reasons, remove the cause, and resume it.',
+  },
+  'SUTRA.OPERATION.ACCESS_REVOKED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The operation has paused itself, because its key, its principal or one of the grants that it needs is gone.',
+    remedy: 'The remaining instances are untouched. Somebody who has the grants can resume or cancel it.',
+  },
+  'SUTRA.OPERATION.NO_LONGER_MATCHES': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The instance had stopped matching the filter when the operation came to it.',
+    remedy: 'The operation left it alone. Usually nothing is to be done.',
+  },
   'SUTRA.DELIVERY.NOT_FOUND': {
     httpStatus: 404,
     retry: 'never',

@@ -13,9 +13,22 @@ export interface Principal {
   readonly grants: readonly RoleGrant[];
 }
 
+/** Names a credential without being one, so that work which outlives its request can be stored and checked again. */
+export type Authority =
+  | { readonly kind: 'adminKey' }
+  | { readonly kind: 'key'; readonly digest: string }
+  | {
+      readonly kind: 'token';
+      readonly subject: string;
+      readonly name: string;
+      readonly groups: readonly string[];
+    };
+
 export interface Caller {
   /** Null: authentication is off, or the route is public. */
   readonly principal: Principal | null;
+  /** Null where `principal` is. */
+  readonly authority: Authority | null;
   /** @throws EngineError with status 401 or 403, unless the caller has the grant somewhere */
   authorize(grant: Grant): void;
   /** Where the caller has the grant. Call `authorize` first for a grant that is not the route's own. */

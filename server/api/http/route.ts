@@ -43,8 +43,8 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
   readonly path: string;
   /** Found by a map in front of Express: for what workers and probes call. At most one parameter in the path. */
   readonly isHot?: true;
-  /** Keeps a frequent call that changes nothing of note, such as a fetch, out of the audit log. */
-  readonly isAudited?: false;
+  /** False keeps a frequent call that changes nothing of note out of the audit log. True records it whoever calls. */
+  readonly isAudited?: boolean;
   /** The handler applies the scope to the id in the path. Otherwise `scope-guard.ts` does, before the handler. */
   readonly checksScope?: true;
   readonly protocol: Protocol;

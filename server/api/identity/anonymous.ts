@@ -20,6 +20,7 @@ type AdminCheck = (request: IncomingMessage) => void;
 
 class AnonymousSession implements Session {
   readonly principal = null;
+  readonly authority = null;
   readonly hasEnded = false;
   readonly #request: IncomingMessage;
   readonly #checkAdmin: AdminCheck;

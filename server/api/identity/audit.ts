@@ -12,7 +12,7 @@ import type { Database } from '../../../engine/store/driver/database.ts';
 import { closeAuditEntry, openAuditEntry, type AuditOutcome } from '../../../engine/store/identity/audit.ts';
 import { silentLog, type Log } from '../../../engine/telemetry/observe.ts';
 import { problemOf } from '../errors/problem.ts';
-import type { Principal } from '../http/access.ts';
+import type { Caller, Principal } from '../http/access.ts';
 import type { Answer } from '../http/answer.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { grantRows, needsAdminKey } from '../http/grants.ts';
@@ -58,7 +58,7 @@ export class AuditLog {
     const target = route.query === null || query === '' ? path : `${path}?${query}`;
     await openAuditEntry(this.#database, {
       id,
-      actor: call.caller.principal ?? this.#keyHolder,
+      actor: call.caller.principal ?? (hasAdminKey(call.caller) ? this.#keyHolder : null),
       tenant: theOnly(call.scope, 'tenant'),
       module: theOnly(call.scope, 'module'),
       action: `${route.method} ${route.path}`,
@@ -88,10 +88,20 @@ export class AuditLog {
 
 function isRecorded({ method, grant, isAudited }: Route, principal: Principal | null): boolean {
   const { audit } = grantRows[grant];
-  if (audit === undefined || method === 'GET' || isAudited === false) return false;
+  if (isAudited !== undefined) return isAudited;
+  if (audit === undefined || method === 'GET') return false;
   // Without authentication, only the admin key tells a person from a program.
   if (principal === null) return needsAdminKey(grant);
   return audit === 'always' || !principal.grants.some(({ role }) => role === audit.except);
+}
+
+function hasAdminKey(caller: Caller): boolean {
+  try {
+    caller.authorize('admin');
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 function idsOf({ body }: Answer): Record<string, unknown> {

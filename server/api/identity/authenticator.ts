@@ -12,7 +12,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import type { OidcSettings, Settings } from '../../../config/settings.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
-import type { Guard, Principal, Session } from '../http/access.ts';
+import type { Authority, Guard, Principal, Session } from '../http/access.ts';
 import { anonymousSessions } from './anonymous.ts';
 import { credentialsOf, digestOf, digestOfSecret, KEY_PREFIX } from './credentials.ts';
 import { PrincipalDirectory, type StoredPrincipal } from './directory.ts';
@@ -31,6 +31,7 @@ export const ADMIN_KEY_PRINCIPAL: Principal = {
 
 /** A credential that is genuine, and may or may not still stand for somebody. */
 interface Credential {
+  readonly authority: Authority;
   /** By the directory as it is now. A string is the reason why there is none. */
   readonly principal: () => Principal | string;
   readonly hasExpired: () => boolean;
@@ -52,7 +53,7 @@ export class Authenticator {
   readonly #provider: OidcProvider | null;
   readonly #anonymous: (request: IncomingMessage) => Session;
   readonly #adminDigest: string | null;
-  readonly #adminSession = new PrincipalSession(ADMIN_KEY_PRINCIPAL);
+  readonly #adminSession = new PrincipalSession(ADMIN_KEY_PRINCIPAL, { kind: 'adminKey' });
   /** By the credential's digest, oldest first. */
   readonly #sessions = new Map<string, { credential: Credential; readonly session: PrincipalSession }>();
 
@@ -80,6 +81,19 @@ export class Authenticator {
     return this.#admit(given);
   }
 
+  /** Who stands behind the credential now. Null: nobody. A token's expiry does not count, for it only ends a login. */
+  async principalBy(authority: Authority): Promise<Principal | null> {
+    if (authority.kind === 'adminKey') return this.#adminDigest === null ? null : ADMIN_KEY_PRINCIPAL;
+    const lookUp = (): Principal | null => {
+      const found =
+        authority.kind === 'key' ? this.#key(authority.digest).principal() : this.#principalOf(authority);
+      const hasExpired = authority.kind === 'key' && this.#key(authority.digest).hasExpired();
+      return typeof found === 'string' || hasExpired ? null : found;
+    };
+    if (!this.directory.isFresh || lookUp() === null) await this.directory.refresh();
+    return lookUp();
+  }
+
   async #admit(given: readonly string[]): Promise<Session> {
     let reason: string | null = null;
     for (const text of given) {
@@ -100,7 +114,8 @@ export class Authenticator {
     const principal = credential.principal();
     if (typeof principal === 'string') return principal;
     if (credential.hasExpired()) return 'the credential has expired';
-    const session = this.#sessions.get(digest)?.session ?? new PrincipalSession(principal);
+    const session =
+      this.#sessions.get(digest)?.session ?? new PrincipalSession(principal, credential.authority);
     this.#sessions.set(digest, { credential, session });
     const [oldest] = this.#sessions.size > MAX_SESSIONS ? this.#sessions.keys() : [];
     if (oldest !== undefined) this.#end(oldest);
@@ -110,6 +125,7 @@ export class Authenticator {
   #key(digest: string): Credential {
     const { directory } = this;
     return {
+      authority: { kind: 'key', digest },
       principal: () => {
         const key = directory.key(digest);
         return key === undefined ? 'the key is unknown or was revoked' : enabled(key.principal);
@@ -125,6 +141,7 @@ export class Authenticator {
     const token = await this.#provider.verify(text);
     if (typeof token === 'string') return token;
     return {
+      authority: { kind: 'token', subject: token.subject, name: token.name, groups: token.groups },
       principal: () => this.#principalOf(token),
       hasExpired: () => token.expiresAtMs <= Date.now(),
       trustedUntil: performance.now() + TRUST_MS,
@@ -132,7 +149,7 @@ export class Authenticator {
   }
 
   /** The grants of the linked principal and of the mapped groups. Nothing else in a token grants anything. */
-  #principalOf({ subject, name, groups }: VerifiedToken): Principal | string {
+  #principalOf({ subject, name, groups }: Omit<VerifiedToken, 'expiresAtMs'>): Principal | string {
     const { issuer = '', groupGrants = [] } = this.#oidc ?? {};
     const grants = groupGrants.filter(({ group }) => groups.includes(group)).map(({ grant }) => grant);
     const stored = this.directory.linkedTo(subject);

@@ -4,18 +4,20 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { RoleGrant } from '../../../config/roles.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
-import type { Principal, Session } from '../http/access.ts';
+import type { Authority, Principal, Session } from '../http/access.ts';
 import { grantRows, type Grant } from '../http/grants.ts';
 
 export class PrincipalSession implements Session {
   readonly principal: Principal;
+  readonly authority: Authority | null;
   readonly #scopes = new Map<Grant, Scope>();
   /** One for each open connection that asked for a signal, because a signal is too costly to make for each request. */
   readonly #signals = new Map<AbortSignal, { readonly signal: AbortSignal; readonly abort: () => void }>();
   #hasEnded = false;
 
-  constructor(principal: Principal) {
+  constructor(principal: Principal, authority: Authority | null = null) {
     this.principal = principal;
+    this.authority = authority;
   }
 
   get hasEnded(): boolean {

@@ -33,7 +33,7 @@ const BODY_CODES = [
   'SUTRA.CODEC.TOO_DEEP',
 ] as const;
 
-const ADMIN_CODES = [
+export const ADMIN_CODES = [
   'SUTRA.ADMIN.DISABLED',
   'SUTRA.ADMIN.KEY_REQUIRED',
   'SUTRA.ADMIN.KEY_INVALID',

@@ -18,7 +18,8 @@ interface Kind<Value> {
 function parameter<Value>({ read, wanted, maxLength = MAX_CHARACTERS }: Kind<Value>): z.ZodType<Value> {
   return z.unknown().transform((given, context) => {
     const no = (reason: string): never => refuse(context, { reason });
-    if (typeof given !== 'string') return no(given === undefined ? 'is missing' : 'is given more than once');
+    if (Array.isArray(given)) return no('is given more than once');
+    if (typeof given !== 'string') return no(given === undefined ? 'is missing' : 'is not a string');
     if (given === '') return no('is empty; leave it out instead');
     if (given.length > maxLength) return no(`is longer than ${maxLength} characters`);
     // PostgreSQL has no text with this character, so nothing stored can match it.

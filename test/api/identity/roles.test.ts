@@ -30,6 +30,7 @@ const ALLOWED: [RegExp, string][] = [
   [/^\w+ \/admin\/(principals|audit|settings|instances\/\{id\}\/block)/, ''],
   [/^POST \/admin\/contracts$/, 'deployer'],
   [/^POST \/(admin\/contracts\/\S+\/test|sutra\/runs\/\S+\/cancel)$/, 'operator'],
+  [/^POST \/sutra\/operations/, 'operator'],
   [/^POST \/sutra\/runs/, 'producer operator'],
   [/^GET \/sutra\/runs\/\{/, 'producer viewer operator'],
   [/^\w+ \/admin\/(deployments|releases)|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],

@@ -23,6 +23,7 @@ const READABLE = {
   encryption_guard: 'table_name',
   external_task: 'task_type task_version lock_token_hash policy',
   instance: 'failure_code failure_element business_key active_elements',
+  operation: 'action scope authority actor_name next_cursor',
   outbox: 'policy',
   policy_block: 'reason actor',
   poller: 'channels access',

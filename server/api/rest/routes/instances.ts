@@ -32,7 +32,7 @@ type InstanceDeps = Pick<Services, 'database' | 'deployments' | 'instances'>;
 /** How many instances of parallel multi-instance activities one answer shows: a guess at what a person can read. */
 const MAX_PARTS_SHOWN = 100;
 
-const DEFAULT_REASON = 'cancelled by an operator';
+export const DEFAULT_REASON = 'cancelled by an operator';
 
 interface PartsShown {
   readonly open: number;

@@ -32,17 +32,17 @@ const elementMap = variables
   })
   .meta({ additionalProperties: jsonSchemaOf(elementId), maxProperties: MAX_MAPPED_ELEMENTS });
 
-const request = object({
+export const migrateFields = {
   deploymentId: z
     .string()
     .refine(isDeploymentId, 'must be an id of GET /sutra/deployments: "dep-" and 24 hexadecimal digits')
     .describe('Of the same tenant and module as the instance, active or draining.'),
-  elements: elementMap
-    .default({})
-    .describe('Ids of flow nodes and sequence flows to those of the new model; others keep their ids.'),
-  reason,
-  dryRun,
-});
+  elements: elementMap.describe(
+    'Ids of flow nodes and sequence flows to those of the new model; others keep their ids.',
+  ),
+};
+
+const request = object({ ...migrateFields, elements: migrateFields.elements.default({}), reason, dryRun });
 
 export const migrateRoute = defineRoute({
   method: 'POST',

@@ -14,12 +14,12 @@ const move = object({
   to: text(MAX_NAME_LENGTH).describe('A flow node of the same process or sub-process.'),
 });
 
-const request = object({
+export const moveFields = {
   moves: list(move, MAX_MOVES),
-  variables: variables.default({}).describe('Written first, as seen from the process itself.'),
-  reason,
-  dryRun,
-});
+  variables: variables.describe('Written first, as seen from the process itself.'),
+};
+
+const request = object({ ...moveFields, variables: moveFields.variables.default({}), reason, dryRun });
 
 export const moveRoute = defineRoute({
   method: 'POST',

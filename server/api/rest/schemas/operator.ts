@@ -6,6 +6,7 @@ import { INCIDENT_KINDS } from '../../../../engine/store/queries/incidents.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
 import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
 import { identitySchemas } from './identity.ts';
+import { operationSchemas } from './operations.ts';
 import {
   anyJson,
   backoffFields,
@@ -538,6 +539,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...workerSchemas,
   ...releaseSchemas,
   ...serviceSchemas,
+  ...operationSchemas,
   ...userTaskSchemas,
   ...deliveries,
   ...deadLetters,

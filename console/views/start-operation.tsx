@@ -1,0 +1,200 @@
+/** Starts an operation on all instances that a list's filter matches. */
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { path, post, type Query } from '../api/client.ts';
+import { NO_MOVE_TARGETS, useDiagram } from '../api/models.ts';
+import type { Deployment, ProcessDiagram } from '../api/responses.ts';
+import { useCan } from '../api/session.ts';
+import { useApi, useLoad } from '../api/use-api.ts';
+import { CommandForm, DialogButton } from '../components/action.tsx';
+import { Field, Select } from '../components/fields.tsx';
+import { plural } from '../components/format.ts';
+import { Notice } from '../components/layout.tsx';
+import { Problem } from '../components/loaded.tsx';
+import { navigate } from '../shell/location.ts';
+import { ACTION_LABELS, filterText, type ActionName } from './operations.tsx';
+import { useVersions, versionOption } from './versions.ts';
+
+const EFFECTS: Readonly<Record<ActionName, string>> = {
+  retry: 'Each failed instance runs its failed elements again. Remove the cause first.',
+  cancel:
+    'Each instance ends where it is, and its tasks, timers and deliveries are withdrawn. This cannot be undone.',
+  migrate: 'Each instance goes on with the other version. One that does not fit it stays as it is.',
+  move: 'The token leaves its element, whose work is withdrawn, and begins at the other.',
+};
+
+interface FormProps {
+  action: ActionName;
+  filter: Query;
+  /** Further fields of the request. A string says what is still missing. */
+  fields?: object | string;
+  onClose: () => void;
+  children?: ComponentChildren;
+}
+
+/** Says how many instances match, and then starts the operation and opens its page. */
+export function OperationForm({ action, filter: all, fields = {}, onClose, children }: FormProps) {
+  const filter = Object.fromEntries(Object.entries(all).filter(([, value]) => (value ?? '') !== ''));
+  const request = typeof fields === 'string' ? null : { action, filter, onlyApplicable: true, ...fields };
+  const { data, error } = useLoad(
+    request && JSON.stringify(request),
+    () => post<{ matched: number; isCut: boolean }>('/sutra/operations', { ...request, dryRun: true }),
+    'never',
+  );
+  const counted = data && `${data.isCut ? 'more than ' : ''}${plural(data.matched, 'instance')}`;
+  return (
+    <CommandForm
+      submit={`${ACTION_LABELS[action]} ${counted ?? 'instances'}`}
+      isDanger={action === 'cancel'}
+      isDisabled={data === undefined || (data.matched === 0 && !data.isCut)}
+      onClose={onClose}
+      run={async ({ reason = '' }) => {
+        const body = { ...request, reason: reason.trim() || undefined };
+        navigate(path`/console/operations/${(await post<{ id: string }>('/sutra/operations', body)).id}`);
+        return 'The operation has begun.';
+      }}
+    >
+      {children}
+      <p>{EFFECTS[action]}</p>
+      <Field label="Reason" name="reason" hint="Optional. It goes into the history of each instance." />
+      {error ? (
+        <Problem error={error} />
+      ) : (
+        <Notice>
+          {typeof fields === 'string'
+            ? fields
+            : counted
+              ? `This applies to ${counted}. Filter: ${filterText(filter)}`
+              : 'Counting the instances.'}
+        </Notice>
+      )}
+    </CommandForm>
+  );
+}
+
+/** @param deploymentId the version of the filter's process whose diagram the page knows */
+export function ChangeAll({ filter, deploymentId }: { filter: Query; deploymentId: string | undefined }) {
+  const [canOperate, canWrite] = [useCan('operate'), useCan('instances:write')];
+  if (!canWrite || filter['status'] === 'completed' || filter['status'] === 'terminated') return null;
+  const actions: readonly ActionName[] = canOperate ? ['retry', 'migrate', 'move', 'cancel'] : ['cancel'];
+  return (
+    <DialogButton label="Change all" title="Change all instances that match">
+      {(close) => <Choice {...{ actions, filter, deploymentId }} onClose={close} />}
+    </DialogButton>
+  );
+}
+
+const optionsOf = (elements: ProcessDiagram['elements'], none: string) => [
+  ['', none] as const,
+  ...elements.map(({ id, name }) => [id, name || id] as const),
+];
+
+type ActionForm = Partial<Pick<FormProps, 'filter' | 'fields' | 'children'>>;
+
+function Choice(
+  props: Pick<FormProps, 'filter' | 'onClose'> & {
+    actions: readonly ActionName[];
+    deploymentId: string | undefined;
+  },
+) {
+  const { actions, filter, deploymentId, onClose } = props;
+  const [action, setAction] = useState(actions[0] ?? 'cancel');
+  const elements = useDiagram(deploymentId, String(filter['processId'] ?? '')).data?.elements;
+  const migrate = useMigration(filter, deploymentId, elements ?? []);
+  const move = useMove(filter, elements ?? []);
+  const lacking: ActionForm | null = elements ? null : { fields: 'Filter the list by a process first.' };
+  const forms: Record<ActionName, ActionForm> = {
+    retry: {},
+    cancel: {},
+    migrate: lacking ?? migrate,
+    move: lacking ?? move,
+  };
+  const { children, ...form } = forms[action];
+  return (
+    <OperationForm action={action} filter={filter} onClose={onClose} {...form}>
+      <Select
+        label="Action"
+        value={action}
+        options={actions.map((each) => [each, ACTION_LABELS[each]] as const)}
+        onChange={(value) => setAction(value as ActionName)}
+      />
+      {children}
+    </OperationForm>
+  );
+}
+
+function useMigration(
+  filter: Query,
+  ownId: string | undefined,
+  elements: ProcessDiagram['elements'],
+): ActionForm {
+  const [chosenId, choose] = useState<string>();
+  const [mapping, setMapping] = useState<Readonly<Record<string, string>>>({});
+  const own = useApi<Deployment>(
+    ownId === undefined ? null : path`/sutra/deployments/${ownId}`,
+    'never',
+  ).data;
+  const versions = useVersions(own)?.filter(
+    ({ id, state }) => state !== 'retired' && id !== filter['deploymentId'],
+  );
+  const deploymentId = chosenId ?? versions?.[0]?.id;
+  const target = useDiagram(deploymentId, String(filter['processId'] ?? '')).data?.elements;
+  if (versions === undefined) return { fields: 'Loading the versions.' };
+  if (deploymentId === undefined)
+    return { fields: 'This module has no other version that is active or draining.' };
+  const missing = elements.filter(({ id }) => target?.every((each) => each.id !== id));
+  const mapped = Object.entries(mapping).filter(
+    ([from, to]) => to !== '' && missing.some(({ id }) => id === from),
+  );
+  return {
+    filter: { ...filter, tenant: own?.tenant, module: own?.module },
+    fields: { deploymentId, elements: Object.fromEntries(mapped) },
+    children: (
+      <>
+        <Select
+          label="To version"
+          value={deploymentId}
+          options={versions.map(versionOption)}
+          onChange={choose}
+        />
+        {missing.map(({ id, name, kind }) => (
+          <Select
+            key={id}
+            label={`${name || id} becomes`}
+            value={mapping[id] ?? ''}
+            options={optionsOf(target?.filter((each) => each.kind === kind) ?? [], 'No element')}
+            onChange={(to) => setMapping({ ...mapping, [id]: to })}
+          />
+        ))}
+      </>
+    ),
+  };
+}
+
+function useMove(filter: Query, elements: ProcessDiagram['elements']): ActionForm {
+  const at = String(filter['elementId'] ?? '');
+  const [{ from, to }, setMove] = useState({ from: at, to: '' });
+  const parentId = elements.find(({ id }) => id === from)?.parentId;
+  const sources = elements.filter(({ id }) => at === '' || id === at);
+  const targets = elements.filter((each) => each.parentId === parentId && !NO_MOVE_TARGETS.has(each.kind));
+  return {
+    filter: { ...filter, elementId: from },
+    fields: from && to ? { moves: [{ from, to }] } : 'Choose both elements.',
+    children: (
+      <div class="columns">
+        <Select
+          label="From"
+          value={from}
+          options={optionsOf(sources, 'Choose an element')}
+          onChange={(id) => setMove({ from: id, to: '' })}
+        />
+        <Select
+          label="To"
+          value={to}
+          options={optionsOf(targets, 'Choose an element')}
+          onChange={(id) => setMove({ from, to: id })}
+        />
+      </div>
+    ),
+  };
+}

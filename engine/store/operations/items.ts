@@ -1,0 +1,158 @@
+/**
+ * The items of operations: one for each selected instance. An item leaves `pending` once, and its operation's counts change
+ * in the same statement.
+ */
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Database, Statement } from '../driver/database.ts';
+import { returningIds, returningRows } from '../driver/returning.ts';
+import { opening } from '../encryption/open-rows.ts';
+import { decodeCursor, readPage, UUID_PART, type Page, type PageRequest } from '../queries/list.ts';
+
+export const ITEM_OUTCOMES = ['pending', 'succeeded', 'failed'] as const;
+
+export interface ItemKey {
+  readonly operationId: string;
+  readonly instanceId: string;
+}
+
+export interface SettledItem extends ItemKey {
+  /** Of the instance after its turn. Null: the action was refused. */
+  readonly status: string | null;
+  /** Null: it has succeeded. */
+  readonly code: string | null;
+  /** JSON. */
+  readonly refusal: string | null;
+}
+
+export function itemText({ operationId, instanceId }: ItemKey): string {
+  return `${operationId}/${instanceId}`;
+}
+
+/** Uses `operation_item_pending`. Newest first, as the list has them. */
+export const READ_PENDING_ITEMS: Statement = {
+  name: 'read_pending_items',
+  text: `
+SELECT instance_id AS id
+FROM operation_item
+WHERE operation_id = $1::uuid AND outcome = 'pending'
+ORDER BY instance_id DESC
+LIMIT $2::integer`,
+};
+
+export const readPendingItems = returningIds<[operationId: string, limit: number]>(READ_PENDING_ITEMS);
+
+/**
+ * Uses the primary keys: `OFFSET 0` keeps the planner on the whole key, whatever it believes of the table's size. The lock on
+ * the operation makes a pause wait for this commit.
+ */
+export const LOCK_OPERATION_ITEMS: Statement = {
+  name: 'lock_operation_items',
+  text: `
+SELECT k.operation_id AS "operationId", k.instance_id AS "instanceId"
+FROM unnest($1::uuid[], $2::uuid[]) AS k (operation_id, instance_id)
+CROSS JOIN LATERAL (
+  SELECT state FROM operation WHERE id = k.operation_id OFFSET 0 FOR KEY SHARE SKIP LOCKED
+) AS owner
+CROSS JOIN LATERAL (
+  SELECT outcome FROM operation_item
+  WHERE operation_id = k.operation_id AND instance_id = k.instance_id
+  OFFSET 0 FOR NO KEY UPDATE SKIP LOCKED
+) AS item
+WHERE owner.state = 'running' AND item.outcome = 'pending'`,
+};
+
+const keysOf = (keys: readonly ItemKey[]): string[][] => [
+  keys.map((key) => key.operationId),
+  keys.map((key) => key.instanceId),
+];
+
+/** The items that are pending, of running operations, and not locked elsewhere. */
+export const lockOperationItems = returningRows<ItemKey, [keys: readonly ItemKey[]]>(LOCK_OPERATION_ITEMS, {
+  bind: keysOf,
+});
+
+/** Uses the primary keys to find, the row's address to update. */
+export const SETTLE_OPERATION_ITEMS: Statement = {
+  name: 'settle_operation_items',
+  text: `
+WITH held AS MATERIALIZED (
+  SELECT k.status, k.code, k.refusal, (
+    SELECT ctid FROM operation_item WHERE operation_id = k.operation_id AND instance_id = k.instance_id) AS place
+  FROM unnest($1::uuid[], $2::uuid[], $3::text[], $4::text[], $5::text[]) AS k (operation_id, instance_id, status, code, refusal)
+), settled AS (
+  UPDATE operation_item AS item
+  SET outcome = CASE WHEN held.code IS NULL THEN 'succeeded' ELSE 'failed' END,
+    status = held.status, code = held.code, refusal = held.refusal
+  FROM held
+  WHERE item.ctid = ANY (ARRAY(SELECT place FROM held)) AND item.ctid = held.place
+  RETURNING item.operation_id, item.code
+)
+UPDATE operation
+SET succeeded = succeeded + sums.total - sums.failures, failed = failed + sums.failures, updated_at = now()
+FROM (SELECT operation_id, count(*) AS total, count(code) AS failures FROM settled GROUP BY operation_id) AS sums
+WHERE id = sums.operation_id`,
+};
+
+/** @param items locked by `lockOperationItems` in this transaction */
+export async function settleOperationItems(
+  runner: StatementRunner,
+  items: readonly SettledItem[],
+): Promise<void> {
+  await runner.run(SETTLE_OPERATION_ITEMS, [
+    ...keysOf(items),
+    items.map((item) => item.status),
+    items.map((item) => item.code),
+    items.map((item) => runner.cipher.seal(item.refusal, item.operationId)),
+  ]);
+}
+
+/** For items that no turn has settled. Those that `lockOperationItems` does not give are left as they are. */
+export function refuseOperationItems(database: Database, items: readonly SettledItem[]): Promise<void> {
+  return database.transaction(async (transaction) => {
+    const held = new Set((await lockOperationItems(transaction, items)).map(itemText));
+    await settleOperationItems(
+      transaction,
+      items.filter((item) => held.has(itemText(item))),
+    );
+  });
+}
+
+/** Uses `operation_item_failed`. */
+export const COUNT_ITEM_FAILURES: Statement = {
+  name: 'count_item_failures',
+  text: `
+SELECT code, count(*) AS count
+FROM operation_item
+WHERE operation_id = $1::uuid AND outcome = 'failed'
+GROUP BY code
+ORDER BY count DESC, code
+LIMIT 100`,
+};
+
+export const countItemFailures = returningRows<{ code: string; count: number }, [operationId: string]>(
+  COUNT_ITEM_FAILURES,
+);
+
+export interface ItemRow extends Omit<SettledItem, 'operationId'> {
+  readonly outcome: (typeof ITEM_OUTCOMES)[number];
+}
+
+/** LIST_OPERATION_ITEMS, in the order in which they are done. Uses the primary key. */
+export function listOperationItems(
+  database: Database,
+  operationId: string,
+  outcome: ItemRow['outcome'] | null,
+  page: PageRequest,
+): Promise<Page<ItemRow>> {
+  const list = 'list_operation_items';
+  const builder = database
+    .knex('operation_item')
+    .select('instance_id as instanceId', 'outcome', 'status', 'code', 'refusal')
+    .where('operation_id', operationId)
+    .orderBy('instance_id', 'desc');
+  if (outcome !== null) builder.where('outcome', outcome);
+  if (page.cursor !== null)
+    builder.where('instance_id', '<', decodeCursor(list, page.cursor, [UUID_PART])[0] ?? '');
+  const open = opening<ItemRow>(() => operationId, ['refusal']);
+  return readPage(database, { list, builder, page, open }, ({ instanceId }) => [instanceId]);
+}

@@ -1,0 +1,216 @@
+/** The rows of operations on sets: how one begins, is taken for a step, is steered, read and purged. */
+import type { Knex } from 'knex';
+import type { ScopeEntry, Scope } from '../../ports/scope.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Database, Statement } from '../driver/database.ts';
+import { returningFirst, returningNothing, returningOne } from '../driver/returning.ts';
+import { opening } from '../encryption/open-rows.ts';
+import { readPageById, runComposed, type Page, type PageRequest } from '../queries/list.ts';
+import { inScopeSql } from '../queries/scope.ts';
+
+export const OPERATION_STATES = ['running', 'paused', 'cancelled', 'done'] as const;
+export type OperationState = (typeof OPERATION_STATES)[number];
+
+/** Whose grants an operation uses. Both are null while authentication is off. */
+export interface OperationOwner {
+  readonly authority: object | null;
+  readonly actorName: string | null;
+}
+
+export interface NewOperation extends OperationOwner {
+  readonly id: string;
+  readonly action: string;
+  /** JSON. */
+  readonly request: string;
+  readonly scope: readonly ScopeEntry[];
+  readonly stopWhenFailing: boolean;
+}
+
+/** The latest items that were tried. */
+export interface RecentItems {
+  readonly recentCount: number;
+  readonly recentFailed: number;
+}
+
+export interface OperationRow extends NewOperation, RecentItems {
+  readonly state: OperationState;
+  /** Null: the selection is complete. */
+  readonly nextCursor: string | null;
+  readonly matched: number;
+  readonly succeeded: number;
+  readonly failed: number;
+  readonly stopCode: string | null;
+  readonly createdAt: Date;
+  readonly updatedAt: Date;
+}
+
+/** Instances that a filter has matched, and where the search goes on. */
+export interface Selection {
+  readonly ids: readonly string[];
+  readonly nextCursor: string | null;
+}
+
+const COLUMNS = `id, action, state, request, scope, authority, actor_name AS "actorName", next_cursor AS "nextCursor", matched,
+  succeeded, failed, stops_failing AS "stopWhenFailing", recent_count AS "recentCount", recent_failed AS "recentFailed",
+  code AS "stopCode", created_at AS "createdAt", updated_at AS "updatedAt"`;
+
+const open = opening<OperationRow>((row) => row.id, ['request']);
+
+const jsonOf = (value: object | null): string | null => value && JSON.stringify(value);
+
+export const INSERT_OPERATION: Statement = {
+  name: 'insert_operation',
+  text: `
+WITH items AS (
+  INSERT INTO operation_item (operation_id, instance_id)
+  SELECT $1::uuid, unnest($8::uuid[])
+)
+INSERT INTO operation (id, action, request, scope, authority, actor_name, stops_failing, matched, next_cursor, state)
+VALUES ($1::uuid, $2::text, $3::text, $4::jsonb, $5::jsonb, $6::text, $7::boolean, cardinality($8::uuid[]), $9::text,
+  CASE WHEN cardinality($8::uuid[]) = 0 AND $9::text IS NULL THEN 'done' ELSE 'running' END)`,
+};
+
+export async function insertOperation(
+  runner: StatementRunner,
+  { id, action, request, scope, authority, actorName, stopWhenFailing }: NewOperation,
+  { ids, nextCursor }: Selection,
+): Promise<void> {
+  await runner.run(INSERT_OPERATION, [
+    ...[id, action, runner.cipher.seal(request, id), jsonOf(scope), jsonOf(authority), actorName],
+    ...[stopWhenFailing, ids, nextCursor],
+  ]);
+}
+
+/** Does nothing unless the selection still stands at $2, so that two replicas do not both count a page. */
+export const EXTEND_SELECTION: Statement = {
+  name: 'extend_selection',
+  text: `
+WITH held AS (
+  SELECT id FROM operation WHERE id = $1::uuid AND next_cursor = $2::text AND state = 'running' FOR NO KEY UPDATE
+), items AS (
+  INSERT INTO operation_item (operation_id, instance_id)
+  SELECT held.id, unnest($3::uuid[]) FROM held
+  ON CONFLICT DO NOTHING
+  RETURNING 1
+)
+UPDATE operation
+SET matched = matched + (SELECT count(*) FROM items), next_cursor = $4::text, updated_at = now()
+WHERE id = (SELECT id FROM held)`,
+};
+
+export const extendSelection = returningNothing<[id: string, fromCursor: string, selection: Selection]>(
+  EXTEND_SELECTION,
+  { bind: (id, fromCursor, { ids, nextCursor }) => [id, fromCursor, ids, nextCursor] },
+);
+
+/** Uses `operation_running`. */
+export const NEXT_OPERATION_DUE: Statement = {
+  name: 'next_operation_due',
+  text: `
+SELECT (extract(epoch FROM min(due_at) - now()) * 1000)::double precision AS "dueInMs"
+FROM operation
+WHERE state = 'running'`,
+};
+
+/** Null: none is running. */
+export const nextOperationDue = returningOne<{ readonly dueInMs: number | null }>(NEXT_OPERATION_DUE);
+
+/** Reserves an operation for one step. The reservation only saves double work, and ends by itself if the replica dies. */
+export const TAKE_OPERATION: Statement = {
+  name: 'take_operation',
+  text: `
+UPDATE operation
+SET due_at = now() + interval '3 seconds'
+WHERE id = (
+  SELECT id FROM operation WHERE state = 'running' AND due_at <= now() ORDER BY due_at LIMIT 1 FOR NO KEY UPDATE SKIP LOCKED)
+RETURNING ${COLUMNS}`,
+};
+
+export const takeOperation = returningFirst<OperationRow>(TAKE_OPERATION, { open });
+
+const IS_DONE = 'next_cursor IS NULL AND succeeded + failed = matched';
+
+export const END_OPERATION_STEP: Statement = {
+  name: 'end_operation_step',
+  text: `
+UPDATE operation
+SET state = CASE WHEN ${IS_DONE} THEN 'done' WHEN $5::text IS NULL THEN state ELSE 'paused' END,
+  code = CASE WHEN NOT (${IS_DONE}) THEN $5::text END,
+  due_at = now() + $2::double precision * interval '1 millisecond',
+  recent_count = $3::integer, recent_failed = $4::integer, updated_at = now()
+WHERE id = $1::uuid AND state = 'running'
+RETURNING state, matched, succeeded, failed`,
+};
+
+export interface StepEnd extends RecentItems {
+  /** Why the operation pauses itself. Null: it goes on. */
+  readonly stopCode: string | null;
+}
+
+/** Null: somebody has paused or cancelled it meanwhile. */
+export const endOperationStep = returningFirst<
+  Pick<OperationRow, 'state' | 'matched' | 'succeeded' | 'failed'>,
+  [id: string, restMs: number, end: StepEnd]
+>(END_OPERATION_STEP, {
+  bind: (id, restMs, end) => [id, restMs, end.recentCount, end.recentFailed, end.stopCode],
+});
+
+/** FOR UPDATE waits for the commits that hold items (LOCK_OPERATION_ITEMS), so nothing changes once it has returned. */
+export const STOP_OPERATION: Statement = {
+  name: 'stop_operation',
+  text: `
+UPDATE operation
+SET state = $2::text, code = NULL, updated_at = now()
+WHERE id = (SELECT id FROM operation WHERE id = $1::uuid FOR UPDATE) AND state IN ('running', 'paused') AND state <> $2::text`,
+};
+
+export const stopOperation = returningNothing<[id: string, state: 'paused' | 'cancelled']>(STOP_OPERATION);
+
+export const RESUME_OPERATION: Statement = {
+  name: 'resume_operation',
+  text: `
+UPDATE operation
+SET state = 'running', code = NULL, authority = $2::jsonb, actor_name = $3::text, stops_failing = $4::boolean,
+  recent_count = 0, recent_failed = 0, due_at = now(), updated_at = now()
+WHERE id = $1::uuid AND state = 'paused'`,
+};
+
+export const resumeOperation = returningNothing<
+  [id: string, owner: OperationOwner, stopWhenFailing: boolean]
+>(RESUME_OPERATION, {
+  bind: (id, { authority, actorName }, stops) => [id, jsonOf(authority), actorName, stops],
+});
+
+/** The operations of which the scope covers every tenant and module. */
+function operationsInScope({ knex }: Database, scope: Scope): Knex.QueryBuilder {
+  const builder = knex('operation').select(knex.raw(COLUMNS));
+  if (scope === null) return builder;
+  return builder.whereRaw(
+    `NOT EXISTS (SELECT FROM jsonb_to_recordset(operation.scope) AS reached (tenant text, module text)
+      WHERE NOT ${inScopeSql('?', 'reached', false)})`,
+    [JSON.stringify(scope)],
+  );
+}
+
+/** READ_OPERATION. Uses the primary key. Null also if it is out of scope. */
+export async function readOperation(
+  database: Database,
+  scope: Scope,
+  id: string,
+): Promise<OperationRow | null> {
+  const builder = operationsInScope(database, scope).where('id', id);
+  const [row] = open(database.cipher, await runComposed<OperationRow>(database, 'read_operation', builder));
+  return row ?? null;
+}
+
+/** LIST_OPERATIONS, newest first. Uses the primary key. */
+export function listOperations(
+  database: Database,
+  scope: Scope,
+  state: OperationState | null,
+  page: PageRequest,
+): Promise<Page<OperationRow>> {
+  const builder = operationsInScope(database, scope);
+  if (state !== null) builder.where('state', state);
+  return readPageById(database, { list: 'list_operations', builder, page, open }, 'desc');
+}

@@ -1,0 +1,62 @@
+/**
+ * Takes the steps of running operations, one at a time. Every replica has this loop, so an operation outlives the replica
+ * that began it.
+ *
+ * After each step the loop and the operation rest for twice as long as the step took. Live work so has at least two thirds
+ * of the time to itself, on any machine and under any load.
+ */
+import { EngineError } from '../../../../base/engine-error.ts';
+import { errorLabel, refusalKind } from '../../../../engine/scheduler/refusal.ts';
+import { WakeLoop } from '../../../../engine/scheduler/wake-loop.ts';
+import {
+  endOperationStep,
+  nextOperationDue,
+  takeOperation,
+  type StepEnd,
+} from '../../../../engine/store/operations/operations.ts';
+import type { Services } from '../../services.ts';
+import { takeStep } from './step.ts';
+
+const REST_FACTOR = 2;
+const MIN_REST_MS = 5;
+/** A step that waited for a lock has not used that time. */
+const MAX_REST_MS = 2_000;
+/** How soon an idle replica finds the operation of one that has died. */
+const POLL_MS = 5_000;
+
+export class OperationLoop extends WakeLoop {
+  constructor(services: Services) {
+    super({
+      pass: () => pass(services),
+      onFailure: (error, failures, delayMs) =>
+        services.log.warn('operation.step-failed', { cause: errorLabel(error), failures, delayMs }),
+      random: Math.random,
+    });
+  }
+
+  override async start(): Promise<void> {
+    await super.start();
+    this.wake();
+  }
+}
+
+async function pass(services: Services): Promise<number> {
+  const { database, log } = services;
+  const startedAt = performance.now();
+  const { dueInMs } = await nextOperationDue(database);
+  if (dueInMs === null) return POLL_MS;
+  const operation = dueInMs > 0 ? null : await takeOperation(database);
+  if (operation === null) return Math.max(dueInMs, MIN_REST_MS);
+  const end = await takeStep(services, operation).catch((error: unknown): StepEnd => {
+    // The list refuses the filter now, and would do so for ever.
+    if (error instanceof EngineError && refusalKind(error) === 'refused')
+      return { ...operation, stopCode: error.code };
+    throw error;
+  });
+  const restMs = Math.min(Math.max(REST_FACTOR * (performance.now() - startedAt), MIN_REST_MS), MAX_REST_MS);
+  const after = await endOperationStep(database, operation.id, restMs, end);
+  if (after?.state === 'done') log.info('operation.done', { operationId: operation.id, ...after });
+  if (after?.state === 'paused')
+    log.warn('operation.paused', { operationId: operation.id, cause: end.stopCode, ...after });
+  return restMs;
+}

@@ -1,0 +1,137 @@
+/** What an operation is asked to do: the body of its request, which is stored and parsed again for each step. */
+import { z } from 'zod';
+import { parseExactJsonText } from '../../../../definitions/values/exact-json.ts';
+import { isFeelNumber } from '../../../../definitions/values/number.ts';
+import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
+import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
+import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
+import type { Grant } from '../../http/grants.ts';
+import { requireJson } from '../../http/json-body.ts';
+import { isJsonObject } from '../../http/parse-request.ts';
+import { instanceFilter } from '../instance-list.ts';
+import { object, reason, refuse } from '../request-fields.ts';
+import { jsonBody } from '../rest-route.ts';
+import { DEFAULT_REASON } from '../routes/instances.ts';
+import { migrateFields } from '../routes/migrate.ts';
+import { moveFields } from '../routes/move.ts';
+
+export const ACTIONS = ['retry', 'cancel', 'migrate', 'move'] as const;
+
+/** Enough to share a commit well, and few enough that live turns in it hardly wait. Guesses. */
+const DEFAULT_CONCURRENCY = 50;
+const MAX_CONCURRENCY = 200;
+
+const OWN_FIELDS = {
+  deploymentId: 'migrate',
+  elements: 'migrate',
+  moves: 'move',
+  variables: 'move',
+} as const;
+
+function whole(maximum: number): z.ZodType<number> {
+  const isValid = (value: unknown): boolean =>
+    Number.isInteger(value) && Number(value) >= 1 && Number(value) <= maximum;
+  return z
+    .custom<number>(isValid, `must be a whole number from 1 to ${maximum}`)
+    .meta({ type: 'integer', minimum: 1, maximum });
+}
+
+/** A query has only strings, but in JSON people write `4711` and `true` without quotes. */
+function asQuery(given: unknown): unknown {
+  if (!isJsonObject(given)) return given;
+  const isScalar = (value: unknown): boolean => typeof value === 'boolean' || isFeelNumber(value);
+  return Object.fromEntries(
+    Object.entries(given).map(([key, value]) => [key, isScalar(value) ? toPlainJson(value) : value]),
+  );
+}
+
+export const stopWhenFailing = z
+  .boolean()
+  .describe('It pauses itself when nearly all of the latest instances fail.');
+
+const fields = object({
+  action: z.enum(ACTIONS, `must be one of ${ACTIONS.join(', ')}`),
+  filter: z
+    .preprocess(asQuery, object(instanceFilter))
+    .describe('The filters of GET /sutra/instances. `{}` matches all.'),
+  dryRun: z
+    .boolean()
+    .default(false)
+    .describe('Nothing is changed; the answer says how many instances match.'),
+  reason,
+  limit: whole(999_999_999).optional().describe('Only so many, the newest first.'),
+  concurrency: whole(MAX_CONCURRENCY)
+    .default(DEFAULT_CONCURRENCY)
+    .describe('How many instances one step takes.'),
+  onlyApplicable: z
+    .boolean()
+    .default(false)
+    .describe(
+      'Leaves out instances that have ended, that a retry finds not failed, or that a migration finds at its target.',
+    ),
+  stopWhenFailing: stopWhenFailing.default(true),
+  deploymentId: migrateFields.deploymentId.optional(),
+  elements: migrateFields.elements.optional(),
+  moves: moveFields.moves.optional(),
+  variables: moveFields.variables.optional(),
+});
+
+const schema = fields.transform((given, context) => {
+  for (const [field, action] of Object.entries(OWN_FIELDS)) {
+    if (action !== given.action && Reflect.get(given, field) !== undefined)
+      return refuse(context, { reason: `belongs to the action ${action}` }, field);
+  }
+  const command = commandOf(given);
+  if (typeof command !== 'string') return { command, ...given };
+  return refuse(context, { reason: `is required for the action ${given.action}` }, command);
+});
+
+/** A string names the field that is missing. */
+function commandOf(given: z.output<typeof fields>): CommandStimulus | string {
+  const { action: kind, deploymentId, elements = {}, moves, variables = {} } = given;
+  if (kind === 'migrate')
+    return deploymentId === undefined ? 'deploymentId' : { kind, deploymentId, elements };
+  if (kind === 'move') return moves === undefined ? 'moves' : { kind, moves, variables };
+  return kind === 'cancel' ? { kind, reason: given.reason ?? DEFAULT_REASON } : { kind };
+}
+
+export type OperationRequest = z.output<typeof schema> & { readonly json: string };
+
+const body = jsonBody('OperationRequest', schema);
+
+export const operationBody = {
+  ...body,
+  parse: (decoded: unknown): OperationRequest => ({ ...body.parse(decoded), json: toPlainJson(decoded) }),
+};
+
+export function storedRequest(json: string): OperationRequest {
+  return { ...body.parse(requireJson(parseExactJsonText(json))), json };
+}
+
+/** That of the route for one instance. */
+export function grantOf(action: string): Grant {
+  return action === 'cancel' ? 'instances:write' : 'operate';
+}
+
+export function isApplicable({ action, deploymentId }: OperationRequest, instance: InstanceSummary): boolean {
+  if (action === 'retry') return instance.status === 'failed';
+  return instance.endedAt === null && instance.deploymentId !== deploymentId;
+}
+
+/** The filters that hold users' data. */
+const DATA_FILTERS: ReadonlySet<string> = new Set(['key', 'aliasValue', 'value']);
+
+/** The filters that were given. */
+export function shownFilter({ filter }: OperationRequest, showsData: boolean): Record<string, unknown> {
+  const given = Object.entries(filter).filter(([, value]) => value !== null);
+  return Object.fromEntries(
+    given.map(([key, value]) => [
+      key,
+      DATA_FILTERS.has(key) && !showsData
+        ? '[withheld]'
+        : value instanceof Date
+          ? value.toISOString()
+          : value,
+    ]),
+  );
+}

@@ -1,0 +1,246 @@
+/** The routes of operations on sets of instances. A caller sees an operation only if its scope covers all of it. */
+import { EngineError } from '../../../../base/engine-error.ts';
+import { newId } from '../../../../base/new-id.ts';
+import type { Scope, ScopeEntry } from '../../../../engine/ports/scope.ts';
+import {
+  countItemFailures,
+  ITEM_OUTCOMES,
+  listOperationItems,
+  type ItemRow,
+} from '../../../../engine/store/operations/items.ts';
+import {
+  insertOperation,
+  listOperations,
+  OPERATION_STATES,
+  readOperation,
+  resumeOperation,
+  stopOperation,
+  type OperationOwner,
+  type OperationRow,
+} from '../../../../engine/store/operations/operations.ts';
+import { codeRegistry } from '../../errors/code-registry.ts';
+import type { Caller } from '../../http/access.ts';
+import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { Call } from '../../http/route.ts';
+import type { Services } from '../../services.ts';
+import { hasSensitivePackage } from '../../views/sensitive-data.ts';
+import { ADMIN_CODES } from '../openapi.ts';
+import { uuidOf } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { object } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import {
+  grantOf,
+  operationBody,
+  shownFilter,
+  stopWhenFailing,
+  storedRequest,
+  type OperationRequest,
+} from './request.ts';
+import { FROM_START, selectInstances } from './selection.ts';
+
+/** A dry run counts for so long. Well within the time after which proxies and clients give up. */
+const MAX_COUNT_MS = 15_000;
+
+const ofOne = {
+  tag: 'operations',
+  params: { id: uuidOf('an operation id') },
+  checksScope: true,
+  answers: { 200: jsonDoc('The operation.', 'Operation') },
+  codes: ['SUTRA.OPERATION.NOT_FOUND', 'SUTRA.OPERATE.ID_INVALID'],
+} as const;
+
+/** The route's grant is that of a cancellation. The handler asks for that of the operation's action. */
+const changing = { method: 'POST', grant: 'instances:write', isAudited: true } as const;
+const steering = { ...ofOne, ...changing, codes: [...ofOne.codes, 'SUTRA.OPERATION.ENDED', ...ADMIN_CODES] };
+
+export const operationRoutes: readonly RestRoute[] = [
+  defineRoute({
+    ...changing,
+    path: '/sutra/operations',
+    operationId: 'startOperation',
+    tag: 'operations',
+    summary:
+      'Retries, cancels, migrates or moves all instances that a filter matches. It needs what the action needs for one.',
+    body: operationBody,
+    answers: {
+      200: jsonDoc('A dry run: how many instances match.', 'OperationDryRun'),
+      202: jsonDoc('It has begun, and goes on in the engine.', 'Operation'),
+    },
+    codes: ADMIN_CODES,
+    auditDetail: ({ body }) => {
+      const { action, dryRun: isDryRun, limit, deploymentId, moves } = body;
+      return { action, filter: shownFilter(body, false), isDryRun, limit, deploymentId, moves };
+    },
+    handle: start,
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/operations',
+    grant: 'read',
+    operationId: 'listOperations',
+    tag: 'operations',
+    summary: 'Operations, newest first.',
+    query: { state: q.choice(OPERATION_STATES, 'Only in this state.'), ...q.paging() },
+    answers: { 200: jsonDoc('A page of operations.', 'OperationPage') },
+    codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ scope, query: { state, ...page } }, services) => {
+      const { rows, nextCursor } = await listOperations(services.database, scope, state, page);
+      return jsonAnswer(200, { operations: rows.map((row) => summaryOf(services, row)), nextCursor });
+    },
+  }),
+  defineRoute({
+    ...ofOne,
+    method: 'GET',
+    path: '/sutra/operations/{id}',
+    grant: 'read',
+    operationId: 'getOperation',
+    summary: 'How far an operation has got, and why instances have failed.',
+    handle: async ({ scope, params }, services) =>
+      answerWith(services, 200, await find(services, scope, params.id)),
+  }),
+  defineRoute({
+    ...ofOne,
+    method: 'GET',
+    path: '/sutra/operations/{id}/items',
+    grant: 'read',
+    operationId: 'listOperationItems',
+    summary: 'What became of each instance of an operation.',
+    query: { outcome: q.choice(ITEM_OUTCOMES, 'Only with this outcome.'), ...q.paging() },
+    answers: { 200: jsonDoc('A page of items.', 'OperationItemPage') },
+    codes: [...ofOne.codes, 'SUTRA.OPERATE.CURSOR_INVALID'],
+    handle: async ({ scope, params, query: { outcome, ...page } }, services) => {
+      const { id } = await find(services, scope, params.id);
+      const { rows, nextCursor } = await listOperationItems(services.database, id, outcome, page);
+      return jsonAnswer(200, { items: rows.map(itemView), nextCursor });
+    },
+  }),
+  defineRoute({
+    ...steering,
+    path: '/sutra/operations/{id}/pause',
+    operationId: 'pauseOperation',
+    summary: 'Pauses an operation. It changes no instance after the answer.',
+    handle: (call, services) =>
+      steer(call, services, ({ id }) => stopOperation(services.database, id, 'paused')),
+  }),
+  defineRoute({
+    ...steering,
+    path: '/sutra/operations/{id}/resume',
+    operationId: 'resumeOperation',
+    summary: "Lets a paused operation go on, from then on with the caller's grants.",
+    body: jsonBody(
+      'ResumeOperationRequest',
+      object({ stopWhenFailing: stopWhenFailing.optional() }),
+      OPTIONAL,
+    ),
+    handle: (call, services) =>
+      steer(call, services, async (operation) => {
+        const stops = call.body.stopWhenFailing ?? operation.stopWhenFailing;
+        await resumeOperation(services.database, operation.id, ownerOf(call.caller), stops);
+        services.operations.wake();
+      }),
+  }),
+  defineRoute({
+    ...steering,
+    path: '/sutra/operations/{id}/cancel',
+    operationId: 'cancelOperation',
+    summary: 'Ends an operation. What it has done stays done.',
+    handle: (call, services) =>
+      steer(call, services, ({ id }) => stopOperation(services.database, id, 'cancelled')),
+  }),
+];
+
+async function start(
+  { caller, body, signal }: Call<unknown, unknown, OperationRequest>,
+  services: Services,
+): Promise<Answer> {
+  const { action, json: request } = body;
+  caller.authorize(grantOf(action));
+  const scope = reachOf(caller.scope(grantOf(action)), body);
+  const until = performance.now() + MAX_COUNT_MS;
+  const first = await selectInstances(services, scope, body, FROM_START);
+  if (body.dryRun) {
+    let counted = { matched: first.ids.length, nextCursor: first.nextCursor };
+    while (counted.nextCursor !== null && performance.now() < until && !signal.aborted) {
+      const { ids, nextCursor } = await selectInstances(services, scope, body, counted);
+      counted = { matched: counted.matched + ids.length, nextCursor };
+    }
+    return jsonAnswer(200, {
+      action,
+      isDryRun: true,
+      matched: counted.matched,
+      isCut: counted.nextCursor !== null,
+    });
+  }
+  const id = newId();
+  const operation = { id, action, request, scope, stopWhenFailing: body.stopWhenFailing, ...ownerOf(caller) };
+  await insertOperation(services.database, operation, first);
+  services.operations.wake();
+  return answerWith(services, 202, await find(services, null, id));
+}
+
+/** The caller's scope, narrowed by the filter, so that the operators of one tenant see what is done to it alone. */
+function reachOf(scope: Scope, { filter: { tenant, module } }: OperationRequest): readonly ScopeEntry[] {
+  const entries = scope ?? [{ tenant: null, module: null, channels: null }];
+  const fits = (own: string | null, asked: string | null): boolean =>
+    own === null || asked === null || own === asked;
+  const narrowed = entries
+    .filter((entry) => entry.channels === null && fits(entry.tenant, tenant) && fits(entry.module, module))
+    .map((entry) => ({ tenant: entry.tenant ?? tenant, module: entry.module ?? module, channels: null }));
+  // Everybody would cover an empty scope.
+  return narrowed.length > 0 ? narrowed : entries;
+}
+
+function ownerOf({ principal, authority }: Caller): OperationOwner {
+  return { authority, actorName: principal?.name ?? null };
+}
+
+async function find({ database }: Services, scope: Scope, id: string): Promise<OperationRow> {
+  const operation = await readOperation(database, scope, id);
+  if (operation !== null) return operation;
+  throw new EngineError('SUTRA.OPERATION.NOT_FOUND', `there is no operation ${id}`, {
+    attributes: { operationId: id },
+  });
+}
+
+async function steer(
+  { caller, scope, params: { id } }: Call<{ readonly id: string }>,
+  services: Services,
+  change: (operation: OperationRow) => Promise<void>,
+): Promise<Answer> {
+  const operation = await find(services, scope, id);
+  caller.authorize(grantOf(operation.action));
+  const { state } = operation;
+  if (state === 'done' || state === 'cancelled')
+    throw new EngineError('SUTRA.OPERATION.ENDED', `operation ${id} is ${state}`, {
+      attributes: { operationId: id, state },
+    });
+  await change(operation);
+  return answerWith(services, 200, await find(services, scope, id));
+}
+
+const meaningOf = (code: string): string =>
+  codeRegistry.get(code)?.meaning ?? 'The instance has failed with this code.';
+
+function summaryOf(services: Services, operation: OperationRow): object {
+  const { id, action, state, matched, succeeded, failed, stopCode, createdAt, updatedAt } = operation;
+  const request = storedRequest(operation.request);
+  const { reason, deploymentId = null, moves = null } = request;
+  return {
+    ...{ id, action, state, matched, succeeded, failed },
+    isSelecting: operation.nextCursor !== null,
+    pausedBy: stopCode === null ? null : { code: stopCode, meaning: meaningOf(stopCode) },
+    filter: shownFilter(request, !hasSensitivePackage(services)),
+    ...{ deploymentId, moves, reason, actor: operation.actorName, createdAt, updatedAt },
+  };
+}
+
+async function answerWith(services: Services, status: number, operation: OperationRow): Promise<Answer> {
+  const failures = operation.failed === 0 ? [] : await countItemFailures(services.database, operation.id);
+  const reasons = failures.map(({ code, count }) => ({ code, count, meaning: meaningOf(code) }));
+  return jsonAnswer(status, { ...summaryOf(services, operation), reasons });
+}
+
+function itemView({ refusal, ...item }: ItemRow): object {
+  return { ...item, refusal: refusal === null ? null : (JSON.parse(refusal) as unknown) };
+}

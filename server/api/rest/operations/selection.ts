@@ -1,0 +1,39 @@
+/** Selects an operation's instances by paging through the list of instances. */
+import type { Scope } from '../../../../engine/ports/scope.ts';
+import type { Selection } from '../../../../engine/store/operations/operations.ts';
+import type { Services } from '../../services.ts';
+import { findInstances } from '../instance-list.ts';
+import { isApplicable, type OperationRequest } from './request.ts';
+
+/** One call ends after so many instances, or with the first page after so long. Guesses: it takes some 100 ms. */
+const MAX_IDS = 10_000;
+const MAX_MS = 1_000;
+const PAGE_ROWS = 1_000;
+
+export interface SelectionStart {
+  readonly nextCursor: string | null;
+  /** How many were selected before it. */
+  readonly matched: number;
+}
+
+export const FROM_START: SelectionStart = { nextCursor: null, matched: 0 };
+
+/** The next part of the set. */
+export async function selectInstances(
+  services: Services,
+  scope: Scope,
+  request: OperationRequest,
+  from: SelectionStart,
+): Promise<Selection> {
+  const wanted = (request.limit ?? Infinity) - from.matched;
+  const until = performance.now() + MAX_MS;
+  const ids = new Set<string>();
+  let cursor = from.nextCursor;
+  do {
+    const page = await findInstances(services, scope, request.filter, { limit: PAGE_ROWS, cursor });
+    for (const row of page.rows) if (!request.onlyApplicable || isApplicable(request, row)) ids.add(row.id);
+    if (ids.size >= wanted) return { ids: [...ids].slice(0, wanted), nextCursor: null };
+    cursor = page.nextCursor;
+  } while (cursor !== null && ids.size < MAX_IDS && performance.now() < until);
+  return { ids: [...ids], nextCursor: cursor };
+}

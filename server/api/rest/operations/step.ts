@@ -1,0 +1,181 @@
+/**
+ * One step of an operation: it selects further instances, or acts on the next few.
+ *
+ * S1 An item is settled in the commit of its instance's turn, so an instance is changed at most once, whatever dies and
+ *    however many replicas take the step. A refusal changes nothing, and is recorded afterwards.
+ * S2 An instance is changed only if it still matches: the filter is asked again, and the turn holds only for the instance
+ *    as the filter saw it.
+ * S3 The owner's grants are looked up for each step.
+ */
+import { EngineError } from '../../../../base/engine-error.ts';
+import { covers } from '../../../../engine/ports/scope.ts';
+import { refusalKind } from '../../../../engine/scheduler/refusal.ts';
+import {
+  readPendingItems,
+  refuseOperationItems,
+  type SettledItem,
+} from '../../../../engine/store/operations/items.ts';
+import {
+  extendSelection,
+  type OperationRow,
+  type StepEnd,
+} from '../../../../engine/store/operations/operations.ts';
+import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
+import { busyError } from '../../../../engine/turns/turn-answers.ts';
+import type { Authority, Principal } from '../../http/access.ts';
+import { PrincipalSession } from '../../identity/principal-session.ts';
+import type { Services } from '../../services.ts';
+import { findInstances } from '../instance-list.ts';
+import { grantOf, isApplicable, storedRequest, type OperationRequest } from './request.ts';
+import { selectInstances } from './selection.ts';
+
+/** It pauses itself when this share of so many instances has failed. Guesses: too many for chance, too few for harm. */
+const JUDGED_COUNT = 50;
+const MAX_FAILED_SHARE = 0.9;
+
+/** How often a step asks the filter again about an instance that keeps changing. */
+const MAX_ROUNDS = 5;
+
+/** What an instance is matched by for life. S2 is then not needed, and would starve a busy instance. */
+const FIXED_FILTERS = new Set(['processId', 'tenant', 'module', 'createdAfter', 'createdBefore']);
+
+export async function takeStep(services: Services, operation: OperationRow): Promise<StepEnd> {
+  const { id, scope, nextCursor, recentCount, recentFailed } = operation;
+  const unchanged = { recentCount, recentFailed, stopCode: null };
+  const owner = await ownerOf(services, operation);
+  if (owner === 'revoked') return { ...unchanged, stopCode: 'SUTRA.OPERATION.ACCESS_REVOKED' };
+  const request = storedRequest(operation.request);
+  if (nextCursor !== null) {
+    await extendSelection(
+      services.database,
+      id,
+      nextCursor,
+      await selectInstances(services, scope, request, operation),
+    );
+    return unchanged;
+  }
+  const step = new Step(services, operation, request, owner);
+  await step.run();
+  const recent = {
+    recentCount: recentCount + step.triedCount,
+    recentFailed: recentFailed + step.failedCount,
+  };
+  if (recent.recentCount < JUDGED_COUNT) return { ...recent, stopCode: null };
+  const isFailing = operation.stopWhenFailing && recent.recentFailed >= MAX_FAILED_SHARE * recent.recentCount;
+  return { recentCount: 0, recentFailed: 0, stopCode: isFailing ? 'SUTRA.OPERATION.MOSTLY_FAILING' : null };
+}
+
+/** Null: authentication is off. */
+async function ownerOf(
+  { identity: { authenticator } }: Services,
+  { authority, action, scope }: OperationRow,
+): Promise<Principal | 'revoked' | null> {
+  if (authority === null) return authenticator.isRequired ? 'revoked' : null;
+  const principal = await authenticator.principalBy(authority as Authority);
+  if (principal === null) return 'revoked';
+  const granted = new PrincipalSession(principal).scope(grantOf(action));
+  return scope.every((entry) => covers(granted, entry)) ? principal : 'revoked';
+}
+
+class Step {
+  /** Of the instances that the action applied to. The others say nothing about whether it works. */
+  triedCount = 0;
+  failedCount = 0;
+  readonly #services: Services;
+  readonly #operation: OperationRow;
+  readonly #request: OperationRequest;
+  readonly #commands: Services['instances'];
+  readonly #isFixed: boolean;
+  readonly #refused: SettledItem[] = [];
+
+  constructor(
+    services: Services,
+    operation: OperationRow,
+    request: OperationRequest,
+    owner: Principal | null,
+  ) {
+    this.#services = services;
+    this.#operation = operation;
+    this.#request = request;
+    this.#commands = services.instances.by(owner);
+    this.#isFixed = Object.entries(request.filter).every(
+      ([key, value]) => value === null || FIXED_FILTERS.has(key),
+    );
+  }
+
+  async run(): Promise<void> {
+    const { database } = this.#services;
+    let ids = await readPendingItems(database, this.#operation.id, this.#request.concurrency);
+    for (let round = 0; round < MAX_ROUNDS && ids.length > 0; round += 1) {
+      const matching = await this.#matching(ids);
+      const isOver = await Promise.all(ids.map((id) => this.#act(id, matching.get(id))));
+      ids = ids.filter((_, index) => isOver[index] !== true);
+    }
+    for (const id of ids) this.#refuse(id, busyError(id));
+    if (this.#refused.length > 0) await refuseOperationItems(database, this.#refused);
+  }
+
+  async #matching(ids: readonly string[]): Promise<ReadonlyMap<string, InstanceSummary>> {
+    const found = new Map<string, InstanceSummary>();
+    let cursor: string | null = null;
+    do {
+      const page = { limit: ids.length, cursor };
+      const { rows, nextCursor } = await findInstances(
+        this.#services,
+        this.#operation.scope,
+        this.#request.filter,
+        page,
+        ids,
+      );
+      for (const row of rows) found.set(row.id, row);
+      cursor = nextCursor;
+    } while (cursor !== null);
+    return found;
+  }
+
+  /** False: the instance has changed or is locked, and must be looked at again. */
+  async #act(id: string, instance: InstanceSummary | undefined): Promise<boolean> {
+    if (instance === undefined) {
+      this.#refuse(
+        id,
+        new EngineError(
+          'SUTRA.OPERATION.NO_LONGER_MATCHES',
+          'The instance has changed since it was selected.',
+        ),
+      );
+      return true;
+    }
+    const { command, reason } = this.#request;
+    const item = {
+      operationId: this.#operation.id,
+      instanceId: id,
+      atTurn: this.#isFixed ? null : instance.turn,
+    };
+    try {
+      const settled = await this.#commands.runItem(
+        item,
+        command,
+        command.kind === 'cancel' ? command.reason : reason,
+      );
+      if (settled !== null) this.#count(settled.code !== null);
+    } catch (error) {
+      if (!(error instanceof EngineError)) throw error;
+      if (error.code === 'SUTRA.INTAKE.INSTANCE_BUSY') return false;
+      // The item stays pending while the engine has no room or no database.
+      if (refusalKind(error) === 'outage' || refusalKind(error) === 'pressed') return true;
+      this.#refuse(id, error);
+      if (isApplicable(this.#request, instance)) this.#count(true);
+    }
+    return true;
+  }
+
+  #count(hasFailed: boolean): void {
+    this.triedCount += 1;
+    if (hasFailed) this.failedCount += 1;
+  }
+
+  #refuse(instanceId: string, { code, message, attributes: { reasons } }: EngineError): void {
+    const refusal = JSON.stringify({ message, reasons });
+    this.#refused.push({ operationId: this.#operation.id, instanceId, status: null, code, refusal });
+  }
+}

@@ -1,0 +1,60 @@
+/** JSON Schemas of the responses about operations on sets. */
+import { ITEM_OUTCOMES } from '../../../../engine/store/operations/items.ts';
+import { OPERATION_STATES } from '../../../../engine/store/operations/operations.ts';
+import {
+  anyJson,
+  count,
+  flag,
+  instant,
+  listOf,
+  object,
+  oneOf,
+  orNull,
+  page,
+  text,
+  uuid,
+  type Schema,
+} from './parts.ts';
+
+const action = oneOf(['retry', 'cancel', 'migrate', 'move']);
+
+const summary = {
+  id: uuid,
+  action,
+  state: oneOf(OPERATION_STATES),
+  matched: count,
+  succeeded: count,
+  failed: count,
+  isSelecting: { ...flag, description: 'It still looks for instances, so `matched` may grow.' },
+  pausedBy: orNull(object({ code: text, meaning: text }, 'Why it has paused itself.')),
+  filter: { type: 'object' },
+  deploymentId: orNull(text),
+  moves: orNull(listOf(anyJson)),
+  reason: orNull(text),
+  actor: { ...orNull(text), description: 'Who began it, or resumed it last.' },
+  createdAt: instant,
+  updatedAt: instant,
+};
+
+export const operationSchemas: Readonly<Record<string, Schema>> = {
+  OperationSummary: object(summary),
+  OperationPage: page('operations', 'OperationSummary'),
+  Operation: object({ ...summary, reasons: listOf(object({ code: text, count, meaning: text })) }),
+  OperationDryRun: object({
+    action,
+    isDryRun: flag,
+    matched: count,
+    isCut: { ...flag, description: 'Counting took too long; more may match.' },
+  }),
+  OperationItem: object({
+    instanceId: uuid,
+    outcome: oneOf(ITEM_OUTCOMES),
+    status: {
+      ...orNull(text),
+      description: 'Of the instance right after the action. Null: it was not changed.',
+    },
+    code: orNull(text),
+    refusal: orNull(object({ message: text, 'reasons?': listOf(anyJson) })),
+  }),
+  OperationItemPage: page('items', 'OperationItem'),
+};

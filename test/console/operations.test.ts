@@ -1,0 +1,74 @@
+/** Operations on sets in a real browser, by the keyboard alone. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { begin, reached, shop } from '../api/operations/stock.ts';
+import { hasBrowser, launchBrowser } from '../support/browser.ts';
+import { anyDatabase } from '../support/database.ts';
+import { ADMIN_KEY, startSecured } from '../support/principals.ts';
+import { openTab } from './tab.ts';
+
+/** Presses Tab until the control has the focus, and then the keys. */
+async function press(page, control, ...keys) {
+  await control.waitFor();
+  for (
+    let count = 0;
+    !(await control.evaluate((element) => element === document.activeElement));
+    count += 1
+  ) {
+    assert.ok(count < 150, `Tab does not reach ${control}`);
+    await page.keyboard.press('Tab');
+  }
+  for (const key of keys) await page.keyboard.press(key);
+}
+
+for (const target of hasBrowser ? anyDatabase() : []) {
+  describe(`operations in the console on ${target.name}`, () => {
+    let browser, admin;
+    before(async () => {
+      [browser, admin] = await Promise.all([
+        launchBrowser(),
+        target.open().then((database) => startSecured({ database })),
+      ]);
+    });
+    after(() => Promise.all([browser.close(), admin.stop()]));
+
+    it('sees a retry pause itself, migrates the instances, and resumes the retry', async (test) => {
+      await admin.deploy(shop('order'));
+      await begin(admin, 'order', 70);
+      const list = 'instances?processId=order';
+      const { page, button, see, go, close, checkAccessibility } = await openTab(
+        browser,
+        `${admin.url}/console/${list}`,
+        ADMIN_KEY,
+      );
+      test.after(close);
+      await press(page, button('Change all'), 'Enter');
+      await see('This applies to 70 instances.');
+      await checkAccessibility();
+      await press(page, button('Retry 70 instances'), 'Enter');
+      await see('The operation has paused itself');
+      await see('0 of 70 succeeded, 50 failed.');
+      const retry = page.url().split('/').at(-1);
+
+      await admin.deploy(shop('order', { version: '2.0.0', condition: 'true' }));
+      await go(list);
+      await press(page, button('Change all'), 'Enter');
+      await press(page, page.getByLabel('Action'), 'ArrowDown');
+      await press(page, button('Migrate 70 instances'), 'Enter');
+      await see('70 of 70 succeeded, 0 failed.');
+
+      await go(`operations/${retry}`);
+      await press(page, button('Resume'), 'Enter');
+      await see('20 of 70 succeeded, 50 failed.');
+
+      await go(list);
+      await press(page, button('Change all'), 'Enter');
+      await press(page, page.getByLabel('Action'), 'ArrowDown', 'ArrowDown');
+      await press(page, page.getByRole('dialog').getByLabel('From'), 'p', 'i');
+      await press(page, page.getByRole('dialog').getByLabel('To', { exact: true }), 'p', 'a');
+      await press(page, button('Move 20 instances'), 'Enter');
+      await page.waitForURL(/operations/);
+      assert.equal((await reached(admin, page.url().split('/').at(-1))).succeeded, 20);
+    });
+  });
+}
