@@ -140,11 +140,16 @@ class Client:
             timeout=_duration(timeout, "timeout"),
             priority=priority,
         )
+        if after is None and after_status != "SUCCEEDED":
+            log.warning("after_status has no effect without after, so the job waits for nothing")
+        body = {"channel": channel, "input": input, **body}
+        # An input that cannot be sent must not leave an empty run behind.
+        self._engine.encode(body)
         # Jobs of different channels often have the same key, such as an order's id.
         run_key = idempotency_key and f"{channel} {idempotency_key}"
         run = run_id or self.create_run(channel, idempotency_key=run_key, tenant=tenant, module=module)
-        step = self._json(f"{_run_path(run)}/steps", {"channel": channel, "input": input, **body})
-        if run_id is None:
+        step = self._json(f"{_run_path(run)}/steps", body)
+        if not run_id:
             self.finish_run(run)
         return Enqueued(step["id"], run, step["duplicate"])
 

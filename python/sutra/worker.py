@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from functools import partial
 from math import inf
 from time import monotonic
-from typing import Any
+from typing import Any, get_args
 
 from ._auth import Auth
 from ._engine import REVOKED, Engine, Headers, dumps, present
@@ -120,6 +120,8 @@ class Worker:
 
     def on(self, name: EventName, listener: Callable[[Event], object]) -> None:
         """Listeners are called from the worker's threads. What they raise is logged."""
+        if name not in get_args(EventName):
+            log.warning("there is no event %r, so its listener is never called; there are %s", name, get_args(EventName))
         self._listeners.append((name, listener))
 
     def run(self) -> None:

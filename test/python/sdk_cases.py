@@ -43,6 +43,20 @@ class SdkTest(unittest.TestCase):
         self.assertEqual((again.id, again.duplicate), (job.id, True))
         self.assertEqual(self.client.get_run(job.run_id)["status"], "SUCCEEDED")
 
+    def test_drops_no_option_and_no_value_in_silence(self):
+        with self.assertRaisesRegex(TypeError, "job_id"):
+            self.client.enqueue("lossy", 1, job_id="J")
+        for value in (float("nan"), {1}, object()):
+            with self.assertRaises((TypeError, ValueError)):
+                self.client.enqueue("lossy", {"value": value}, idempotency_key="lost")
+        with urlopen(Request(f"{URL}/sutra/runs?name=lossy", headers={"authorization": f"Bearer {KEY}"})) as answer:
+            self.assertEqual(json.load(answer)["runs"], [])
+        with self.assertLogs("sutra") as logs:
+            self.client.enqueue("lossy", 1, after_status="FAILED")
+            self.work("lossy", lambda *_: {"ratio": float("inf")}).on("complete", print)
+        self.assertRegex(" ".join(logs.output), "after_status has no effect.*no event 'complete'")
+        self.assertEqual(self.next("failed").status, "TERMINAL")
+
     def test_sends_a_stack_unless_it_is_told_not_to(self):
         for channel, options in (("stack", {}), ("no-stack", {"send_stacks": False})):
             self.work(channel, lambda *_: int("x"), **options)
