@@ -30,6 +30,7 @@ import { encodeTask } from './api/rest/tasks/task-json.ts';
 import { FUNCTION_FAILED, hasRetry } from './call-retry.ts';
 import type { RegisteredFunction, RegisteredTask } from './registered-function.ts';
 import { bpmnErrorOf, isBpmnError } from './thrown-bpmn-error.ts';
+import { requireWhole, UnwritableError } from './whole-result.ts';
 
 export interface RegisteredWorkerOptions {
   readonly functions: Readonly<Record<string, RegisteredFunction>>;
@@ -173,9 +174,15 @@ export class RegisteredWorker implements Service {
         taskId: task.id,
       };
       // Not enumerable, so that a function can still copy or serialise its task.
-      return {
-        result: await registered(seen.body, Object.defineProperty(seen, 'signal', { value: work.signal })),
-      };
+      const given = Object.defineProperty(seen, 'signal', { value: work.signal });
+      try {
+        const result = await registered(seen.body, given);
+        requireWhole(result, 'the result', this.#options.log);
+        return { result };
+      } catch (thrown) {
+        if (isBpmnError(thrown)) requireWhole(thrown.variables, 'the variables of the BPMN error', this.#options.log);
+        throw thrown;
+      }
     };
     return { work, outcome: run().catch((thrown: unknown) => ({ thrown })) };
   }
@@ -214,7 +221,7 @@ export class RegisteredWorker implements Service {
             ...lock,
             message: failure.message,
             details: null,
-            retries: null,
+            retries: fault instanceof UnwritableError ? 0 : null,
             retryTimeoutMs: null,
           }),
     );

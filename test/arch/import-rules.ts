@@ -151,9 +151,9 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/api/console': { ours: protocol, packages: ['zod', 'node:'] },
   'server/api/rest': { ours: protocol, packages: ['ws', 'zod', 'node:'] },
   'server/api': { ours: [...api, 'server/api'], packages: ['node:'] },
-  server: { ours: [...api, 'server/api'], packages: ['node:'] },
-  'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   worker: { ours: [], packages: [] },
+  server: { ours: [...api, 'server/api', 'worker/http/whole-json.ts'], packages: ['node:'] },
+  'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },
   console: {
     ours: [],

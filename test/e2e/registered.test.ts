@@ -1,15 +1,17 @@
 /** Functions of the embedding program. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { BpmnError } from '../../server/index.ts';
 import { testDatabases, type TestDatabase } from '../support/database.ts';
 import { collectingLog, TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 import { flows, packageFiles, start } from '../support/packages.ts';
 
 const channel = (name: string): string =>
   `  - { name: ${name}, transport: http, bind: "POST /channels/${name}", ack-mode: on-persist }`;
 const runs = (name: string): string =>
   `${start(name)}<serviceTask id="run" implementation="registered:${name}"/><endEvent id="end"/>${flows('start -> run', 'run -> end')}`;
-const names = ['once', 'unreadable'];
+const names = ['once', 'unreadable', 'lossy'];
 
 for (const target of testDatabases()) {
   describe(`a registered function on ${target.name}`, () => {
@@ -17,6 +19,7 @@ for (const target of testDatabases()) {
     let engine: TestEngine;
     const log = collectingLog();
     const calls: string[] = [];
+    const lossyOutcomes = [];
     let release = (): void => {};
     const released = new Promise<void>((resolve) => {
       release = resolve;
@@ -37,6 +40,10 @@ for (const target of testDatabases()) {
             calls.push(instanceId);
             await released;
             return { done: true };
+          },
+          lossy: (_input, { instanceId }) => {
+            calls.push(instanceId);
+            return lossyOutcomes.shift()();
           },
           unreadable: (_input, { instanceId }) => {
             calls.push(instanceId);
@@ -59,6 +66,25 @@ for (const target of testDatabases()) {
 
     const incidentsOf = async (instanceId: string): Promise<readonly unknown[]> =>
       (await engine.get(`/sutra/incidents?instanceId=${instanceId}`)).body.incidents;
+
+    it('fails its task at once if JSON would lose what it returns or throws, and warns of an emptied instance', async () => {
+      const cases = {
+        'the result .* its field ."ratio." is NaN': () => ({ ratio: 0 / 0 }),
+        'the result .* it is of the type Map': () => new Map([['a', 1]]),
+        'the variables .* is of the type Set': () => Promise.reject(new BpmnError('NO', { ids: new Set([1]) })),
+      };
+      for (const [message, outcome] of Object.entries(cases)) {
+        lossyOutcomes.push(outcome);
+        const { instanceId } = (await engine.post('/channels/lossy', {})).body;
+        const incident = await eventually(async () => (await incidentsOf(instanceId))[0]);
+        assert.match(JSON.stringify(incident), new RegExp(message));
+        assert.equal(calls.filter((id) => id === instanceId).length, 1);
+      }
+      lossyOutcomes.push(() => ({ cause: new (class Declined extends Error {})() }));
+      const { instanceId } = (await engine.post('/channels/lossy', {})).body;
+      assert.equal((await engine.ended(instanceId)).status, 'completed');
+      assert.match(log.lines.join('\n'), /registered-value-emptied.*Declined/);
+    });
 
     it('fails its task when the engine cannot take what it returns, and is given up when its budget is spent', async () => {
       const { body } = await engine.post('/channels/unreadable', {});
