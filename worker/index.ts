@@ -48,5 +48,5 @@ export {
 } from './errors.ts';
 export type { HeaderSource } from './http/http-call.ts';
 export type { StandardSchemaV1 } from './standard-schema.ts';
-export { stopOnSignals, type SignalSource, type Stoppable } from './node.ts';
+export { stopOnSignals, type SignalSource, type StopOptions, type Stoppable } from './node.ts';
 export type { SqlTransaction, TransactionClient, TransactionOptions } from './client/transaction-client.ts';
