@@ -12,6 +12,7 @@ import { consoleRows } from './rows/console.ts';
 import { credentialRows } from './rows/credentials.ts';
 import { encryptionRows } from './rows/encryption.ts';
 import { limitRows } from './rows/limits.ts';
+import { logRows } from './rows/log.ts';
 import { matchingRows } from './rows/matching.ts';
 import { mqttRows } from './rows/mqtt.ts';
 import { outboxRows } from './rows/outbox.ts';
@@ -35,6 +36,7 @@ export const settingRows = {
   ...authRows,
   ...encryptionRows,
   ...consoleRows,
+  ...logRows,
 };
 
 type Rows = typeof settingRows;

@@ -1,5 +1,6 @@
 import type { CredentialHandle } from './credential-handles.ts';
 import type { GroupGrant } from './roles.ts';
+import type { LogLevel } from './rows/log.ts';
 
 /** The checked, frozen settings. One field a key of `schema.ts`; durations are milliseconds. */
 export interface Settings {
@@ -104,6 +105,8 @@ export interface Settings {
   readonly mqtt?: { readonly replicaName: string | null };
   /** Absent: the web console is served. */
   readonly console?: { readonly isEnabled: boolean };
+  /** Absent: `info`. */
+  readonly log?: { readonly level: LogLevel };
   /** Which facades of other systems are served. */
   readonly compat: {
     readonly camunda7: boolean;

@@ -1,6 +1,7 @@
 /** From the table's flat keys to the nested, deeply frozen object that the parts of the engine take. */
 import { parseHandle } from './credential-handles.ts';
 import { parseGroupGrant } from './roles.ts';
+import { LOG_LEVELS } from './rows/log.ts';
 import { DAY_MS } from './rows/row.ts';
 import type { SettingValues } from './schema.ts';
 import type { GivenSettings, OidcSettings, Settings } from './settings.ts';
@@ -60,6 +61,7 @@ export function toSettings(values: SettingValues, ownReferences: readonly string
     audit: { retentionMs: values['sutra.audit.retention'] },
     mqtt: { replicaName: values['sutra.mqtt.replica-name'] },
     console: { isEnabled: values['sutra.console.enabled'] },
+    log: { level: LOG_LEVELS.find((level) => level === values['sutra.log.level']) ?? 'info' },
   });
 }
 

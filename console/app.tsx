@@ -5,6 +5,7 @@ import { apiEvents } from './api/client.ts';
 import { loadSession, MeContext } from './api/session.ts';
 import { useLoad } from './api/use-api.ts';
 import { Loaded } from './components/loaded.tsx';
+import { anchorAddresses } from './shell/location.ts';
 import { Login } from './shell/login.tsx';
 import { Shell } from './shell/shell.tsx';
 import { applyTheme } from './shell/theme.ts';
@@ -35,4 +36,5 @@ function App() {
 }
 
 applyTheme();
+anchorAddresses();
 render(<App />, document.body);

@@ -11,7 +11,7 @@ import { listOldReplicas } from '../engine/store/format/old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
 import { migrate, readMigrationStatus } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
-import { createLog } from '../engine/telemetry/log.ts';
+import { createLog, withLevel } from '../engine/telemetry/log.ts';
 
 export interface DatabaseReport {
   readonly kind: 'postgresql' | 'embedded';
@@ -43,10 +43,10 @@ export interface DatabaseReport {
  * @throws EngineError with the server's own reason
  */
 export async function administerDatabase(
-  { datasource, dataDir }: Settings,
+  { datasource, dataDir, log: logging }: Settings,
   migration: { readonly lockWaitMs: number } | null,
 ): Promise<DatabaseReport> {
-  const log = createLog();
+  const log = withLevel(createLog(), logging?.level);
   const database = await openDatabase({ dataDir, log, ...datasource });
   try {
     const applied = migration === null ? [] : await migrate(database, { log, ...migration });
@@ -87,10 +87,10 @@ export type { RekeyProgress, RekeyReport } from '../engine/store/encryption/reke
  * @throws EngineError with the server's own reason
  */
 export async function rekeyDatabase(
-  { datasource, dataDir, encryption }: Settings,
+  { datasource, dataDir, encryption, log: logging }: Settings,
   options: Pick<RekeyOptions, 'isDecrypting' | 'onProgress'>,
 ): Promise<RekeyReport> {
-  const log = createLog();
+  const log = withLevel(createLog(), logging?.level);
   const database = await openDatabase({ dataDir, log, ...datasource });
   try {
     // A mistyped URL or directory must not pass for a database that is done.

@@ -18,10 +18,11 @@ import { Keyring } from '../engine/store/encryption/keyring.ts';
 import { refreshFormat } from '../engine/store/format/format.ts';
 import { migrate } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
-import { createLog } from '../engine/telemetry/log.ts';
+import { createLog, withLevel } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { openTracer } from '../engine/telemetry/open-tracer.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
+import type { RequestHandler } from './api/http/mount.ts';
 import { assemble, type Components } from './assemble.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { EngineHost } from './processes/engine-host.ts';
@@ -37,11 +38,14 @@ export interface EngineOptions {
   readonly log?: Log;
   /** An open database, used instead of opening the one of the settings. It is closed with the engine. */
   readonly database?: Database;
+  /** False: the engine opens no port, and is reached only through its `handler`. Default: true. */
+  readonly listen?: boolean;
   /** Only for `sutra serve`. */
   readonly host?: EngineHost;
 }
 
 export interface RunningEngine {
+  /** With `listen: false` the port is 0 and the URL is empty. */
   readonly port: number;
   readonly url: string;
   readonly database: Database;
@@ -50,15 +54,24 @@ export interface RunningEngine {
   stop(reason?: string): Promise<ShutdownReport>;
 }
 
+export interface MountableEngine extends RunningEngine {
+  /** The engine's whole HTTP API and its console, for a server of your own. @param prefix such as `/workflow` */
+  handler(prefix?: string): RequestHandler;
+}
+
+const MOUNTED_NOTICE =
+  'sutra.auth.mode is off, so anybody who reaches the mounted handler can read and change the work of every tenant. ' +
+  'Set sutra.auth.mode to required (docs/reference/security.md)';
+
 type GivenOptions = Omit<EngineOptions, 'settings'> & { readonly settings: GivenSettings };
 
 /**
  * Opens the database, migrates it, deploys the watched folder and serves.
  * @throws EngineError when any part cannot start; what was started is stopped again.
  */
-export async function startEngine(given: GivenOptions): Promise<RunningEngine> {
+export async function startEngine(given: GivenOptions): Promise<MountableEngine> {
   const options = { ...given, settings: withBuffer(given.settings) };
-  const log = options.log ?? createLog();
+  const log = withLevel(options.log ?? createLog(), options.settings.log?.level);
   const { datasource, dataDir } = options.settings;
   const database = options.database ?? (await openDatabase({ dataDir, log, ...datasource }));
   if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
@@ -73,7 +86,7 @@ export async function startEngine(given: GivenOptions): Promise<RunningEngine> {
   return startParts(options, database, log);
 }
 
-async function startParts(options: EngineOptions, database: Database, log: Log): Promise<RunningEngine> {
+async function startParts(options: EngineOptions, database: Database, log: Log): Promise<MountableEngine> {
   const { settings, secrets, registered: functions = {}, host } = options;
   if (settings.limits?.isStrict === true) useStrictLimits();
   let isStarted = false;
@@ -94,21 +107,29 @@ async function startParts(options: EngineOptions, database: Database, log: Log):
   });
   try {
     await heartbeat.start();
-    const port = await start(components, database);
+    await start(components, database);
+    const port = options.listen === false ? 0 : await components.server.start();
     isStarted = true;
-    const url = `${settings.http.tls ? 'https' : 'http'}://${urlHost(settings.http.host)}:${String(port)}`;
-    const page = settings.console?.isEnabled === false ? null : `${url}/console`;
+    const url =
+      port === 0
+        ? ''
+        : `${settings.http.tls ? 'https' : 'http'}://${urlHost(settings.http.host)}:${String(port)}`;
+    const page = settings.console?.isEnabled === false || url === '' ? null : `${url}/console`;
     log.info('ready', { url, console: page, database: database.kind });
-    return { port, url, database, lifecycle, stop: (reason = 'stop') => lifecycle.shutdown(reason) };
+    const handler = (prefix = ''): RequestHandler => {
+      if (settings.auth?.mode !== 'required') log.warn('auth.off', { prefix, notice: MOUNTED_NOTICE });
+      return components.server.handler(prefix);
+    };
+    return { port, url, database, lifecycle, handler, stop: (reason = 'stop') => lifecycle.shutdown(reason) };
   } catch (error) {
     await lifecycle.shutdown('start failed');
     throw withServerReason(error);
   }
 }
 
-async function start(components: Components, database: Database): Promise<number> {
+async function start(components: Components, database: Database): Promise<void> {
   const { registry, transports, intake, relay, timerLoop, startTimerLoop, signals } = components;
-  const { folderWatch, registeredWorker, retention, vacuum, server } = components;
+  const { folderWatch, registeredWorker, retention, vacuum } = components;
   await components.identity.start();
   await registry.start();
   await database.listen(DEPLOYMENTS_CHANGED, () => registry.notify());
@@ -130,7 +151,6 @@ async function start(components: Components, database: Database): Promise<number
   ];
   for (const service of [...transports, intake, ...loops]) await service?.start();
   for (const { source } of transports) source?.open(intake);
-  return server.start();
 }
 
 function stopSteps(

@@ -2,6 +2,7 @@
 export { EngineError, type Finding, type Place } from '../base/engine-error.ts';
 export { ConfigError, loadSettings, type LoadedSettings, type LoadOptions } from '../config/load.ts';
 export type { Settings } from '../config/settings.ts';
-export { startEngine, type EngineOptions, type RunningEngine } from './engine.ts';
+export type { RequestHandler } from './api/http/mount.ts';
+export { startEngine, type EngineOptions, type MountableEngine, type RunningEngine } from './engine.ts';
 export type { RegisteredFunction, RegisteredTask } from './registered-function.ts';
 export { BpmnError } from './thrown-bpmn-error.ts';

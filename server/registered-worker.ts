@@ -180,7 +180,8 @@ export class RegisteredWorker implements Service {
         requireWhole(result, 'the result', this.#options.log);
         return { result };
       } catch (thrown) {
-        if (isBpmnError(thrown)) requireWhole(thrown.variables, 'the variables of the BPMN error', this.#options.log);
+        if (isBpmnError(thrown))
+          requireWhole(thrown.variables, 'the variables of the BPMN error', this.#options.log);
         throw thrown;
       }
     };

@@ -1,4 +1,5 @@
 /** The one way in which the console talks to the engine. */
+import { BASE } from './base.ts';
 import { parseJson } from './json.ts';
 
 /** A refusal by the engine, or status 0 if it did not answer. */
@@ -72,7 +73,12 @@ export async function request<Result>(
   let response: Response;
   let text: string;
   try {
-    response = await fetch(url, { method, headers, body: content, signal: AbortSignal.timeout(TIMEOUT_MS) });
+    response = await fetch(BASE + url, {
+      method,
+      headers,
+      body: content,
+      signal: AbortSignal.timeout(TIMEOUT_MS),
+    });
     text = await response.text();
   } catch {
     const doubt = method === 'GET' ? '' : ' The action may or may not have happened.';

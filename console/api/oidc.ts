@@ -1,4 +1,5 @@
 /** Single sign-on by the authorization code flow with PKCE. Source: RFC 6749 §4.1, RFC 7636. */
+import { BASE } from './base.ts';
 import { ApiError, randomText, setCredential } from './client.ts';
 
 export interface OidcClient {
@@ -16,7 +17,7 @@ interface PendingLogin {
 }
 
 const PENDING = 'sutra.login';
-const REDIRECT_PATH = '/console/';
+const REDIRECT_PATH = `${BASE}/console/`;
 
 export async function startOidcLogin(client: OidcClient): Promise<void> {
   if (!isSecureContext) throw new Error('Single sign-on needs HTTPS. Open the console at an https address.');

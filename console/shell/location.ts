@@ -1,15 +1,30 @@
 /** The address bar is the console's only state of navigation, so every view can be linked to. */
+import { options } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import { BASE, withBase } from '../api/base.ts';
 import { withQuery, type Query } from '../api/client.ts';
 
 export function navigate(url: string, isReplacing = false): void {
   const pathBefore = location.pathname;
-  if (isReplacing) history.replaceState(null, '', url);
-  else history.pushState(null, '', url);
+  if (isReplacing) history.replaceState(null, '', withBase(url));
+  else history.pushState(null, '', withBase(url));
   dispatchEvent(new PopStateEvent('popstate'));
   if (location.pathname === pathBefore) return;
   scrollTo(0, 0);
   document.querySelector('main')?.focus({ preventScroll: true });
+}
+
+/** Makes every address of the page hold below the engine's path prefix. Call it before the first rendering. */
+export function anchorAddresses(): void {
+  // The browser would resolve the icon's relative address anew after each navigation.
+  for (const link of document.querySelectorAll<HTMLLinkElement>('link[rel=icon]'))
+    link.setAttribute('href', link.href);
+  const earlier = options.vnode?.bind(options);
+  options.vnode = (vnode) => {
+    const props = vnode.props as { href?: unknown };
+    if (vnode.type === 'a' && typeof props.href === 'string') props.href = withBase(props.href);
+    earlier?.(vnode);
+  };
 }
 
 /** Renders again when the address changes, and follows the console's links without loading the page. */
@@ -27,7 +42,7 @@ export function useLocation(): void {
 function followLink(event: MouseEvent): void {
   const href = event.target instanceof Element ? event.target.closest('a')?.getAttribute('href') : null;
   const isPlain = !event.ctrlKey && !event.metaKey && !event.shiftKey && !event.defaultPrevented;
-  if (!isPlain || href?.startsWith('/console') !== true) return;
+  if (!isPlain || href?.startsWith(`${BASE}/console`) !== true) return;
   event.preventDefault();
   navigate(href);
 }

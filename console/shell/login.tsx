@@ -1,5 +1,6 @@
-/** Signing in with an API key or by single sign-on, and entering the admin key while authentication is off. */
 import { useState } from 'preact/hooks';
+/** Signing in with an API key or by single sign-on, and entering the admin key while authentication is off. */
+import { withBase } from '../api/base.ts';
 import { request, setCredential } from '../api/client.ts';
 import { discardDrafts } from '../api/drafts.ts';
 import { startOidcLogin } from '../api/oidc.ts';
@@ -23,7 +24,7 @@ async function signIn({ key = '' }: FormValues): Promise<string> {
 export function signOut(): void {
   setCredential(null);
   discardDrafts();
-  location.assign('/console');
+  location.assign(withBase('/console'));
 }
 
 export function Login({ oidc, refusal }: Session) {

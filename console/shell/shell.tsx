@@ -1,5 +1,6 @@
-/** The menu, the search box, and the view that the address names. */
 import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks';
+/** The menu, the search box, and the view that the address names. */
+import { BASE } from '../api/base.ts';
 import { hasCredential, withQuery } from '../api/client.ts';
 import type { Me } from '../api/session.ts';
 import { asError } from '../api/use-api.ts';
@@ -18,7 +19,11 @@ export function Shell({ me }: { me: Me }) {
   useLocation();
   const [isMenuOpen, setMenuOpen] = useState(false);
   const allowed = views.filter(({ needs }) => needs.every((need) => me.permissions.includes(need)));
-  const [segment = '', id = '', part = ''] = location.pathname.split('/').slice(2).map(decodeURIComponent);
+  const [segment = '', id = '', part = ''] = location.pathname
+    .slice(BASE.length)
+    .split('/')
+    .slice(2)
+    .map(decodeURIComponent);
   const view = segment === '' ? allowed[0] : allowed.find((each) => each.segment === segment);
   return (
     <div class={isMenuOpen ? 'shell is-open' : 'shell'}>

@@ -63,6 +63,16 @@ export function createLog(stream?: Writable): EngineLog {
   };
 }
 
+/** Leaves out the lines below `level`. */
+export function withLevel(log: Log, level: keyof Log | 'silent' = 'info'): Log {
+  if (level === 'info') return log;
+  return {
+    info: () => {},
+    warn: (event, fields) => level === 'warn' && log.warn(event, fields),
+    error: (event, fields) => level !== 'silent' && log.error(event, fields),
+  };
+}
+
 /** The fields as they are written: errors as data, secrets hidden. One level: fields are flat by contract. */
 export function presentable(fields: LogFields): Record<string, unknown> {
   const shown: [string, unknown][] = Object.entries(fields).map(([name, value]) => {

@@ -102,6 +102,7 @@ describe('settings from their sources', () => {
       admin: { apiKey: null, isOpen: false },
       auth: { mode: 'off', oidc: null },
       console: { isEnabled: true },
+      log: { level: 'info' },
       mqtt: { replicaName: null },
       encryption: { keys: null },
       audit: { retentionMs: 400 * 86_400_000 },

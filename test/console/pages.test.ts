@@ -23,7 +23,7 @@ for (const target of anyDatabase()) {
         page.headers.get('content-security-policy'),
         /^default-src 'none'; script-src 'self'; style-src 'self';/,
       );
-      const script = await fetch(on.url + /src="([^"]+)"/.exec(await page.text())[1]);
+      const script = await fetch(new URL(/src="([^"]+)"/.exec(await page.text())[1], page.url));
       assert.deepEqual([script.status, script.headers.get('content-encoding')], [200, 'gzip']);
       assert.match(script.headers.get('cache-control'), /immutable/);
       assert.match(await script.text(), /sutra/);

@@ -71,7 +71,8 @@ for (const target of testDatabases()) {
       const cases = {
         'the result .* its field ."ratio." is NaN': () => ({ ratio: 0 / 0 }),
         'the result .* it is of the type Map': () => new Map([['a', 1]]),
-        'the variables .* is of the type Set': () => Promise.reject(new BpmnError('NO', { ids: new Set([1]) })),
+        'the variables .* is of the type Set': () =>
+          Promise.reject(new BpmnError('NO', { ids: new Set([1]) })),
       };
       for (const [message, outcome] of Object.entries(cases)) {
         lossyOutcomes.push(outcome);

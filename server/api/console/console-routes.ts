@@ -66,11 +66,11 @@ export function consoleRoutes({
     return bytesAnswer(200, type, await file.gzipped, { ...varying, 'content-encoding': 'gzip' });
   };
   const row = { method: 'GET', grant: 'public', protocol: nativeProtocol, query: null, body: null } as const;
-  const page = async (call: Call): Promise<Answer> => {
+  const page = async (name: string, call: Call): Promise<Answer> => {
     // The page must load while the provider is down. It then shows why single sign-on is unavailable.
     const oidc = (await identity.login().catch(() => null))?.oidc ?? null;
     const policy = oidc === null ? POLICY : `${POLICY} ${new URL(oidc.tokenEndpoint).origin}`;
-    return serve('index.html', call, { 'content-security-policy': policy, 'referrer-policy': 'no-referrer' });
+    return serve(name, call, { 'content-security-policy': policy, 'referrer-policy': 'no-referrer' });
   };
   const asset: Route<{ file: string }> = {
     ...row,
@@ -86,9 +86,18 @@ export function consoleRoutes({
     ...row,
     path,
     params: z.unknown(),
-    handle: page,
+    handle: (call) => page(pageName(path), call),
   }));
   return [asset, ...pages];
+}
+
+/** Pages at the same depth have the same relative addresses. */
+function pageName(path: string): string {
+  return `index-${depthOf(path)}.html`;
+}
+
+function depthOf(path: string): number {
+  return path.split('/').length - 2;
 }
 
 /** Requests are answered from this map, so no path of a request reaches the file system. */
@@ -101,5 +110,11 @@ async function readFiles(): Promise<ReadonlyMap<string, ConsoleFile>> {
   }
   const files = new Map<string, ConsoleFile>();
   for (const name of await readdir(folder)) files.set(name, { bytes: await readFile(new URL(name, folder)) });
+  const html = files.get('index.html')?.bytes.toString() ?? '';
+  // Relative, so that the console works below any path prefix.
+  for (const path of PAGES) {
+    const relative = html.replaceAll('"/console/', `"./${'../'.repeat(depthOf(path))}console/`);
+    files.set(pageName(path), { bytes: Buffer.from(relative) });
+  }
   return files;
 }

@@ -34,6 +34,14 @@ export const serverCodes = {
     remedy:
       'EADDRINUSE: another process has the port. Otherwise correct sutra.http.host and sutra.http.port.',
   },
+  'SUTRA.HTTP.BODY_CONSUMED': {
+    httpStatus: 500,
+    retry: 'after-change',
+    meaning:
+      'The engine is mounted in an application that read the body of the request first. Nothing was changed.',
+    remedy:
+      "Mount the engine's handler before any body parser, such as express.json(). In Fastify, call it from an onRequest hook.",
+  },
   'SUTRA.HTTP.TLS_INVALID': {
     httpStatus: 500,
     retry: 'after-change',

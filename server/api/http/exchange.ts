@@ -62,8 +62,10 @@ export interface ExchangeOptions {
   readonly log: Log;
   readonly isClosing: () => boolean;
   readonly protocolOf: (path: string) => Protocol;
-  /** The `Keep-Alive` header of an answer whose connection stays open. */
-  readonly keepAlive: string;
+  /** The `Keep-Alive` header of an answer whose connection stays open. Null: the server writes its own. */
+  readonly keepAlive: string | null;
+  /** The path below which the engine is mounted. */
+  readonly prefix?: string;
   readonly commonHeaders: HeaderList;
 }
 
@@ -185,9 +187,14 @@ export class Exchange {
   #write({ status, headers, body }: Answer, content: string | Uint8Array, isLast: boolean): void {
     if (this.#state === 'gone') return;
     const length = String(Buffer.byteLength(content));
-    const all = headersOf(headers, this.commonHeaders, contentTypeOf(body), length);
+    const { keepAlive, prefix } = this.#options;
+    const own =
+      prefix !== undefined && headers?.['location']?.startsWith('/sutra/') === true
+        ? { ...headers, location: prefix + headers['location'] }
+        : headers;
+    const all = headersOf(own, this.commonHeaders, contentTypeOf(body), length);
     if (isLast) all.push('connection', 'close');
-    else if (this.response.shouldKeepAlive) all.push('keep-alive', this.#options.keepAlive);
+    else if (this.response.shouldKeepAlive && keepAlive !== null) all.push('keep-alive', keepAlive);
     try {
       this.response.writeHead(status, all);
       this.response.end(content);

@@ -21,6 +21,7 @@ import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
 import { answerClientError, answerRaw } from './client-error.ts';
 import { Connection } from './connection.ts';
 import { Exchange, type ExchangeOptions } from './exchange.ts';
+import { mount, type RequestHandler } from './mount.ts';
 import { preflightAnswer, type Origins } from './origins.ts';
 import { RequestBatch } from './request-batch.ts';
 import type { Router } from './router.ts';
@@ -71,6 +72,8 @@ export class HttpServer {
   readonly #options: HttpServerOptions;
   readonly #server: Server;
   readonly #connections = new Map<Socket, Connection<Exchange>>();
+  /** Of the application's own server, which decides when they are closed. */
+  readonly #mounted = new Map<Socket, Connection<Exchange>>();
   /** Constants for the meter, by route: as many as there are routes, methods and statuses. */
   readonly #labels = new Map<string, readonly RequestLabels[]>();
   /** The connections under the TLS ones, from before their handshake. */
@@ -147,6 +150,18 @@ export class HttpServer {
     });
   }
 
+  /** Serves the same routes in another server, whether or not this one was started. */
+  handler(prefix: string): RequestHandler {
+    const options = { ...this.#exchangeOptions, keepAlive: null, prefix };
+    return mount(prefix, (request, response, refusal) => {
+      // An earlier middleware may have waited for so long that nobody is left to answer.
+      if (request.socket.destroyed) return;
+      if (!this.#mounted.has(request.socket)) this.#trackSocket(request.socket, this.#mounted);
+      if (refusal === null) this.#take(request, response, options);
+      else void this.#open(request, response, options).fail(refusal);
+    });
+  }
+
   /** No new connection, no new work; idle connections are closed. What is under way goes on. */
   stopAccepting(): void {
     if (this.#isClosing) return;
@@ -168,6 +183,7 @@ export class HttpServer {
     this.stopAccepting();
     this.#server.closeAllConnections();
     for (const socket of [...this.#connections.keys(), ...this.#tcpSockets]) socket.destroy();
+    for (const [socket, { open }] of this.#mounted) if (open.length > 0) socket.destroy();
     await this.drained();
   }
 
@@ -206,11 +222,11 @@ export class HttpServer {
     });
   }
 
-  #trackSocket(socket: Socket): void {
+  #trackSocket(socket: Socket, connections = this.#connections): void {
     const connection = new Connection<Exchange>();
-    this.#connections.set(socket, connection);
+    connections.set(socket, connection);
     socket.once('close', () => {
-      this.#connections.delete(socket);
+      connections.delete(socket);
       for (const exchange of connection.close()) {
         exchange.gone();
         this.#settle();
@@ -224,15 +240,13 @@ export class HttpServer {
     }
   }
 
-  #open(request: IncomingMessage, response: ServerResponse): Exchange {
-    const connection = this.#connections.get(request.socket) ?? new Connection<Exchange>();
-    const exchange = new Exchange(
-      request,
-      response,
-      splitTarget(request.url ?? ''),
-      connection,
-      this.#exchangeOptions,
-    );
+  #connectionOf({ socket }: IncomingMessage): Connection<Exchange> | undefined {
+    return this.#connections.get(socket) ?? this.#mounted.get(socket);
+  }
+
+  #open(request: IncomingMessage, response: ServerResponse, options = this.#exchangeOptions): Exchange {
+    const connection = this.#connectionOf(request) ?? new Connection<Exchange>();
+    const exchange = new Exchange(request, response, splitTarget(request.url ?? ''), connection, options);
     connection.open.push(exchange);
     this.#openCount += 1;
     response.on('finish', () => {
@@ -276,8 +290,8 @@ export class HttpServer {
     return labels;
   }
 
-  #take(request: IncomingMessage, response: ServerResponse): void {
-    const exchange = this.#open(request, response);
+  #take(request: IncomingMessage, response: ServerResponse, options?: ExchangeOptions): void {
+    const exchange = this.#open(request, response, options);
     const cors = this.#options.origins.corsHeaders(request.headers);
     if (cors !== null) exchange.commonHeaders = [...exchange.commonHeaders, ...cors];
     const preflight = cors === null ? null : preflightAnswer(request);
@@ -298,7 +312,7 @@ export class HttpServer {
     if (!path.startsWith('/') && request.method !== 'OPTIONS') {
       return new EngineError('SUTRA.HTTP.URL_INVALID', 'the request target is not a path');
     }
-    if ((this.#connections.get(request.socket)?.open.length ?? 0) > MAX_PIPELINED) {
+    if ((this.#connectionOf(request)?.open.length ?? 0) > MAX_PIPELINED) {
       return new EngineError(
         'SUTRA.HTTP.PIPELINE_TOO_DEEP',
         `more than ${String(MAX_PIPELINED)} requests of this connection wait for their answers`,

@@ -1,0 +1,201 @@
+/** The engine inside the servers that applications have: Express, Fastify and node:http. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { Agent, createServer, request } from 'node:http';
+import { after, before, describe, it } from 'node:test';
+import express from 'express';
+import Fastify from 'fastify';
+import { WebSocket } from 'ws';
+import { loadSettings, startEngine } from '../../server/index.ts';
+import { Client, Worker } from '../../worker/index.ts';
+import { openTab } from '../console/tab.ts';
+import { hasBrowser, launchBrowser } from '../support/browser.ts';
+import { anyDatabase } from '../support/database.ts';
+import { collectingLog, TestEngine } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
+
+const files = {
+  'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
+  'channels.yaml': `channels:
+  - { name: quotes, transport: http, bind: 'POST /quotes' }
+  - { name: price, transport: pull }`,
+  'flows/quote.yaml': `steps:
+  - start: quotes
+    variable: asked
+  - call: price
+    input: { count: =asked.count }
+    output: priced
+  - reply: =priced`,
+};
+
+async function listening(server) {
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return server;
+}
+
+/** Each has a route `/own` that reads a JSON body. */
+const frameworks = {
+  'Express, below a mount path': (handler) => {
+    const app = express();
+    app.use('/apps/flow', handler).use(express.json());
+    app.post('/own', (given, response) => void response.json(given.body));
+    return listening(createServer(app));
+  },
+  Fastify: async (handler) => {
+    const app = Fastify();
+    app.addHook('onRequest', (given, reply, done) => handler(given.raw, reply.raw, done));
+    app.post('/own', (given) => given.body);
+    await app.listen({ port: 0, host: '127.0.0.1' });
+    return app.server;
+  },
+  'node:http': (handler) =>
+    listening(createServer((given, response) => handler(given, response, () => given.pipe(response)))),
+};
+
+const post = (url, body) =>
+  fetch(url, { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) });
+
+function originOf(t, server) {
+  t.after(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${server.address().port}`;
+}
+
+for (const target of anyDatabase()) {
+  const start = async (env = {}) => {
+    const log = collectingLog();
+    const loaded = loadSettings({ env: { SUTRA_ADMIN_OPEN: 'true', ...env }, cwd: import.meta.dirname });
+    return Object.assign(
+      await startEngine({ ...loaded, log, database: await target.open(), listen: false }),
+      { log },
+    );
+  };
+
+  describe(`a mounted engine on ${target.name}`, () => {
+    let engine;
+    before(async () => {
+      engine = await start();
+    });
+    after(() => engine.stop());
+
+    const mounted = async (t, framework = frameworks['node:http']) => {
+      const handler = engine.handler('/apps/flow');
+      const server = await framework(handler);
+      const origin = originOf(t, server);
+      const url = `${origin}/apps/flow`;
+      const api = new TestEngine({ url }, null);
+      await api.deploy(files);
+      return { server, handler, origin, url, api };
+    };
+
+    it('has no port of its own, and warns that anybody may call it', () => {
+      assert.deepEqual([engine.port, engine.url], [0, '']);
+      assert.ok(!process.getActiveResourcesInfo().includes('TCPServerWrap'));
+      engine.handler();
+      assert.match(engine.log.lines.join('\n'), /warn auth.off/);
+      for (const prefix of ['flow', '/flow/', '/', '/a b', '/..', {}])
+        assert.throws(() => engine.handler(prefix), TypeError);
+    });
+
+    for (const [name, framework] of Object.entries(frameworks)) {
+      it(`serves messages, long polls and streams in ${name}, and leaves the application its routes`, async (t) => {
+        const { server, handler, origin, url: baseUrl, api } = await mounted(t, framework);
+        server.on('upgrade', handler.upgrade);
+        for (const transport of ['poll', 'stream']) {
+          const channels = { price: ({ body }) => ({ total: body.count * 3, transport }) };
+          const worker = new Worker({ baseUrl, transport, channels });
+          await worker.start();
+          const sent = await new Client({ baseUrl })
+            .send('/quotes', { count: 2 })
+            .finally(() => worker.stop());
+          assert.deepEqual(sent.reply, { total: 6, transport });
+        }
+        assert.equal((await api.get('/sutra/instances?limit=1')).body.instances.length, 1);
+        assert.equal((await api.get('?a=1')).body.code, 'SUTRA.HTTP.ROUTE_UNKNOWN');
+        assert.deepEqual(await (await post(`${origin}/own`, { a: 1 })).json(), { a: 1 });
+        await assert.rejects(once(new WebSocket(`${origin}/apps/flowers`), 'open'), /hang up/);
+      });
+    }
+
+    it('serves at the root, and says so if a body parser came first', async (t) => {
+      const origin = originOf(
+        t,
+        await listening(createServer(express().use(express.json(), engine.handler()))),
+      );
+      assert.equal((await fetch(`${origin}/sutra/health/ready`)).status, 200);
+      const answer = await post(`${origin}/sutra/runs`, { name: 'a' });
+      assert.deepEqual([answer.status, (await answer.json()).code], [500, 'SUTRA.HTTP.BODY_CONSUMED']);
+    });
+
+    it('says what is missing if the server does not pass upgrades on', async (t) => {
+      const { url } = await mounted(t);
+      const [, answer] = await once(new WebSocket(`${url}/sutra/streams`), 'unexpected-response');
+      assert.match(Buffer.concat(await answer.toArray()).toString(), /UPGRADE_REQUIRED.*handler\.upgrade/);
+    });
+
+    it('hands no task to a long poll whose client has left', async (t) => {
+      const { api } = await mounted(t);
+      const leaving = new AbortController();
+      const demand = { workerId: 'gone', channels: ['late'], asyncResponseTimeout: 'PT20S' };
+      const poll = api.call('POST', '/sutra/external-tasks/fetch-and-lock', demand, {}, leaving.signal);
+      const openCount = async () =>
+        Number(/^sutra_http_requests_open (\d+)/m.exec((await api.get('/metrics')).body)[1]);
+      await eventually(async () => (await openCount()) === 2);
+      leaving.abort();
+      await assert.rejects(poll);
+      await eventually(async () => (await openCount()) === 1);
+      await new Client({ baseUrl: api.url }).enqueue('late', 1);
+      assert.equal((await api.fetchTask('late')).attempts, 1);
+    });
+
+    if (!hasBrowser) return;
+
+    it('shows its console below the prefix, by a deep link and by the links within', async (t) => {
+      const { url, api } = await mounted(t, frameworks.Fastify);
+      const browser = await launchBrowser();
+      t.after(() => browser.close());
+      const [{ id }] = (await api.get('/sutra/instances')).body.instances;
+      const tab = await openTab(browser, `${url}/console/instances/${id}`);
+      await tab.page.locator('.djs-container').waitFor();
+      const links = await tab.page
+        .locator('a[href^="/"]')
+        .evaluateAll((all) => all.map((each) => each.getAttribute('href')));
+      assert.deepEqual(
+        links.filter((href) => !href.startsWith('/apps/flow/console')),
+        [],
+      );
+      await tab.page.getByRole('link', { name: 'Deployments', exact: true }).click();
+      await tab.page.waitForURL(`${url}/console/deployments`);
+      await tab.see('shop');
+      await tab.page.goto(`${url}/console`);
+      await tab.loaded();
+      await tab.close();
+    });
+  });
+
+  describe(`the end of a mounted engine on ${target.name}`, () => {
+    it("answers what waits, and leaves the application's connections open", async (t) => {
+      const engine = await start({ SUTRA_HTTP_MAX_HOLD: 'PT0S', SUTRA_LOG_LEVEL: 'warn' });
+      t.after(() => engine.stop());
+      const origin = originOf(t, await frameworks['node:http'](engine.handler('/flow')));
+      const api = new TestEngine({ url: `${origin}/flow` }, null);
+      await api.deploy(files);
+      const running = await api.post('/quotes', { count: 1 });
+      assert.equal(running.headers.get('location'), `/flow/sutra/instances/${running.body.instanceId}`);
+      assert.equal(running.headers.get('keep-alive'), 'timeout=5');
+      const agent = new Agent({ keepAlive: true });
+      const get = async (path) => {
+        const [answer] = await once(request(origin + path, { agent }).end(), 'response');
+        await answer.toArray();
+        return answer;
+      };
+      await get('/flow/sutra/health/ready');
+      const poll = api.fetchTasks('idle');
+      await eventually(async () => /^sutra_http_requests_open 2/m.test((await api.get('/metrics')).body));
+      assert.deepEqual(await engine.stop(), { unfinished: [] });
+      assert.deepEqual(await poll, []);
+      assert.equal((await get('/own')).req.reusedSocket, true);
+      assert.equal((await get('/flow/sutra/instances')).statusCode, 503);
+      assert.deepEqual([...new Set(engine.log.lines.map((line) => line.split(' ')[0]))], ['warn']);
+    });
+  });
+}
