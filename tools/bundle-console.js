@@ -1,7 +1,8 @@
 /** Builds the web console into `dist/console/`, with the licences of the libraries that it contains. */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { build } from 'esbuild';
+import { writeLicences } from './licences.js';
 
 const outdir = 'dist/console';
 
@@ -58,14 +59,4 @@ writeFileSync(
 `,
 );
 
-const packages = new Set(
-  Object.keys(metafile.inputs).flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []),
-);
-const licences = [...packages]
-  .toSorted((one, other) => one.localeCompare(other))
-  .map((folder) => {
-    const { name, version, license } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
-    const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each));
-    return `${name} ${version}\n\n${file === undefined ? license : readFileSync(`${folder}/${file}`, 'utf8')}`;
-  });
-writeFileSync(`${outdir}/licences.txt`, licences.join(`\n${'-'.repeat(80)}\n`));
+writeLicences(outdir, metafile);

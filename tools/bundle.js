@@ -1,49 +1,90 @@
 /**
- * The last step of `npm run build`. It does three things:
+ * Bundles the compiled engine into `dist/bin/`: the `sutra` command and the library, as a few files that they share.
  *
- * - Removes output whose source is gone. The compiler leaves it, and it would be shipped.
- * - Bundles the `sutra` command into a few files, because Node takes about a millisecond to load each module. Only our own
- *   code is bundled. Programs that import the library get the separate files.
- * - Initialises the embedded database, so that a first start only unpacks it. See engine/store/embedded/initial-database.ts.
+ * - Node takes about a millisecond to load each module, so a bundle starts sooner.
+ * - A library in `dependencies` stays a package of its own, which users can audit and update. One in `devDependencies` is
+ *   bundled. Those are the few whose packages consist mostly of files that an engine never loads.
+ * - The SDK in `dist/worker/` is left as it is, because it must also run where there is no Node.
  *
  * The build writes no source maps: the package does not contain the sources that they would point at.
  */
-import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { PGlite } from '@electric-sql/pglite';
+import {
+  copyFileSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { posix, relative, resolve, sep } from 'node:path';
 import { build } from 'esbuild';
-import { pgliteVersion } from '../dist/engine/store/embedded/initial-database.js';
+import { writeLicences } from './licences.js';
 
 const outdir = 'dist/bin';
+const PGLITE = 'node_modules/@electric-sql/pglite';
+const manifestOf = (folder) => JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
+const { dependencies, peerDependencies } = manifestOf('.');
 
 // Names of chunks change with what is in them.
-rmSync(outdir, { recursive: true, force: true });
+for (const folder of [outdir, 'dist/sutra-worker']) rmSync(folder, { recursive: true, force: true });
 
+// The compiler leaves output whose source is gone, and it would be shipped.
 const COMPILED = /\.(?:js|d\.ts)$/;
 for (const path of readdirSync('dist', { recursive: true })) {
   const hasNoSource = COMPILED.test(path) && !existsSync(path.replace(COMPILED, '.ts'));
   if (hasNoSource || path.endsWith('.map')) rmSync(`dist/${path}`);
 }
 
-await build({
-  // The thread of the embedded database is started by its file name, beside whoever starts it.
-  entryPoints: ['dist/cli/sutra.js', 'dist/engine/store/embedded/embedded-worker.js'],
+const sdkBeside = {
+  name: 'sdk-beside',
+  setup(bundler) {
+    bundler.onResolve({ filter: /^\.\.\/.*\bworker\// }, ({ path, resolveDir }) => {
+      const target = relative('dist', resolve(resolveDir, path)).replaceAll(sep, '/');
+      return target.startsWith('worker/') ? { path: posix.join('..', target), external: true } : null;
+    });
+  },
+};
+
+const { metafile } = await build({
+  entryPoints: {
+    sutra: 'dist/cli/sutra.js',
+    index: 'dist/server/index.js',
+    testing: 'dist/server/testing/index.js',
+    // The thread of the embedded database is started by its file name, beside whoever starts it.
+    'embedded-worker': 'dist/engine/store/embedded/embedded-worker.js',
+  },
   bundle: true,
   splitting: true,
-  packages: 'external',
+  external: Object.keys({ ...dependencies, ...peerDependencies }),
+  plugins: [sdkBeside],
+  // Bundled CommonJS code requires Node's own modules.
+  banner: {
+    js: "import { createRequire as requireFrom } from 'node:module';\nconst require = requireFrom(import.meta.url);",
+  },
   platform: 'node',
   target: 'node20',
   format: 'esm',
   outdir,
-  entryNames: '[name]',
   chunkNames: 'chunk-[hash]',
+  metafile: true,
   logLevel: 'warning',
 });
+writeLicences(outdir, metafile);
 
-const database = `dist/embedded-database-${pgliteVersion()}.tar.gz`;
-if (!existsSync(database)) {
+// PGlite looks for these beside its code.
+for (const name of ['pglite.wasm', 'pglite.data', 'initdb.wasm'])
+  copyFileSync(`${PGLITE}/dist/${name}`, `${outdir}/${name}`);
+
+// A first start then only unpacks the database. See engine/store/embedded/initial-database.ts.
+const database = `embedded-database-${manifestOf(PGLITE).version}.tar.gz`;
+for (const name of readdirSync('dist'))
+  if (name.startsWith('embedded-database-') && name !== database) rmSync(`dist/${name}`);
+if (!existsSync(`dist/${database}`)) {
+  const { PGlite } = await import('@electric-sql/pglite');
   const initialised = await PGlite.create();
   const tar = await initialised.dumpDataDir('gzip');
-  writeFileSync(`${database}.new`, new Uint8Array(await tar.arrayBuffer()));
-  renameSync(`${database}.new`, database);
+  writeFileSync(`dist/${database}.new`, new Uint8Array(await tar.arrayBuffer()));
+  renameSync(`dist/${database}.new`, `dist/${database}`);
   await initialised.close();
 }

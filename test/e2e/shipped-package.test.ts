@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { isBuiltin } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join, posix } from 'node:path';
 import { before, describe, it } from 'node:test';
@@ -23,7 +24,8 @@ const manifest = JSON.parse(read('package.json')) as Manifest;
 async function shippedPaths(): Promise<string[]> {
   const copy = await mkdtemp(join(tmpdir(), 'sutra-pack-'));
   try {
-    for (const path of ['README.md', ...manifest.files.filter((entry) => !entry.startsWith('!'))]) {
+    const listed = manifest.files.filter((entry) => !entry.startsWith('!') && !entry.startsWith('dist/'));
+    for (const path of ['README.md', 'dist', ...listed]) {
       await cp(join(projectDir, path), join(copy, path), { recursive: true, dereference: true });
     }
     await writeFile(join(copy, 'package.json'), JSON.stringify({ ...manifest, scripts: {} }));
@@ -82,6 +84,24 @@ describe('the shipped package', () => {
       [],
     );
     assert.ok(shipped.some((path) => /^dist\/embedded-database-.*\.tar\.gz$/.test(path)));
+  });
+
+  it('has every file of its own that its code imports, and names every library that it imports', () => {
+    const { dependencies, peerDependencies } = manifest;
+    const imports =
+      /^(?:(?:import|export|\}).* from|import) ['"]([^'"]+)['"];$|\bimport\(['"]([^'"]+)['"]\)/gm;
+    const missing = shipped
+      .filter((path) => /^dist\/(?:bin|worker)\/.*\.js$/.test(path))
+      .flatMap((path) =>
+        [...read(path).matchAll(imports)].flatMap(([, first, name = first]) => {
+          const isThere = name.startsWith('.')
+            ? shipped.includes(posix.join(posix.dirname(path), name))
+            : isBuiltin(name) || name in dependencies || name in peerDependencies;
+          return isThere ? [] : `${path}: ${name}`;
+        }),
+      );
+    assert.deepEqual(missing, []);
+    assert.match(read('dist/bin/licences.txt'), /^@electric-sql\/pglite \d/m);
   });
 
   it('has no generators, tests, benchmarks, build info or source maps', () => {

@@ -35,8 +35,7 @@ const LINKED: readonly string[] = ['dist', 'node_modules', '.cache/test-database
  */
 export async function runCompiled(args: readonly string[], needsBuild: boolean): Promise<number> {
   if (needsBuild) {
-    console.log('building');
-    const exitCode = await run('npm run --silent build', [], { cwd: PROJECT, shell: true });
+    const exitCode = await run(process.execPath, ['tools/build.js', '--if-stale'], { cwd: PROJECT });
     if (exitCode !== 0) return exitCode;
   }
   mirror(PROJECT, COPY);
@@ -80,7 +79,7 @@ function mirror(from: string, to: string): void {
 async function run(
   command: string,
   args: readonly string[],
-  options: { readonly cwd: string; readonly shell?: true },
+  options: { readonly cwd: string },
 ): Promise<number> {
   const child = spawn(command, args, {
     ...options,
