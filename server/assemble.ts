@@ -8,6 +8,7 @@ import { createHttpTransport, type HttpTransport } from '../channels/http/http-t
 import { createLocalTransport } from '../channels/local/local-transport.ts';
 import { createPullTransport, type PullTransport } from '../channels/pull/pull-transport.ts';
 import { CredentialLeases } from '../channels/pull/workers/credential-leases.ts';
+import type { Reload } from '../config/ceilings.ts';
 import { packageAccess, type PackageAccess } from '../config/package-access.ts';
 import type { SecretSource } from '../config/secrets.ts';
 import type { Settings } from '../config/settings.ts';
@@ -304,12 +305,16 @@ function intakeServices(
 }
 
 function workerServices(
-  { settings, secrets, log }: EngineDeps,
-  { tasks, workers, presence, backlog, streams, dispatcher }: PullTransport,
-): Pick<Services, 'tasks' | 'workers' | 'presence' | 'backlog' | 'streams' | 'credentials'> {
+  { settings, secrets, log, host }: EngineDeps,
+  { tasks, workers, presence, backlog, streams, dispatcher, ceilingUse }: PullTransport,
+): Pick<
+  Services,
+  'tasks' | 'workers' | 'presence' | 'backlog' | 'streams' | 'credentials' | 'ceilingUse' | 'lastReload'
+> {
   const handles = settings.credentials?.handles ?? [];
   const credentials = new CredentialLeases({ tasks, dispatcher, handles, secrets, log });
-  return { tasks, workers, presence, backlog, streams, credentials };
+  const lastReload = (): Reload | null => host?.live.lastReload ?? null;
+  return { tasks, workers, presence, backlog, streams, credentials, ceilingUse, lastReload };
 }
 
 function directSinks(transports: readonly Transport[]): DirectSinks {

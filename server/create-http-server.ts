@@ -14,6 +14,8 @@ export function createHttpServer(services: Services, timeouts: Partial<HttpTimeo
     channels: services.httpChannel,
     authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),
     handle: (route, call, exchange) => identity.audit.handle(route, call, exchange),
+    refused: ({ scope, caller }, workerId, error) =>
+      services.ceilingUse.refused({ scope, principalId: caller.principal?.id ?? null, workerId }, error),
     maxPayloadBytes: settings.codec.maxPayloadBytes,
   });
   const { host, port } = settings.http;

@@ -12,6 +12,7 @@ import { TaskDispatcher } from './dispatch/dispatcher.ts';
 import { HandOff } from './dispatch/hand-off.ts';
 import type { ServiceList } from './dispatch/service-gates.ts';
 import { Backlog } from './monitoring/backlog.ts';
+import { CeilingUse } from './monitoring/ceiling-use.ts';
 import { Presence } from './monitoring/presence.ts';
 import { Circuits } from './services/circuits.ts';
 import { ServiceRules } from './services/service-rules.ts';
@@ -41,6 +42,7 @@ export interface PullTransport {
   readonly workers: WorkerRegistry;
   readonly presence: Presence;
   readonly backlog: Backlog;
+  readonly ceilingUse: CeilingUse;
   readonly streams: Streams;
 }
 
@@ -59,6 +61,7 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
   const workers = new WorkerRegistry({ database, dispatcher, log });
   const circuits = new Circuits({ database, meter, log });
   const presence = new Presence(database, log);
+  const ceilingUse = new CeilingUse(database, log);
   const backlog = new Backlog(database, presence, meter);
   const tasks = new TaskService({
     database,
@@ -74,7 +77,7 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
   const sink = taskSink(handOff, streams.sticky, dispatcher);
   const drain = (): Promise<void> => dispatcher.stop().then(() => streams.stop());
   return {
-    ...{ sink, dispatcher, tasks, workers, presence, backlog, streams },
+    ...{ sink, dispatcher, tasks, workers, presence, backlog, streams, ceilingUse },
     transport: {
       name: 'pull',
       sink,
@@ -89,7 +92,7 @@ export function createPullTransport(options: PullTransportOptions): PullTranspor
       start: () => dispatcher.start(),
       stop: async () => {
         await drain();
-        await Promise.all([circuits.stop(), presence.stop()]);
+        await Promise.all([circuits.stop(), presence.stop(), ceilingUse.stop()]);
       },
       health: () =>
         dispatcher.isStopped

@@ -84,7 +84,10 @@ function boundViolation(
   const limit = show(amount > max ? max : min);
   const ceiling = maxKey === null ? limit : `${maxKey}, which is ${limit}`;
   const reason = amount > max ? `${value} exceeds ${ceiling}` : `${value} is less than ${limit}`;
-  return { reason, attributes: { value, limit } };
+  return {
+    reason,
+    attributes: { value, limit, ...(amount > max && maxKey !== null && { ceiling: maxKey }) },
+  };
 }
 
 export function lengthViolation({ length }: string, limit: number): Violation | null {

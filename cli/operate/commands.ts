@@ -1,6 +1,7 @@
 /** Arranges the commands for a running engine as `nouns.ts` says: under their nouns, or under their former names. */
 import type { Command } from 'commander';
 import { InvariantError } from '../../base/invariant-error.ts';
+import { ceilingsCommand } from './ceilings-command.ts';
 import { changeCommands } from './change-commands.ts';
 import { bareCommand } from './command.ts';
 import { contractCommands } from './contract-commands.ts';
@@ -33,6 +34,7 @@ export function operateCommands(): readonly Command[] {
     ...releaseCommands(),
     ...contractCommands(),
     ...serviceCommands(),
+    ceilingsCommand(),
   ];
 }
 

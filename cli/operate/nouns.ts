@@ -75,7 +75,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
   },
   worker: {
     description: 'The programs that fetch tasks.',
-    verbs: { list: 'workers', revoke: 'revoke-worker' },
+    verbs: { list: 'workers', revoke: 'revoke-worker', ceilings: null },
   },
   release: {
     description: 'The builds of workers that may register.',

@@ -3,6 +3,7 @@ import type { ComponentType } from 'preact';
 import type { Permission } from '../api/session.ts';
 import type { IconName } from '../components/icon.tsx';
 import { Audit } from '../views/audit.tsx';
+import { Ceilings } from '../views/ceilings.tsx';
 import { DeadLetterPage, DeadLetters } from '../views/dead-letters.tsx';
 import { DeploymentPage, Deployments } from '../views/deployments.tsx';
 import { Incidents } from '../views/incidents.tsx';
@@ -49,5 +50,6 @@ export const views: readonly View[] = [
   { group: 'Manage', segment: 'deployments', label: 'Deployments', icon: 'package', needs: ['deployments:read'], List: Deployments, Detail: DeploymentPage },
   { group: 'Manage', segment: 'principals', label: 'Principals', icon: 'key', needs: ['admin'], List: Principals, Detail: PrincipalPage },
   { group: 'Manage', segment: 'audit', label: 'Audit log', icon: 'audit', needs: ['admin'], List: Audit },
+  { group: 'Manage', segment: 'ceilings', label: 'Ceilings', icon: 'ceiling', needs: ['read'], List: Ceilings },
   { group: 'Manage', segment: 'settings', label: 'Settings', icon: 'settings', needs: ['admin', 'metrics:read'], List: Settings },
 ];

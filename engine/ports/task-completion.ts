@@ -141,6 +141,8 @@ export interface TaskFacts {
   readonly instanceId: string;
   /** Absent: the call repeated an earlier one, or the task had gone. */
   readonly deploymentId?: string;
+  /** When the lock began that the call has ended. Absent as `deploymentId` is. */
+  readonly lockedAt?: Date | null;
   /** Under a contract. The instance has received the outcome only if its status is `completed`. */
   readonly receipt?: TaskReceipt;
   /** Only of a lost lock. */

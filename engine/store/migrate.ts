@@ -54,6 +54,7 @@ import * as searchable from './migrations/0028-searchable.ts';
 import * as taskValues from './migrations/0029-task-values.ts';
 import * as taskKeys from './migrations/0030-task-keys.ts';
 import * as operations from './migrations/0031-operations.ts';
+import * as ceilingUse from './migrations/0032-ceiling-use.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -95,6 +96,7 @@ export const migrations: readonly Migration[] = [
   taskValues,
   taskKeys,
   operations,
+  ceilingUse,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

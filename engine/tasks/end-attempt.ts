@@ -297,13 +297,13 @@ function ended(
   noted: Noted | null,
   plan = NO_TARGETS,
 ): AttemptEnd {
-  const { id: taskId, channel, instanceId, deploymentId } = task;
+  const { id: taskId, channel, instanceId, deploymentId, lockedAt } = task;
   const left = next === 'done' ? null : { error: next.message, retries: next.retries };
   const attempt =
     noted === null || !keepsAttempt(task, call)
       ? null
       : attemptOf(task, call, rules.nowMs, { ...left, ...noted });
-  const facts = { taskId, channel, instanceId, deploymentId, ...(attempt && factsOf(attempt)) };
+  const facts = { taskId, channel, instanceId, deploymentId, lockedAt, ...(attempt && factsOf(attempt)) };
   if (next === 'done') return { kind: 'end', call, task, next, attempt, plan, facts };
   const standing = { retries: next.retries, isTerminal: next.isTerminal, delayMs: next.delayMs ?? 0 };
   const suspends = next.incidentCode !== null && !next.isCaught && task.terms?.onTerminal === 'suspend';

@@ -6,6 +6,7 @@
  *    succeeds needs no further check.
  * K3 A refusal for a task that is out of scope becomes "not found". Only refusals pay for that look-up.
  * K4 The id of a registered worker is checked against its registration, and is then the owner of its locks by itself.
+ * K5 What the caller asks for and uses is counted for its scope (`ceiling-use.ts`).
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { FetchDemand } from '../../channels/pull/dispatch/open-fetch.ts';
@@ -15,7 +16,7 @@ import type { CredentialLease } from '../../channels/pull/workers/credential-lea
 import { scopeWithin, type WorkerCaller } from '../../channels/pull/workers/worker-registry.ts';
 import { requireChannel } from '../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../engine/ports/scope.ts';
-import type { LockProof } from '../../engine/ports/task-completion.ts';
+import type { LockProof, TaskFacts } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { readTaskPlaces } from '../../engine/store/queries/scope.ts';
 import { lockOwnerOf, principalIdOf } from '../../engine/store/tasks/lock-owner.ts';
@@ -25,7 +26,10 @@ import { taskRefusal } from '../../engine/tasks/refusals.ts';
 import type { Call } from './http/route.ts';
 import type { Services } from './services.ts';
 
-export type TaskDeps = Pick<Services, 'tasks' | 'workers' | 'credentials' | 'database' | 'settings'>;
+export type TaskDeps = Pick<
+  Services,
+  'tasks' | 'workers' | 'credentials' | 'database' | 'settings' | 'ceilingUse'
+>;
 
 type Method = 'complete' | 'completeMany' | 'raiseError' | 'fail' | 'failMany';
 type Given<Name extends Method> = Parameters<TaskService[Name]>[0];
@@ -51,6 +55,14 @@ export class CallerTasks {
 
   /** @throws EngineError SUTRA.AUTH.FORBIDDEN for a channel without a grant */
   fetch(demand: Omit<FetchDemand, 'access'>, signal: AbortSignal): ReturnType<TaskService['fetch']> {
+    const startedAt = performance.now();
+    return this.#fetch(demand, signal).then((fetched) => {
+      this.#deps.ceilingUse.fetched(this.#scope, demand, performance.now() - startedAt);
+      return fetched;
+    });
+  }
+
+  #fetch(demand: Omit<FetchDemand, 'access'>, signal: AbortSignal): ReturnType<TaskService['fetch']> {
     const scope = this.#scope;
     if (scope !== null) for (const channel of demand.channels) requireChannel(scope, channel);
     if (isRegistrationId(demand.workerId)) return this.#fetchRegistered(demand, signal);
@@ -86,7 +98,8 @@ export class CallerTasks {
 
   /** The route's guard has checked the scope. */
   async lock(taskId: string, workerId: string, lockDurationMs: number): ReturnType<TaskService['lock']> {
-    const { tasks, workers, database } = this.#deps;
+    const { tasks, workers, database, ceilingUse } = this.#deps;
+    ceilingUse.lockAsked(this.#scope, lockDurationMs);
     if (!isRegistrationId(workerId)) return tasks.lock(taskId, this.#ownerOf(workerId), lockDurationMs);
     const worker = await this.#identify(workerId);
     const [place] = await readTaskPlaces(database, [taskId]);
@@ -97,26 +110,35 @@ export class CallerTasks {
   }
 
   complete(completion: Given<'complete'>): ReturnType<TaskService['complete']> {
-    return this.#one(completion, (owned) => this.#deps.tasks.complete(owned));
+    return this.#one(completion, (owned) => this.#deps.tasks.complete(owned)).then((done) =>
+      this.#ended(done),
+    );
   }
 
   completeMany(completions: Given<'completeMany'>): ReturnType<TaskService['completeMany']> {
-    return this.#many(completions, (owned) => this.#deps.tasks.completeMany(owned));
+    return this.#many(completions, (owned) => this.#deps.tasks.completeMany(owned)).then((all) =>
+      this.#endedEach(all),
+    );
   }
 
   raiseError(error: Given<'raiseError'>): ReturnType<TaskService['raiseError']> {
-    return this.#one(error, (owned) => this.#deps.tasks.raiseError(owned));
+    return this.#one(error, (owned) => this.#deps.tasks.raiseError(owned)).then((done) => this.#ended(done));
   }
 
   fail(failure: Given<'fail'>): ReturnType<TaskService['fail']> {
-    return this.#one(failure, (owned) => this.#deps.tasks.fail(owned));
+    return this.#one(failure, (owned) => this.#deps.tasks.fail(owned)).then((done) =>
+      this.#ended(done, failure),
+    );
   }
 
   failMany(failures: Given<'failMany'>): ReturnType<TaskService['failMany']> {
-    return this.#many(failures, (owned) => this.#deps.tasks.failMany(owned));
+    return this.#many(failures, (owned) => this.#deps.tasks.failMany(owned)).then((all) =>
+      this.#endedEach(all, failures),
+    );
   }
 
   extend(lock: LockProof, lockDurationMs: number): ReturnType<TaskService['extend']> {
+    this.#deps.ceilingUse.lockAsked(this.#scope, lockDurationMs);
     return this.#one(lock, (owned) => this.#deps.tasks.extend(owned, lockDurationMs));
   }
 
@@ -138,6 +160,25 @@ export class CallerTasks {
       const caller = { principalId: this.#principalId, scope: this.#scope };
       return this.#deps.credentials.lease({ lock, slot, caller, worker });
     });
+  }
+
+  /** Counts the error if the request was over a ceiling. */
+  refused(workerId: string, error: unknown): void {
+    this.#deps.ceilingUse.refused({ scope: this.#scope, principalId: this.#principalId, workerId }, error);
+  }
+
+  #ended<Done extends TaskFacts>(done: Done, failure?: Given<'fail'>): Done {
+    this.#deps.ceilingUse.ended(this.#scope, done, failure?.retryTimeoutMs);
+    return done;
+  }
+
+  #endedEach<All extends readonly PromiseSettledResult<TaskFacts>[]>(
+    all: All,
+    failures: Given<'failMany'> = [],
+  ): All {
+    for (const [index, one] of all.entries())
+      if (one.status === 'fulfilled') this.#ended(one.value, failures[index]);
+    return all;
   }
 
   #identify(workerId: string): Promise<Registration> {

@@ -10,6 +10,7 @@ import { adminRoutes } from './rest/routes/admin.ts';
 import { auditRoute } from './rest/routes/audit.ts';
 import { backlogRoute } from './rest/routes/backlog.ts';
 import { bufferedMessageRoutes } from './rest/routes/buffered-messages.ts';
+import { ceilingsRoute } from './rest/routes/ceilings.ts';
 import { dataStoreRoutes } from './rest/routes/data-stores.ts';
 import { deadLetterRoutes } from './rest/routes/dead-letters.ts';
 import { deliveryRoutes } from './rest/routes/deliveries.ts';
@@ -65,6 +66,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     ...releaseRoutes,
     ...workerRoutes,
     backlogRoute,
+    ceilingsRoute,
     ...instanceRoutes,
     ...instanceCommandRoutes,
     ...operationRoutes,

@@ -4,11 +4,13 @@
  */
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import type { Backlog } from '../../channels/pull/monitoring/backlog.ts';
+import type { CeilingUse } from '../../channels/pull/monitoring/ceiling-use.ts';
 import type { Presence } from '../../channels/pull/monitoring/presence.ts';
 import type { Streams } from '../../channels/pull/streams/streams.ts';
 import type { TaskService } from '../../channels/pull/task-service.ts';
 import type { CredentialLeases } from '../../channels/pull/workers/credential-leases.ts';
 import type { WorkerRegistry } from '../../channels/pull/workers/worker-registry.ts';
+import type { Reload } from '../../config/ceilings.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { Deployer } from '../../engine/deployments/deployer.ts';
 import type { DeploymentRegistry } from '../../engine/deployments/registry.ts';
@@ -39,6 +41,9 @@ export interface Services {
   readonly streams: Streams;
   readonly presence: Pick<Presence, 'catchUp'>;
   readonly backlog: Pick<Backlog, 'read' | 'openEnded' | 'beforeScrape'>;
+  readonly ceilingUse: Pick<CeilingUse, keyof CeilingUse>;
+  /** Null: the settings have not been read again. */
+  readonly lastReload: () => Reload | null;
   readonly instances: Pick<InstanceCommands, keyof InstanceCommands>;
   /** The loop that takes the steps of operations on sets. */
   readonly operations: { wake(): void };

@@ -126,6 +126,7 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       discard: () => Promise.reject(unexpected('discard')),
     },
     backlog: { beforeScrape: () => Promise.resolve() },
+    ceilingUse: { fetched() {}, lockAsked() {}, ended() {}, refused() {} },
     instances: noInstanceCommands,
     starts: {
       startProcess: () => Promise.reject(unexpected('startProcess')),

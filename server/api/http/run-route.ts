@@ -4,20 +4,22 @@ import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Authenticate, Session } from './access.ts';
 import type { Answer } from './answer.ts';
 import type { Exchange } from './exchange.ts';
-import { parseWith, type FieldError } from './parse-request.ts';
-import type { Call, Route } from './route.ts';
+import { isJsonObject, parseWith, type FieldError } from './parse-request.ts';
+import type { BodyReader, Call, Route } from './route.ts';
 import { WORKER_HEADERS } from './security-headers.ts';
 
 export interface Pipeline {
   readonly authenticate: Authenticate;
   /** Runs the route's handler, and writes the audit log around it. */
   readonly handle: (route: Route, call: Call, exchange: Exchange) => Promise<Answer>;
+  /** Gets each error of an authorised request, with the worker that its body names. */
+  readonly refused: (call: Call, workerId: unknown, error: unknown) => void;
   readonly maxPayloadBytes: number;
 }
 
 /** Never rejects: whatever is thrown becomes the answer. */
 export async function runRoute(
-  { authenticate, handle, maxPayloadBytes }: Pipeline,
+  { authenticate, handle, refused, maxPayloadBytes }: Pipeline,
   route: Route,
   params: Readonly<Record<string, unknown>>,
   exchange: Exchange,
@@ -26,17 +28,13 @@ export async function runRoute(
   const isWorkerCall =
     route.isHot === true && route.method === 'POST' && exchange.request.headers.origin === undefined;
   if (isWorkerCall) exchange.commonHeaders = WORKER_HEADERS;
+  let call: ExchangeCall | undefined;
   try {
     const found = authenticate(exchange.request, route);
-    const call = new ExchangeCall(
-      exchange,
-      route,
-      authenticate,
-      found instanceof Promise ? await found : found,
-    );
+    call = new ExchangeCall(exchange, route, authenticate, found instanceof Promise ? await found : found);
     if (route.query !== null) call.query = parseQuery(route.query, exchange.query);
     call.params = route.params.parse(params);
-    if (route.body !== null) call.body = route.body.parse(await route.body.read(exchange, maxPayloadBytes));
+    if (route.body !== null) call.takeBody(route.body, await route.body.read(exchange, maxPayloadBytes));
     // A body may take a minute to arrive, and a fetch may wait as long: neither outlasts a revocation.
     if (call.caller.hasEnded) await call.authenticateAgain();
     const answer = await handle(route, call, exchange);
@@ -44,6 +42,7 @@ export async function runRoute(
       await call.authenticateAgain(answer.undelivered);
     await exchange.answer(answer);
   } catch (error) {
+    if (call !== undefined) refused(call, call.workerId, error);
     await exchange.fail(error);
   } finally {
     exchange.releaseBody();
@@ -87,6 +86,8 @@ class ExchangeCall implements Call {
   params: unknown;
   query: unknown;
   body: unknown;
+  /** As the body has it, valid or not. */
+  workerId: unknown;
   readonly #exchange: Exchange;
   readonly #route: Route;
   readonly #authenticate: Authenticate;
@@ -107,6 +108,13 @@ class ExchangeCall implements Call {
 
   get signal(): AbortSignal {
     return this.caller.signalWith(this.#exchange.disconnected);
+  }
+
+  takeBody(reader: BodyReader<unknown>, decoded: unknown): void {
+    // The second is Camunda 8's name for it.
+    if (this.#route.grant === 'tasks:work' && isJsonObject(decoded))
+      this.workerId = decoded['workerId'] ?? decoded['worker'];
+    this.body = reader.parse(decoded);
   }
 
   readBody(maxBytes: number): Promise<Buffer> {

@@ -62,7 +62,8 @@ export function list<Item>(item: z.ZodType<Item>, most: number | Limit): z.ZodTy
     if (!Array.isArray(value) || (value.length > 0 && value.length <= maxItems)) return value;
     const why = maxKey === null ? '' : `, as ${maxKey} says`;
     const reason = `has ${value.length} entries; from 1 to ${maxItems} are taken${why}`;
-    return refuse(context, { reason, attributes: { value: value.length, limit: maxItems } });
+    const ceiling = value.length > 0 && maxKey !== null && { ceiling: maxKey };
+    return refuse(context, { reason, attributes: { value: value.length, limit: maxItems, ...ceiling } });
   };
   return z.preprocess(
     counted,

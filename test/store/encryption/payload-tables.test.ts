@@ -14,6 +14,7 @@ const READABLE = {
   audit_entry: 'actor_name action target detail',
   buffer_check: 'lookup_key',
   buffered_message: 'lookup_keys correlation_keys may_start received_by',
+  ceiling_use: 'caller',
   contract: 'digest document',
   data_record: 'store key',
   dead_letter: 'message_key signal_name',

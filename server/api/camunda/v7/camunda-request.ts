@@ -17,9 +17,9 @@ import { isJsonObject } from '../../http/parse-request.ts';
 import type { BodyReader } from '../../http/route.ts';
 import { bodyOf } from '../shared/camunda-route.ts';
 
-export function requestInvalid(field: string, reason: string): EngineError {
+export function requestInvalid(field: string, reason: string, more: object = {}): EngineError {
   return new EngineError('SUTRA.COMPAT.REQUEST_INVALID', `${field} ${reason}`, {
-    attributes: { field: field.slice(0, 100) },
+    attributes: { field: field.slice(0, 100), ...more },
   });
 }
 
@@ -161,8 +161,9 @@ export class CamundaFields {
     return list;
   }
 
-  refuse(name: string, reason: string): EngineError {
-    return requestInvalid(`${this.#place}${name}`, reason);
+  /** @param more attributes */
+  refuse(name: string, reason: string, more?: object): EngineError {
+    return requestInvalid(`${this.#place}${name}`, reason, more);
   }
 
   #refuseUnknown(known: readonly string[]): void {

@@ -35,6 +35,11 @@ export function optionalInteger(fields: CamundaFields, name: string, rule: Limit
   const { min, max, maxKey } = rule;
   if (value < min) throw fields.refuse(name, `is ${String(value)}; the least is ${String(min)}`);
   const why = maxKey === null ? '' : `, as ${maxKey} says`;
-  if (value > max) throw fields.refuse(name, `is ${String(value)}; at most ${String(max)} is taken${why}`);
+  if (value > max)
+    throw fields.refuse(
+      name,
+      `is ${String(value)}; at most ${String(max)} is taken${why}`,
+      maxKey === null ? {} : { ceiling: maxKey, value },
+    );
   return value;
 }

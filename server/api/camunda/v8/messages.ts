@@ -72,7 +72,10 @@ async function publish(services: Services, call: CamundaCall<RequestBody>): Prom
   const outcomes = await deliver(services, message, isTooLong ? 0 : timeToLiveMs, 'deliver');
   if (outcomes.length === 0 && isTooLong) {
     const ceiling = `sutra.buffer.max-duration allows ${formatDuration(maxDurationMs)}`;
-    throw body.refusal('timeToLive', `is ${timeToLiveMs} ms, but ${ceiling}`);
+    throw body.refusal('timeToLive', `is ${timeToLiveMs} ms, but ${ceiling}`, {
+      ceiling: 'sutra.buffer.max-duration',
+      value: timeToLiveMs,
+    });
   }
   if (outcomes.length === 0 && timeToLiveMs > 0) throw unclaimed(message, 'and its channel has no buffer');
   // A repetition after some modules had taken it is news for the others.

@@ -19,8 +19,8 @@ import { bodyOf } from '../shared/camunda-route.ts';
 /** Far above any type, name or key; a body's variables are bounded by the body. */
 const MAX_TEXT = 4_000;
 
-export function invalidRequest(field: string, message: string): EngineError {
-  return new EngineError('SUTRA.COMPAT.REQUEST_INVALID', message, { attributes: { field } });
+export function invalidRequest(field: string, message: string, more: object = {}): EngineError {
+  return new EngineError('SUTRA.COMPAT.REQUEST_INVALID', message, { attributes: { field, ...more } });
 }
 
 /** `undefined`: there is none. @throws SUTRA.COMPAT.MEDIA_TYPE, SUTRA.COMPAT.REQUEST_INVALID */
@@ -167,8 +167,8 @@ export class RequestBody {
     throw this.refusal(name, why);
   }
 
-  refusal(name: string, why: string): EngineError {
-    return invalidRequest(this.#name(name), `${this.#name(name)} ${why}.`);
+  refusal(name: string, why: string, attributes?: object): EngineError {
+    return invalidRequest(this.#name(name), `${this.#name(name)} ${why}.`, attributes);
   }
 
   #name(name: string): string {

@@ -106,6 +106,9 @@ function waitOf({ settings }: Services, body: RequestBody): number | null {
     throw body.refusal(
       'requestTimeout',
       `is ${requestTimeoutMs}; from 0 to ${maxAsyncResponseTimeoutMs} are taken, as sutra.external-task.max-async-response-timeout says`,
+      requestTimeoutMs < 0
+        ? {}
+        : { ceiling: 'sutra.external-task.max-async-response-timeout', value: requestTimeoutMs },
     );
   }
   return requestTimeoutMs === 0 ? maxAsyncResponseTimeoutMs : requestTimeoutMs;

@@ -6,6 +6,10 @@ const isCut: Schema = {
   description: 'There were too many rows to count. The real numbers are higher.',
 };
 const series: Schema = { ...listOf(count), description: 'A count for each interval, oldest first.' };
+const amount = orNull(text);
+const spread = orNull(
+  object({ count, p50: amount, p95: amount, max: amount }, 'ISO-8601 durations; null without calls.'),
+);
 
 export const statisticsSchemas: Readonly<Record<string, Schema>> = {
   ProcessList: object({
@@ -88,6 +92,36 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
     ended: series,
     channels: listOf(object({ tenant: text, module: text, channel: text, completed: series })),
     isCut,
+  }),
+  CeilingList: object({
+    ceilings: listOf(
+      object({
+        key: text,
+        value: text,
+        asked: spread,
+        used: spread,
+        refusedCount: count,
+        refused: listOf(
+          object({
+            workerId: orNull(text),
+            principalId: orNull(text),
+            principal: orNull(text),
+            tenant: orNull(text),
+            mostAsked: amount,
+            count,
+            lastAt: instant,
+          }),
+        ),
+      }),
+    ),
+    lastReload: orNull(
+      object({
+        at: instant,
+        errors: listOf(text),
+        changed: listOf(object({ key: text, value: text })),
+        needRestart: listOf(text),
+      }),
+    ),
   }),
   SettingList: object({
     settings: {

@@ -97,6 +97,11 @@ export class StreamCalls {
     const given: unknown = Reflect.get(value, 'workerId');
     if (given !== undefined && given !== workerId)
       throw frameInvalid(`the stream is that of worker ${quoteText(workerId)}`);
-    return route.body?.parse({ ...value, workerId });
+    try {
+      return route.body?.parse({ ...value, workerId });
+    } catch (error) {
+      tasksFor(this.#deps, this.#opening).refused(workerId, error);
+      throw error;
+    }
   }
 }

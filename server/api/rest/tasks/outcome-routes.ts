@@ -186,6 +186,7 @@ function failureRoutes(deps: Deps): readonly RestRoute[] {
             requestOf: (given) => failureOf(given.id, body.workerId, given),
             act: (all) => tasksFor(deps, { caller, scope }).failMany(all),
             viewOf: failureView,
+            refused: (error) => tasksFor(deps, { caller, scope }).refused(body.workerId, error),
           },
           log,
         ),

@@ -64,6 +64,8 @@ export interface ListCall<Entry, Request, Done> {
   /** Gets all valid requests at once, and answers in their order. */
   readonly act: (requests: readonly Request[]) => Promise<readonly PromiseSettledResult<Done>[]>;
   readonly viewOf: (done: Done) => unknown;
+  /** Gets the error of each invalid entry. */
+  readonly refused?: (error: unknown) => void;
 }
 
 /** The longest wait that a problem asks for becomes the `Retry-After` of the whole answer. */
@@ -80,6 +82,7 @@ export async function answerEach<Entry, Request, Done>(
       requests.push(call.requestOf(parseWith(call.entry, entry, (error) => taskRefusal(error, 'task'))));
       return null;
     } catch (reason) {
+      call.refused?.(reason);
       return { status: 'rejected', reason };
     }
   });

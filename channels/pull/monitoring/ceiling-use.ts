@@ -1,0 +1,174 @@
+/**
+ * Counts what callers of this replica ask for and use below the ceilings, and who is refused. It adds the counts to the
+ * database every few seconds.
+ *
+ * U1 A call costs a few look-ups in memory and no statement. Without calls there is no timer.
+ * U2 Memory is bounded by the tenants and principals, not by what callers send.
+ * U3 Only monitoring depends on this. The counts of a failed write, or of a killed replica's last seconds, are lost.
+ */
+import { asError } from '../../../base/as-error.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { parseDuration } from '../../../base/iso8601.ts';
+import { Poll } from '../../../base/poll.ts';
+import { isCeilingKey, type CeilingKey } from '../../../config/ceilings.ts';
+import { theOnly, type Scope } from '../../../engine/ports/scope.ts';
+import type { TaskFacts } from '../../../engine/ports/task-completion.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
+import { lockOwnerOf } from '../../../engine/store/tasks/lock-owner.ts';
+import * as store from '../../../engine/store/workers/ceiling-use.ts';
+import type { Log } from '../../../engine/telemetry/observe.ts';
+import type { FetchDemand } from '../dispatch/open-fetch.ts';
+import { nameViolation } from '../task-limits.ts';
+
+/** How late another replica shows a count. */
+const WRITE_INTERVAL_MS = 10_000;
+const FORGET_INTERVAL_MS = 300_000;
+/** Of one tenant between two writes. Further refusals are counted for their principal, without the worker. */
+const MAX_REFUSED_WORKERS = 50;
+
+const LOCK = 'sutra.external-task.max-lock-duration';
+const WAIT = 'sutra.external-task.max-async-response-timeout';
+const RETRY = 'sutra.external-task.max-retry-timeout';
+
+/** The ceilings below which calls are counted. Of the others, only refusals are. */
+export const MEASURED_CEILINGS: readonly CeilingKey[] = [LOCK, WAIT, RETRY];
+
+export interface Refused {
+  readonly scope: Scope;
+  readonly principalId: string | null;
+  /** As the request had it, which may be anything. */
+  readonly workerId: unknown;
+}
+
+interface Place {
+  readonly tenant: string;
+  readonly module: string;
+  /** By ceiling, kind and step. */
+  readonly steps: Map<number, store.CeilingCount>;
+  /** By ceiling and caller. */
+  readonly refusals: Map<string, store.CeilingCount>;
+}
+
+export class CeilingUse {
+  readonly #database: Database;
+  readonly #log: Log;
+  readonly #places = new Map<string, Place>();
+  readonly #poll = new Poll(
+    WRITE_INTERVAL_MS,
+    () => this.#write(),
+    () => this.#places.size > 0,
+  );
+  #writing: Promise<void> = Promise.resolve();
+  #forgottenAt = -Infinity;
+
+  constructor(database: Database, log: Log) {
+    this.#database = database;
+    this.#log = log;
+  }
+
+  fetched(scope: Scope, demand: Omit<FetchDemand, 'access'>, waitedMs: number): void {
+    this.lockAsked(scope, demand.lockDurationMs);
+    for (const terms of demand.terms?.values() ?? []) this.lockAsked(scope, terms.lockDurationMs);
+    this.#count(scope, WAIT, 'asked', demand.waitMs);
+    // A part of a standing fetch is no request.
+    if (demand.part === undefined) this.#count(scope, WAIT, 'used', Math.min(waitedMs, demand.waitMs));
+  }
+
+  /** @param ms null: the worker has left it to the channel */
+  lockAsked(scope: Scope, ms: number | null): void {
+    if (ms !== null) this.#count(scope, LOCK, 'asked', ms);
+  }
+
+  /** A worker has reported an outcome. @param retryTimeoutMs what a failure has asked for */
+  ended(scope: Scope, { lockedAt, standing }: TaskFacts, retryTimeoutMs: number | null = null): void {
+    // It repeated an earlier report.
+    if (lockedAt === undefined || lockedAt === null) return;
+    // This replica's clock against the database's, which would cost the commit a round trip to read.
+    this.#count(scope, LOCK, 'used', Math.max(0, Date.now() - lockedAt.getTime()));
+    if (retryTimeoutMs !== null) this.#count(scope, RETRY, 'asked', retryTimeoutMs);
+    if (standing?.isTerminal === false) this.#count(scope, RETRY, 'used', standing.delayMs);
+  }
+
+  /** Counts the error if it names a ceiling. */
+  refused({ scope, principalId, workerId }: Refused, error: unknown): void {
+    if (!(error instanceof EngineError)) return;
+    const { ceiling: name, value } = error.attributes;
+    if (!isCeilingKey(name)) return;
+    const { tenant, module, refusals } = this.#placeOf(scope);
+    const named = typeof workerId === 'string' && nameViolation(workerId) === null ? workerId.trim() : '';
+    const hasRoom =
+      refusals.size < MAX_REFUSED_WORKERS || refusals.has(name + lockOwnerOf(named, principalId));
+    const caller = lockOwnerOf(hasRoom ? named : '', principalId);
+    const first = { name, kind: 'refused', tenant, module, caller, step: 0, count: 0, most: null } as const;
+    add(
+      getOrAdd(refusals, name + caller, () => first),
+      amountOf(value),
+    );
+  }
+
+  /** It includes all that this replica has counted. */
+  async read(scope: Scope, hours: number): Promise<store.CeilingReading> {
+    await this.#write();
+    return store.readCeilingUse(this.#database, scope, hours);
+  }
+
+  async stop(): Promise<void> {
+    await this.#poll.stop();
+    await this.#write();
+  }
+
+  #count(scope: Scope, name: CeilingKey, kind: 'asked' | 'used', ms: number): void {
+    const { tenant, module, steps } = this.#placeOf(scope);
+    const amount = Math.round(ms);
+    const step = Math.ceil(4 * Math.log2(amount + 1));
+    const key = step * 8 + MEASURED_CEILINGS.indexOf(name) * 2 + Number(kind === 'used');
+    add(
+      getOrAdd(steps, key, () => ({ name, kind, tenant, module, caller: '', step, count: 0, most: null })),
+      amount,
+    );
+  }
+
+  #placeOf(scope: Scope): Place {
+    const [tenant, module] = [theOnly(scope, 'tenant') ?? '', theOnly(scope, 'module') ?? ''];
+    const key = scope === null ? '/' : `${tenant}/${module}`;
+    const place = getOrAdd(this.#places, key, () => ({
+      tenant,
+      module,
+      steps: new Map(),
+      refusals: new Map(),
+    }));
+    this.#poll.resume();
+    return place;
+  }
+
+  #write(): Promise<void> {
+    this.#writing = this.#writing
+      .then(async () => {
+        const counts = [...this.#places.values()].flatMap(({ steps, refusals }) => [
+          ...steps.values(),
+          ...refusals.values(),
+        ]);
+        this.#places.clear();
+        if (counts.length === 0) return;
+        await store.addCeilingUse(this.#database, counts);
+        if (performance.now() - this.#forgottenAt < FORGET_INTERVAL_MS) return;
+        this.#forgottenAt = performance.now();
+        await store.forgetCeilingUse(this.#database);
+      })
+      .catch((error: unknown) => this.#log.warn('ceiling-use.unwritten', { error: asError(error).message }));
+    return this.#writing;
+  }
+}
+
+function add(row: store.CeilingCount, amount: number | null): void {
+  row.count += 1;
+  if (amount !== null) row.most = Math.max(row.most ?? 0, amount);
+}
+
+/** A refusal has its value as the caller wrote it. */
+function amountOf(value: unknown): number | null {
+  if (typeof value === 'number') return Math.min(value, Number.MAX_SAFE_INTEGER);
+  const parsed = typeof value === 'string' ? parseDuration(value) : null;
+  return parsed?.ok === true ? parsed.ms : null;
+}

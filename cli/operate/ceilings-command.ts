@@ -1,0 +1,68 @@
+/** `sutra worker ceilings`. */
+import type { Command } from 'commander';
+import { rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
+import { count, operateCommand, runAndShow, terminalWidth, type OperateOptions } from './command.ts';
+import { formatTable, onOneLine, type Column } from './table.ts';
+import { ageOf } from './time.ts';
+
+export function ceilingsCommand(): Command {
+  return operateCommand('worker ceilings')
+    .description('Show the ceilings, what workers ask for and use, and who was refused.')
+    .option('--hours <count>', 'how far to look back, up to 168', count, 24)
+    .action((options: OperateOptions & { readonly hours: number }) =>
+      runAndShow(
+        options,
+        (client) => client.get('/sutra/ceilings', { hours: String(options.hours) }),
+        format,
+      ),
+    );
+}
+
+const field = (title: string, name: string): Column<Row> => ({ title, value: (row) => shown(row, name) });
+const ceiling: Column<Row> = {
+  title: 'CEILING',
+  value: (row) => shown(row, 'key').replace('sutra.', ''),
+  keepsEnd: true,
+};
+
+function spread(name: string): Column<Row> {
+  return {
+    title: `${name.toUpperCase()} P50/P95/MAX`,
+    value: (row) =>
+      ['p50', 'p95', 'max'].flatMap((part) => textOf(rowOf(row, name) ?? {}, part) ?? []).join('/'),
+  };
+}
+
+function format(answer: Row, nowMs: number): string {
+  const ceilings = rowsOf(answer, 'ceilings');
+  const columns = [
+    ceiling,
+    field('VALUE', 'value'),
+    spread('asked'),
+    spread('used'),
+    field('REFUSED', 'refusedCount'),
+  ];
+  const parts = [formatTable(ceilings, columns, terminalWidth())];
+  const refused = ceilings.flatMap((row) =>
+    rowsOf(row, 'refused').map((caller) => ({ key: row['key'] ?? null, ...caller })),
+  );
+  const callerColumns = [
+    ...[
+      ceiling,
+      field('REFUSED WORKER', 'workerId'),
+      field('PRINCIPAL', 'principal'),
+      field('TENANT', 'tenant'),
+    ],
+    ...[field('MOST ASKED', 'mostAsked'), field('TIMES', 'count')],
+    { title: 'LAST', value: (row: Row) => ageOf(textOf(row, 'lastAt'), nowMs) },
+  ];
+  if (refused.length > 0) parts.push(formatTable(refused, callerColumns, terminalWidth()));
+  const errors = rowOf(answer, 'lastReload')?.['errors'];
+  if (Array.isArray(errors) && errors.length > 0)
+    parts.push(
+      ['The last reload changed nothing:', ...errors.map((error) => `  ${onOneLine(String(error))}`)].join(
+        '\n',
+      ),
+    );
+  return parts.join('\n\n');
+}
