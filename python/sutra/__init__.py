@@ -14,7 +14,7 @@ from .errors import (
     StepFailedError,
     WithdrawnError,
 )
-from .task import Context, Event, Handler, Task, TaskResult
+from .task import Context, Event, Handler, Query, QueryHandler, Task, TaskResult
 from .worker import Health, Worker
 
 __all__ = [
@@ -33,6 +33,8 @@ __all__ = [
     "Health",
     "LockLostError",
     "NonRetryableError",
+    "Query",
+    "QueryHandler",
     "RetryableError",
     "Sent",
     "StepFailedError",

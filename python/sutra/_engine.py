@@ -50,6 +50,8 @@ class Engine:
         self.authorizer = None if auth is None else Authorizer(auth, tls)
         self.parse_json, self.stringify = parse_json, stringify
         self._headers = headers or {}
+        self.stream: Callable[[Json, bytes, float, Signal | None], Answer | None] | None = None
+        """Makes a call on the worker's stream, or returns None to leave it to HTTP."""
 
     def encode(self, value: object) -> bytes:
         return self.stringify(value).encode()
@@ -62,27 +64,28 @@ class Engine:
         timeout: float,
         cancel: Signal | None = None,
         headers: Mapping[str, str] | None = None,
+        frame: Json | None = None,
     ) -> Answer:
-        """Returns an answer with a status of 2xx, or raises `CallError`."""
+        """Returns an answer with a status of 2xx, or raises `CallError`. `frame` makes the same call on a stream."""
+        answer = self.stream(frame, body, timeout, cancel) if self.stream and frame and body else None
+        if answer is None:
+            given = {"content-type": "application/json", "accept": "application/json", **self.headers()}
+            more = {name.lower(): text for name, text in (headers or {}).items()}
+            answer = self.http.call(method, path, body, {**given, **more}, timeout, cancel)
+            if answer.status == 401 and self.authorizer is not None:
+                self.authorizer.refused(given["authorization"])
+        if 200 <= answer.status < 300:
+            return answer
+        raise error_of(answer, self.fields_of(answer))
+
+    def headers(self) -> dict[str, str]:
+        """Those of every call, with names in lower case."""
         try:
             own = self._headers() if callable(self._headers) else self._headers
         except Exception as error:
             raise CallError(f"no headers: {error}") from error
         auth = {} if self.authorizer is None else {"authorization": self.authorizer.header()}
-        given = {"content-type": "application/json", "accept": "application/json", **own, **auth, **(headers or {})}
-        answer = self.http.call(
-            method, path, body, {name.lower(): text for name, text in given.items()}, timeout, cancel
-        )
-        if 200 <= answer.status < 300:
-            return answer
-        if answer.status == 401 and self.authorizer is not None:
-            self.authorizer.refused(auth["authorization"])
-        problem = self.fields_of(answer)
-        code = problem.get("code")
-        wait = retry_after(answer.headers["retry-after"], answer.headers["date"])
-        if not isinstance(code, str) or not code.startswith("SUTRA."):
-            raise CallError(f"{answer.status}, not from an engine", None, answer.status, None, wait)
-        raise CallError(f"{code}: {problem.get('detail')}", code, answer.status, problem.get("attributes"), wait)
+        return {name.lower(): text for name, text in {**own, **auth}.items()}
 
     def fields_of(self, answer: Answer) -> Json:
         """Empty if the answer is no JSON object."""
@@ -91,6 +94,14 @@ class Engine:
         except (ValueError, RecursionError):
             return {}
         return value if isinstance(value, dict) else {}
+
+
+def error_of(answer: Answer, problem: Json) -> CallError:
+    code = problem.get("code")
+    wait = retry_after(answer.headers["retry-after"], answer.headers["date"])
+    if not isinstance(code, str) or not code.startswith("SUTRA."):
+        return CallError(f"{answer.status}, not from an engine", None, answer.status, None, wait)
+    return CallError(f"{code}: {problem.get('detail')}", code, answer.status, problem.get("attributes"), wait)
 
 
 def strange(answer: Answer) -> CallError:

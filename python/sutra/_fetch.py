@@ -1,5 +1,6 @@
 """Registers a worker, fetches its tasks, and works out how long their locks last."""
 
+import json
 from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -44,7 +45,7 @@ class Fetcher:
         )
         path, body = "/sutra/external-tasks/fetch-and-lock", self.engine.encode(request)
         try:
-            answer = self.engine.call("POST", path, body, wait + self.poll_margin, cancel)
+            answer = self.engine.call("POST", path, body, wait + self.poll_margin, cancel, frame={"type": "fetch"})
         except CallError as error:
             if not self._learn_ceiling(error):
                 raise
@@ -53,6 +54,13 @@ class Fetcher:
         if not isinstance(tasks, list) or len(tasks) > room:
             raise strange(answer)
         return [self._locked(wire, answer) for wire in tasks]
+
+    def give_back(self, late_answer: bytes) -> None:
+        """Unlocks the tasks that a stream brought for a fetch that had timed out."""
+        with suppress(CallError, ValueError, LookupError, TypeError):
+            for wire in json.loads(late_answer)["tasks"]:
+                lock = self._lock_of(wire)
+                lock.call("unlock", lock.encode({}))
 
     def unregister(self) -> None:
         if self._is_registered:
@@ -76,10 +84,13 @@ class Fetcher:
         deadline = min(inf if at is None else timestamp(at) for at in (task.deadline, task.attempt_deadline))
         # A lock that the deadline has cut says nothing about the time between them.
         until_deadline = deadline - server_now if deadline <= lock_end else duration + deadline - lock_end
-        lock = Lock(self.engine, self.worker_id, task.id, wire["lockToken"], self.call_timeout, self.max_backoff)
+        lock = self._lock_of(wire)
         lock.duration, lock.has_contract = duration, task.effect is not None
         lock.expires_at, lock.deadline = answer.headers_at + duration, answer.headers_at + until_deadline
         return task, lock
+
+    def _lock_of(self, wire: Json) -> Lock:
+        return Lock(self.engine, self.worker_id, wire["id"], wire["lockToken"], self.call_timeout, self.max_backoff)
 
     def _learn_ceiling(self, error: CallError) -> bool:
         """The size of a fetch, and a wait that nobody asked for, keep to the engine's ceilings."""

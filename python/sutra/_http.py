@@ -63,10 +63,10 @@ class Http:
     """Calls one server, from any thread. It follows no redirect."""
 
     def __init__(self, url: str, tls: ssl.SSLContext | None) -> None:
-        self._url = urlsplit(url)
+        self.url, self._url = url, urlsplit(url)
         if self._url.scheme not in ("http", "https") or not self._url.hostname or self._url.username:
             raise ValueError("a URL must be an http or https URL without a user, such as http://127.0.0.1:8080")
-        self._tls = (tls or ssl.create_default_context()) if self._url.scheme == "https" else None
+        self.tls = (tls or ssl.create_default_context()) if self._url.scheme == "https" else None
         self._idle: list[tuple[HTTPConnection, float]] = []
 
     def call(
@@ -114,9 +114,9 @@ class Http:
                 if connection.sock is not None and monotonic() - since < _IDLE_SECONDS and _is_open(connection.sock):
                     return connection
                 connection.close()
-        if self._tls is None:
+        if self.tls is None:
             return HTTPConnection(self._url.netloc, timeout=timeout)
-        return HTTPSConnection(self._url.netloc, timeout=timeout, context=self._tls)
+        return HTTPSConnection(self._url.netloc, timeout=timeout, context=self.tls)
 
 
 def _is_open(sock: socket.socket) -> bool:

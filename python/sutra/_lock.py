@@ -60,7 +60,8 @@ class Lock:
 
     def call(self, name: str, body: bytes, cancel: Signal | None = None, timeout: float = inf) -> Json:
         path = f"/sutra/external-tasks/{quote(self.task_id, '')}/{name}"
-        answer = self.engine.call("POST", path, body, min(timeout, self.call_timeout), cancel)
+        frame = None if name == "credentials" else {"type": "call", "call": name, "taskId": self.task_id}
+        answer = self.engine.call("POST", path, body, min(timeout, self.call_timeout), cancel, frame=frame)
         fields = self.engine.fields_of(answer)
         if ("value" not in fields) if name == "credentials" else (fields.get("taskId") != self.task_id):
             raise strange(answer)

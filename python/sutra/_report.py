@@ -5,14 +5,14 @@ import base64
 import inspect
 import logging
 import traceback
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
 from typing import Literal
 
-from ._engine import Json, present
+from ._engine import Engine, Json, present
 from ._time import Signal, iso
 from .errors import BpmnError, NonRetryableError, RetryableError, TaskError
-from .task import Context, Handler, Task, TaskResult
+from .task import Context, Handler, Query, QueryHandler, Task, TaskResult
 
 Classify = Callable[[BaseException], TaskError | BpmnError | None]
 
@@ -41,6 +41,12 @@ def report_of(
             return failure_report(task, failure, error, sends_stacks)
         fields = present(errorCode=failure.code, errorMessage=failure.message, variables=failure.variables)
         return Report("bpmn-error", {"completionId": _completion_id(task), **fields}, error)
+
+
+def answer_query(handlers: Mapping[str, QueryHandler], engine: Engine, name: str, request: bytes) -> bytes:
+    fields = engine.parse_json(request)
+    result = handlers[name](Query(fields["instanceId"], fields["input"], fields["variables"]))
+    return engine.encode(asyncio.run(_until_aborted(result, Signal())) if inspect.isawaitable(result) else result)
 
 
 def failure_report(task: Task, failure: TaskError, error: BaseException, sends_stacks: bool = False) -> Report:

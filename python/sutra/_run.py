@@ -38,6 +38,11 @@ class Run:
         self._state, self._giving_back = threading.Lock(), threading.Lock()
         self._has_ended = self._is_reporting = False
 
+    def cancelled(self, refusal: CallError) -> None:
+        """For a run that reports, the reply decides: its own outcome may be what ended the lock."""
+        if not self._is_reporting:
+            self._abort_if_lost(refusal)
+
     def raise_if_aborted(self) -> None:
         if self.reason is not None:
             raise self.reason

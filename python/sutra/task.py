@@ -99,6 +99,19 @@ class Context(Protocol):
 Handler = Callable[[Task, Context], object]
 """Returns the result: a JSON value, bytes, a `TaskResult`, or None for no result. It may be a coroutine function."""
 
+
+@dataclass(frozen=True)
+class Query:
+    instance_id: str
+    input: Any = field(repr=False)
+    """The body of the request. None: it had none."""
+    variables: Mapping[str, Any] = field(repr=False)
+    """Those of the process itself, without the sensitive ones."""
+
+
+QueryHandler = Callable[[Query], object]
+"""Returns a JSON value, and should change nothing. It may be a coroutine function."""
+
 EventName = Literal["task", "completed", "failed", "lock-lost", "polling", "poll-failed", "stopped"]
 
 

@@ -17,17 +17,19 @@ from dataclasses import dataclass
 from functools import partial
 from math import inf
 from time import monotonic
-from typing import Any, get_args
+from typing import Any, Literal, get_args
 
 from ._auth import Auth
-from ._engine import REVOKED, Engine, Headers, dumps, present
+from ._connection import Listener
+from ._engine import REVOKED, Engine, Headers, Json, dumps, present
 from ._fetch import Fetcher
 from ._lock import Lock
-from ._report import Classify, log
+from ._report import Classify, answer_query, log
 from ._run import Run
+from ._stream import Stream
 from ._time import Backoff, Duration, Signal, seconds_of, spawn
 from .errors import AbortedError, CallError, DrainError, LockLostError
-from .task import Event, EventName, Handler, Task
+from .task import Event, EventName, Handler, QueryHandler, Task
 
 # The end of a fixed token's life is kept for giving tasks back.
 _TOKEN_RESERVE_SECONDS = 15
@@ -53,6 +55,9 @@ class Worker:
         channels: Mapping[str, Handler],
         *,
         auth: Auth | None = None,
+        transport: Literal["poll", "stream", "auto"] = "poll",
+        queries: Mapping[str, QueryHandler] | None = None,
+        reserved_slots: int | None = None,
         concurrency: int = 8,
         worker_id: str | None = None,
         release: str | None = None,
@@ -74,12 +79,15 @@ class Worker:
         parse_json: Callable[[bytes], Any] = json.loads,
         stringify: Callable[[Any], str] = dumps,
     ) -> None:
-        if not 1 <= len(channels) <= 100 or not all(map(callable, channels.values())):
+        if not (0 if queries else 1) <= len(channels) <= 100 or not all(map(callable, channels.values())):
             raise ValueError("channels must map 1 to 100 names to handlers")
         if not isinstance(concurrency, int) or not 1 <= concurrency <= 1_000:
             raise ValueError("concurrency must be a whole number from 1 to 1000")
         if release is None and (tenant or module):
             raise ValueError("tenant and module have an effect only together with release")
+        if release is not None and not channels:
+            raise ValueError("release needs a channel")
+        self._reserved_slots = _reserved_slots(transport, queries, reserved_slots, concurrency)
         name = worker_id or f"worker-{uuid.uuid4()}"
         place = present(release=release, tenant=tenant, module=module)
         self._fetcher = Fetcher(
@@ -96,7 +104,8 @@ class Worker:
             if place
             else None,
         )
-        self._handlers, self._concurrency, self._classify = dict(channels), concurrency, classify
+        self._handlers, self._concurrency, self._classify = dict(channels), concurrency - self._reserved_slots, classify
+        self._queries = dict(queries or {})
         self._sends_stacks = send_stacks
         self._unhealthy_after = seconds_of(unhealthy_after, "unhealthy_after")
         self._drain_timeout = seconds_of(drain_timeout, "drain_timeout")
@@ -105,13 +114,14 @@ class Worker:
         self._listeners: list[tuple[EventName, Callable[[Event], object]]] = []
         # Guards the fields below, and is notified when they change.
         self._changed = threading.Condition()
-        self._runs: set[Run] = set()
+        self._runs: dict[Run, Lock] = {}
         self._loop: tuple[threading.Thread, Signal] | None = None
         self._is_stopping = self._has_polled = False
         self._overdue_at = self._failing_since = inf
         self._last_error: Exception | None = None
         self._stop_reason: Exception | None = None
         self._stopped = threading.Event()
+        self._stream = None if transport == "poll" else self._new_stream(transport == "auto")
 
     @property
     def worker_id(self) -> str:
@@ -155,9 +165,12 @@ class Worker:
                 raise RuntimeError("a worker starts once")
             self._start_loop()
         spawn("watchdog", self._watch)
+        # Otherwise the first fetch starts it, when the id of a registration is known.
+        if self._stream is not None and not self._handlers:
+            self._stream.start()
 
     def wait_ready(self, timeout: Duration) -> bool:
-        """True once a fetch has succeeded."""
+        """True once a fetch has succeeded, or a stream is registered."""
         with self._changed:
             self._changed.wait_for(lambda: self._has_polled or self._is_stopping, seconds_of(timeout, "timeout"))
             return self._has_polled
@@ -174,6 +187,33 @@ class Worker:
             error = self._stop_reason or self._last_error
             healthy = self._has_polled and not is_failing and not self._stopped.is_set()
             return Health(healthy, None if error is None else str(error), len(self._runs), abandoned)
+
+    def _new_stream(self, falls_back: bool) -> Stream:
+        fetcher, engine = self._fetcher, self._fetcher.engine
+        answer = partial(answer_query, self._queries, engine)
+        listener = Listener(self._stream_registration, self._cancel, fetcher.give_back, answer)
+        times = fetcher.poll_margin, fetcher.max_backoff
+        stream = Stream(engine, listener, falls_back, *times, lambda: self._begin([], Signal()), self._failed)
+        engine.stream = stream.call
+        return stream
+
+    def _stream_registration(self) -> Json:
+        with self._changed:
+            held = [{"taskId": lock.task_id, "lockToken": lock.token} for lock in self._runs.values()]
+        return {
+            "workerId": self.worker_id,
+            "channels": list(self._handlers),
+            "queries": list(self._queries),
+            "slots": self._concurrency + self._reserved_slots,
+            "reservedSlots": self._reserved_slots,
+            "held": held,
+        }
+
+    def _cancel(self, lock_token: str, refusal: CallError) -> None:
+        with self._changed:
+            for run, lock in self._runs.items():
+                if lock.token == lock_token:
+                    run.cancelled(refusal)
 
     def _start_loop(self) -> None:
         cancel = Signal()
@@ -200,7 +240,9 @@ class Worker:
             with self._changed:
                 if not cancel.is_set():
                     self._overdue_at = inf
-                self._changed.wait_for(lambda: len(self._runs) < self._concurrency or cancel.is_set())
+                self._changed.wait_for(
+                    lambda: (self._handlers and len(self._runs) < self._concurrency) or cancel.is_set()
+                )
                 if cancel.is_set():
                     return
                 room, began = self._concurrency - len(self._runs), monotonic()
@@ -256,7 +298,7 @@ class Worker:
                             earlier.abort(LockLostError("it was handed out again", "SUTRA.EXTERNAL_TASK.LOCK_LOST"))
                     run = Run(task, lock, self._ended, self._sends_stacks)
                     spawn("task", partial(self._work, run))
-                    self._runs.add(run)
+                    self._runs[run] = lock
                 return
         for _, lock in tasks:
             with suppress(CallError):
@@ -268,7 +310,7 @@ class Worker:
             run.work(self._handlers[run.task.channel], self._classify)
         finally:
             with self._changed:
-                self._runs.discard(run)
+                self._runs.pop(run, None)
                 self._changed.notify_all()
 
     def _ended(self, event: Event) -> None:
@@ -297,6 +339,8 @@ class Worker:
     def _drain(self, seconds: float) -> None:
         reason = DrainError("the worker stops")
         try:
+            if self._stream is not None:
+                self._stream.drain()
             with self._changed:
                 self._changed.wait_for(lambda: not self._runs, max(seconds, 0))
                 for run in self._runs:
@@ -306,6 +350,8 @@ class Worker:
             until = monotonic() + self._fetcher.call_timeout
             for thread in threads + ([] if self._loop is None else [self._loop[0]]):
                 thread.join(max(until - monotonic(), 0))
+            if self._stream is not None:
+                self._stream.close()
             self._fetcher.unregister()
             self._fetcher.engine.http.close()
             self._emit(Event("stopped", error=self._stop_reason))
@@ -319,3 +365,22 @@ class Worker:
                     listener(event)
                 except Exception as error:
                     log.warning("a listener of %s failed: %s", name, type(error).__name__)
+
+
+def _reserved_slots(
+    transport: str, queries: Mapping[str, QueryHandler] | None, asked: int | None, concurrency: int
+) -> int:
+    """Checks the options of a stream, and returns how many slots only queries may take."""
+    if transport not in ("poll", "stream", "auto"):
+        raise ValueError('transport must be "poll", "stream" or "auto"')
+    if queries is None:
+        if asked is not None:
+            raise ValueError("reserved_slots has an effect only together with queries")
+        return 0
+    if transport != "stream":
+        raise ValueError('queries have an effect only together with transport="stream"')
+    if not 1 <= len(queries) <= 100 or not all(map(callable, queries.values())):
+        raise ValueError("queries must map 1 to 100 names to handlers")
+    if asked is not None and not (isinstance(asked, int) and 0 <= asked < concurrency):
+        raise ValueError("reserved_slots must be a whole number from 0 to one less than concurrency")
+    return min(1, concurrency - 1) if asked is None else asked

@@ -22,17 +22,18 @@ const ordersAWindow = Number(
   process.env['SUTRA_TEST_FAULT_ORDERS'] ?? Math.ceil(leastOrders / windowNames.length),
 );
 /** Their ends are the scenario's: after an endless one a worker is there again only when its own patience is over. */
-const faults = faultNames.filter((fault) => !isEndless(fault));
+const allFaults = faultNames.filter((fault) => !isEndless(fault));
 /** Side by side all their waits cost the time of one; beyond some hundred orders each, it is the processor that counts. */
 const isLarge = ordersAWindow * windowNames.length > 2 * leastOrders;
-const sideBySide = isLarge ? 3 : faults.length;
+const sideBySide = isLarge ? 3 : allFaults.length;
 /** Against a hang only: a scenario ends by itself when nothing moves any more. On a busy machine it takes minutes. */
 const limitMs = isLarge ? 3_000_000 : 570_000;
 /** Longer than a lock, which is what an order may have to wait for. */
 const patienceMs = 30_000;
 
-/** @param newWorker for another worker than one of the TypeScript SDK that polls. It meets every fault with fewer orders. */
-export function describeFaults(target, name, newWorker) {
+/** @param newWorker for another worker than one of the TypeScript SDK that polls. It meets the faults with fewer orders. */
+export function describeFaults(target, name, newWorker, usualFaults = allFaults) {
+  const faults = isLarge ? allFaults : usualFaults;
   const orderCount = newWorker === undefined || isLarge ? ordersAWindow : FEWER_ORDERS;
   describe(`${name} under faults, on ${target.name}`, { concurrency: sideBySide }, () => {
     let stage: WorkerStage;

@@ -18,12 +18,12 @@ export class PythonWorker extends EventEmitter {
   }
 
   async start() {
-    const { channels, log, ...options } = this.#options;
+    const { channels, log, env, ...options } = this.#options;
     const args = [
       pythonFile('remote_worker.py'),
       JSON.stringify({ ...options, channels: Object.keys(channels) }),
     ];
-    this.#child = spawn('python3', args, { env: PYTHON_ENV });
+    this.#child = spawn('python3', args, { env: { ...PYTHON_ENV, ...env } });
     this.#closed = once(this.#child, 'close');
     this.#child.stdin.on('error', () => {});
     createInterface(this.#child.stderr).on('line', log);

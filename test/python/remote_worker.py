@@ -54,6 +54,7 @@ options = json.loads(sys.argv[1])
 worker = sutra.Worker(
     options["baseUrl"],
     dict.fromkeys(options["channels"], handle),
+    transport=options.get("transport", "poll"),
     concurrency=options["concurrency"],
     lock_duration=options["lockDuration"],
     drain_timeout=options["drainTimeout"],

@@ -59,7 +59,7 @@ for (const { title, cases, dir } of hasPython ? suites : []) {
       await created(
         admin.post('/admin/releases', { digest: RELEASE, tenant: 'acme', module: 'shop', capabilities }),
       );
-      const grants = ['producer', 'viewer', 'worker'].map((role) => ({ role, tenant: 'acme' }));
+      const grants = ['producer', 'viewer', 'worker', 'operator'].map((role) => ({ role, tenant: 'acme' }));
       env = {
         ...PYTHON_ENV,
         PYTHONPATH: dir,

@@ -10,6 +10,7 @@ import time
 import unittest
 from datetime import timedelta
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
 import sutra
@@ -171,6 +172,55 @@ class SdkTest(unittest.TestCase):
         worker = self.work("idle", print, auth=f"e30.{claims}.x")
         self.assertIn("token_margin", str(self.next("stopped").error))
         self.assertFalse(worker.health().healthy)
+
+    def post(self, path, body):
+        headers = {"authorization": f"Bearer {KEY}", "content-type": "application/json"}
+        try:
+            answer = urlopen(Request(URL + path, json.dumps(body).encode(), headers))
+        except HTTPError as error:
+            answer = error
+        with answer:
+            return json.load(answer)
+
+    def test_carries_bodies_of_every_size_on_a_stream(self):
+        self.work("echo", lambda task, context: context.progress(1) and task.body, transport="stream")
+        for size in (1, 200, 70_000, 600_000):
+            self.assertEqual(self.client.wait_for_result(self.client.enqueue("echo", "é" * size)), "é" * size)
+
+    def test_answers_queries_while_tasks_fill_the_other_slots_and_hears_of_a_cancellation(self):
+        async def echo(query):
+            return [query.instance_id, query.input, query.variables]
+
+        def wait(_task, context):
+            context.aborted.wait()
+            context.raise_if_aborted()
+
+        queries = {"echo": echo, "broken": lambda _: int("x"), "huge": lambda _: "x" * 2**20}
+        self.work("plain", wait, transport="stream", queries=queries, concurrency=2, lock_duration="PT10M")
+        instance_id = self.client.start("plain", {"n": 1})
+        self.next("task")
+        path = f"/sutra/instances/{instance_id}"
+        self.assertEqual(self.post(f"{path}/queries/echo", 7), {"result": [instance_id, 7, {"n": 1}]})
+        self.assertIn("invalid literal", self.post(f"{path}/queries/broken", None)["detail"])
+        self.assertIn("more than 1048576 bytes", self.post(f"{path}/queries/huge", None)["detail"])
+        self.post(f"{path}/cancel", {})
+        self.assertEqual(self.next("lock-lost").error.why, "cancelled")
+        asked = sutra.Worker(URL, {}, auth=KEY, transport="stream", queries={"only": lambda _: None})
+        self.addCleanup(asked.stop)
+        asked.start()
+        self.assertTrue(asked.wait_ready("PT1M"))
+        self.assertEqual(self.post(f"{path}/queries/only", None), {"result": None})
+
+    def test_says_why_a_stream_is_refused_or_polls_instead(self):
+        for options, code in (({"auth": "wrong"}, "SUTRA.AUTH."), ({"concurrency": 300}, "TOO_MANY_SLOTS")):
+            failures = queue.Queue()
+            worker = self.work("refused", print, transport="stream", **options)
+            worker.on("poll-failed", failures.put)
+            self.assertIn(code, failures.get(timeout=PATIENCE).error.code)
+        self.work("polled", lambda *_: 1, transport="auto", concurrency=300)
+        self.assertEqual(self.client.wait_for_result(self.client.enqueue("polled", None)), 1)
+        with self.assertRaisesRegex(ValueError, "only together with transport"):
+            sutra.Worker(URL, {"a": print}, transport="auto", queries={"q": print})
 
 
 if __name__ == "__main__":

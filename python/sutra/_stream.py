@@ -1,0 +1,129 @@
+"""Keeps a worker's stream connected, and makes the worker's calls on it.
+
+1. It connects again after every end, until `close`. Each registration names the locks that the worker still holds.
+2. Only a fetch waits for the stream. A call about a task goes over HTTP while there is none, or if it is too large.
+3. With `falls_back`, fetches go over HTTP too from a failed attempt to connect until the next registration.
+"""
+
+import threading
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from time import monotonic
+
+from ._connection import Connection, Listener
+from ._engine import Engine, Json
+from ._http import Answer
+from ._report import log
+from ._time import Backoff, Signal, spawn
+from ._websocket import HandshakeError
+from .errors import CallError
+
+_PATH = "/sutra/streams"
+# A connection that ends sooner counts as a failure, so that nothing makes the loop spin.
+_STEADY_SECONDS = 1
+# After the drain time, for queries that are still running.
+_FLUSH_SECONDS = 5
+
+
+@dataclass
+class Stream:
+    engine: Engine
+    listener: Listener
+    falls_back: bool
+    connect_timeout: float
+    max_backoff: float
+    on_registered: Callable[[], None]
+    on_failed: Callable[[Exception], None]
+    _connection: Connection | None = None
+    _failure: Exception | None = None
+    """Of the last attempt to connect."""
+    _is_started: bool = False
+    _is_draining: bool = False
+    _closing: Signal = field(default_factory=Signal)
+    _changed: threading.Condition = field(default_factory=threading.Condition)
+
+    def start(self) -> None:
+        """It may be called again."""
+        with self._changed:
+            if not self._is_started:
+                self._is_started = True
+                spawn("stream", self._keep_connected)
+
+    def call(self, head: Json, body: bytes, timeout: float, cancel: Signal | None) -> Answer | None:
+        """None: the call must go over HTTP."""
+        is_fetch = head["type"] == "fetch"
+        if is_fetch:
+            self.start()
+            with (ended := cancel or Signal()).calling(self._wake), self._changed:
+                self._changed.wait_for(lambda: self._open() or self._failure or ended.is_set(), self.connect_timeout)
+        connection = self._open()
+        if connection is not None and len(body) <= connection.max_body_bytes:
+            return connection.call(head, body, timeout, cancel)
+        if is_fetch and not self.falls_back:
+            raise self._failure or CallError("there is no stream")
+        return None
+
+    def drain(self) -> None:
+        """Tells the engine to send no more queries, and to let no task wait for this worker."""
+        self._is_draining = True
+        if connection := self._open():
+            connection.send({"type": "drain"})
+
+    def close(self) -> None:
+        with self._changed:
+            connection = self._connection
+            self._closing.set()
+        if connection is not None:
+            connection.close(_FLUSH_SECONDS)
+
+    def _open(self) -> Connection | None:
+        connection = self._connection
+        return connection if connection is not None and connection.is_open else None
+
+    def _wake(self) -> None:
+        with self._changed:
+            self._changed.notify_all()
+
+    def _keep_connected(self) -> None:
+        backoff = Backoff(self.max_backoff)
+        while not self._closing.is_set():
+            began = monotonic()
+            try:
+                self._serve()
+                if monotonic() - began >= _STEADY_SECONDS:
+                    backoff.reset()
+            except Exception as error:
+                self._failed(error if isinstance(error, CallError) else CallError(f"no stream: {error!r}"))
+            self._closing.wait(backoff.next())
+
+    def _serve(self) -> None:
+        """Returns when a stream that was registered has ended."""
+        headers, connection = self.engine.headers(), Connection(self.listener)
+        with self._changed:
+            if self._closing.is_set():
+                return
+            self._connection = connection
+        try:
+            connection.open(self.engine.http.url + _PATH, self.engine.http.tls, headers, self.connect_timeout)
+        except HandshakeError:
+            # The same request without the upgrade is refused for the same reason, and renews a refused token.
+            self.engine.call("GET", _PATH, None, self.connect_timeout, self._closing)
+            raise
+        self._failure = None
+        if self._is_draining:
+            self.drain()
+        self._wake()
+        self.on_registered()
+        connection.wait_until_ended()
+        if isinstance(connection.error, CallError) and connection.error.code is not None:
+            raise connection.error
+
+    def _failed(self, error: Exception) -> None:
+        is_first, self._failure = self._failure is None, error
+        self._wake()
+        if self._closing.is_set():
+            return
+        if not self.falls_back:
+            self.on_failed(error)
+        elif is_first:
+            log.warning("polling until a stream can be opened: %s", error)

@@ -1,0 +1,90 @@
+"""The client side of a WebSocket for text messages, which the standard library lacks. Source: RFC 6455.
+
+It runs on asyncio, because one TLS socket must not be read and written by two threads at once.
+"""
+
+import asyncio
+import base64
+import hashlib
+import io
+import os
+import ssl
+from collections.abc import Mapping
+from http.client import parse_headers
+from urllib.parse import urlsplit
+
+_ACCEPT_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
+_CONTINUATION, _TEXT, _PING, _PONG = 0x0, 0x1, 0x9, 0xA
+_FINAL = _MASKED = 0x80
+# As much as the answer to a fetch over HTTP may have.
+_MAX_MESSAGE_BYTES = 256 * 2**20
+
+
+class HandshakeError(OSError):
+    """The server answered, but not with a WebSocket."""
+
+
+class WebSocket:
+    """Its coroutines raise `OSError` or `EOFError` when the connection ends or the server breaks the protocol."""
+
+    def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        self._reader, self._writer = reader, writer
+
+    @classmethod
+    async def connect(cls, url: str, tls: ssl.SSLContext | None) -> "WebSocket":
+        parts = urlsplit(url)
+        return cls(*await asyncio.open_connection(parts.hostname, parts.port or (443 if tls else 80), ssl=tls))
+
+    async def handshake(self, url: str, headers: Mapping[str, str]) -> None:
+        parts, key = urlsplit(url), base64.b64encode(os.urandom(16)).decode()
+        upgrade = {"upgrade": "websocket", "connection": "upgrade", "sec-websocket-version": "13"}
+        fields = {"host": parts.netloc, **headers, **upgrade, "sec-websocket-key": key}
+        lines = [f"GET {parts.path} HTTP/1.1", *(f"{name}: {value}" for name, value in fields.items())]
+        if any("\r" in line or "\n" in line for line in lines):
+            raise ValueError("a header must not contain a line break")
+        self._writer.write("\r\n".join([*lines, "", ""]).encode("latin-1"))
+        head = io.BytesIO(await self._reader.readuntil(b"\r\n\r\n"))
+        status = head.readline().split()[1:2]
+        accept = base64.b64encode(hashlib.sha1((key + _ACCEPT_SUFFIX).encode(), usedforsecurity=False).digest())
+        if status != [b"101"] or parse_headers(head)["sec-websocket-accept"] != accept.decode():
+            raise HandshakeError("the handshake failed")
+
+    def send(self, payload: bytes, opcode: int = _TEXT) -> None:
+        size, key = len(payload), os.urandom(4)
+        if size < 126:
+            length = bytes([_MASKED | size])
+        elif size < 2**16:
+            length = bytes([_MASKED | 126]) + size.to_bytes(2, "big")
+        else:
+            length = bytes([_MASKED | 127]) + size.to_bytes(8, "big")
+        # As one integer, because a loop over the bytes is slow.
+        masked = int.from_bytes(payload, "big") ^ int.from_bytes((key * (size // 4 + 1))[:size], "big")
+        if not self._writer.is_closing():
+            self._writer.write(bytes([_FINAL | opcode]) + length + key + masked.to_bytes(size, "big"))
+
+    async def receive(self) -> bytes:
+        message = bytearray()
+        while True:
+            first, size = await self._reader.readexactly(2)
+            opcode = first & ~_FINAL
+            if opcode not in (_CONTINUATION, _TEXT, _PING, _PONG) or size & _MASKED:
+                raise OSError("the server has closed the stream, or sent what no engine sends")
+            if size >= 126:
+                size = int.from_bytes(await self._reader.readexactly(2 if size == 126 else 8), "big")
+            if len(message) + size > _MAX_MESSAGE_BYTES:
+                raise OSError(f"a message is longer than {_MAX_MESSAGE_BYTES} bytes")
+            payload = await self._reader.readexactly(size)
+            if opcode == _PING:
+                self.send(payload, _PONG)
+            elif opcode != _PONG:
+                message += payload
+                if first & _FINAL:
+                    return bytes(message)
+
+    async def close(self, timeout: float) -> None:
+        """What was sent before gets `timeout` seconds to leave."""
+        self._writer.close()
+        try:
+            await asyncio.wait_for(self._writer.wait_closed(), timeout)
+        except (OSError, asyncio.TimeoutError):
+            self._writer.transport.abort()

@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { Stage } from '../contracts/stage.ts';
+import { gate, replicas } from '../streams/scene.ts';
+import { certificate } from '../support/certificates.ts';
+import { postgresqlOnly } from '../support/database.ts';
+import { freePort } from '../support/engine-process.ts';
+import { eventually } from '../support/eventually.ts';
+import { hasPython } from './python.ts';
+import { PythonWorker } from './remote-worker.ts';
+
+for (const target of hasPython ? postgresqlOnly() : []) {
+  describe(`the stream of a Python worker, on ${target.name}`, () => {
+    const scene = replicas(target);
+
+    it('runs over TLS, and takes its running task along when its replica is replaced', async (test) => {
+      const authority = certificate('authority');
+      const { cert, key } = certificate('localhost', authority);
+      const folder = mkdtempSync(join(tmpdir(), 'sutra-stream-'));
+      test.after(() => rmSync(folder, { recursive: true }));
+      for (const [name, pem] of Object.entries({ cert, key, ca: authority.cert }))
+        writeFileSync(join(folder, name), pem);
+      const env = {
+        SUTRA_HTTP_PORT: String(await freePort()),
+        SUTRA_HTTP_TLS_CERT_FILE: join(folder, 'cert'),
+        SUTRA_HTTP_TLS_KEY_FILE: join(folder, 'key'),
+      };
+      const stage = await Stage.deploy(scene.a, { a: { effect: 'once' } });
+      const leaving = await scene.replica(env);
+      const { handler, run } = gate();
+      const worker = new PythonWorker({
+        baseUrl: leaving.url,
+        transport: 'stream',
+        channels: { [stage.channel('a')]: handler },
+        concurrency: 2,
+        lockDuration: 'PT10M',
+        drainTimeout: 'PT0S',
+        log: () => {},
+        env: { SSL_CERT_FILE: join(folder, 'ca') },
+      });
+      test.after(() => worker.stop());
+      await worker.start();
+      const id = await stage.start();
+      const { signal } = await run();
+      await leaving.stop();
+      await scene.replica(env);
+      const other = await stage.start();
+      (await run(1)).open({});
+      assert.equal((await scene.a.ended(other)).status, 'completed');
+      assert.deepEqual([signal.aborted, await stage.incidents(id)], [false, []]);
+      // Only a stream that has named the task hears of this before the next extension.
+      await scene.a.post(`/sutra/instances/${id}/cancel`, {});
+      await eventually(() => signal.aborted);
+    });
+  });
+}
