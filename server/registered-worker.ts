@@ -12,6 +12,7 @@
  * W5 A function that blocks the event loop loses its lock all the same. When its task comes back, the outcome of that call
  *    is reported under the new lock. Calling the function again would lose that lock too, and so on for ever.
  */
+import { clearTimeout, setTimeout } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asError } from '../base/as-error.ts';
 import { growingDelayMs } from '../base/backoff.ts';
@@ -149,16 +150,16 @@ export class RegisteredWorker implements Service {
     const key = `${task.id} ${task.retries}`;
     const call = this.#calls.get(key) ?? this.#call(task);
     this.#calls.set(key, call);
-    for (const oldest of [...this.#calls.keys()].slice(0, -MAX_KEPT_CALLS)) this.#calls.delete(oldest);
-    const ended = new AbortController();
-    void this.#keepLock(lock, Math.ceil(task.lockMs), call.work, ended.signal);
+    const [oldest] = this.#calls.keys();
+    if (oldest !== undefined && this.#calls.size > MAX_KEPT_CALLS) this.#calls.delete(oldest);
+    const stopKeeping = this.#keepLock(lock, Math.ceil(task.lockMs), call.work);
     try {
       const outcome = await call.outcome;
       if ('result' in outcome) onResult();
       await this.#report(task, lock, outcome);
       this.#calls.delete(key);
     } finally {
-      ended.abort();
+      stopKeeping();
     }
   }
 
@@ -188,27 +189,35 @@ export class RegisteredWorker implements Service {
     return { work, outcome: run().catch((thrown: unknown) => ({ thrown })) };
   }
 
-  async #keepLock(lock: LockProof, lockMs: number, work: AbortController, ended: AbortSignal): Promise<void> {
-    while (await sleep(lockMs / 3, true, { signal: ended, ref: false }).catch(() => false)) {
+  /** @returns what ends it */
+  #keepLock(lock: LockProof, lockMs: number, work: AbortController): () => void {
+    let hasEnded = false;
+    const extend = async (): Promise<void> => {
       try {
         await this.#options.tasks.extend(lock, lockMs);
       } catch (error) {
         const why = error instanceof EngineError ? error.attributes['reason'] : undefined;
-        if (why === undefined || ended.aborted) continue;
-        return work.abort(Object.assign(new Error(messageOf(error), { cause: error }), { why }));
+        if (why !== undefined && !hasEnded)
+          return work.abort(Object.assign(new Error(messageOf(error), { cause: error }), { why }));
       }
-    }
+      if (!hasEnded) timer.refresh();
+    };
+    const timer = setTimeout(() => void extend(), lockMs / 3).unref();
+    return () => {
+      hasEnded = true;
+      clearTimeout(timer);
+    };
   }
 
   /** An outcome that the engine refuses for good becomes a failure. @throws what refused that too */
   async #report(task: LockedTask, lock: LockProof, outcome: Outcome): Promise<void> {
     const { tasks, deployments } = this.#options;
-    const completion = { ...lock, completionId: `${task.id}-${task.generation}` };
+    const completion = { completionId: `${task.id}-${task.generation}`, ...lock };
     const thrown = 'thrown' in outcome ? outcome.thrown : null;
     let fault: unknown = thrown ?? 'the function threw nothing that could be kept';
     if ('result' in outcome) {
       fault = await this.#settle(lock, () =>
-        tasks.complete({ ...completion, result: jsonResult(outcome.result ?? {}) }),
+        tasks.complete({ result: jsonResult(outcome.result ?? {}), ...completion }),
       );
     } else if (isBpmnError(thrown)) {
       fault = await this.#settle(lock, () => tasks.raiseError({ ...completion, ...bpmnErrorOf(thrown) }));

@@ -259,6 +259,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       wish: () => (this.#state === 'running' && this.#loop === loop ? this.#slots.wish() : null),
       released: (signal) => this.#slots.released(signal),
       poll: (poll) => this.#poll(poll),
+      channelCount: this.#settings.channels.size,
       maxPollMs: pollTimeoutMs + pollMarginMs,
       backoff: { maxMs: maxBackoffMs, now: monotonicNow, random: Math.random },
       onPolled: () => this.#health.polled(),
@@ -346,16 +347,14 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     }
     // A standing fetch succeeds long before it ends.
     if (this.#stream !== null && tasks.length > 0) this.#health.polled();
-    for (const fetched of tasks) {
-      this.#supersede(fetched.locked.task);
-      this.#run(fetched);
-    }
+    this.#supersede(new Set(tasks.map(({ locked }) => locked.task.id)));
+    for (const fetched of tasks) this.#run(fetched);
   }
 
   /** The same task once more: an earlier attempt of it that still runs has lost its lock. */
-  #supersede({ id }: Task): void {
+  #supersede(ids: ReadonlySet<string>): void {
     for (const run of this.#slots.runs) {
-      if (run.task.id !== id) continue;
+      if (!ids.has(run.task.id)) continue;
       const reason = new LockLostError('the task was handed out again');
       run.abort({ reason, code: 'SUTRA.EXTERNAL_TASK.LOCK_LOST' });
     }
@@ -369,7 +368,6 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     if (channel === undefined) return;
     const { classify, stringify, sendsStacks, callTimeoutMs, maxBackoffMs } = settings;
     const run = new TaskRun({
-      ...fetched,
       handler: channel.handler,
       schema: channel.schema,
       classify,
@@ -381,6 +379,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       log: (line) => this.#log(line),
       onResult: (handled) => this.#slots.handled(handled),
       onEnd: (ended, end) => this.#tellEnd(ended.task, end),
+      ...fetched,
     });
     this.#slots.take(run);
     this.#events.emit('task', { task });

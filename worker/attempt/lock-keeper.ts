@@ -12,7 +12,7 @@ import { Backoff, type BackoffOptions } from '../backoff.ts';
 import { formatDuration } from '../duration.ts';
 import { LockLostError } from '../errors.ts';
 import type { Reply } from '../http/engine-client.ts';
-import { sleep } from '../timing.ts';
+import { sleep, startTimer } from '../timing.ts';
 import { lossOf, type Loss } from './verdict.ts';
 
 export interface LockKeeperOptions {
@@ -33,10 +33,13 @@ const MIN_DURATION_MS = 1_000;
 
 export class LockKeeper {
   readonly #options: LockKeeperOptions;
-  readonly #stopping = new AbortController();
+  /** Null until a wait or a call needs it. */
+  #stopping: AbortController | null = null;
+  #isStopped = false;
   readonly #backoff: Backoff;
   #durationMs: number;
   #expiresAt: number;
+  #cancelStart: (() => void) | null = null;
 
   constructor(options: LockKeeperOptions) {
     this.#options = options;
@@ -50,13 +53,18 @@ export class LockKeeper {
     return this.#expiresAt;
   }
 
+  /** Most tasks end before their first extension, and then cost only this timer. */
   start(): void {
-    void this.#keep();
+    const waitMs = this.#dueAt() - this.#options.backoff.now();
+    if (waitMs > 1) this.#cancelStart = startTimer(waitMs, () => void this.#keep());
+    else void this.#keep();
   }
 
   /** Nothing is extended any more, and a call under way is given up. */
   stop(): void {
-    this.#stopping.abort();
+    this.#cancelStart?.();
+    this.#isStopped = true;
+    this.#stopping?.abort();
   }
 
   /** For a handler that wants another duration. A refusal that says that the lock is gone goes to `onLost`, too. */
@@ -65,12 +73,22 @@ export class LockKeeper {
     return this.#ask(durationMs, callTimeoutMs, (expiresAt) => (this.#expiresAt = expiresAt));
   }
 
+  #dueAt(): number {
+    return this.#expiresAt - (this.#durationMs * 2) / 3;
+  }
+
+  #signal(): AbortSignal {
+    this.#stopping ??= new AbortController();
+    if (this.#isStopped) this.#stopping.abort();
+    return this.#stopping.signal;
+  }
+
   async #keep(): Promise<void> {
     const { backoff, callTimeoutMs } = this.#options;
-    const { signal } = this.#stopping;
+    const signal = this.#signal();
     let notBefore = 0;
     while (!signal.aborted) {
-      const dueAt = Math.max(this.#expiresAt - (this.#durationMs * 2) / 3, notBefore);
+      const dueAt = Math.max(this.#dueAt(), notBefore);
       const waitMs = Math.min(dueAt, this.#expiresAt) - backoff.now();
       if (waitMs > 1) {
         // What a handler extends meanwhile moves the time.
@@ -98,7 +116,7 @@ export class LockKeeper {
   }
 
   async #ask(durationMs: number, timeoutMs: number, taken: (expiresAt: number) => void): Promise<Reply> {
-    const { signal } = this.#stopping;
+    const signal = this.#signal();
     const reply = await this.#options.extend(formatDuration(durationMs), timeoutMs, signal);
     if (signal.aborted) return reply;
     if (reply.kind === 'taken') taken(reply.sentAt + durationMs);
@@ -115,8 +133,8 @@ export class LockKeeper {
   }
 
   #lose(loss: Loss): void {
-    if (this.#stopping.signal.aborted) return;
-    this.#stopping.abort();
+    if (this.#isStopped) return;
+    this.stop();
     this.#options.onLost(loss);
   }
 }

@@ -125,7 +125,8 @@ export class TaskRun implements Running {
       cancelDeadline();
       this.#keeper.stop();
       // Unreachable, unless one of the above has a fault: a run without an end would be the worst of it.
-      this.#end({ kind: 'lost', reason: new LockLostError('the run ended in a fault'), code: null });
+      if (!this.#hasEnded)
+        this.#end({ kind: 'lost', reason: new LockLostError('the run ended in a fault'), code: null });
     }
   }
 

@@ -45,6 +45,8 @@ export interface PollLoopOptions {
   /** Resolves when a slot was released, or the signal aborts. */
   readonly released: (signal: AbortSignal) => Promise<void>;
   readonly poll: (poll: Poll) => Promise<PollOutcome>;
+  /** A fetch that asks for so many channels needs no watch for P6. Default: unknown. */
+  readonly channelCount?: number;
   /** The longest that `poll` may take, in milliseconds. */
   readonly maxPollMs: number;
   readonly backoff: BackoffOptions;
@@ -137,7 +139,7 @@ export class PollLoop {
     const watching = new AbortController();
     const giveUp = (): void => giving.abort();
     stopping.addEventListener('abort', giveUp);
-    void this.#watchForRoom(wish, giveUp, watching.signal);
+    if (wish.channels.length !== this.#options.channelCount) void this.#watchForRoom(wish, giveUp, watching.signal);
     try {
       return await this.#options.poll({
         wish,

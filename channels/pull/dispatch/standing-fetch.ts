@@ -75,7 +75,7 @@ export class StandingFetch<Demand extends Omit<FetchDemand, 'access'>> {
 
   async #serve(part: FetchPart, maxTasks: number): Promise<void> {
     const { demand, fetch, deliver } = this.#options;
-    const tasks = await fetch({ ...demand, maxTasks, part }, this.#ending.signal);
+    const tasks = await fetch({ part, ...demand, maxTasks }, this.#ending.signal);
     if (tasks.length === 0) return this.#ending.abort(END_WAIT);
     this.add((part.fetch?.maxTasks ?? maxTasks) - tasks.length);
     return deliver(tasks);

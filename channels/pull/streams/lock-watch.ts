@@ -49,7 +49,7 @@ export class LockWatch {
     for (const stream of this.#streams) {
       if (stream.locks.size === 0) this.#streams.delete(stream);
       for (const lock of stream.locks.values()) {
-        if (lock.heldSince < before) locks.push({ ...lock, workerId: stream.terms.lockOwner, stream });
+        if (lock.heldSince < before) locks.push({ workerId: stream.terms.lockOwner, stream, ...lock });
       }
     }
     while (locks.length > 0) {
