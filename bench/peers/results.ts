@@ -12,8 +12,6 @@ export interface Turn {
 
 export type Results = Readonly<Record<string, readonly Turn[]>>;
 
-const US = 'sutra';
-
 /** The figures a turn gives, by what they are called in the table. */
 function figuresOf(turn: Turn): Readonly<Record<string, number>> {
   const figures: Record<string, number> = {};
@@ -42,13 +40,14 @@ export function mediansOf(turns: readonly Turn[]): Readonly<Record<string, numbe
   return medians;
 }
 
-/** Ours over the peer's, of `best` and of `one at a time`; and least and most of the single rounds. */
+/** Ours (`sutra-sdk` if it ran, else `sutra`) over the peer's, of `best` and of `one at a time`; and least and most of the single rounds. */
 export function ratiosOf(results: Results): Readonly<Record<string, Record<string, string>>> {
-  const ours = results[US];
+  const us = 'sutra-sdk' in results ? 'sutra-sdk' : 'sutra';
+  const ours = results[us];
   if (ours === undefined) return {};
   const ratios: Record<string, Record<string, string>> = {};
   for (const [name, turns] of Object.entries(results)) {
-    if (name === US) continue;
+    if (name === us) continue;
     ratios[name] = {};
     for (const key of ['best', 'one at a time']) {
       const ratio = (mediansOf(ours)[key] ?? Number.NaN) / (mediansOf(turns)[key] ?? Number.NaN);

@@ -145,7 +145,7 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     maxOpen: isSingle(workers) ? 1 : workers * 4,
     partitions: 4,
     kind: 'service',
-    client: 'http',
+    client: 'sdk',
     fiveCallBytes: 0,
   }),
 

@@ -139,7 +139,8 @@ export class PollLoop {
     const watching = new AbortController();
     const giveUp = (): void => giving.abort();
     stopping.addEventListener('abort', giveUp);
-    if (wish.channels.length !== this.#options.channelCount) void this.#watchForRoom(wish, giveUp, watching.signal);
+    if (wish.channels.length !== this.#options.channelCount)
+      void this.#watchForRoom(wish, giveUp, watching.signal);
     try {
       return await this.#options.poll({
         wish,
