@@ -30,6 +30,7 @@ import { createBackfillLoop } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
+import { createScheduleLoop, type ScheduleLoop } from '../engine/scheduler/schedule-loop.ts';
 import { SignalLoop } from '../engine/scheduler/signal-loop.ts';
 import { createStalledSessionLoop } from '../engine/scheduler/stalled-session-loop.ts';
 import { StartTimerLoop } from '../engine/scheduler/start-timer-loop.ts';
@@ -84,6 +85,7 @@ export interface Components {
   readonly relay: Relay;
   readonly timerLoop: TimerLoop;
   readonly startTimerLoop: StartTimerLoop;
+  readonly scheduleLoop: ScheduleLoop;
   readonly signals: SignalLoop;
   readonly bufferLoop: BufferLoop;
   readonly sendLoop: Service;
@@ -132,6 +134,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const loops = createLoops(deps, { intake, registry, transports, tasks: pull.tasks }, meter);
   const { relay, startTimerLoop, signals } = loops;
   const deployer = createDeployer(deps, access, registry, transports, () => startTimerLoop.wake());
+  const scheduleLoop = createScheduleLoop({ fire: (id) => services.schedules.fire(id), ...intakeParts });
   const addJob: AddJob = (job) => new SentJobs(services).add(job);
   const services: Services = {
     settings,
@@ -141,7 +144,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     ...workerServices(deps, pull),
     ...intakeServices(intake, { database, registry, wakeSignals: () => signals.wake() }, addJob),
     operations: { wake: () => operations.wake() },
-    ...runServices(deps, { registry, deployer, intake, pull }),
+    ...runServices(deps, { registry, deployer, intake, pull, scheduleLoop }),
     deployments: deploymentCommands(deployer, registry),
     relay,
     httpChannel: http.intake,
@@ -158,6 +161,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     registry,
     intake,
     ...loops,
+    scheduleLoop,
     sendLoop: createSendLoop(services, intake),
     ...housekeeping(services),
     folderWatch: folderWatch(deps, deployer),

@@ -2,7 +2,7 @@
 import { transportKindOf } from '../definitions/channels/transports.ts';
 import { statusRuleOf } from '../definitions/model/connector.ts';
 import type { ChannelDefinition, PackageModel, TaskPolicy } from '../definitions/model/package-model.ts';
-import { isGated } from '../definitions/model/service-policy.ts';
+import { isGated, withoutVersion } from '../definitions/model/service-policy.ts';
 import type { LiveDeployment } from '../engine/deployments/routing.ts';
 import type { ServiceCatalog } from '../engine/deployments/service-catalog.ts';
 import type { ChannelEndpoint, Transport } from '../engine/ports/transport.ts';
@@ -68,13 +68,14 @@ function sharingOf(
   services: ServiceCatalog,
 ): Pick<ChannelEndpoint, 'gate' | 'isFair' | 'keyLimit'> {
   const { fairnessKey, keyLimit } = channel.task ?? {};
-  const fairness =
-    fairnessKey === undefined ? {} : ({ isFair: true, ...(keyLimit && { keyLimit }) } as const);
+  const fairness = fairnessKey === undefined ? {} : ({ isFair: true } as const);
   const service = services.ofChannel(model, channel);
   if (service === undefined || (keyLimit === undefined && !isGated(service))) return fairness;
   const { id, tenant, module, name, policy } = service;
   const hasLimit = (policy.maxConcurrent ?? keyLimit?.maxConcurrent ?? null) !== null;
-  return { gate: { id, tenant, module, name, hasLimit, hasCircuit: policy.circuit !== null }, ...fairness };
+  const gate = { id, tenant, module, name, hasLimit, hasCircuit: policy.circuit !== null };
+  const perKey = keyLimit && { keyLimit: { scope: `${id} ${withoutVersion(channel.name)}`, ...keyLimit } };
+  return { gate, ...fairness, ...perKey };
 }
 
 function workerRulesOf({

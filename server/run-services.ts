@@ -1,4 +1,4 @@
-/** Wires runs, their channels and replays. */
+/** Wires runs, their channels, schedules and replays. */
 import type { PullTransport } from '../channels/pull/pull-transport.ts';
 import { TurnBudget } from '../definitions/feel.ts';
 import { packageCeilings } from '../engine/deployments/ceiling-check.ts';
@@ -7,7 +7,8 @@ import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { Intake } from '../engine/intake/intake.ts';
 import { Replays } from '../engine/runs/replay.ts';
 import { RunChannels } from '../engine/runs/run-channels.ts';
-import { Runs } from '../engine/runs/runs.ts';
+import { Runs, type RunsOptions } from '../engine/runs/runs.ts';
+import { Schedules } from '../engine/runs/schedules.ts';
 import type { Services } from './api/services.ts';
 
 interface RunParts {
@@ -15,6 +16,7 @@ interface RunParts {
   readonly deployer: Deployer;
   readonly intake: Intake;
   readonly pull: PullTransport;
+  readonly scheduleLoop: { noticeDue(dueAtMs: number): void };
 }
 
 export function runServices(
@@ -22,9 +24,12 @@ export function runServices(
     settings,
     database,
     simulation,
-  }: Pick<Services, 'settings' | 'database'> & { readonly simulation?: { readonly nowMs: () => number } },
-  { registry, deployer, intake, pull }: RunParts,
-): Pick<Services, 'runs' | 'runChannels' | 'replays'> {
+    log,
+  }: Pick<Services, 'settings' | 'database' | 'log'> & {
+    readonly simulation?: { readonly nowMs: () => number };
+  },
+  { registry, deployer, intake, pull, scheduleLoop }: RunParts,
+): Pick<Services, 'runs' | 'runChannels' | 'schedules' | 'replays'> {
   const published = (): Promise<void> => deployer.published();
   const ceilings = packageCeilings(settings);
   const channels = new RunChannels({ database, registry, ceilings, published });
@@ -36,14 +41,17 @@ export function runServices(
     ceilings,
     released: (counts: ReadonlyMap<string, number>) => pull.dispatcher.parked(counts),
   };
+  const adding: RunsOptions = {
+    sink: pull.sink,
+    deferred: (channel, delayMs) => pull.dispatcher.deferred(channel, delayMs),
+    newBudget: () => new TurnBudget(simulation?.nowMs() ?? Date.now(), settings.feel),
+    ...shared,
+  };
+  const runs = new Runs(adding);
   return {
     runChannels: channels,
-    runs: new Runs({
-      sink: pull.sink,
-      deferred: (channel, delayMs) => pull.dispatcher.deferred(channel, delayMs),
-      newBudget: () => new TurnBudget(simulation?.nowMs() ?? Date.now(), settings.feel),
-      ...shared,
-    }),
+    runs,
+    schedules: new Schedules({ runs, due: (atMs) => scheduleLoop.noticeDue(atMs), log, ...adding }),
     replays: new Replays({ registry, turns: intake.tasks, published, ...shared }),
   };
 }

@@ -65,6 +65,16 @@ export const operationColumns: Columns = (nowMs) => [
   field('REASON', 'reason'),
 ];
 
+export const scheduleColumns: Columns = () => [
+  whole('NAME', 'name'),
+  field('CRON', 'cron'),
+  field('ZONE', 'timeZone'),
+  field('CHANNEL', 'channel'),
+  whole('NEXT', 'nextAt'),
+  { ...field('LAST', 'lastOutcome'), keepsEnd: true },
+  { title: 'MODULE', value: (row) => `${shown(row, 'tenant')}/${shown(row, 'module')}` },
+];
+
 export const stepColumns: Columns = (nowMs) => [
   whole('STEP', 'id'),
   whole('STATUS', 'status'),

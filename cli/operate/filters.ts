@@ -28,6 +28,13 @@ const atElement = asked('--element <id>', 'only at this element', 'elementId');
 
 export const contractFilters: readonly Filter[] = [ofTenant, ofModule];
 
+export const scheduleFilters: readonly Filter[] = [
+  asked('--name <name>', 'only with this name', 'name'),
+  asked('--channel <name>', 'only of this channel', 'channel'),
+  ofTenant,
+  ofModule,
+];
+
 export const runFilters: readonly Filter[] = [
   asked('--status <status>', 'RUNNING, SUCCEEDED or FAILED', 'status'),
   asked('--name <name>', 'only with this name', 'name'),

@@ -53,6 +53,10 @@ export const nouns: Readonly<Record<string, Noun>> = {
     description: 'Enqueue and follow jobs, which need no process.',
     verbs: { list: 'runs', show: 'run', enqueue: 'enqueue', finish: 'finish-run', cancel: 'cancel-run' },
   },
+  schedule: {
+    description: 'Jobs that are added at the times of a cron expression.',
+    verbs: { list: null, set: null, delete: null },
+  },
   message: {
     description: 'Messages that came early, and wait for their instance.',
     verbs: { list: 'messages', discard: 'discard-message' },

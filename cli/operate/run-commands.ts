@@ -1,4 +1,4 @@
-/** The commands of runs, published contracts and replays. Their lists are in `list-commands.ts`. */
+/** The commands of runs, schedules, published contracts and replays. Their lists are in `list-commands.ts`. */
 import { readFileSync } from 'node:fs';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { parseExactJsonFile } from '../../definitions/values/exact-json.ts';
@@ -34,6 +34,12 @@ interface EnqueueOptions extends ModuleOptions {
   readonly timeout?: string;
   readonly delay?: string;
   readonly runAt?: string;
+}
+
+interface ScheduleOptions extends ModuleOptions, Pick<EnqueueOptions, 'retry' | 'timeout'> {
+  readonly cron: string;
+  readonly timeZone?: string;
+  readonly overlap?: string;
 }
 
 interface ReplayOptions extends OperateOptions {
@@ -75,7 +81,15 @@ export function runCommands(): readonly Command[] {
         () => `cancelled ${step ?? id}`,
       );
     });
-  return [show, enqueueCommand(), finish, cancel, replayCommand(), ...contractCommands()];
+  return [
+    show,
+    enqueueCommand(),
+    finish,
+    cancel,
+    ...scheduleCommands(),
+    replayCommand(),
+    ...contractCommands(),
+  ];
 }
 
 function enqueueCommand(): Command {
@@ -129,6 +143,33 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
   return { runId, stepId: step['id'], duplicate: step['duplicate'] };
 }
 
+function scheduleCommands(): readonly Command[] {
+  const pathOf = (name: string): string => `/sutra/schedules/${encodeURIComponent(name)}`;
+  const set = withInput(operateCommand('schedule set').argument('<name>', 'of the schedule'))
+    .description('Create or replace a schedule, which adds a job at each time of a cron expression.')
+    .requiredOption('--cron <expression>', 'such as "0 2 * * *"')
+    .option('--time-zone <name>', 'such as Europe/Berlin (default: UTC)')
+    .option('--overlap <rule>', 'allow, or skip while the last job is open (default: allow)')
+    .addOption(retryOption())
+    .option('--timeout <duration>', 'the longest that one attempt may take, such as PT5M')
+    .action((name: string, channel: string, options: ScheduleOptions) => {
+      const { cron, timeZone, overlap, input = {}, retry, timeout, tenant, module } = options;
+      const body = { cron, timeZone, overlap, channel, input, retry, timeout, tenant, module };
+      const format = (row: Row): string => `set ${name}; its next job is at ${shown(row, 'nextAt')}`;
+      return runAndShow(options, (client) => client.put(pathOf(name), body), format);
+    });
+  const remove = withModule(operateCommand('schedule delete'))
+    .description('Delete a schedule. The jobs that it has added go on.')
+    .argument('<name>', 'of the schedule')
+    .action((name: string, { tenant, module, ...options }: ModuleOptions) => {
+      const query = new URLSearchParams({ ...(tenant && { tenant }), ...(module && { module }) });
+      const format = (row: Row): string =>
+        row['deleted'] === true ? `deleted ${name}` : `the module has no schedule ${name}`;
+      return runAndShow(options, (client) => client.delete(`${pathOf(name)}?${query.toString()}`), format);
+    });
+  return [set, remove];
+}
+
 function replayCommand(): Command {
   return operateCommand('task replay')
     .description(
@@ -178,9 +219,15 @@ function contractCommands(): readonly Command[] {
 }
 
 function withInput(command: Command): Command {
+  return withModule(
+    command
+      .argument('<channel>', 'the kind of work, such as mail@1')
+      .option('--input <json>', 'the body of the task (default: {})', (text) => jsonOf(Buffer.from(text))),
+  );
+}
+
+function withModule(command: Command): Command {
   return command
-    .argument('<channel>', 'the kind of work, such as mail@1')
-    .option('--input <json>', 'the body of the task (default: {})', (text) => jsonOf(Buffer.from(text)))
     .option('--tenant <name>', "default: the caller's only tenant, else default")
     .option('--module <name>', "default: the caller's only module, else default");
 }

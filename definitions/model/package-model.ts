@@ -11,7 +11,7 @@ import type { PackageFile } from '../package-file.ts';
 import type { Computed, Connector } from './connector.ts';
 import type { ProcessDefinition } from './model.ts';
 import type { RetrySettings } from './retry.ts';
-import type { ServicePolicy } from './service-policy.ts';
+import type { KeyLimit, ServicePolicy } from './service-policy.ts';
 import type { TaskContract } from './task-contract.ts';
 import type { Forms } from './user-task.ts';
 import { ANY_JOB_TYPE, ANY_MESSAGE } from './vendor-model.ts';
@@ -34,12 +34,6 @@ export interface ChannelAuth {
   readonly reference: string;
   /** For `api-key` and `github`: the header's name. For `basic`: the user. */
   readonly name: string | null;
-}
-
-/** What each concurrency key of a channel may use. At most one of the two is null. */
-export interface KeyLimit {
-  readonly maxConcurrent: number | null;
-  readonly perMinute: number | null;
 }
 
 /** `task:` of a pull channel. Null fields take the operator's default at parking. */

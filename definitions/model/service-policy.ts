@@ -33,6 +33,12 @@ export interface ServicePolicy {
   readonly circuit: Circuit | null;
 }
 
+/** What each concurrency key of a channel may use. At most one of the two is null. */
+export interface KeyLimit {
+  readonly maxConcurrent: number | null;
+  readonly perMinute: number | null;
+}
+
 export const NO_POLICY: ServicePolicy = {
   preset: null,
   backoff: null,

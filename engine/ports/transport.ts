@@ -146,8 +146,12 @@ export interface ChannelEndpoint {
   readonly gate?: ServiceGate;
   /** Its tasks have a fairness key. */
   readonly isFair?: true;
-  /** Each of those keys has these limits, and the channel has a `gate`. */
-  readonly keyLimit?: { readonly maxConcurrent: number | null; readonly perMinute: number | null };
+  /** Each of those keys has these limits, and the channel has a `gate`. Channels with one `scope` share their keys. */
+  readonly keyLimit?: {
+    readonly scope: string;
+    readonly maxConcurrent: number | null;
+    readonly perMinute: number | null;
+  };
   /** Of a channel with a `task:` block: what decides which workers may serve it. */
   readonly task?: {
     /** The digest of the only release that may. Null: any worker may. */

@@ -1,4 +1,4 @@
-/** The error codes of runs, published contracts and replays. */
+/** The error codes of runs, schedules, published contracts and replays. */
 import type { CodeTable } from '../../base/engine-error.ts';
 
 export const runCodes = {
@@ -57,6 +57,24 @@ export const runCodes = {
     retry: 'after-change',
     meaning: 'The module has as many channels without a package as it may have.',
     remedy: 'Nothing was changed. A channel names a kind of work: put ids into the input, not into its name.',
+  },
+  'SUTRA.SCHEDULE.INVALID': {
+    httpStatus: 400,
+    retry: 'never',
+    meaning: "A schedule's cron expression or time zone cannot be read, or matches no time in the future.",
+    remedy: 'Nothing was changed. The message names the field of the expression that is wrong.',
+  },
+  'SUTRA.SCHEDULE.NAME_TAKEN': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: "The module has a schedule of this name, on a channel that the caller's grants do not cover.",
+    remedy: 'Nothing was changed. Choose another name.',
+  },
+  'SUTRA.SCHEDULE.TOO_MANY': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The module has as many schedules as it may have.',
+    remedy: "Nothing was changed. Delete some, or let one schedule's job enqueue the others.",
   },
   'SUTRA.CONTRACT.INVALID': {
     httpStatus: 422,

@@ -146,7 +146,7 @@ async function readLedger(transaction: Transaction, additions: readonly Addition
 /** Sets the addition's answer. Null: no step is to be written for it. */
 function admit(addition: Addition, { runs, keys, before }: Ledger): NewStep | null {
   const { task, after } = addition;
-  const { id, instanceId: runId, idempotencyKey, channel } = task;
+  const { id, instanceId: runId, idempotencyKey } = task;
   const run = runs.get(runId);
   const earlierId = keys.get(runId + idempotencyKey);
   const previous = before.get(after?.stepId ?? '');
@@ -166,19 +166,14 @@ function admit(addition: Addition, { runs, keys, before }: Ledger): NewStep | nu
     keys.set(runId + idempotencyKey, id);
     addition.answer = { id, isDuplicate: false };
     const start = after === null ? 'now' : startAfter(previous?.outcome ?? null, after.status);
-    return {
-      id,
-      runId,
-      idempotencyKey,
-      position,
-      channel,
-      after,
-      start,
-      terms: task.policy.contract,
-      maxAttempts: task.retries,
-    };
+    return stepOf(task, { position, after, start });
   }
   return null;
+}
+
+export function stepOf(task: StepTask, place: Pick<NewStep, 'position' | 'after' | 'start'>): NewStep {
+  const { id, instanceId: runId, idempotencyKey, channel, policy, retries: maxAttempts } = task;
+  return { id, runId, idempotencyKey, channel, terms: policy.contract, maxAttempts, ...place };
 }
 
 /** As `RELEASE_STEPS` decides for a step that waits already. */

@@ -55,6 +55,7 @@ import * as taskValues from './migrations/0029-task-values.ts';
 import * as taskKeys from './migrations/0030-task-keys.ts';
 import * as operations from './migrations/0031-operations.ts';
 import * as ceilingUse from './migrations/0032-ceiling-use.ts';
+import * as schedules from './migrations/0033-schedules.ts';
 
 export interface Migration {
   /** Counts up from 1 without gaps. */
@@ -97,6 +98,7 @@ export const migrations: readonly Migration[] = [
   taskKeys,
   operations,
   ceilingUse,
+  schedules,
 ];
 
 /** Two arbitrary numbers, the same in every engine: the advisory lock's key. */

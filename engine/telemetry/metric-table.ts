@@ -247,7 +247,7 @@ export const metricTable = {
   },
   sutra_clock_failures_total: {
     kind: 'counter',
-    help: 'Failed polls of the scheduler, by what it polled for: timers, start-timers, signals, buffer or locks. It tries again.',
+    help: 'Failed polls of the scheduler, by what it polled for: timers, start-timers, schedules, signals, buffer or locks. It tries again.',
     labels: ['of'],
   },
 } as const satisfies Readonly<Record<string, MetricRow>>;

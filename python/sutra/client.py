@@ -21,6 +21,8 @@ from .errors import CallError, StepFailedError
 Retry = int | str | Mapping[str, int | float | Duration]
 """A number of attempts, a preset, or some of `preset`, `attempts`, `delay`, `multiplier`, `max_delay` and `jitter`."""
 
+_EMPTY: Json = {}
+
 
 @dataclass(frozen=True)
 class Sent:
@@ -153,6 +155,44 @@ class Client:
             self.finish_run(run)
         return Enqueued(step["id"], run, step["duplicate"])
 
+    def set_schedule(
+        self,
+        name: str,
+        *,
+        cron: str,
+        channel: str,
+        input: object = _EMPTY,
+        time_zone: str | None = None,
+        overlap: Literal["allow", "skip"] = "allow",
+        retry: Retry | None = None,
+        timeout: Duration | None = None,
+        priority: int | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+    ) -> Json:
+        """Creates or replaces the schedule of that name. It is safe to call at every start of a program."""
+        times = present(cron=cron, timeZone=time_zone, overlap=overlap, tenant=tenant, module=module)
+        job = present(channel=channel, retry=_retry(retry), timeout=_duration(timeout, "timeout"), priority=priority)
+        return self._json(f"/sutra/schedules/{quote(name, '')}", {"input": input, **times, **job}, "PUT")
+
+    def list_schedules(
+        self,
+        *,
+        name: str | None = None,
+        channel: str | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+        cursor: str | None = None,
+    ) -> Json:
+        """Returns a page: `schedules` and `nextCursor`."""
+        query = present(name=name, channel=channel, tenant=tenant, module=module, cursor=cursor)
+        return self._json(f"/sutra/schedules?{urlencode(query)}")
+
+    def delete_schedule(self, name: str, *, tenant: str | None = None, module: str | None = None) -> bool:
+        """False: there is no such schedule. The jobs that it has added go on."""
+        path = f"/sutra/schedules/{quote(name, '')}?{urlencode(present(tenant=tenant, module=module))}"
+        return bool(self._json(path, None, "DELETE")["deleted"])
+
     def finish_run(self, run_id: str) -> Json:
         """Says that no further step will come."""
         return self._json(f"{_run_path(run_id)}/finish", {})
@@ -170,20 +210,23 @@ class Client:
             raise StepFailedError(ended)
         return base64.b64decode(ended["resultBase64"]) if "resultBase64" in ended else ended.get("result")
 
-    def _json(self, path: str, body: Json | None = None) -> Json:
-        return self._fields(self._call(path, None if body is None else self._engine.encode(body)))
+    def _json(self, path: str, body: Json | None = None, method: str | None = None) -> Json:
+        return self._fields(self._call(path, None if body is None else self._engine.encode(body), None, method))
 
     def _fields(self, answer: Answer) -> Json:
         if fields := self._engine.fields_of(answer):
             return fields
         raise strange(answer)
 
-    def _call(self, path: str, body: bytes | None, headers: Mapping[str, str] | None = None) -> Answer:
+    def _call(
+        self, path: str, body: bytes | None, headers: Mapping[str, str] | None = None, method: str | None = None
+    ) -> Answer:
+        method = method or ("GET" if body is None else "POST")
         backoff, until, authorizer = Backoff(5), monotonic() + self._retry_for, self._engine.authorizer
         may_renew = authorizer is not None and not authorizer.is_fixed
         while True:
             try:
-                return self._engine.call("GET" if body is None else "POST", path, body, self._timeout, None, headers)
+                return self._engine.call(method, path, body, self._timeout, None, headers)
             except CallError as error:
                 wait = backoff.next(error.retry_after)
                 may_pass = error.status in (None, 408, 429, 502, 503, 504) or (error.status == 401 and may_renew)

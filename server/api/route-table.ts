@@ -33,6 +33,7 @@ import { workerRoutes } from './rest/routes/workers.ts';
 import { publishedContractRoutes } from './rest/runs/published-contracts.ts';
 import { replayRoutes } from './rest/runs/replay.ts';
 import { runRoutes } from './rest/runs/runs.ts';
+import { scheduleRoutes } from './rest/runs/schedules.ts';
 import { queryRoute, streamRoute } from './rest/streams/stream-routes.ts';
 import { credentialRoute } from './rest/tasks/credential-route.ts';
 import { fetchRoute } from './rest/tasks/fetch-route.ts';
@@ -74,6 +75,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     ...userTaskRoutes,
     ...startRoutes,
     ...runRoutes(services),
+    ...scheduleRoutes(services),
     ...publishedContractRoutes(services),
     ...replayRoutes(services),
     ...deliveryRoutes,

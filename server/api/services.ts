@@ -24,6 +24,7 @@ import type { Relay } from '../../engine/relay/relay.ts';
 import type { Replays } from '../../engine/runs/replay.ts';
 import type { RunChannels } from '../../engine/runs/run-channels.ts';
 import type { Runs } from '../../engine/runs/runs.ts';
+import type { Schedules } from '../../engine/runs/schedules.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import type { Metrics } from '../../engine/telemetry/metrics.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
@@ -48,6 +49,7 @@ export interface Services {
   /** The loop that takes the steps of operations on sets. */
   readonly operations: { wake(): void };
   readonly runs: Runs;
+  readonly schedules: Schedules;
   readonly runChannels: RunChannels;
   readonly replays: Replays;
   readonly starts: StartCommands;

@@ -1,12 +1,14 @@
 /**
- * What comes due: timers of instances, start timers, signals on their way, and buffered messages. Fired through the same ports as the
+ * What comes due: timers of instances, start timers, schedules, signals on their way, and buffered messages. Fired through the same ports as the
  * engine's clocks do it, in the order in which they came due.
  *
  * D1 What could not be fired is reported once and not tried again: a scenario has no operator.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import type { Schedules } from '../../engine/runs/schedules.ts';
 import { takeBufferChecks } from '../../engine/store/buffer/checks.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
+import { dueSchedules, nextScheduleDue } from '../../engine/store/runs/schedules.ts';
 import { dueSignalDeliveries } from '../../engine/store/triggers/signals.ts';
 import { dueStartTimers, nextStartTimerDue } from '../../engine/store/triggers/start-timers.ts';
 import { dueTimers, nextTimerDue } from '../../engine/store/triggers/timers.ts';
@@ -17,6 +19,7 @@ export interface DueWorkOptions {
   readonly database: Database;
   readonly timers: TimerPort;
   readonly starts: StartTimerPort & SignalPort;
+  readonly schedules: Pick<Schedules, 'fire'>;
   readonly buffer: BufferPort;
   readonly report: (mismatch: Mismatch) => void;
 }
@@ -37,7 +40,8 @@ export class DueWork {
     const hasSignals = await this.#signals();
     const hasTimers = await this.#timers();
     const hasStarts = await this.#startTimers();
-    return hasSignals || hasTimers || hasStarts;
+    const hasJobs = await this.#schedules();
+    return hasSignals || hasTimers || hasStarts || hasJobs;
   }
 
   /** Delivers the buffered messages that can be, and expires those whose time is up; whether there was something. */
@@ -56,7 +60,11 @@ export class DueWork {
   /** When the next timer is due that is not due yet, or null. */
   async nextDueAtMs(): Promise<number | null> {
     const { database } = this.#options;
-    const times = [await nextTimerDue(database), await nextStartTimerDue(database)];
+    const times = [
+      await nextTimerDue(database),
+      await nextStartTimerDue(database),
+      await nextScheduleDue(database),
+    ];
     const due = times.flatMap(({ nextDueAtMs }) => (nextDueAtMs === null ? [] : [nextDueAtMs]));
     return due.length === 0 ? null : Math.min(...due);
   }
@@ -81,6 +89,15 @@ export class DueWork {
     const keyOf = (row: (typeof due)[number]): string =>
       `${row.processId} ${row.startEventId} ${String(row.trigger)}`;
     return this.#fire(due, keyOf, (row) => this.#options.starts.fireStartTimer(row));
+  }
+
+  async #schedules(): Promise<boolean> {
+    const { database, schedules } = this.#options;
+    return this.#fire(
+      await dueSchedules(database, BATCH),
+      ({ id }) => id,
+      ({ id }) => schedules.fire(id),
+    );
   }
 
   async #fire<Row>(

@@ -61,6 +61,7 @@ export class VirtualClock {
       database,
       timers: intake,
       starts: intake.starts,
+      schedules: options.parts.services.schedules,
       buffer: intake.buffer,
       report,
     });

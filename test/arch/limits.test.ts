@@ -50,6 +50,7 @@ import { STEP_LIMIT, WIDEST_STEP_LIMIT } from '../../engine/core/execute.ts';
 import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
 import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
 import { MAX_RUN_CHANNELS } from '../../engine/runs/run-channels.ts';
+import { MAX_SCHEDULES } from '../../engine/runs/schedules.ts';
 import { MAX_STEPS, MAX_WAITING_BYTES } from '../../engine/runs/step-writer.ts';
 import { MAX_ALIAS_HOLDERS } from '../../engine/store/instances/aliases.ts';
 import { MAX_COUNTED_ROWS } from '../../engine/store/queries/statistics.ts';
@@ -66,6 +67,7 @@ import { MAX_ENTRIES } from '../../server/api/rest/routes/principals.ts';
 import { MAX_LISTED_PROCESSES } from '../../server/api/rest/routes/processes.ts';
 import * as releases from '../../server/api/rest/routes/releases.ts';
 import { MAX_CAPACITY } from '../../server/api/rest/routes/workers.ts';
+import { MAX_DELAY_MS } from '../../server/api/rest/runs/step-fields.ts';
 import * as frames from '../../server/api/rest/streams/frames.ts';
 import { CALLS_PER_SLOT, REGISTER_WITHIN_MS } from '../../server/api/rest/streams/stream-socket.ts';
 import * as fetchRoute from '../../server/api/rest/tasks/fetch-route.ts';
@@ -152,7 +154,9 @@ const values: Record<string, string> = {
   "A service's": count(MAX_CONCURRENT, MAX_PER_MINUTE),
   'Tasks of a channel with': count(MAX_FAIR_TASKS),
   'Steps of a': count(MAX_STEPS),
-  'Attempts of a step': count(MAX_BACKOFF_ATTEMPTS),
+  '`maxAttempts` of a step': count(MAX_BACKOFF_ATTEMPTS),
+  '`delay` of a step': count(MAX_DELAY_MS / 86_400_000) + ' days',
+  '[Schedules]': count(MAX_SCHEDULES),
   'Published contracts': count(MAX_RUN_CHANNELS),
   'Inputs of steps': size(MAX_WAITING_BYTES),
   'Head and body of a frame': `${size(frames.MAX_HEAD_BYTES)}, ${size(frames.MAX_FRAME_BODY_BYTES)}`,

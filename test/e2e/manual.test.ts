@@ -55,6 +55,18 @@ describe('the manual', () => {
     for (const step of steps) await session.follow(step);
   });
 
+  it('enqueues, delays, schedules and limits jobs as their page says', async (t) => {
+    const session = await PageSession.open();
+    t.after(() => session.close());
+    for (const step of stepsOf(read('docs/jobs.md'))) await session.follow(step);
+    const body = JSON.stringify({ workerId: 'w', channels: ['post-booking'], maxTasks: 9 });
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body };
+    const { tasks } = await (
+      await fetch(`${session.url}/sutra/external-tasks/fetch-and-lock`, request)
+    ).json();
+    assert.deepEqual(tasks.map((task) => task.body.amount).sort(), [10, 30]);
+  });
+
   if (hasCurl) {
     it('has one worker do the tasks of a process and of a job, as the page on concepts says', async () => {
       assert.match(await follow(stepsOf(read('docs/concepts.md'))), /"end-accepted"/);

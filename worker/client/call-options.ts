@@ -11,6 +11,21 @@ const OPTIONS = {
   start: [...PLACED, 'businessKey'],
   createRun: PLACED,
   enqueue: [...PLACED, 'runId', 'after', 'delay', 'runAt', 'retry', 'maxAttempts', 'timeout', 'priority'],
+  setSchedule: [
+    'signal',
+    'tenant',
+    'module',
+    'cron',
+    'timeZone',
+    'overlap',
+    'channel',
+    'input',
+    'retry',
+    'timeout',
+    'priority',
+  ],
+  listSchedules: ['signal', 'tenant', 'module', 'name', 'channel', 'cursor'],
+  deleteSchedule: ['signal', 'tenant', 'module'],
   getRun: ['signal', 'cursor'],
   getInstance: ['signal'],
   getStep: ['signal'],
@@ -37,8 +52,9 @@ export function checkOptions(method: keyof typeof OPTIONS, options: object): voi
     const fault = `${method} has no option ${JSON.stringify(name)}; it has ${known.join(', ')}`;
     const isHarmful =
       OF_OTHER_QUEUES.test(plain(name)) || known.some((option) => plain(option) === plain(name));
-    // Only the calls that make work have a key.
-    if (isHarmful && known.includes('idempotencyKey')) throw new TypeError(fault);
+    // Only the calls that make work have a key. No released program has a schedule, so those calls refuse any.
+    if ((isHarmful && known.includes('idempotencyKey')) || method.includes('Schedule'))
+      throw new TypeError(fault);
     if (!warnedOf.has(fault)) logToConsole(`${fault}. The option has no effect.`);
     warnedOf.add(fault);
   }

@@ -8,7 +8,7 @@ import { isObject } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
 
 export interface ClientCall {
-  readonly method: 'GET' | 'POST';
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   readonly path: string;
   /** Parameters that are undefined are left out. */
   readonly query?: Readonly<Record<string, string | undefined>>;

@@ -103,6 +103,43 @@ export interface EnqueueOptions extends KeyedOptions, Place {
   readonly priority?: number;
 }
 
+export interface ScheduleOptions
+  extends CallOptions, Place, Pick<EnqueueOptions, 'retry' | 'timeout' | 'priority'> {
+  /** Such as `0 2 * * *`. */
+  readonly cron: string;
+  /** An IANA name, such as `Europe/Berlin`. Default: UTC. */
+  readonly timeZone?: string;
+  readonly channel: string;
+  /** Of each job. Default: `{}`. */
+  readonly input?: unknown;
+  /** `skip`: no job is added while the last one is open. Default: `allow`. */
+  readonly overlap?: 'allow' | 'skip';
+}
+
+export interface Schedule extends Required<
+  Place & Pick<ScheduleOptions, 'cron' | 'timeZone' | 'channel' | 'overlap'>
+> {
+  readonly name: string;
+  /** Null: the expression has no further time. */
+  readonly nextAt: string | null;
+  readonly lastAt: string | null;
+  /** `ENQUEUED`, `SKIPPED`, or the code with which the job was refused. */
+  readonly lastOutcome: string | null;
+  readonly lastRunId: string | null;
+}
+
+export interface ScheduleFilter extends CallOptions, Place {
+  readonly name?: string;
+  readonly channel?: string;
+  /** The `nextCursor` of the page before. */
+  readonly cursor?: string;
+}
+
+export interface SchedulePage {
+  readonly schedules: readonly Schedule[];
+  readonly nextCursor: string | null;
+}
+
 export interface StepReference {
   readonly id: string;
   readonly runId: string;

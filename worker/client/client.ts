@@ -138,6 +138,29 @@ export class Client {
     return { runId, ...step };
   }
 
+  /** Creates or replaces the schedule of that name. It is safe to call at every start of a program. */
+  async setSchedule(name: string, options: T.ScheduleOptions): Promise<T.Schedule> {
+    checkOptions('setSchedule', options);
+    const { signal, input = {}, ...fields } = options;
+    return this.#caller.json({ method: 'PUT', path: schedulePath(name), body: { input, ...fields }, signal });
+  }
+
+  async listSchedules(options: T.ScheduleFilter = {}): Promise<T.SchedulePage> {
+    checkOptions('listSchedules', options);
+    const { signal, ...query } = options;
+    return this.#caller.json({ method: 'GET', path: '/sutra/schedules', query, signal });
+  }
+
+  /** `deleted` is false if there is no such schedule. The jobs that it has added go on. */
+  async deleteSchedule(
+    name: string,
+    options: T.CallOptions & T.Place = {},
+  ): Promise<{ readonly deleted: boolean }> {
+    checkOptions('deleteSchedule', options);
+    const { signal, ...query } = options;
+    return this.#caller.json({ method: 'DELETE', path: schedulePath(name), query, signal });
+  }
+
   /** Says that no further step will come. */
   finishRun(id: string, options: T.CallOptions = {}): Promise<T.Run> {
     checkOptions('finishRun', options);
@@ -182,6 +205,10 @@ export class Client {
 
 function runPath(id: string): string {
   return `/sutra/runs/${encodeURIComponent(id)}`;
+}
+
+function schedulePath(name: string): string {
+  return `/sutra/schedules/${encodeURIComponent(name)}`;
 }
 
 function signalOf({ signal }: T.CallOptions): T.CallOptions {

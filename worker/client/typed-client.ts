@@ -33,6 +33,13 @@ interface TypedMethods<Types extends PackageTypes> {
     input: InputOf<Types['tasks'][Channel]>,
     options?: T.EnqueueOptions,
   ): Promise<T.Enqueued & Job<ResultOf<Types['tasks'][Channel]>>>;
+  setSchedule<Channel extends keyof Types['tasks']>(
+    name: string,
+    options: Omit<T.ScheduleOptions, 'channel' | 'input'> & {
+      readonly channel: Channel;
+      readonly input: InputOf<Types['tasks'][Channel]>;
+    },
+  ): Promise<T.Schedule>;
   getInstance(id: string, options?: T.CallOptions): Promise<InstanceOf<Types>>;
   waitForInstance(id: string, options?: T.WaitOptions): Promise<InstanceOf<Types>>;
   getStep<Result>(job: Job<Result>, options?: T.CallOptions): Promise<T.Step<Result>>;

@@ -7,10 +7,8 @@
  * U3 While nothing tells the deployments of a channel apart, they share one queue, whose key is the channel's name.
  *    An installation without scopes then pays nothing for having many tenants.
  */
-import { withoutVersion } from '../../../definitions/model/service-policy.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import type { ChannelEndpoint, ServiceGate } from '../../../engine/ports/transport.ts';
-import type { ScopedKeyLimit } from '../../../engine/store/tasks/key-limits.ts';
 
 export type QueueEndpoint = Pick<
   ChannelEndpoint,
@@ -51,9 +49,8 @@ export function gateOf(queue: Queue | undefined): ServiceGate | undefined {
 }
 
 /** Those of its newest deployment, so that a new limit also holds for the backlog. Undefined: its keys have none. */
-export function keyLimitOf({ channel, endpoints: [first] }: Queue): ScopedKeyLimit | undefined {
-  if (first?.keyLimit === undefined || first.gate === undefined) return undefined;
-  return { scope: `${first.gate.id} ${withoutVersion(channel)}`, ...first.keyLimit };
+export function keyLimitOf({ endpoints }: Queue): QueueEndpoint['keyLimit'] {
+  return endpoints[0]?.keyLimit;
 }
 
 export function admits(queue: Queue, { scope, release }: QueueAccess): boolean {

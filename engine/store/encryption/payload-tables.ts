@@ -97,6 +97,7 @@ export const PAYLOAD_TABLES: readonly PayloadTable[] = [
     columns: { body_hash: 'bytea' },
   },
   { name: 'run', key: { id: 'uuid' }, owner: 'id', columns: { key_secret: 'bytea' } },
+  { name: 'schedule', key: { id: 'uuid' }, owner: 'tenant', columns: { input: 'text' } },
   { name: 'run_step', key: { id: 'uuid' }, owner: 'id', columns: { result: 'bytea' } },
   {
     name: 'task_attempt',

@@ -15,6 +15,7 @@ const HAS_CHANNEL = {
   deployment: false,
   incident: false,
   run: false,
+  schedule: true,
   external_task: true,
   outbox: true,
   dead_letter: true,

@@ -7,7 +7,7 @@
  *    and a lost lock. So the key's next task begins only when that one is done or terminal.
  * L3 A hand-out counts against the rate for 60 seconds, and for up to one more, because those of one second count together.
  */
-import type { KeyLimit } from '../../../definitions/model/package-model.ts';
+import type { KeyLimit } from '../../../definitions/model/service-policy.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { EXPIRY_MARGIN_MS, IS_LOCKED, IS_SETTLED } from './contract-rules.ts';
 

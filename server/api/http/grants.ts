@@ -19,7 +19,7 @@ const rows = {
   authenticated: { roles: 'all' },
   /** Instances, tasks, incidents, deliveries and history. */
   read: { roles: ['viewer', 'operator'] },
-  /** A run by its id, with its steps and their results. */
+  /** A run by its id, with its steps and their results; and schedules. */
   'runs:read': { roles: ['producer', 'viewer', 'operator'] },
   'deployments:read': { roles: ['viewer', 'operator', 'deployer'] },
   'metrics:read': { roles: ['viewer', 'operator'], isGlobal: true },
@@ -28,6 +28,7 @@ const rows = {
   'user-tasks:work': { roles: ['user', 'operator'], audit: 'always' },
   /** Messages, signals, starts, and the steps of runs. */
   'messages:send': { roles: ['producer', 'operator'], audit: { except: 'producer' } },
+  'schedules:write': { roles: ['producer', 'operator'], audit: 'always' },
   /** Cancelling an instance and setting its variables. */
   'instances:write': { roles: ['operator'], audit: 'always' },
   /** Repairs, dead letters, buffered messages and data stores. */

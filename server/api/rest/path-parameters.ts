@@ -4,7 +4,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { isUuid } from '../../../base/new-id.ts';
 import { isDeploymentId } from '../../../engine/store/queries/deployments.ts';
 
-function pathParameter(isValid: (given: string) => boolean, wanted: string): z.ZodString {
+export function pathParameter(isValid: (given: string) => boolean, wanted: string): z.ZodString {
   return z.string().check(({ value }) => {
     if (isValid(value)) return;
     throw new EngineError(

@@ -31,6 +31,8 @@ const ALLOWED: [RegExp, string][] = [
   [/^POST \/admin\/contracts$/, 'deployer'],
   [/^POST \/(admin\/contracts\/\S+\/test|sutra\/runs\/\S+\/cancel)$/, 'operator'],
   [/^POST \/sutra\/operations/, 'operator'],
+  [/^GET \/sutra\/schedules/, 'producer viewer operator'],
+  [/\/sutra\/schedules\//, 'producer operator'],
   [/^POST \/sutra\/runs/, 'producer operator'],
   [/^GET \/sutra\/runs\/\{/, 'producer viewer operator'],
   [/^\w+ \/admin\/(deployments|releases)|^POST \S+\/(deployments|deployment\/create)$/, 'deployer'],

@@ -36,6 +36,7 @@ const READABLE = {
   run_step: 'after_status terms',
   send_grant: 'role_name',
   send_queue: 'headers body',
+  schedule: 'cron time_zone overlap terms',
   service: 'policy pause_reason starts',
   signal_delivery: 'trace',
   schema_migration: 'checksum',

@@ -20,7 +20,7 @@ import { count, duration, name } from '../tasks/task-requests.ts';
 import { anyValue, attemptCount, attemptTimeout } from './run-fields.ts';
 
 /** Ten years. */
-const MAX_DELAY_MS = 3_660 * 86_400_000;
+export const MAX_DELAY_MS = 3_660 * 86_400_000;
 
 const stepId = z.string().refine(isUuid, 'must be the id of a step').toLowerCase();
 

@@ -1,6 +1,7 @@
 /** JSON Schemas of the responses about runs, contracts and replays. */
 import { TASK_EFFECTS } from '../../../../definitions/model/task-contract.ts';
 import { RUN_STATUSES, STEP_STATUSES } from '../../../../engine/store/queries/runs.ts';
+import { OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
 import { AFTER_STATUSES } from '../../../../engine/store/runs/steps.ts';
 import {
   anyJson,
@@ -58,6 +59,27 @@ const executions = listOf(
 export const runSchemas: Readonly<Record<string, Schema>> = {
   RunSummary: object(run),
   CreatedRun: object({ ...run, duplicate: flag }),
+  Schedule: object({
+    id: uuid,
+    tenant: text,
+    module: text,
+    name: text,
+    cron: text,
+    timeZone: text,
+    overlap: oneOf(OVERLAPS),
+    channel: text,
+    nextAt: orNull(instant),
+    lastAt: orNull(instant),
+    lastOutcome: {
+      ...orNull(text),
+      description: 'ENQUEUED, SKIPPED, or the code with which the job was refused.',
+    },
+    lastRunId: orNull(uuid),
+    createdAt: instant,
+    updatedAt: instant,
+  }),
+  SchedulePage: page('schedules', 'Schedule'),
+  DeletedSchedule: object({ deleted: flag }),
   RunPage: page('runs', 'RunSummary'),
   Run: object({ ...run, steps: listOf(schemaRef('Step')), nextCursor }),
   AddedStep: object({ id: uuid, duplicate: flag, idempotencyKey: text }),

@@ -1,0 +1,167 @@
+/**
+ * Schedules: jobs that are added at the times of a cron expression. See docs/reference/runs.md.
+ *
+ * S1 An occurrence is one commit, under the lock of the schedule's row: it adds a finished run with its step, and moves the
+ *    row to the next time. So no kill and no second replica can lose or double it.
+ * S2 Times that passed unnoticed are one occurrence, as they are for a timer.
+ * S3 A schedule moves on even if its job is refused. Its row keeps the code.
+ */
+import { randomBytes } from 'node:crypto';
+import { EngineError } from '../../base/engine-error.ts';
+import { newId } from '../../base/new-id.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { nextCronTime } from '../../definitions/time/cron-times.ts';
+import { parseCron, type Cron } from '../../definitions/time/cron.ts';
+import { isZoneName } from '../../definitions/time/local-time.ts';
+import { parseExactJson } from '../../definitions/values/exact-json.ts';
+import { toPlainJson } from '../../definitions/values/plain-json.ts';
+import type { Value } from '../../definitions/values/value.ts';
+import { allAnswered } from '../commit/write/write.ts';
+import type { Scope } from '../ports/scope.ts';
+import type { Parking } from '../ports/transport.ts';
+import type { Transaction } from '../store/driver/database.ts';
+import { withFormat } from '../store/format/format.ts';
+import { insertRun, updateRuns, type RunHead } from '../store/runs/runs.ts';
+import {
+  countOtherSchedules,
+  lockSchedule,
+  moveSchedule,
+  putSchedule,
+  readDueSchedule,
+  type DueSchedule,
+  type ShownSchedule,
+  type StoredSchedule,
+} from '../store/runs/schedules.ts';
+import { insertSteps } from '../store/runs/steps.ts';
+import type { Log } from '../telemetry/observe.ts';
+import { runCodes } from './codes.ts';
+import type { Runs, RunsOptions } from './runs.ts';
+import { stepTask, type StepTask } from './step-task.ts';
+import { stepOf } from './step-writer.ts';
+
+/** Of one module. A guess. */
+export const MAX_SCHEDULES = 10_000;
+
+export interface ScheduleRequest extends Omit<StoredSchedule, 'input' | 'timeZone'> {
+  readonly input: Value;
+  /** Null: the one that the expression names, else UTC. */
+  readonly timeZone: string | null;
+}
+
+export interface SchedulesOptions extends RunsOptions {
+  readonly runs: Pick<Runs, 'check'>;
+  /** A schedule is due at that time of the database. */
+  readonly due: (atMs: number) => void;
+  readonly log: Log;
+}
+
+export class Schedules {
+  readonly #options: SchedulesOptions;
+
+  constructor(options: SchedulesOptions) {
+    this.#options = options;
+  }
+
+  /** Creates or replaces one. The caller checks the scope of the request. @throws EngineError SUTRA.SCHEDULE.*, SUTRA.RUN.* */
+  async put(request: ScheduleRequest, scope: Scope): Promise<ShownSchedule & { readonly isNew: boolean }> {
+    const { database, channels, runs, due } = this.#options;
+    const { tenant, module, name, channel, input } = request;
+    const cron = cronOf(request);
+    runs.check(await channels.forStep({ tenant, module, channel }), input, request.terms.priority);
+    const id = newId();
+    // Release 0.2.0 would neither fire it nor give its input a new encryption key.
+    const stored = await withFormat(database, 3, 'a schedule', async (runner) => {
+      const { count, nowMs } = await countOtherSchedules(runner, request);
+      if (count >= MAX_SCHEDULES) {
+        const message = `the module ${tenant}/${module} has ${MAX_SCHEDULES} schedules, which is the limit`;
+        throw new EngineError('SUTRA.SCHEDULE.TOO_MANY', message, { attributes: { limit: MAX_SCHEDULES } });
+      }
+      const dueAtMs = nextCronTime(cron, nowMs);
+      if (dueAtMs === null) throw invalid(`${quoteText(request.cron)} matches no time in the future`);
+      const row = { id, dueAtMs, ...request, timeZone: cron.zone, input: toPlainJson(input) };
+      const put = await putSchedule(runner, row, scope);
+      if (put !== null) return put;
+      const message = `the schedule ${quoteText(name)} exists, on a channel that the caller's grants do not cover`;
+      throw new EngineError('SUTRA.SCHEDULE.NAME_TAKEN', message, { attributes: { name } });
+    });
+    if (stored.nextAt !== null) due(stored.nextAt.getTime());
+    return { isNew: stored.id === id, ...stored };
+  }
+
+  /** Adds the job of a schedule that is due (S1). `gone`: it is not due any more. `busy`: it is being changed. */
+  async fire(id: string): Promise<'done' | 'gone' | 'busy'> {
+    const { database, log } = this.#options;
+    const schedule = await readDueSchedule(database, id);
+    if (schedule === null) return 'gone';
+    const { tenant, module, name, overlap } = schedule;
+    const run = { id: newId(), tenant, module, name, keySecret: randomBytes(32) };
+    const job = await this.#taskOf(schedule, run).catch(refusalCode);
+    const parkings: Parking[] = [];
+    let outcome: string | null = null;
+    try {
+      outcome = await database.transaction(async (transaction) => {
+        const locked = await lockSchedule(transaction, id, schedule.revision);
+        if (locked === null) return null;
+        const task = overlap === 'skip' && locked.isLastOpen ? 'SKIPPED' : job;
+        const [result, runId] = typeof task === 'string' ? [task, null] : ['ENQUEUED', run.id];
+        const nextAtMs = nextCronTime(cronOf(schedule), Math.max(locked.nowMs, schedule.dueAt.getTime()));
+        const writes = typeof task === 'string' ? [] : this.#add(transaction, run, task, parkings);
+        writes.push(moveSchedule(transaction, id, nextAtMs, result, runId));
+        transaction.commitBehind();
+        await allAnswered(writes);
+        return result;
+      });
+    } finally {
+      for (const parking of parkings) parking.settled(outcome !== null);
+    }
+    if (outcome === 'SKIPPED') log.info('schedule.skipped', { tenant, module, name });
+    else if (outcome === job) log.error('schedule.refused', { tenant, module, name, code: outcome });
+    return outcome === null ? 'busy' : 'done';
+  }
+
+  async #taskOf(schedule: DueSchedule, run: RunHead): Promise<StepTask> {
+    const { tenant, module, name, channel, terms } = schedule;
+    const parsed = parseExactJson(Buffer.from(schedule.input));
+    if (!parsed.ok) throw new TypeError(`the input of schedule ${schedule.id} is not JSON`);
+    const input = parsed.value as Value;
+    const served = await this.#options.channels.forStep({ tenant, module, channel });
+    const order = this.#options.runs.check(served, input, terms.priority);
+    const at = schedule.dueAt.toISOString();
+    const wishes = { input, idempotencyKey: `${name} ${at}`, maxAttempts: null, ...terms, ...order };
+    return { ...stepTask(this.#options, served, run, wishes), headers: { 'scheduled-at': at } };
+  }
+
+  #add(transaction: Transaction, run: RunHead, task: StepTask, parkings: Parking[]): Promise<unknown>[] {
+    const step = stepOf(task, { position: 1, after: null, start: 'now' });
+    const writes = [insertRun(transaction, run, null, null), insertSteps(transaction, [step])];
+    const parking = this.#options.sink.park(transaction, [task], new Set());
+    parkings.push(parking);
+    return [...writes, parking.written, updateRuns(transaction, [run.id], true)];
+  }
+}
+
+/** @throws what is no refusal of the job, so that the occurrence is tried again */
+function refusalCode(error: unknown): string {
+  if (error instanceof EngineError && Object.hasOwn(runCodes, error.code)) return error.code;
+  throw error;
+}
+
+/** @throws EngineError SUTRA.SCHEDULE.INVALID */
+function cronOf({
+  cron: text,
+  timeZone,
+}: Pick<ScheduleRequest, 'cron' | 'timeZone'>): Cron & { zone: string } {
+  const cron = parseCron(text, null);
+  if (typeof cron === 'string') throw invalid(cron);
+  if (timeZone !== null && !isZoneName(timeZone))
+    throw invalid(
+      `${quoteText(timeZone)} is not a known time zone; write an IANA name such as Europe/Berlin`,
+    );
+  const zone = String(cron.zone ?? timeZone ?? 'UTC');
+  if (zone !== (timeZone ?? zone)) throw invalid('cron and timeZone name different time zones');
+  return { ...cron, zone };
+}
+
+function invalid(message: string): EngineError {
+  return new EngineError('SUTRA.SCHEDULE.INVALID', message);
+}

@@ -1,0 +1,39 @@
+/** Adds the jobs of schedules that are due. `due-loop.ts` describes how replicas share the rows, sleep and recover. */
+import { dueSchedules, nextScheduleDue } from '../store/runs/schedules.ts';
+import type { SettledTurn } from '../turns/ports.ts';
+import { DueLoop, takeBeside, type DueLoopOptions } from './due-loop.ts';
+import { errorLabel } from './refusal.ts';
+
+/** Each is a transaction of its own, and many schedules are due at the same full hour. A guess: less than a pool. */
+const MAX_TOGETHER = 4;
+
+type Due = { readonly id: string };
+export type ScheduleLoop = DueLoop<Due>;
+
+export function createScheduleLoop(
+  options: DueLoopOptions & { readonly fire: (id: string) => Promise<SettledTurn> },
+): ScheduleLoop {
+  const { database, fire, log } = options;
+  const keyOf = ({ id }: Due): string => id;
+  // While there is no schedule, a pass is one look into an empty index.
+  let hasSchedules = false;
+  const due = async (limit: number): Promise<readonly Due[]> =>
+    hasSchedules ? await dueSchedules(database, limit) : [];
+  return new DueLoop<Due>(
+    {
+      take: (away) => takeBeside(due, keyOf, away, MAX_TOGETHER),
+      next: async () => {
+        const next = await nextScheduleDue(database);
+        hasSchedules = next.isOneDue || next.nextDueAtMs !== null;
+        return next;
+      },
+      keyOf,
+      settle: ({ id }) => fire(id),
+      settled: () => {},
+      failed: ({ id }, error) =>
+        log.error('schedule.fire-failed', { scheduleId: id, cause: errorLabel(error) }),
+      passFailure: { of: 'schedules', event: 'schedule.pass-failed' },
+    },
+    options,
+  );
+}

@@ -1,0 +1,198 @@
+/** Rows of schedules. Times in milliseconds are the database's, since the epoch. */
+import type { Backoff } from '../../../definitions/model/task-contract.ts';
+import type { Scope } from '../../ports/scope.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { Database, Statement } from '../driver/database.ts';
+import {
+  onlyRow,
+  returningCount,
+  returningFirst,
+  returningNothing,
+  returningOne,
+  returningRows,
+} from '../driver/returning.ts';
+import { opening } from '../encryption/open-rows.ts';
+import { readPageById, whereEqual, type Page, type PageRequest } from '../queries/list.ts';
+import { inScopeSql, rowsInScope, type Scoped } from '../queries/scope.ts';
+import { selectNextDue, type NextTimer } from '../triggers/timers.ts';
+
+export const OVERLAPS = ['allow', 'skip'] as const;
+
+export interface ScheduleName {
+  readonly tenant: string;
+  readonly module: string;
+  readonly name: string;
+}
+
+interface ScheduleFields extends ScheduleName {
+  readonly cron: string;
+  readonly timeZone: string;
+  readonly overlap: (typeof OVERLAPS)[number];
+  readonly channel: string;
+}
+
+export interface StoredSchedule extends ScheduleFields {
+  /** JSON. */
+  readonly input: string;
+  /** Null: as the channel says. */
+  readonly terms: {
+    readonly retry: Partial<Backoff> | null;
+    readonly timeoutMs: number | null;
+    readonly priority: number | null;
+  };
+}
+
+/** What callers see. The input is never shown, as that of a step is not. */
+export interface ShownSchedule extends ScheduleFields {
+  readonly id: string;
+  readonly nextAt: Date | null;
+  readonly lastAt: Date | null;
+  readonly lastOutcome: string | null;
+  readonly lastRunId: string | null;
+  readonly createdAt: Date;
+  readonly updatedAt: Date;
+}
+
+const FIELDS = 'id, tenant, module, name, cron, time_zone AS "timeZone", overlap, channel';
+const SHOWN = `${FIELDS}, due_at AS "nextAt", last_due_at AS "lastAt", outcome AS "lastOutcome",
+  last_run_id AS "lastRunId", created_at AS "createdAt", updated_at AS "updatedAt"`;
+const NOW_MS = '(extract(epoch FROM now()) * 1000)::double precision AS "nowMs"';
+
+const isInScope = (parameter: string): string =>
+  `(${parameter}::jsonb IS NULL OR ${inScopeSql(parameter, 's', true)})`;
+const nameValues = ({ tenant, module, name }: ScheduleName): string[] => [tenant, module, name];
+
+/** Uses the unique index. */
+export const COUNT_OTHER_SCHEDULES: Statement = {
+  name: 'count_other_schedules',
+  text: `
+SELECT count(*)::integer AS count, ${NOW_MS}
+FROM schedule
+WHERE tenant = $1::text AND module = $2::text AND name <> $3::text`,
+};
+
+export const countOtherSchedules = async (runner: StatementRunner, name: ScheduleName) =>
+  onlyRow(await runner.run<{ count: number; nowMs: number }>(COUNT_OTHER_SCHEDULES, nameValues(name)));
+
+/** Uses the unique index. The same times keep their next one, so an application that sets its schedules at each start loses none. */
+export const PUT_SCHEDULE: Statement = {
+  name: 'put_schedule',
+  text: `
+INSERT INTO schedule AS s (tenant, module, name, id, cron, time_zone, overlap, channel, input, terms, due_at)
+VALUES ($1::text, $2::text, $3::text, $4::uuid, $5::text, $6::text, $7::text, $8::text, $9::text, $10::jsonb,
+  to_timestamp($11::double precision / 1000))
+ON CONFLICT (tenant, module, name) DO UPDATE
+SET revision = s.revision + 1, cron = excluded.cron, time_zone = excluded.time_zone, overlap = excluded.overlap,
+  channel = excluded.channel, input = excluded.input, terms = excluded.terms, updated_at = now(),
+  due_at = CASE WHEN (s.cron, s.time_zone) = (excluded.cron, excluded.time_zone) THEN s.due_at ELSE excluded.due_at END
+WHERE ${isInScope('$12')}
+RETURNING ${SHOWN}`,
+};
+
+/** A schedule that is replaced keeps its id. Null: the scope does not cover the one that exists. */
+export async function putSchedule(
+  runner: StatementRunner,
+  schedule: StoredSchedule & { readonly id: string; readonly dueAtMs: number },
+  scope: Scope,
+): Promise<ShownSchedule | null> {
+  const { id, tenant, cron, timeZone, overlap, channel, input, terms, dueAtMs } = schedule;
+  const [row] = await runner.run<ShownSchedule>(PUT_SCHEDULE, [
+    ...[...nameValues(schedule), id, cron, timeZone, overlap, channel],
+    ...[runner.cipher.seal(input, tenant), JSON.stringify(terms), dueAtMs, scope && JSON.stringify(scope)],
+  ]);
+  return row ?? null;
+}
+
+/** Uses the unique index. It waits for an occurrence that is under way, so none comes after it. */
+export const DELETE_SCHEDULE: Statement = {
+  name: 'delete_schedule',
+  text: `
+DELETE FROM schedule AS s
+WHERE tenant = $1::text AND module = $2::text AND name = $3::text AND ${isInScope('$4')}
+RETURNING id`,
+};
+
+export const deleteSchedule = returningCount<[ScheduleName, Scope]>(DELETE_SCHEDULE, {
+  bind: (name, scope) => [...nameValues(name), scope && JSON.stringify(scope)],
+});
+
+/** LIST_SCHEDULES, oldest first. Null in the filter: not filtered by. */
+export function listSchedules(
+  database: Database,
+  filter: Scoped & Readonly<Record<'tenant' | 'module' | 'name' | 'channel', string | null>>,
+  page: PageRequest,
+): Promise<Page<ShownSchedule>> {
+  const builder = rowsInScope(database, 'schedule', filter.scope).select(database.knex.raw(SHOWN));
+  whereEqual(builder, filter, ['tenant', 'module', 'name', 'channel']);
+  return readPageById<ShownSchedule>(database, { list: 'list_schedules', builder, page }, 'asc');
+}
+
+/** Uses `schedule_due`. The locks end with the statement: they only leave out those that another replica is firing. */
+export const DUE_SCHEDULES: Statement = {
+  name: 'due_schedules',
+  text: `
+SELECT id
+FROM schedule
+WHERE due_at <= now()
+ORDER BY due_at
+LIMIT $1::integer
+FOR UPDATE SKIP LOCKED`,
+};
+
+export const dueSchedules = returningRows<{ readonly id: string }, [limit: number]>(DUE_SCHEDULES);
+
+export const NEXT_SCHEDULE_DUE: Statement = { name: 'next_schedule_due', text: selectNextDue('schedule') };
+
+export const nextScheduleDue = returningOne<NextTimer>(NEXT_SCHEDULE_DUE);
+
+export interface DueSchedule extends StoredSchedule {
+  readonly id: string;
+  readonly revision: string;
+  readonly dueAt: Date;
+}
+
+/** Uses the primary key. */
+export const READ_DUE_SCHEDULE: Statement = {
+  name: 'read_due_schedule',
+  text: `
+SELECT ${FIELDS}, input, terms, revision::text, due_at AS "dueAt"
+FROM schedule
+WHERE id = $1::uuid AND (due_at <= now()) IS TRUE`,
+};
+
+export const readDueSchedule = returningFirst<DueSchedule, [id: string]>(READ_DUE_SCHEDULE, {
+  open: opening<DueSchedule>((row) => row.tenant, ['input']),
+});
+
+/** Uses the primary key and `external_task_instance`. */
+export const LOCK_SCHEDULE: Statement = {
+  name: 'lock_schedule',
+  text: `
+SELECT ${NOW_MS},
+  EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = s.last_run_id AND t.state <> 'failed' OFFSET 0) AS "isLastOpen"
+FROM schedule AS s
+WHERE id = $1::uuid AND revision = $2::bigint
+FOR UPDATE OF s SKIP LOCKED`,
+};
+
+/** Null: it has changed since it was read, or somebody else has it. */
+export const lockSchedule = returningFirst<
+  { readonly nowMs: number; readonly isLastOpen: boolean },
+  [id: string, revision: string]
+>(LOCK_SCHEDULE);
+
+/** Uses the primary key. */
+export const MOVE_SCHEDULE: Statement = {
+  name: 'move_schedule',
+  text: `
+UPDATE schedule
+SET revision = revision + 1, last_due_at = due_at, due_at = to_timestamp($2::double precision / 1000), outcome = $3::text,
+  last_run_id = COALESCE($4::uuid, last_run_id)
+WHERE id = $1::uuid`,
+};
+
+/** The transaction must hold the row. */
+export const moveSchedule =
+  returningNothing<[id: string, nextAtMs: number | null, outcome: string, runId: string | null]>(
+    MOVE_SCHEDULE,
+  );

@@ -1,0 +1,102 @@
+/** Routes of schedules. See docs/reference/runs.md. */
+import { z } from 'zod';
+import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
+import { deleteSchedule, listSchedules, OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import type { Services } from '../../services.ts';
+import { pathParameter } from '../path-parameters.ts';
+import * as q from '../query-parameters.ts';
+import { object, orNull } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { moduleFields, moduleOf } from './run-fields.ts';
+import { jobFields } from './step-fields.ts';
+
+/** The name and a time are the idempotency key of a job, which has at most 255 characters. */
+const params = {
+  name: pathParameter(
+    (given) => /^[A-Za-z0-9][\w.:@-]{0,199}$/.test(given),
+    "a schedule's name: a letter or digit, and up to 199 more of those or of _ . : @ -",
+  ),
+};
+
+export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRoute[] {
+  const request = object({
+    cron: z.string().describe('Such as `0 2 * * *`.'),
+    timeZone: orNull(z.string()).describe('An IANA name. Default: the one in `cron`, else UTC.'),
+    overlap: z
+      .enum(OVERLAPS)
+      .default('allow')
+      .describe('`skip`: no job is added while the last one is open.'),
+    ...jobFields(tasks.limits),
+    ...moduleFields,
+  });
+  const putRoute = defineRoute({
+    method: 'PUT',
+    path: '/sutra/schedules/{name}',
+    grant: 'schedules:write',
+    checksScope: true,
+    operationId: 'setSchedule',
+    tag: 'runs',
+    summary: 'Creates or replaces a schedule, which adds a job at each time of a cron expression.',
+    params,
+    body: jsonBody('SetScheduleRequest', request),
+    answers: { 200: jsonDoc('Replaced.', 'Schedule'), 201: jsonDoc('Created.', 'Schedule') },
+    codes: [
+      ...['SUTRA.SCHEDULE.INVALID', 'SUTRA.SCHEDULE.TOO_MANY', 'SUTRA.SCHEDULE.NAME_TAKEN'],
+      ...['SUTRA.RUN.INPUT_INVALID', 'SUTRA.RUN.CHANNEL_INVALID', 'SUTRA.RUN.TOO_MANY_CHANNELS'],
+      ...['SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.AMBIGUOUS', 'SUTRA.STORE.OLD_REPLICA_RUNNING'],
+    ],
+    auditDetail: ({ body: { channel, cron } }) => ({ channel, cron: cron.slice(0, 500) }),
+    handle: async ({ params: { name }, body, scope }, { schedules }) => {
+      const { retry, timeout: timeoutMs, priority, ...fields } = body;
+      const schedule = { name, terms: { retry, timeoutMs, priority }, ...fields, ...moduleOf(body, scope) };
+      requirePlace(scope, schedule);
+      const { isNew, ...stored } = await schedules.put(schedule, scope);
+      return jsonAnswer(isNew ? 201 : 200, stored);
+    },
+  });
+  return [putRoute, listRoute, deleteRoute];
+}
+
+const listRoute = defineRoute({
+  method: 'GET',
+  path: '/sutra/schedules',
+  grant: 'runs:read',
+  operationId: 'listSchedules',
+  tag: 'runs',
+  summary: 'Lists schedules, oldest first, without their inputs.',
+  query: {
+    name: q.text('Only those with this name.'),
+    channel: q.text('Only those of this channel.'),
+    tenant: q.text('Only those of this tenant.'),
+    module: q.text('Only those of this module.'),
+    ...q.paging(),
+  },
+  answers: { 200: jsonDoc('A page of schedules.', 'SchedulePage') },
+  codes: ['SUTRA.OPERATE.CURSOR_INVALID'],
+  handle: async ({ scope, query: { limit, cursor, ...filter } }, { database }) => {
+    const { rows, nextCursor } = await listSchedules(database, { scope, ...filter }, { limit, cursor });
+    return jsonAnswer(200, { schedules: rows, nextCursor });
+  },
+});
+
+const deleteRoute = defineRoute({
+  method: 'DELETE',
+  path: '/sutra/schedules/{name}',
+  grant: 'schedules:write',
+  checksScope: true,
+  operationId: 'deleteSchedule',
+  tag: 'runs',
+  summary: 'Deletes a schedule. The jobs that it has added go on.',
+  params,
+  query: {
+    tenant: q.text("Default: the caller's only tenant, else `default`."),
+    module: q.text("Default: the caller's only module, else `default`."),
+  },
+  answers: { 200: jsonDoc('`deleted` is false if the caller has no such schedule.', 'DeletedSchedule') },
+  codes: ['SUTRA.OPERATE.ID_INVALID', 'SUTRA.TENANT.AMBIGUOUS'],
+  handle: async ({ params: { name }, query, scope }, { database }) => {
+    const count = await deleteSchedule(database, { name, ...moduleOf(query, scope) }, scope);
+    return jsonAnswer(200, { deleted: count > 0 });
+  },
+});
