@@ -1,12 +1,21 @@
 /** A map whose entries together stay within a size. The least recently used ones are evicted first. */
 export class SizedCache<Entry extends { readonly length: number }> {
   readonly #maxLength: number;
-  /** The one used longest ago first. */
   readonly #entries = new Map<string, Entry>();
   #length = 0;
 
   constructor(maxLength: number) {
     this.#maxLength = maxLength;
+  }
+
+  /** The one used longest ago first. */
+  keys(): Iterable<string> {
+    return this.#entries.keys();
+  }
+
+  /** Unlike `get`, it does not count as a use. */
+  has(key: string): boolean {
+    return this.#entries.has(key);
   }
 
   get(key: string): Entry | undefined {

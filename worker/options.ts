@@ -47,6 +47,8 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly stopOnRejection?: boolean;
   /** With a stream: opens the socket. Default: the runtime's `WebSocket`, or the package `ws` where there is none. */
   readonly webSocket?: OpenWebSocket;
+  /** With a stream: how much JSON of large variables it keeps, so that they are not sent again. 0: none. Default: 16 MiB. */
+  readonly valueCacheBytes?: number;
   /** 1 to 255 characters. Default: random, so that no two processes share one. */
   readonly workerId?: string;
   /** How many tasks run at once; no more are claimed. Default: 8. */
@@ -129,6 +131,7 @@ interface StreamSettings {
   readonly reservedSlots: number;
   readonly stopsOnRejection: boolean;
   readonly webSocket: OpenWebSocket;
+  readonly valueCacheBytes: number;
 }
 
 /** The options with their defaults; times in milliseconds. */
@@ -156,7 +159,10 @@ export interface Settings extends Connection, StreamSettings {
 
 const CONNECTION_KEYS = ['baseUrl', 'auth', 'headers', 'fetch', 'parseJson', 'stringify'] as const;
 const TRANSPORTS = ['poll', 'stream', 'auto'] as const;
-const STREAM_KEYS = ['queries', 'reservedSlots', 'stopOnRejection', 'webSocket'] as const;
+const AUTO_KEYS = ['webSocket', 'valueCacheBytes'] as const;
+const STREAM_KEYS = ['queries', 'reservedSlots', 'stopOnRejection', ...AUTO_KEYS] as const;
+/** Some hundred orders of 50 kB. Parsed, they take about twice as much. */
+const VALUE_CACHE_BYTES = 16 * 1024 * 1024;
 const KEYS = [
   ...CONNECTION_KEYS,
   'transport',
@@ -313,7 +319,7 @@ class OptionsReader {
     if (transport === undefined) this.#fault('transport', "must be 'poll', 'stream' or 'auto'");
     const stopsOnRejection = this.flag('stopOnRejection') ?? false;
     for (const key of transport === 'poll' || transport === 'auto' ? STREAM_KEYS : []) {
-      if (this.has(key) && !(transport === 'auto' && key === 'webSocket'))
+      if (this.has(key) && !(transport === 'auto' && AUTO_KEYS.some((each) => each === key)))
         this.#fault(key, "has an effect only together with transport: 'stream'");
     }
     const queries = this.#queries();
@@ -324,6 +330,7 @@ class OptionsReader {
       reservedSlots: this.count('reservedSlots', queries.size > 0 ? concurrency - 1 : 0, 0) ?? usual,
       stopsOnRejection,
       webSocket: this.callable<OpenWebSocket>('webSocket') ?? openWebSocket,
+      valueCacheBytes: this.count('valueCacheBytes', 2 ** 30, 0) ?? VALUE_CACHE_BYTES,
     };
   }
 

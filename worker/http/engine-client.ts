@@ -175,8 +175,8 @@ export class EngineClient {
   }
 
   #read(answer: HttpAnswer): Reply {
-    const { status, headers, text, sentAt, headersAt } = answer;
-    const body = this.#parse(text);
+    const { status, headers, sentAt, headersAt } = answer;
+    const body = this.#parse(answer);
     const date = headers.get('date');
     if (status === 200 || status === 201) {
       const serverNowMs = date === null ? Number.NaN : parseHttpDate(date);
@@ -214,9 +214,10 @@ export class EngineClient {
     };
   }
 
-  #parse(text: string): Readonly<Record<string, unknown>> | null {
+  #parse({ text, fillIn }: HttpAnswer): Readonly<Record<string, unknown>> | null {
     try {
       const value = this.#options.parseJson(text);
+      fillIn?.(value);
       return isObject(value) ? value : null;
     } catch {
       return null;

@@ -59,6 +59,8 @@ export interface HttpAnswer {
   readonly status: number;
   readonly headers: Pick<Headers, 'get' | 'has'>;
   readonly text: string;
+  /** Puts into the parsed text the values that a stream has left out. */
+  readonly fillIn?: ((parsed: unknown) => void) | undefined;
   /** When the call was made; monotonic milliseconds. */
   readonly sentAt: number;
   /** When its answer began. */

@@ -11,11 +11,18 @@ import { CallError } from '../errors.ts';
 import type { HttpAnswer, HttpCall, NoAnswer, Standing } from '../http/http-call.ts';
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
+import { KeptValues, type FillIn } from './kept-values.ts';
 import type { StreamSocket } from './web-socket.ts';
 
 export const PROTOCOL_VERSION = 1;
 
 type Head = Readonly<Record<string, unknown>>;
+
+interface Frame {
+  readonly head: Head;
+  readonly text: string;
+  readonly fillIn?: FillIn | undefined;
+}
 
 export interface ConnectionListener {
   /** The body of the frame `register`. */
@@ -50,7 +57,8 @@ export class StreamConnection {
   readonly closed: Promise<void>;
   readonly #socket: StreamSocket;
   readonly #listener: ConnectionListener;
-  readonly #pending = new Map<number, (answer: { head: Head; text: string } | string) => void>();
+  readonly #pending = new Map<number, (answer: Frame | string) => void>();
+  readonly #values = new KeptValues();
   #onRegistered: () => void = () => {};
   #onEnded: (cause: Error | null) => void = () => {};
   #onClosed: () => void = () => {};
@@ -64,7 +72,7 @@ export class StreamConnection {
   #silentTicks = 0;
   #cancelTimer: () => void;
 
-  constructor(socket: StreamSocket, listener: ConnectionListener, timeoutMs: number) {
+  constructor(socket: StreamSocket, listener: ConnectionListener, timeoutMs: number, valueCacheBytes: number) {
     this.#socket = socket;
     this.#listener = listener;
     this.ended = new Promise((resolve) => (this.#onEnded = resolve));
@@ -88,7 +96,7 @@ export class StreamConnection {
     socket.addEventListener('open', () => {
       if (this.#state !== 'connecting') return;
       this.#state = 'registering';
-      this.send({ type: 'register', version: PROTOCOL_VERSION }, JSON.stringify(listener.registration()));
+      this.send({ type: 'register', version: PROTOCOL_VERSION, valueCacheBytes }, JSON.stringify(listener.registration()));
     });
   }
 
@@ -136,7 +144,7 @@ export class StreamConnection {
         if (typeof reply === 'string') return fail(reply);
         if (signal?.aborted === true && reply.text === NO_TASKS) return end(givenUp);
         onHeaders?.();
-        return end(answerOf(reply.head, reply.text, sentAt));
+        return end(answerOf(reply, sentAt));
       });
       if (isFetch && standing !== undefined && this.#canStand) {
         this.#fetch = { id, standing, sentAt, toldTotal: 0 };
@@ -164,6 +172,7 @@ export class StreamConnection {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#cancelTimer();
+    this.#values.clear();
     for (const settle of [...this.#pending.values()]) settle(cause.message);
     this.#socket.close();
     this.#socket.terminate?.();
@@ -184,10 +193,10 @@ export class StreamConnection {
     this.send({ type: 'end-fetch' });
   }
 
-  #takeTasks(head: Head, text: string): void {
+  #takeTasks({ head, text, fillIn }: Frame): void {
     const fetch = this.#fetch;
     if (fetch === null || fetch.id !== head['id']) this.#listener.onLateReply(text);
-    else if (!fetch.standing.onTasks(answerOf({ ...head, status: 200 }, text, fetch.sentAt)))
+    else if (!fetch.standing.onTasks(answerOf({ head: { ...head, status: 200 }, text, fillIn }, fetch.sentAt)))
       this.#endFetch();
   }
 
@@ -203,14 +212,19 @@ export class StreamConnection {
     const end = frame.includes('\n') ? frame.indexOf('\n') : frame.length;
     const head = objectOf(frame.slice(0, end));
     const text = frame.slice(end + 1);
+    const fillIn = 'values' in head ? this.#values.take(head) : undefined;
+    if (fillIn === null) return this.close(new Error('the stream named a value that it has not brought'));
     switch (head['type']) {
+      case 'value':
+        return this.#values.add(String(head['id']), text);
       case 'reply':
         return (this.#pending.get(Number(head['id'])) ?? (() => this.#listener.onLateReply(text)))({
           head,
           text,
+          fillIn,
         });
       case 'tasks':
-        return this.#takeTasks(head, text);
+        return this.#takeTasks({ head, text, fillIn });
       case 'ping':
         return this.send({ type: 'pong' });
       case 'cancel':
@@ -254,7 +268,8 @@ export class StreamConnection {
   }
 }
 
-function answerOf({ status, date, retryAfter }: Head, text: string, sentAt: number): HttpAnswer {
+function answerOf({ head, text, fillIn }: Frame, sentAt: number): HttpAnswer {
+  const { status, date, retryAfter } = head;
   const get = (name: string): string | null => {
     const value = { date, 'retry-after': retryAfter }[name];
     return typeof value === 'string' ? value : null;
@@ -264,6 +279,7 @@ function answerOf({ status, date, retryAfter }: Head, text: string, sentAt: numb
     status: Number(status),
     headers: { get, has: (name) => get(name) !== null },
     text,
+    fillIn,
     sentAt,
     headersAt: monotonicNow(),
   };

@@ -150,6 +150,8 @@ export class Stream {
       webSocket(url.replace(/^http/, 'ws'), headers),
       this.#options,
       timeoutMs,
+      // Another parser must see each body whole, and what it makes cannot be copied.
+      settings.parseJson === JSON.parse ? settings.valueCacheBytes : 0,
     );
     this.#connection = connection;
     this.#connections.add(connection);

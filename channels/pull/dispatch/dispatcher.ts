@@ -11,6 +11,7 @@
  * when, must cover all four.
  *
  * D1 Each queue is first come, first served: a wake-up takes the oldest idle fetch, and a claim serves the oldest first.
+ *    Only a hand-off may prefer another idle fetch (`value-holders.ts`).
  * D2 Parking k tasks wakes at most k fetches here, and other replicas are notified of the rest. A notification of several
  *    tasks wakes more (`withThoseBehind`).
  * D3 Only one claim runs at a time. Fetches that become due meanwhile share the next one.
@@ -29,6 +30,7 @@ import { growingDelayMs } from '../../../base/backoff.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Service } from '../../../engine/ports/service.ts';
+import type { OutgoingRow } from '../../../engine/ports/transport.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import type { LivePair } from '../../../engine/store/tasks/fetch.ts';
 import { releaseLocks } from '../../../engine/store/tasks/tasks.ts';
@@ -45,6 +47,7 @@ import { END_WAIT, openFetch, type FetchDemand, type OpenFetch } from './open-fe
 import { QueueLists } from './queue-lists.ts';
 import { gateOf, type Queue, type QueueEndpoint } from './queue.ts';
 import { ServiceGates, type ServiceList } from './service-gates.ts';
+import { ValueHolders } from './value-holders.ts';
 import { waitLengthMs } from './wait-length.ts';
 import { countCovered, WaitingFetches } from './waiting-fetches.ts';
 import { FIRST_LOOK_DELAY_MS, WakeUps } from './wake-ups.ts';
@@ -84,6 +87,7 @@ export class TaskDispatcher implements Service {
   readonly #lists = new QueueLists(this.#live);
   readonly #waiting = new WaitingFetches<OpenFetch>();
   readonly #due = new Set<OpenFetch>();
+  readonly #holders = new ValueHolders();
   readonly #empty = new EmptyQueues();
   readonly #closed = new ClosedGates<OpenFetch>((fetch) => this.#retry(fetch));
   readonly #wakeUps: WakeUps;
@@ -214,12 +218,26 @@ export class TaskDispatcher implements Service {
 
   /** Takes idle fetches of a queue for at most `count` tasks, oldest first: to be handed over to, or given up. A gated queue has none. */
   reserve(key: string, count: number): readonly OpenFetch[] {
-    const isGated = (fetch: OpenFetch): boolean =>
-      this.#claimOptions.gates.some((gate) => gate.concerns(fetch));
+    return this.#mayHandOff(key) ? this.#waiting.reserve(key, count, (fetch) => this.#isGated(fetch)) : [];
+  }
+
+  /** As `reserve`, but takes the idle fetches of the workers that have the rows' large values, whatever their age. */
+  reserveHolders(key: string, rows: readonly OutgoingRow[]): readonly (readonly [OpenFetch, readonly OutgoingRow[]])[] {
+    if (!this.#mayHandOff(key)) return [];
+    const preferred = [...this.#holders.preferredFor(key, rows)].filter(([fetch]) => !this.#isGated(fetch));
+    for (const [fetch, { length }] of preferred) this.#waiting.take(fetch, length, 'claiming');
+    return preferred;
+  }
+
+  #isGated(fetch: OpenFetch): boolean {
+    return this.#claimOptions.gates.some((gate) => gate.concerns(fetch));
+  }
+
+  #mayHandOff(key: string): boolean {
     const { services } = this;
     const needsClaim =
       !services.list.isCurrent() || (services.isInUse && gateOf(this.#live.get(key)) !== undefined);
-    return this.#isStopped || needsClaim ? [] : this.#waiting.reserve(key, count, isGated);
+    return !this.#isStopped && !needsClaim;
   }
 
   /** Answers a reserved fetch with tasks that were locked for it; if it has gone, the locks are given back. */
@@ -300,7 +318,8 @@ export class TaskDispatcher implements Service {
     const isBehindOthers = waitMs > 0 && queues.every((key) => this.#waiting.idleCount(key) > 0);
     const onGone = (): void => (disconnected.reason === END_WAIT ? this.#expire(fetch) : this.#hungUp(fetch));
     const timer = startLongTimer(waitLengthMs(waitMs, this.#waiting.size, nowMs), () => this.#expire(fetch));
-    const finish = (): void => {
+    const finish = (tasks: readonly LockedTask[] = []): void => {
+      if (demand.keepsValues === true) this.#holders.closed(fetch, tasks);
       timer.cancel();
       disconnected.removeEventListener('abort', onGone);
     };
@@ -308,7 +327,7 @@ export class TaskDispatcher implements Service {
       sequence: (this.#sequence += 1),
       state: isBehindOthers ? 'idle' : 'due',
       settle: (tasks) => {
-        finish();
+        finish(tasks);
         resolve(tasks);
       },
       fail: (error) => {
@@ -318,6 +337,7 @@ export class TaskDispatcher implements Service {
     });
     disconnected.addEventListener('abort', onGone, { once: true });
     this.#waiting.add(fetch);
+    if (demand.keepsValues === true) this.#holders.opened(fetch);
     if (isBehindOthers) return;
     if (fetch.isPatient && this.#empty.without(queues, nowMs).length === 0) {
       this.#goIdle(fetch);

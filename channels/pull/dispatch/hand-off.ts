@@ -5,7 +5,8 @@
  *
  * H1 Only an idle fetch of the task's queue gets it this way. It would already have taken any older task, so none is overtaken.
  * H2 Tasks are dealt round-robin to fetches in their order of arrival, highest priority first. A fetch gets no more
- *    than it asked for, for each channel and in total.
+ *    than it asked for, for each channel and in total. Before that, a task with large values goes to an idle worker that
+ *    has them (`value-holders.ts`).
  * H3 A task whose instance failed in the same commit is held, and is not handed off.
  * H4 If the commit fails, the fetch runs its own claim and gets the wake-ups that it missed. The same happens if its
  *    task was not inserted locked because the deadline had passed.
@@ -28,7 +29,7 @@ import type { TaskDispatcher } from './dispatcher.ts';
 import type { OpenFetch } from './open-fetch.ts';
 
 export interface HandOffOptions {
-  readonly dispatcher: Pick<TaskDispatcher, 'queueOf' | 'reserve' | 'handOver' | 'giveUp' | 'parkedIn'>;
+  readonly dispatcher: Pick<TaskDispatcher, 'queueOf' | 'reserve' | 'reserveHolders' | 'handOver' | 'giveUp' | 'parkedIn'>;
   readonly defaultLockDurationMs: number;
   readonly meter: Meter;
   /** Default: `MAX_BODY_BYTES` of the claim plan. */
@@ -79,16 +80,23 @@ export class HandOff {
     const deals = new Map<string, Deal>();
     const { dispatcher, maxBodyBytes = MAX_BODY_BYTES } = this.#options;
     for (const [key, parked] of byQueue(mostUrgent(rows, maxBodyBytes), dispatcher)) {
-      const inTurn = [...dispatcher.reserve(key, parked.length)];
       const counts = new Map<OpenFetch, number>();
-      for (const { id, channel } of parked) {
-        const fetch = inTurn.shift();
-        if (fetch === undefined) break;
+      /** Whether the fetch has room for more. */
+      const deal = ({ id, channel }: OutgoingRow, fetch: OpenFetch): boolean => {
         const token = newToken();
         deals.set(id, { fetch, token, tokenHash: hashToken(token) });
         const count = (counts.get(fetch) ?? 0) + 1;
         counts.set(fetch, count);
-        if (count < roomOn(channel, fetch)) inTurn.push(fetch);
+        return count < roomOn(channel, fetch);
+      };
+      const holders = parked.some((row) => row.bodyValues) ? dispatcher.reserveHolders(key, parked) : [];
+      const withRoom = holders.flatMap(([fetch, own]) => (own.map((row) => deal(row, fetch)).at(-1) ? fetch : []));
+      const others = holders.length === 0 ? parked : parked.filter(({ id }) => !deals.has(id));
+      const inTurn = [...dispatcher.reserve(key, others.length), ...withRoom];
+      for (const row of others) {
+        const fetch = inTurn.shift();
+        if (fetch === undefined) break;
+        if (deal(row, fetch)) inTurn.push(fetch);
       }
     }
     return deals;

@@ -15,6 +15,8 @@ export interface FetchDemand extends FetchTerms {
   /** The worker asks again within moments, so queues that were just found empty are not read for it. */
   readonly isPolling?: boolean;
   readonly part?: FetchPart;
+  /** Its worker keeps the large values of its tasks (`value-holders.ts`). */
+  readonly keepsValues?: boolean;
 }
 
 /** Links a fetch to the standing fetch that it is a part of (`standing-fetch.ts`). */

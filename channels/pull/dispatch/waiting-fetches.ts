@@ -204,18 +204,21 @@ export class WaitingFetches<Fetch extends WaitingFetch & { state: FetchState; ma
       const round = this.#queues.get(key)?.oldestIdle(left, isEnd) ?? [];
       if (round.length === 0) break;
       const share = Math.floor(left / round.length);
-      for (const fetch of round) {
-        const restCount = fetch.maxTasks - share;
-        if (fetch.part !== undefined && restCount > 0) {
-          fetch.maxTasks = share;
-          // While this part is still idle, so that the new one is idle at once, behind it.
-          fetch.part.split(restCount);
-        }
-        this.move(fetch, state);
-        taken.push(fetch);
-      }
+      for (const fetch of round) this.take(fetch, share, state);
+      taken.push(...round);
     }
     return taken;
+  }
+
+  /** Takes an idle fetch for `count` tasks (Q4). */
+  take(fetch: Fetch, count: number, state: FetchState): void {
+    const restCount = fetch.maxTasks - count;
+    if (fetch.part !== undefined && restCount > 0) {
+      fetch.maxTasks = count;
+      // While this part is still idle, so that the new one is idle at once, behind it.
+      fetch.part.split(restCount);
+    }
+    this.move(fetch, state);
   }
 
   /** The queues that an idle fetch waits on. */

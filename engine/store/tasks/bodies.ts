@@ -30,14 +30,18 @@ const LINE_FEED = 0x0a;
 /** What the column `body` holds, before encryption. */
 export function storedBody({ body, bodyValues }: SentContent): Uint8Array {
   if (bodyValues === undefined) return body;
-  const parts: Uint8Array[] = [Buffer.from(`${JSON.stringify(bodyValues)}\n`)];
+  return Buffer.concat([Buffer.from(`${JSON.stringify(bodyValues)}\n`), ...partsAround(body, bodyValues)]);
+}
+
+/** The bytes of a whole body before, between and behind its values. */
+export function partsAround(body: Uint8Array, bodyValues: readonly BodyValue[]): readonly Uint8Array[] {
+  const parts: Uint8Array[] = [];
   let position = 0;
   for (const { offset, length } of bodyValues) {
     parts.push(body.subarray(position, offset));
     position = offset + length;
   }
-  parts.push(body.subarray(position));
-  return Buffer.concat(parts);
+  return [...parts, body.subarray(position)];
 }
 
 /** A task's row, decrypted. */

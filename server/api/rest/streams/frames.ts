@@ -34,7 +34,7 @@ const id = whole(0);
 
 const heads = {
   // Not strict, so that a later version gets the error about versions.
-  register: z.object({ type: z.literal('register'), version: id }),
+  register: z.object({ type: z.literal('register'), version: id, valueCacheBytes: id.default(0) }),
   fetch: object({ type: z.literal('fetch'), id, standing: z.boolean().optional() }),
   room: object({ type: z.literal('room'), total: id }),
   'end-fetch': object({ type: z.literal('end-fetch') }),

@@ -1,7 +1,8 @@
 /** Runs the calls of a registered stream through the workers' HTTP routes, so that both have the same checks and answers. */
 import { InvariantError } from '../../../../base/invariant-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import type { Stream } from '../../../../channels/pull/streams/stream.ts';
+import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import type { PushTasks, Stream } from '../../../../channels/pull/streams/stream.ts';
 import { toPlainJson } from '../../../../definitions/values/plain-json.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { mendText } from '../../http/json-body.ts';
@@ -10,7 +11,6 @@ import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import type { ServedRoute } from '../rest-route.ts';
 import { demandOf, type FetchBody } from '../tasks/fetch-route.ts';
-import { encodeFetchAnswer } from '../tasks/task-json.ts';
 import { frameInvalid, readJson, type Head } from './frames.ts';
 
 export type StreamDeps = TaskDeps & Pick<Services, 'streams' | 'identity' | 'log'>;
@@ -34,8 +34,8 @@ export class StreamCalls {
     this.#workerId = workerId;
   }
 
-  /** @param push of a standing fetch: sends the body of a frame `tasks` */
-  async fetch(bytes: Buffer, push: ((body: Uint8Array) => void) | null): Promise<Uint8Array> {
+  /** @param push of a standing fetch: sends a frame `tasks` */
+  async fetch(bytes: Buffer, push: PushTasks | null, keepsValues: boolean): Promise<readonly LockedTask[]> {
     const { channels, slots, reservedSlots } = this.#stream.terms;
     const { limits } = this.#deps.tasks;
     const body = this.#parse(this.#route('fetch-and-lock'), bytes) as FetchBody;
@@ -49,8 +49,7 @@ export class StreamCalls {
       throw frameInvalid(`the stream has not registered the channel ${quoteText(other)}`);
     if (demand.maxTasks > most)
       throw frameInvalid(`maxTasks is ${demand.maxTasks}, and the stream has ${most} slots for tasks`);
-    const last = await this.#stream.fetch(demand, push && ((tasks) => push(encodeFetchAnswer(tasks))));
-    return encodeFetchAnswer(last);
+    return this.#stream.fetch({ keepsValues, ...demand }, push);
   }
 
   /** Resolves with the body of the answer. */

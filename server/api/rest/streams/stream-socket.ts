@@ -11,6 +11,7 @@ import type { WebSocket } from 'ws';
 import { asError } from '../../../../base/as-error.ts';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { formatDuration } from '../../../../base/iso8601.ts';
+import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { streamError } from '../../../../channels/pull/streams/codes.ts';
 import type { QueryOutcome, Stream, StreamPeer } from '../../../../channels/pull/streams/stream.ts';
 import type { Movable } from '../../../../channels/pull/streams/streams.ts';
@@ -19,7 +20,9 @@ import { encodeProblem, problemOf } from '../../errors/problem.ts';
 import { admitBody, UNCOUNTED_BODY_BYTES } from '../../http/body-gate.ts';
 import { mendText } from '../../http/json-body.ts';
 import type { Call } from '../../http/route.ts';
+import { encodeFetchAnswer } from '../tasks/task-json.ts';
 import * as frames from './frames.ts';
+import { SentValues } from './sent-values.ts';
 import { StreamCalls, type StreamDeps, type WorkerRoutes } from './stream-calls.ts';
 
 export const REGISTER_WITHIN_MS = 10_000;
@@ -45,6 +48,8 @@ export class StreamSocket implements Movable {
   readonly #closed: Promise<void>;
   #stream: Stream | null = null;
   #calls: StreamCalls | null = null;
+  /** Null: the worker keeps no values. */
+  #values: SentValues | null = null;
   #fetching: Promise<void> = Promise.resolve();
   #deadline: NodeJS.Timeout;
   #isRegistering = false;
@@ -116,6 +121,7 @@ export class StreamSocket implements Movable {
       if (head.type === 'register' && !this.#isRegistering) {
         this.#isRegistering = true;
         const registration = frames.readRegistration(head.version, body);
+        if (head.valueCacheBytes > 0) this.#values = new SentValues(head.valueCacheBytes);
         this.#track(this.#register(registration).catch((error: unknown) => this.#reject(error)));
       } else if (this.#stream === null || this.#calls === null) {
         throw frames.frameInvalid(`the frame ${head.type} came before the stream was registered`);
@@ -134,9 +140,10 @@ export class StreamSocket implements Movable {
     switch (head.type) {
       case 'fetch': {
         const { id, standing = false } = head;
-        const push = (tasks: Uint8Array): void =>
-          this.#send({ type: 'tasks', id, date: new Date().toUTCString() }, tasks);
-        this.#fetching = this.#reply(id, body, () => calls.fetch(body, standing ? push : null), true);
+        const push = (tasks: readonly LockedTask[]): void =>
+          this.#sendTasks({ type: 'tasks', id, date: new Date().toUTCString() }, tasks);
+        const fetch = (): Promise<readonly LockedTask[]> => calls.fetch(body, standing ? push : null, this.#values !== null);
+        this.#fetching = this.#reply(id, body, fetch, true);
         return this.#track(this.#fetching);
       }
       case 'room':
@@ -199,7 +206,7 @@ export class StreamSocket implements Movable {
   async #reply(
     id: number,
     body: Buffer,
-    run: () => Promise<string | Uint8Array>,
+    run: () => Promise<string | readonly LockedTask[]>,
     isFetch: boolean,
   ): Promise<void> {
     let releaseBody: (() => void) | undefined;
@@ -207,10 +214,8 @@ export class StreamSocket implements Movable {
       this.#admitCall(body);
       if (!isFetch && body.length > UNCOUNTED_BODY_BYTES) releaseBody = await admitBody(body.length);
       const answer = await run();
-      this.#send(
-        { type: 'reply', id, status: 200, date: isFetch ? new Date().toUTCString() : undefined },
-        answer,
-      );
+      if (typeof answer === 'string') this.#send({ type: 'reply', id, status: 200 }, answer);
+      else this.#sendTasks({ type: 'reply', id, status: 200, date: new Date().toUTCString() }, answer);
     } catch (error) {
       const { problem, headers } = problemOf(error, this.#deps.log);
       this.#send(
@@ -259,6 +264,11 @@ export class StreamSocket implements Movable {
   #cutOffLater(): void {
     clearTimeout(this.#deadline);
     this.#deadline = setTimeout(() => this.#webSocket.terminate(), CLOSE_GRACE_MS);
+  }
+
+  #sendTasks(head: Readonly<Record<string, unknown>>, tasks: readonly LockedTask[]): void {
+    if (this.#values === null) this.#send(head, encodeFetchAnswer(tasks));
+    else this.#values.send(head, tasks, (...frame) => this.#send(...frame));
   }
 
   /** The frames of one iteration of the event loop leave in one system call. */

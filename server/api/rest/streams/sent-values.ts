@@ -1,0 +1,67 @@
+/**
+ * The large values that the worker of one stream holds, so that its tasks can leave them out.
+ *
+ * V1 The engine alone decides what the worker keeps and forgets, and tells it in the order of the frames. So the two never
+ *    disagree, and a worker never has to ask for a value.
+ * V2 A worker cannot claim to have a value. It learns only of those in its own tasks, on this connection.
+ */
+import { SizedCache } from '../../../../base/sized-cache.ts';
+import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
+import { partsAround, valueBytes } from '../../../../engine/store/tasks/bodies.ts';
+import { encodeFetchAnswer } from '../tasks/task-json.ts';
+
+/** Of one stream. Each costs the engine about 150 bytes. */
+const MAX_VALUES = 1_000;
+
+const NULL = Buffer.from('null');
+
+type Head = Readonly<Record<string, unknown>>;
+
+export class SentValues {
+  readonly #kept: SizedCache<{ readonly length: number }>;
+  readonly #leastBytes: number;
+
+  /** @param maxBytes of JSON that the worker will keep */
+  constructor(maxBytes: number) {
+    this.#kept = new SizedCache(maxBytes);
+    this.#leastBytes = maxBytes / MAX_VALUES;
+  }
+
+  /** Sends the values that the worker lacks, and then the frame with the tasks. */
+  send(head: Head, tasks: readonly LockedTask[], sendFrame: (head: Head, body: Uint8Array) => void): void {
+    const values: Head[] = [];
+    const lacking = new Map<string, Uint8Array>();
+    tasks.forEach(({ body, bodyValues = [] }, task) => {
+      for (const { id, path, offset, length } of bodyValues) {
+        values.push({ task, path, id });
+        if (this.#kept.get(id) === undefined) lacking.set(id, body.subarray(offset, offset + length));
+      }
+    });
+    const forget = this.#dropFinished();
+    for (const [id, bytes] of lacking) {
+      sendFrame({ type: 'value', id }, bytes);
+      forget.push(...(this.#kept.set(id, { length: Math.max(bytes.length, this.#leastBytes) }) ?? [id]));
+    }
+    const isPlain = values.length + forget.length === 0;
+    sendFrame(isPlain ? head : { ...head, values, forget }, encodeFetchAnswer(tasks.map(withoutValues)));
+  }
+
+  /** The engine drops a value's bytes when its instance ends. So a worker holds about what is in use, not all that it may. */
+  #dropFinished(): string[] {
+    const dropped: string[] = [];
+    for (const id of this.#kept.keys()) {
+      if (valueBytes.has(id)) break;
+      this.#kept.delete(id);
+      dropped.push(id);
+    }
+    return dropped;
+  }
+}
+
+/** `null` stands in the place of each value, which keeps the order of the keys. */
+function withoutValues(task: LockedTask): LockedTask {
+  const { body, bodyValues } = task;
+  if (bodyValues === undefined) return task;
+  const parts = partsAround(body, bodyValues).flatMap((part, index) => (index === 0 ? [part] : [NULL, part]));
+  return { ...task, body: Buffer.concat(parts), bodyValues: [] };
+}

@@ -1,0 +1,78 @@
+/**
+ * The large values that the engine has sent on one stream, and leaves out of later tasks. The engine says which to forget.
+ *
+ * K1 Each task gets a copy of its own, so no handler sees what another has changed.
+ */
+import { isObject } from '../task.ts';
+
+interface Kept {
+  /** Until it is used a second time: a value that only one task has is parsed once, and never copied. */
+  text: string | null;
+  parsed: unknown;
+  isUsed: boolean;
+}
+
+type Entries = Record<string, unknown>;
+
+/** Puts the values into the tasks of a parsed answer. @throws when a task has no place for its value */
+export type FillIn = (answer: unknown) => void;
+
+export class KeptValues {
+  readonly #kept = new Map<string, Kept>();
+
+  add(id: string, text: string): void {
+    this.#kept.set(id, { text, parsed: undefined, isUsed: false });
+  }
+
+  /** For the head of a frame with tasks, before the next frame is read. Null: it names a value that was not sent. */
+  take({ values, forget }: Readonly<Entries>): FillIn | null {
+    if (!Array.isArray(values) || !Array.isArray(forget)) return null;
+    const places: (readonly [keys: readonly unknown[], kept: Kept])[] = [];
+    for (const value of values as readonly unknown[]) {
+      const { task, path, id } = isObject(value) ? value : ({} as Entries);
+      const kept = this.#kept.get(String(id));
+      if (kept === undefined || !Array.isArray(path)) return null;
+      places.push([['tasks', task, 'body', ...(path as readonly unknown[])], kept]);
+    }
+    for (const id of forget) this.#kept.delete(String(id));
+    return (answer) => {
+      for (const [keys, kept] of places) put(answer, keys.map(String), valueOf(kept));
+    };
+  }
+
+  clear(): void {
+    this.#kept.clear();
+  }
+}
+
+function valueOf(kept: Kept): unknown {
+  if (kept.text !== null) {
+    const parsed: unknown = JSON.parse(kept.text);
+    if (!kept.isUsed) {
+      kept.isUsed = true;
+      return parsed;
+    }
+    [kept.text, kept.parsed] = [null, parsed];
+  }
+  return copyOf(kept.parsed);
+}
+
+/** Several times as fast as `JSON.parse` or `structuredClone`, because strings are shared. */
+function copyOf(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(copyOf);
+  // The spread makes every key an own one, so that assigning to `__proto__` sets no prototype.
+  const copy: Entries = { ...value };
+  for (const key of Object.keys(copy)) {
+    const entry = copy[key];
+    if (typeof entry === 'object' && entry !== null) copy[key] = copyOf(entry);
+  }
+  return copy;
+}
+
+function put(node: unknown, [key = '', ...rest]: readonly string[], value: unknown): void {
+  if (typeof node !== 'object' || node === null || !Object.hasOwn(node, key))
+    throw new TypeError('a task has no place for its value');
+  if (rest.length > 0) put((node as Entries)[key], rest, value);
+  else (node as Entries)[key] = value;
+}
