@@ -146,7 +146,10 @@ for (const target of anyDatabase()) {
 
     it('spreads parallel tasks, and never waits for a worker that is busy', async () => {
       const [first, ...rest] = calls(4);
-      const stage = await Stage.deploy(scene.a, { a: null }, [first, { parallel: rest.map((step) => [step]) }]);
+      const stage = await Stage.deploy(scene.a, { a: null }, [
+        first,
+        { parallel: rest.map((step) => [step]) },
+      ]);
       let count = 0;
       // The three end only once they all run.
       const work = () => (count += 1) === 1 || eventually(() => count === 4);

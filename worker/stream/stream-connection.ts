@@ -72,7 +72,12 @@ export class StreamConnection {
   #silentTicks = 0;
   #cancelTimer: () => void;
 
-  constructor(socket: StreamSocket, listener: ConnectionListener, timeoutMs: number, valueCacheBytes: number) {
+  constructor(
+    socket: StreamSocket,
+    listener: ConnectionListener,
+    timeoutMs: number,
+    valueCacheBytes: number,
+  ) {
     this.#socket = socket;
     this.#listener = listener;
     this.ended = new Promise((resolve) => (this.#onEnded = resolve));
@@ -96,7 +101,10 @@ export class StreamConnection {
     socket.addEventListener('open', () => {
       if (this.#state !== 'connecting') return;
       this.#state = 'registering';
-      this.send({ type: 'register', version: PROTOCOL_VERSION, valueCacheBytes }, JSON.stringify(listener.registration()));
+      this.send(
+        { type: 'register', version: PROTOCOL_VERSION, valueCacheBytes },
+        JSON.stringify(listener.registration()),
+      );
     });
   }
 
@@ -196,7 +204,9 @@ export class StreamConnection {
   #takeTasks({ head, text, fillIn }: Frame): void {
     const fetch = this.#fetch;
     if (fetch === null || fetch.id !== head['id']) this.#listener.onLateReply(text);
-    else if (!fetch.standing.onTasks(answerOf({ head: { ...head, status: 200 }, text, fillIn }, fetch.sentAt)))
+    else if (
+      !fetch.standing.onTasks(answerOf({ head: { ...head, status: 200 }, text, fillIn }, fetch.sentAt))
+    )
       this.#endFetch();
   }
 

@@ -222,7 +222,10 @@ export class TaskDispatcher implements Service {
   }
 
   /** As `reserve`, but takes the idle fetches of the workers that have the rows' large values, whatever their age. */
-  reserveHolders(key: string, rows: readonly OutgoingRow[]): readonly (readonly [OpenFetch, readonly OutgoingRow[]])[] {
+  reserveHolders(
+    key: string,
+    rows: readonly OutgoingRow[],
+  ): readonly (readonly [OpenFetch, readonly OutgoingRow[]])[] {
     if (!this.#mayHandOff(key)) return [];
     const preferred = [...this.#holders.preferredFor(key, rows)].filter(([fetch]) => !this.#isGated(fetch));
     for (const [fetch, { length }] of preferred) this.#waiting.take(fetch, length, 'claiming');

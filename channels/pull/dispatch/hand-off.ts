@@ -29,7 +29,10 @@ import type { TaskDispatcher } from './dispatcher.ts';
 import type { OpenFetch } from './open-fetch.ts';
 
 export interface HandOffOptions {
-  readonly dispatcher: Pick<TaskDispatcher, 'queueOf' | 'reserve' | 'reserveHolders' | 'handOver' | 'giveUp' | 'parkedIn'>;
+  readonly dispatcher: Pick<
+    TaskDispatcher,
+    'queueOf' | 'reserve' | 'reserveHolders' | 'handOver' | 'giveUp' | 'parkedIn'
+  >;
   readonly defaultLockDurationMs: number;
   readonly meter: Meter;
   /** Default: `MAX_BODY_BYTES` of the claim plan. */
@@ -90,7 +93,9 @@ export class HandOff {
         return count < roomOn(channel, fetch);
       };
       const holders = parked.some((row) => row.bodyValues) ? dispatcher.reserveHolders(key, parked) : [];
-      const withRoom = holders.flatMap(([fetch, own]) => (own.map((row) => deal(row, fetch)).at(-1) ? fetch : []));
+      const withRoom = holders.flatMap(([fetch, own]) =>
+        own.map((row) => deal(row, fetch)).at(-1) ? fetch : [],
+      );
       const others = holders.length === 0 ? parked : parked.filter(({ id }) => !deals.has(id));
       const inTurn = [...dispatcher.reserve(key, others.length), ...withRoom];
       for (const row of others) {

@@ -34,7 +34,8 @@ export class ValueHolders {
     open?.delete(fetch);
     if (open?.size === 0) this.#fetches.delete(workerId);
     for (const { instanceId, bodyValues } of tasks) {
-      if (bodyValues !== undefined) this.#holders.set(instanceId, { workerId, length: workerId.length + ENTRY_LENGTH });
+      if (bodyValues !== undefined)
+        this.#holders.set(instanceId, { workerId, length: workerId.length + ENTRY_LENGTH });
     }
   }
 

@@ -142,7 +142,8 @@ export class StreamSocket implements Movable {
         const { id, standing = false } = head;
         const push = (tasks: readonly LockedTask[]): void =>
           this.#sendTasks({ type: 'tasks', id, date: new Date().toUTCString() }, tasks);
-        const fetch = (): Promise<readonly LockedTask[]> => calls.fetch(body, standing ? push : null, this.#values !== null);
+        const fetch = (): Promise<readonly LockedTask[]> =>
+          calls.fetch(body, standing ? push : null, this.#values !== null);
         this.#fetching = this.#reply(id, body, fetch, true);
         return this.#track(this.#fetching);
       }
