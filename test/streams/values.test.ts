@@ -23,11 +23,11 @@ for (const target of anyDatabase()) {
     const scene = replicas(target);
 
     /** The SDK, with the heads of the frames that it gets. Its handler ruins each body. */
-    async function worker(stage, options = {}, work = () => {}) {
+    async function worker(stage, options = {}, work = (): unknown => null) {
       const seen = { heads: [], bodies: [], sockets: [] };
       const webSocket = (url, headers) => {
         const socket = new WebSocket(url, { headers });
-        socket.on('message', (data) => seen.heads.push(JSON.parse(String(data).split('\n')[0])));
+        socket.on('message', (data: Buffer) => seen.heads.push(JSON.parse(String(data).split('\n')[0])));
         seen.sockets.push(socket);
         return socket;
       };
