@@ -15,6 +15,7 @@ import { releaseCommands } from './release-commands.ts';
 import { runCommands } from './run-commands.ts';
 import { serviceCommands } from './service-commands.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
+import { timingsCommand } from './timings-command.ts';
 import { userTaskCommands } from './user-task-commands.ts';
 
 /** Each is named by its whole spelling, such as `task show`. Every call makes new ones. */
@@ -22,6 +23,7 @@ export function operateCommands(): readonly Command[] {
   return [
     ...listCommands(),
     instanceCommand(),
+    timingsCommand(),
     taskCommand(),
     deadLetterCommand(),
     moveCommand(),

@@ -25,6 +25,17 @@ const ofDeployment = asked('--deployment <id>', 'only of this deployment', 'depl
 const onChannel = asked('--channel <name>', 'only on this channel', 'channel');
 const ofProcess = asked('--process <id>', 'only of this process', 'processId');
 const atElement = asked('--element <id>', 'only at this element', 'elementId');
+const byValue: readonly Filter[] = [
+  asked('--value <text>', 'only with this value in a variable, or as the business key or an alias', 'value'),
+  asked('--variable <path>', 'look for --value only there, such as order.orderId', 'variable'),
+];
+
+export const timingFilters: readonly Filter[] = [
+  asked('--to <instant>', 'the end of the period, such as 2026-03-01T10:00:00Z; default: now', 'to'),
+  ofDeployment,
+  ofTenant,
+  ofModule,
+];
 
 export const contractFilters: readonly Filter[] = [ofTenant, ofModule];
 
@@ -43,6 +54,7 @@ export const runFilters: readonly Filter[] = [
 ];
 
 const whichInstances: readonly Filter[] = [
+  ...byValue,
   ofProcess,
   ofDeployment,
   ofTenant,
@@ -217,6 +229,7 @@ export const auditFilters: readonly Filter[] = [
 ];
 
 export const userTaskFilters: readonly Filter[] = [
+  ...byValue,
   asked('--assignee <user>', 'only assigned to this user', 'assignee'),
   asked('--candidate-user <user>', 'only with this candidate user', 'candidateUser'),
   asked('--candidate-group <group>', 'only with this candidate group', 'candidateGroup'),

@@ -1,7 +1,7 @@
 /** The verb `list` of each noun, and `sutra audit`: what there is, as a table or as JSON. */
 import { Option, type Command } from 'commander';
 import type { EngineClient } from '../client/engine-client.ts';
-import { numberOf, rowsOf } from '../client/row.ts';
+import { numberOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
 import {
   auditColumns,
   contractColumns,
@@ -66,7 +66,7 @@ import {
   userTaskList,
   type ListRoute,
 } from './pages.ts';
-import { formatTable } from './table.ts';
+import { formatTable, onOneLine } from './table.ts';
 
 interface ListCommand {
   readonly name: string;
@@ -252,18 +252,30 @@ export function listPrincipals(client: EngineClient, options: OperateOptions): P
 async function printList(client: EngineClient, list: ListCommand, options: ListOptions): Promise<void> {
   const query = { ...queryOf(list.filters, options), cursor: options.cursor };
   const limit = options.all === true ? null : options.limit;
-  const { rows, nextCursor } = await readRows(client, list.route, query, limit);
+  const { rows, ...rest } = await readRows(client, list.route, query, limit);
   if (options.json === true) {
-    printJson({ [list.route.field]: rows, nextCursor });
+    printJson({ [list.route.field]: rows, ...rest });
     return;
   }
-  if (rows.length === 0) {
-    note(`no ${plural(list.route)}`);
-    return;
-  }
-  print(formatTable(rows, list.columns(client.nowMs), terminalWidth()));
-  if (nextCursor !== null) note(`${String(rows.length)} are shown; there are more: --limit, --all`);
-  if (list.hint !== undefined) note(`\n${list.hint}`);
+  const { nextCursor, search } = rest;
+  if (rows.length === 0) note(`no ${plural(list.route)}${nextCursor === null ? '' : ' so far'}`);
+  else print(formatTable(rows, list.columns(client.nowMs), terminalWidth()));
+  if (search !== undefined) note(searchNote(search, nextCursor));
+  else if (nextCursor !== null) note(`${String(rows.length)} are shown; there are more: --limit, --all`);
+  if (list.hint !== undefined && rows.length > 0) note(`\n${list.hint}`);
+}
+
+function searchNote(search: Row, nextCursor: string | null): string {
+  const indexed = [search['indexedPaths']].flat().join(', ');
+  const reachedAt = textOf(search, 'reachedAt');
+  const covered = [
+    `looked in ${textOf(search, 'variable') ?? 'business keys, aliases and all variables'}`,
+    indexed !== '' && `used the index of ${indexed}`,
+    `read ${shown(search, 'scannedCount')} one by one${reachedAt === null ? '' : `, as far as ${reachedAt}`}`,
+    search['isHidden'] === true && 'hidden values never match',
+  ];
+  const rest = nextCursor === null ? '' : `\nthere may be more: --all, or --cursor ${nextCursor}`;
+  return onOneLine(covered.filter(Boolean).join('; ')) + rest;
 }
 
 function plural({ field }: ListRoute): string {

@@ -16,6 +16,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
       list: 'instances',
       show: 'instance',
       attempts: 'attempts',
+      timings: null,
       retry: 'retry',
       move: 'move',
       migrate: 'migrate',

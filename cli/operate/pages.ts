@@ -1,6 +1,6 @@
 /** Lists of the engine, read a page at a time. */
 import type { EngineClient, Query } from '../client/engine-client.ts';
-import { rowsOf, textOf, type Row } from '../client/row.ts';
+import { numberOf, rowOf, rowsOf, textOf, type Row } from '../client/row.ts';
 
 /** A route that lists, and the field of its answer that has the rows. */
 export interface ListRoute {
@@ -26,6 +26,8 @@ export interface ListPage {
   readonly rows: readonly Row[];
   /** Null: the last one. */
   readonly nextCursor: string | null;
+  /** What a search by value has covered. */
+  readonly search?: Row;
 }
 
 /** The most that the routes give at once. */
@@ -39,7 +41,12 @@ export async function readPage(
 ): Promise<ListPage> {
   const limit = String(Math.min(wanted, MAX_PAGE_ROWS));
   const answer = await client.get(route.path, { ...query, limit });
-  return { rows: rowsOf(answer, route.field), nextCursor: textOf(answer, 'nextCursor') };
+  const search = rowOf(answer, 'search');
+  return {
+    rows: rowsOf(answer, route.field),
+    nextCursor: textOf(answer, 'nextCursor'),
+    ...(search && { search }),
+  };
 }
 
 /** All pages, each read when the one before has been dealt with. */
@@ -56,6 +63,9 @@ export async function* readPages(
   } while (cursor !== undefined);
 }
 
+/** A search for a limited number of rows asks for no further page after this time. */
+const MAX_SEARCH_MS = 10_000;
+
 /** So many rows from the cursor on; a limit of null: all of them. */
 export async function readRows(
   client: EngineClient,
@@ -64,13 +74,18 @@ export async function readRows(
   limit: number | null,
 ): Promise<ListPage> {
   const rows: Row[] = [];
+  const startedAt = performance.now();
   let cursor = query['cursor'];
+  let scannedCount = 0;
   for (;;) {
     const wanted = limit === null ? undefined : limit - rows.length;
     const page = await readPage(client, route, { ...query, cursor }, wanted);
     rows.push(...page.rows);
-    if (page.nextCursor === null || (limit !== null && rows.length >= limit)) {
-      return { rows, nextCursor: page.nextCursor };
+    const { search } = page;
+    scannedCount += numberOf(search ?? {}, 'scannedCount') ?? 0;
+    const isLate = search !== undefined && performance.now() - startedAt > MAX_SEARCH_MS;
+    if (page.nextCursor === null || (limit !== null && (rows.length >= limit || isLate))) {
+      return { rows, nextCursor: page.nextCursor, ...(search && { search: { ...search, scannedCount } }) };
     }
     cursor = page.nextCursor;
   }

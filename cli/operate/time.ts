@@ -30,3 +30,10 @@ function lengthOfTime(ms: number): string {
   const [unit, size] = UNITS.find(([, each]) => ms >= each) ?? UNITS[3];
   return `${String(Math.floor(ms / size))} ${unit}`;
 }
+
+/** `850 ms`, `2.4 s`: in the largest unit that it fills. Empty for null. */
+export function measuredTime(ms: number | null): string {
+  if (ms === null) return '';
+  const [unit, size] = UNITS.find(([, each]) => ms >= each) ?? ['ms', 1];
+  return `${String(Math.round((10 * ms) / size) / 10)} ${unit}`;
+}

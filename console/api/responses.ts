@@ -6,6 +6,41 @@ export type Page<Field extends string, Row> = Record<Field, readonly Row[]> & {
   readonly nextCursor: string | null;
 };
 
+export interface ValueSearch {
+  variable: string | null;
+  value: string;
+  indexedPaths: readonly string[];
+  isHidden: boolean;
+  scannedCount: number;
+  reachedAt: string | null;
+  isComplete: boolean;
+}
+
+export interface Timing {
+  count: number;
+  p50Ms: number;
+  p95Ms: number;
+  trend: readonly { interval: number; p50Ms: number; p95Ms: number }[];
+}
+
+export interface ElementTiming extends Record<'duration' | 'waiting' | 'working', Timing | null> {
+  elementId: string;
+  name: string | null;
+  kind: string;
+}
+
+export interface Timings {
+  from: string;
+  to: string;
+  intervalMs: number;
+  instanceCount: number;
+  sampledCount: number;
+  isSampled: boolean;
+  isCut: boolean;
+  duration: Timing | null;
+  elements: readonly ElementTiming[];
+}
+
 export interface Owned {
   tenant: string;
   module: string;

@@ -1,5 +1,5 @@
 /** Hooks that load data and keep it current. */
-import { useEffect, useState } from 'preact/hooks';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { apiEvents, get } from './client.ts';
 
 export interface Resource<Data> {
@@ -29,7 +29,8 @@ export function useLoad<Data>(
   updates: Updates = 'live',
 ): Resource<Data> {
   const [state, setState] = useState<Resource<Data> & { key: string }>();
-  useEffect(() => {
+  // Before the browser lays out and paints, so that the engine works meanwhile.
+  useLayoutEffect(() => {
     if (key === null) return undefined;
     let timer: number | undefined;
     let latest = 0;

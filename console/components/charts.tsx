@@ -6,6 +6,8 @@ export interface Series {
   label: string;
   tone: Tone;
   values: readonly number[];
+  /** The figure of the whole period. Default: the sum of the values. */
+  total?: string;
 }
 
 export function Legend({ items }: { items: readonly { label: string; tone: Tone }[] }) {
@@ -32,21 +34,27 @@ export function TimeChart({
   series,
   from,
   intervalMs,
+  unit,
 }: {
   series: readonly Series[];
   from: string;
   intervalMs: number;
+  /** Absent: the values are counts. */
+  unit?: string;
 }) {
   const top = axisTop(Math.max(...series.flatMap(({ values }) => values)));
   const slots = series[0]?.values.map((_, slot) => slot) ?? [];
-  const clock = (slot: number): string =>
-    new Date(Date.parse(from) + slot * intervalMs).toLocaleTimeString(undefined, { timeStyle: 'short' });
-  const totals = series.map(({ label, tone, values }) => ({
+  const day = slots.length * intervalMs >= 86_400_000 ? ({ month: 'short', day: 'numeric' } as const) : {};
+  const times = new Intl.DateTimeFormat(undefined, { ...day, hour: 'numeric', minute: '2-digit' });
+  const clock = (slot: number): string => times.format(Date.parse(from) + slot * intervalMs);
+  const shown = (value: number): string =>
+    unit === undefined ? formatCount(value) : `${Number(value.toFixed(1))} ${unit}`;
+  const totals = series.map(({ label, tone, values, total = formatCount(sum(values)) }) => ({
     tone,
-    label: `${formatCount(sum(values))} ${label}`,
+    label: `${total} ${label}`,
   }));
   const tip = (slot: number): string =>
-    `${clock(slot)}: ${series.map(({ label, values }) => `${values[slot] ?? 0} ${label}`).join(', ')}`;
+    `${clock(slot)}: ${series.map(({ label, values }) => `${shown(values[slot] ?? 0)} ${label}`).join(', ')}`;
   return (
     <div class="stack boxed">
       <div class="row spread">
@@ -56,7 +64,7 @@ export function TimeChart({
       <div class="chart" role="img" aria-label={totals.map(({ label }) => label).join(', ')}>
         <div class="chart-y">
           {[top, top / 2, 0].map((tick) => (
-            <span>{formatCount(tick)}</span>
+            <span>{shown(tick)}</span>
           ))}
         </div>
         <div class="chart-bars">

@@ -1,7 +1,11 @@
 /** Numbers and times as people read them. */
 
+// Each call of `toLocaleString` with options makes a formatter, and a table has hundreds of them.
+const COUNTS = new Intl.NumberFormat('en-US');
+const INSTANTS = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long' });
+
 export function formatCount(count: number): string {
-  return count.toLocaleString('en-US');
+  return COUNTS.format(count);
 }
 
 export function plural(count: number, noun: string): string {
@@ -19,10 +23,20 @@ const UNITS = [
   ['s', 1_000],
 ] as const;
 
-/** In the largest unit that fits twice, so that 47 hours do not read as 1 day. */
+/** The largest unit that fits twice, so that 47 hours do not read as 1 day. */
+export function unitOf(ms: number): readonly [unit: string, ms: number] {
+  return UNITS.find(([, each]) => ms >= 2 * each) ?? ['ms', 1];
+}
+
 export function formatDuration(ms: number): string {
-  const [unit, size] = UNITS.find(([, each]) => ms >= 2 * each) ?? ['ms', 1];
+  const [unit, size] = unitOf(ms);
   return `${Math.max(0, Math.floor(ms / size))} ${unit}`;
+}
+
+/** With a decimal place where it matters, for times that are compared. */
+export function formatMeasured(ms: number): string {
+  const [unit, size] = unitOf(ms);
+  return `${Number((ms / size).toFixed(size > 1 && ms < 100 * size ? 1 : 0))} ${unit}`;
 }
 
 export function formatRelative(instant: string): string {
@@ -32,7 +46,7 @@ export function formatRelative(instant: string): string {
 }
 
 export function formatInstant(instant: string | number): string {
-  return new Date(instant).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'long' });
+  return INSTANTS.format(new Date(instant));
 }
 
 /** The end of an id. Ids that were made at the same time begin alike. */

@@ -1,6 +1,6 @@
 /** A process's diagram with marks and badges. It pans by dragging and with the arrow keys. */
 import type { RefObject } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ProcessDiagram } from '../api/responses.ts';
 import { asError } from '../api/use-api.ts';
 import { IconButton } from '../components/icon.tsx';
@@ -20,6 +20,12 @@ const KEY_STEPS: Readonly<Record<string, readonly [number, number]>> = {
   ArrowUp: [0, 60],
   ArrowDown: [0, -60],
 };
+
+/** For a page that will show a diagram, so that the viewer loads while the page waits for its data. */
+export function usePreloadedViewer(): void {
+  // `Canvas` imports it again, and reports a failure.
+  useLayoutEffect(() => void import('./viewer.ts').catch(() => {}), []);
+}
 
 export function Diagram(props: DiagramProps) {
   if (props.diagram.xml !== null) return <Canvas key={props.diagram.xml} {...props} />;

@@ -6,11 +6,12 @@ import type Overlays from 'diagram-js/lib/features/overlays/Overlays';
 import 'bpmn-js/dist/assets/diagram-js.css';
 import 'bpmn-js/dist/assets/bpmn-js.css';
 
-export type Mark = 'taken' | 'active' | 'failed' | 'selected';
+type Heat = `heat-${1 | 2 | 3 | 4}`;
+export type Mark = 'taken' | 'active' | 'failed' | 'selected' | Heat;
 
 export interface Decoration {
   readonly marks: readonly (readonly [elementId: string, mark: Mark])[];
-  readonly badges: readonly { elementId: string; kind: 'active' | 'failed'; text: string }[];
+  readonly badges: readonly { elementId: string; kind: 'active' | 'failed' | Heat; text: string }[];
 }
 
 const PADDING = 44;
@@ -64,7 +65,8 @@ export class DiagramViewer {
         className: `diagram-badge is-${kind}`,
         textContent: text,
       });
-      const position = kind === 'active' ? { top: -12, left: -10 } : { top: -12, right: 14 };
+      const position =
+        kind === 'failed' ? { top: -12, right: 14 } : { top: kind === 'active' ? -12 : -22, left: -10 };
       overlays.add(elementId, 'badge', { position, html, scale: { min: 0.85, max: 1 } });
     }
   }
@@ -88,7 +90,7 @@ export class DiagramViewer {
     );
     const scale = isWhole ? fitting : Math.max(MIN_FITTED_SCALE, fitting);
     const [width, height] = [outer.width / scale, outer.height / scale];
-    const focusId = this.#marks.find(([, mark]) => mark === 'failed' || mark === 'active')?.[0];
+    const focusId = this.#marks.find(([, mark]) => ['failed', 'active', 'heat-4'].includes(mark))?.[0];
     const focus = (this.#elements.get(focusId ?? '') ?? inner) as { x?: number; y?: number };
     this.#canvas.viewbox({
       x: edgeOf(inner.x, inner.width, width, focus.x ?? 0),

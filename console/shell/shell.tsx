@@ -1,7 +1,7 @@
 import { useEffect, useErrorBoundary, useRef, useState } from 'preact/hooks';
 /** The menu, the search box, and the view that the address names. */
 import { BASE } from '../api/base.ts';
-import { hasCredential, withQuery } from '../api/client.ts';
+import { hasCredential, withQuery, type Query } from '../api/client.ts';
 import type { Me } from '../api/session.ts';
 import { asError } from '../api/use-api.ts';
 import { Toasts } from '../components/action.tsx';
@@ -97,6 +97,12 @@ function Content({
   );
 }
 
+/** `order.orderId=4711` names the variable. Padding, as at the end of base64, does not. */
+function searchOf(text: string): Query {
+  const [, variable, value = text] = /^([\p{L}_][\p{L}\p{N}_.-]*)\s*=\s*([^=\s].*)$/u.exec(text) ?? [];
+  return { value, variable };
+}
+
 function SearchBox() {
   const input = useRef<HTMLInputElement>(null);
   useEffect(() => {
@@ -113,7 +119,9 @@ function SearchBox() {
       role="search"
       onSubmit={(event) => {
         event.preventDefault();
-        navigate(withQuery('/console/instances', { key: valuesOf(event.currentTarget)['key']?.trim() }));
+        navigate(
+          withQuery('/console/instances', searchOf(valuesOf(event.currentTarget)['text']?.trim() ?? '')),
+        );
         event.currentTarget.reset();
       }}
     >
@@ -121,9 +129,9 @@ function SearchBox() {
       <input
         ref={input}
         type="search"
-        name="key"
+        name="text"
         aria-label="Find an instance"
-        placeholder="Find by business key or id"
+        placeholder="Find by value, key or id"
         autocomplete="off"
       />
       <kbd>/</kbd>

@@ -1,13 +1,13 @@
 /** Searching for instances. */
 import { useEffect } from 'preact/hooks';
-import { get, path, withQuery, type Query } from '../api/client.ts';
+import { get, path, type Query } from '../api/client.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
 import type { Instance, ProcessList } from '../api/responses.ts';
 import { useApi } from '../api/use-api.ts';
 import { Field, Filters, Select } from '../components/fields.tsx';
 import { formatDuration, shortId } from '../components/format.ts';
 import { Card, Page } from '../components/layout.tsx';
-import { PagedTable } from '../components/table.tsx';
+import { SearchableTable, SearchFields } from '../components/searched-table.tsx';
 import { InstanceLink, ownerOf, ProcessName, Status, Time, TwoLines } from '../components/values.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
 import { ChangeAll } from './start-operation.tsx';
@@ -23,7 +23,8 @@ export const STATUSES = [
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 export function Instances() {
-  const { key, status = '', processId = '', elementId = '', from, to, deploymentId } = query();
+  const { status = '', processId = '', elementId = '', from, to, deploymentId } = query();
+  const filter = filterOf(query());
   const processes = useApi<ProcessList>('/sutra/processes', 'never').data?.processes ?? [];
   const latestId = processes.find(({ id }) => id === processId)?.deploymentId;
   const diagram = useDiagram(latestId, processId).data;
@@ -32,21 +33,12 @@ export function Instances() {
     [processId, processId || 'All'],
     ...processes.map(({ id, name }) => [id, name ?? id] as const),
   ]);
-  useEffect(() => void openUnlessKey(key ?? ''), [key]);
-  const filter = {
-    key,
-    status,
-    processId,
-    elementId,
-    deploymentId,
-    createdAfter: instantOf(from),
-    createdBefore: instantOf(to),
-  };
+  useEffect(() => void openIfId(query()), [filter['value'], filter['variable']]);
   return (
     <Page title="Instances" actions={<ChangeAll filter={filter} deploymentId={deploymentId ?? latestId} />}>
       <Card>
         <Filters>
-          <Field key={`key ${key ?? ''}`} label="Business key or id" name="key" initial={key} />
+          <SearchFields />
           <Select
             label="State"
             value={status}
@@ -82,13 +74,17 @@ export function Instances() {
   );
 }
 
-/** A business key may be a UUID too. Any other UUID is taken for an instance's id. */
-async function openUnlessKey(uuid: string): Promise<void> {
-  if (!UUID.test(uuid)) return;
-  const url = withQuery('/sutra/instances', { key: uuid, limit: 1 });
-  const found = await get<{ instances: unknown[] }>(url).catch(() => null);
-  if (found?.instances.length === 0 && query()['key'] === uuid)
-    navigate(path`/console/instances/${uuid}`, true);
+function filterOf(address: ReturnType<typeof query>): Query {
+  const { key, value, variable, status, processId, elementId, deploymentId, from, to } = address;
+  const created = { createdAfter: instantOf(from), createdBefore: instantOf(to) };
+  return { key, value, variable, status, processId, elementId, deploymentId, ...created };
+}
+
+/** A UUID that is no instance's id may still be a key or a value. */
+async function openIfId({ value: text = '', variable }: ReturnType<typeof query>): Promise<void> {
+  if (variable !== undefined || !UUID.test(text)) return;
+  const instance = await get(path`/sutra/instances/${text}`).catch(() => null);
+  if (instance !== null && query()['value'] === text) navigate(path`/console/instances/${text}`, true);
 }
 
 /** The engine refuses a string that is no time, and says why. */
@@ -108,7 +104,8 @@ function Position({ deploymentId, processId, elementIds, failure }: Instance) {
 
 export function InstanceTable({ filter }: { filter: Query }) {
   return (
-    <PagedTable<Instance>
+    <SearchableTable<Instance>
+      noun="instance"
       url="/sutra/instances"
       field="instances"
       filter={filter}

@@ -3,25 +3,35 @@ import { path, withQuery } from '../api/client.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
 import type { Deployment, ElementStatistics, ProcessDiagram } from '../api/responses.ts';
 import { useCan } from '../api/session.ts';
-import { useApi } from '../api/use-api.ts';
+import { useApi, type Resource } from '../api/use-api.ts';
 import { Legend } from '../components/charts.tsx';
 import { Select } from '../components/fields.tsx';
 import { formatCount, plural } from '../components/format.ts';
 import { Card, CutNotice, Notice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded, Problem } from '../components/loaded.tsx';
 import { ownerOf, Status } from '../components/values.tsx';
-import { Diagram } from '../diagram/diagram.tsx';
+import { Diagram, usePreloadedViewer } from '../diagram/diagram.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
 import { DrainAction } from './deployments.tsx';
 import { InstanceTable, STATUSES } from './instances.tsx';
 import { ChangeAll } from './start-operation.tsx';
+import { ProcessTimings } from './timings.tsx';
 import { useVersions, versionOption } from './versions.ts';
+
+const VIEWS = [
+  ['', 'Where instances are'],
+  ['timings', 'What is slow'],
+] as const;
 
 export function ProcessPage({ id: deploymentId, part: processId }: { id: string; part: string }) {
   const diagram = useDiagram(deploymentId, processId);
   const deployment = useApi<Deployment>(path`/sutra/deployments/${deploymentId}`).data;
   const canStart = useCan('messages:send') && deployment?.state === 'active';
-  const { elementId, status } = query();
+  const { view } = query();
+  const statistics = useApi<ElementStatistics>(
+    view === 'timings' ? null : path`/sutra/deployments/${deploymentId}/processes/${processId}/statistics`,
+  );
+  usePreloadedViewer();
   return (
     <Page
       title={diagram.data?.name ?? processId}
@@ -48,36 +58,50 @@ export function ProcessPage({ id: deploymentId, part: processId }: { id: string;
         )
       }
     >
+      <div class="row">
+        <Tabs name="view" label="View" tabs={VIEWS} />
+      </div>
       <Loaded of={diagram}>
-        {(data) => (
-          <>
-            <LiveDiagram
-              diagram={data}
-              url={path`/sutra/deployments/${deploymentId}/processes/${processId}/statistics`}
-            />
-            <Card
-              title={elementId === undefined ? 'Instances' : `Instances at ${namesOf(data)(elementId)}`}
-              actions={
-                <>
-                  <Tabs name="status" label="State" tabs={STATUSES} />
-                  <ChangeAll
-                    filter={{ deploymentId, processId, elementId, status }}
-                    deploymentId={deploymentId}
-                  />
-                </>
-              }
-            >
-              <InstanceTable filter={{ deploymentId, processId, elementId, status }} />
-            </Card>
-          </>
-        )}
+        {(data) =>
+          view === 'timings' ? (
+            deployment && <ProcessTimings deployment={deployment} processId={processId} diagram={data} />
+          ) : (
+            <>
+              <LiveDiagram diagram={data} statistics={statistics} />
+              <InstancesAt deploymentId={deploymentId} processId={processId} diagram={data} />
+            </>
+          )
+        }
       </Loaded>
     </Page>
   );
 }
 
-function LiveDiagram({ diagram, url }: { diagram: ProcessDiagram; url: string }) {
-  const statistics = useApi<ElementStatistics>(url);
+function InstancesAt(props: { deploymentId: string; processId: string; diagram: ProcessDiagram }) {
+  const { deploymentId, processId, diagram } = props;
+  const { elementId, status } = query();
+  return (
+    <Card
+      title={elementId === undefined ? 'Instances' : `Instances at ${namesOf(diagram)(elementId)}`}
+      actions={
+        <>
+          <Tabs name="status" label="State" tabs={STATUSES} />
+          <ChangeAll filter={{ deploymentId, processId, elementId, status }} deploymentId={deploymentId} />
+        </>
+      }
+    >
+      <InstanceTable filter={{ deploymentId, processId, elementId, status }} />
+    </Card>
+  );
+}
+
+function LiveDiagram({
+  diagram,
+  statistics,
+}: {
+  diagram: ProcessDiagram;
+  statistics: Resource<ElementStatistics>;
+}) {
   const { elements = [], uncounted = 0, isCut } = statistics.data ?? {};
   const { elementId: selected = '' } = query();
   const select = (elementId: string | null): void => navigate(linkWith({ elementId }), true);
@@ -131,7 +155,6 @@ function LiveDiagram({ diagram, url }: { diagram: ProcessDiagram; url: string })
   );
 }
 
-/** The deployments of the same module, newest first. */
 function Versions({ deployment, processId }: { deployment: Deployment; processId: string }) {
   const versions = useVersions(deployment) ?? [];
   if (versions.length < 2) return null;

@@ -3,8 +3,10 @@ import { path, type Query } from '../../api/client.ts';
 import type { UserTask } from '../../api/responses.ts';
 import { useCan, useName } from '../../api/session.ts';
 import { useApi } from '../../api/use-api.ts';
+import { Filters } from '../../components/fields.tsx';
 import { Card, Page, Tabs } from '../../components/layout.tsx';
-import { PagedTable, Table, type Column } from '../../components/table.tsx';
+import { SearchableTable, SearchFields } from '../../components/searched-table.tsx';
+import { Table, type Column } from '../../components/table.tsx';
 import { ownerOf, Status, Time, TwoLines } from '../../components/values.tsx';
 import { query } from '../../shell/location.ts';
 
@@ -43,7 +45,7 @@ export function Inbox() {
     unassigned: ['Unassigned', { assigned: false }],
     ...(canSeeAll ? { all: ['All', {}] } : {}),
   };
-  const { show = '', order, instanceId } = query();
+  const { show = '', order, instanceId, value: text, variable } = query();
   return (
     <Page
       title="My tasks"
@@ -65,7 +67,17 @@ export function Inbox() {
       }
     >
       <Card>
-        <TaskTable filter={{ ...(instanceId === undefined ? filters[show]?.[1] : { instanceId }), order }} />
+        <Filters>
+          <SearchFields />
+        </Filters>
+        <TaskTable
+          filter={{
+            ...(instanceId === undefined ? filters[show]?.[1] : { instanceId }),
+            order,
+            value: text,
+            variable,
+          }}
+        />
       </Card>
     </Page>
   );
@@ -85,7 +97,8 @@ export function Due({ at }: { at: string | null }) {
 
 function TaskTable({ filter }: { filter: Query }) {
   return (
-    <PagedTable<UserTask>
+    <SearchableTable<UserTask>
+      noun="task"
       url="/sutra/user-tasks"
       field="userTasks"
       filter={filter}

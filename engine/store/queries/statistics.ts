@@ -7,6 +7,7 @@ import type { Knex } from 'knex';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
+import { onlyRow } from '../driver/returning.ts';
 import { runComposed } from './list.ts';
 import { inScopeSql, rowsInScope } from './scope.ts';
 
@@ -176,6 +177,12 @@ export interface Throughput {
   readonly isCut: boolean;
 }
 
+export async function readClock(database: Database): Promise<Date> {
+  const { knex } = database;
+  return onlyRow(await runComposed<{ now: Date }>(database, 'read_clock', knex.select(knex.raw('now()'))))
+    .now;
+}
+
 /** An id is drawn by a replica's clock, which may be behind the database's. */
 const CLOCK_SLACK_MS = 600_000;
 
@@ -194,9 +201,9 @@ export async function countThroughput(
   periodMs: number,
 ): Promise<Throughput> {
   const { knex } = database;
-  const [clock] = await runComposed<{ now: Date }>(database, 'read_clock', knex.select(knex.raw('now()')));
+  const now = await readClock(database);
   const intervalMs = periodMs / INTERVAL_COUNT;
-  const fromMs = (Math.floor((clock?.now.getTime() ?? 0) / intervalMs) + 1) * intervalMs - periodMs;
+  const fromMs = (Math.floor(now.getTime() / intervalMs) + 1) * intervalMs - periodMs;
   const from = new Date(fromMs);
   const since = (rows: Knex.QueryBuilder, column: string): Knex.QueryBuilder => {
     const slot = `floor((date_part('epoch', ${column}) * 1000 - ?::float8) / ?::float8)::integer AS slot`;

@@ -1,6 +1,14 @@
 /** Routes with the counts that a dashboard shows. */
-import { countQueues, countThroughput, INTERVAL_COUNT } from '../../../../engine/store/queries/statistics.ts';
+import { EngineError } from '../../../../base/engine-error.ts';
+import {
+  countQueues,
+  countThroughput,
+  INTERVAL_COUNT,
+  readClock,
+} from '../../../../engine/store/queries/statistics.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import { timingsOf } from '../../views/timings.ts';
+import { deploymentsWithin } from '../../views/value-search.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 
@@ -31,5 +39,44 @@ export const statisticsRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('The counts.', 'Throughput') },
     handle: async ({ scope, query }, { database }) =>
       jsonAnswer(200, await countThroughput(database, scope, query.minutes * 60_000)),
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/timings',
+    grant: 'read',
+    operationId: 'getTimings',
+    tag: 'statistics',
+    summary: 'How long each element of a process took in a period: count, p50, p95 and trend, slowest first.',
+    query: {
+      processId: q.requiredText('The process.'),
+      deploymentId: q.text('Only instances of this deployment.'),
+      tenant: q.text('Only of this tenant.'),
+      module: q.text('Only of this module.'),
+      minutes: q.integer({ minimum: 1, maximum: 366 * 1_440, default: 1_440 }, 'The length of the period.'),
+      to: q.instant('The end of the period. Default: now.'),
+    },
+    answers: { 200: jsonDoc('The timings.', 'Timings') },
+    codes: ['SUTRA.PROCESS.NOT_FOUND'],
+    handle: async ({ scope, query: { minutes, to: given, ...filter } }, services) => {
+      const to = given ?? (await readClock(services.database));
+      const from = new Date(to.getTime() - minutes * 60_000);
+      const timings = await timingsOf(services, { scope, ...filter }, { from, to });
+      const { deployments } = services;
+      const { deploymentId, processId } = filter;
+      const models =
+        deploymentId === null
+          ? deployments.live().map(({ model }) => model)
+          : [await deployments.model(deploymentId)];
+      const isMeant = deploymentsWithin(scope, filter);
+      const isDeployed = models.some(
+        (model) =>
+          model?.processes.has(processId) === true && isMeant({ id: model.deploymentId, ...model.identity }),
+      );
+      if (isDeployed || timings.instanceCount > 0) return jsonAnswer(200, timings);
+      throw new EngineError(
+        'SUTRA.PROCESS.NOT_FOUND',
+        `no deployment that the filters match has a process ${JSON.stringify(processId.slice(0, 100))}`,
+      );
+    },
   }),
 ];

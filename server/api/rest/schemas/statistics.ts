@@ -1,5 +1,16 @@
 /** JSON Schemas of the responses about searches, processes, queues, throughput and settings. */
-import { count, flag, instant, listOf, object, oneOf, orNull, text, type Schema } from './parts.ts';
+import {
+  count,
+  flag,
+  instant,
+  listOf,
+  object,
+  oneOf,
+  orNull,
+  schemaRef,
+  text,
+  type Schema,
+} from './parts.ts';
 
 const isCut: Schema = {
   ...flag,
@@ -10,6 +21,13 @@ const amount = orNull(text);
 const spread = orNull(
   object({ count, p50: amount, p95: amount, max: amount }, 'ISO-8601 durations; null without calls.'),
 );
+const percentiles = {
+  count: { ...count, description: 'Visits that ended. An estimate if `isSampled`.' },
+  measuredCount: { ...count, description: 'The visits that the percentiles come from.' },
+  p50Ms: count,
+  p95Ms: count,
+};
+const timing = (description: string): Schema => ({ ...orNull(schemaRef('Timing')), description });
 
 export const statisticsSchemas: Readonly<Record<string, Schema>> = {
   ProcessList: object({
@@ -120,6 +138,35 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
         errors: listOf(text),
         changed: listOf(object({ key: text, value: text })),
         needRestart: listOf(text),
+      }),
+    ),
+  }),
+  Timing: object({
+    ...percentiles,
+    trend: {
+      ...listOf(object({ interval: count, ...percentiles })),
+      description: 'The intervals in which a visit ended, counted from 0.',
+    },
+  }),
+  Timings: object({
+    from: instant,
+    to: instant,
+    intervalMs: count,
+    instanceCount: { ...count, description: 'The instances that were active in the period.' },
+    sampledCount: { ...count, description: 'Those whose history was read.' },
+    isSampled: flag,
+    isCut,
+    duration: timing('Of whole instances, from start to end.'),
+    elements: listOf(
+      object({
+        elementId: text,
+        name: orNull(text),
+        kind: text,
+        duration: timing('From the arrival of a token until it left.'),
+        waiting: timing(
+          'From the creation of a task until a worker locked it, for tasks that ended at their first attempt.',
+        ),
+        working: timing('From the last lock of a task until its result.'),
       }),
     ),
   }),

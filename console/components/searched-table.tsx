@@ -1,0 +1,130 @@
+/** The results of a search by value. It asks again until something is found, and says what it has covered. */
+import { useEffect, useState } from 'preact/hooks';
+import { get, withQuery, type Query } from '../api/client.ts';
+import type { Page, ValueSearch } from '../api/responses.ts';
+import { asError } from '../api/use-api.ts';
+import { query } from '../shell/location.ts';
+import { Field } from './fields.tsx';
+import { formatInstant, plural } from './format.ts';
+import { Problem } from './loaded.tsx';
+import { PagedTable, Table, type Column } from './table.tsx';
+
+/** Without a further click. Each takes the engine up to half a second. */
+const MAX_REQUESTS = 20;
+
+/** For `Filters`. */
+export function SearchFields() {
+  const { value, variable } = query();
+  return (
+    <>
+      <Field key={`value ${value ?? ''}`} label="Value, key or id" name="value" initial={value} />
+      <Field
+        key={`variable ${variable ?? ''}`}
+        label="In variable (optional)"
+        name="variable"
+        initial={variable}
+      />
+    </>
+  );
+}
+
+interface ListProps<Row> {
+  url: string;
+  field: string;
+  filter: Query;
+  columns: readonly Column<Row>[];
+  empty: string;
+  /** What a row is, such as `instance`. */
+  noun: string;
+}
+
+/** A paged list, or a search if the filter has a value. */
+export function SearchableTable<Row extends object>(props: ListProps<Row>) {
+  if (!props.filter['value']) return <PagedTable {...props} />;
+  return <SearchResults key={withQuery(props.url, props.filter)} {...props} />;
+}
+
+interface Progress<Row> {
+  rows: readonly Row[];
+  /** Of all requests so far. */
+  search?: ValueSearch;
+  cursor: string | null;
+  requestsLeft: number;
+  error?: Error | undefined;
+}
+
+function SearchResults<Row extends object>({ url, field, filter, columns, noun }: ListProps<Row>) {
+  const [progress, setProgress] = useState<Progress<Row>>({
+    rows: [],
+    cursor: null,
+    requestsLeft: MAX_REQUESTS,
+  });
+  const { rows, search, cursor, requestsLeft, error } = progress;
+  useEffect(() => {
+    if (requestsLeft === 0) return;
+    get<Page<string, Row> & { search: ValueSearch }>(withQuery(url, { ...filter, cursor })).then(
+      ({ nextCursor, search: last, ...lists }) => {
+        const found = (lists as Record<string, readonly Row[]>)[field] ?? [];
+        const scannedCount = last.scannedCount + (search?.scannedCount ?? 0);
+        setProgress({
+          rows: [...rows, ...found],
+          search: { ...last, scannedCount, reachedAt: last.reachedAt ?? search?.reachedAt ?? null },
+          cursor: nextCursor,
+          requestsLeft: nextCursor === null || found.length > 0 ? 0 : requestsLeft - 1,
+        });
+      },
+      (thrown: unknown) => setProgress({ ...progress, requestsLeft: 0, error: asError(thrown) }),
+    );
+  }, [requestsLeft]);
+  const isBusy = requestsLeft > 0;
+  const goOn = (): void =>
+    setProgress({ ...progress, requestsLeft: requestsLeft || MAX_REQUESTS, error: undefined });
+  return (
+    <>
+      {error && <Problem error={error} />}
+      {search && (
+        <div class="row spread search-report">
+          <p role="status">{reportOf(search, rows.length, noun)}</p>
+          {!search.isComplete && (
+            <button type="button" aria-disabled={isBusy} onClick={goOn}>
+              {isBusy ? 'Searching…' : 'Search further'}
+            </button>
+          )}
+        </div>
+      )}
+      {rows.length === 0 && isBusy ? (
+        <div class="loading" role="status" aria-label="Searching" />
+      ) : (
+        search && (
+          <Table
+            rows={rows}
+            columns={columns}
+            empty={`No ${noun} matches${search.isComplete ? '' : ' so far'}.`}
+          />
+        )
+      )}
+    </>
+  );
+}
+
+function reportOf(search: ValueSearch, foundCount: number, noun: string) {
+  const { variable, value, indexedPaths, isHidden, scannedCount, reachedAt, isComplete } = search;
+  const backTo = isComplete || reachedAt === null ? '' : `, as far as ${formatInstant(reachedAt)}`;
+  const sentences = [
+    `Looked for “${value}” in ${variable ?? 'business keys, aliases and all variables'}.`,
+    indexedPaths.length > 0 && `Used the index of ${indexedPaths.join(', ')}.`,
+    scannedCount > 0 && `Read ${plural(scannedCount, noun)} one by one${backTo}.`,
+    isHidden &&
+      (variable === null
+        ? 'Hidden values are left out.'
+        : 'A package hides this variable, so it never matches there.'),
+  ];
+  return (
+    <>
+      <strong>
+        {plural(foundCount, noun)} found{isComplete ? '.' : ' so far; there may be more.'}
+      </strong>{' '}
+      <span class="muted">{sentences.filter(Boolean).join(' ')}</span>
+    </>
+  );
+}

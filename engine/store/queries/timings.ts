@@ -1,0 +1,114 @@
+/** Reads the histories from which `server/api/views/timings.ts` computes what is slow. No turn writes anything for it. */
+import type { Knex } from 'knex';
+import type { Database, Statement } from '../driver/database.ts';
+import { READ_CHUNK_BYTES } from '../instances/values.ts';
+import type { HistoryTurnRow } from './instances.ts';
+import { runComposed, whereEqual } from './list.ts';
+import { rowsInScope, type Scoped } from './scope.ts';
+import { MAX_COUNTED_ROWS } from './statistics.ts';
+
+/** Null: not filtered by. */
+export interface TimingFilter extends Scoped {
+  readonly processId: string;
+  readonly deploymentId: string | null;
+  readonly tenant: string | null;
+  readonly module: string | null;
+}
+
+export interface Period {
+  readonly from: Date;
+  readonly to: Date;
+}
+
+export interface Sample {
+  /** In an order that is as good as random, so that any first part of them is a sample too. */
+  readonly instances: readonly { readonly id: string; readonly deploymentId: string }[];
+  /** Of how many they were drawn. */
+  readonly instanceCount: number;
+  /** There are more than that. */
+  readonly isCut: boolean;
+}
+
+/**
+ * SAMPLE_INSTANCES: of those that may have had a turn in the period. Uses `instance_live` and `instance_ended`. A hash of the
+ * id draws them, so the same question gets the same answer.
+ */
+export async function sampleInstances(
+  database: Database,
+  filter: TimingFilter,
+  { from, to }: Period,
+  size: number,
+): Promise<Sample> {
+  const { knex } = database;
+  const active = (): Knex.QueryBuilder => {
+    const rows = rowsInScope(database, 'instance', filter.scope).select('id', 'deployment_id');
+    whereEqual(rows, filter, ['processId', 'deploymentId', 'tenant', 'module']);
+    return rows.where('created_at', '<=', to).where('updated_at', '>=', from).limit(MAX_COUNTED_ROWS);
+  };
+  const live = active().whereNull('ended_at');
+  const ended = active().where('ended_at', '>=', from).orderBy('ended_at', 'desc');
+  const builder = knex
+    .from(knex.unionAll([live, ended], true).as('pool'))
+    .select('id', { deploymentId: 'deployment_id' }, knex.raw('count(*) OVER () AS total'))
+    .orderByRaw('uuid_hash(id)')
+    .limit(size);
+  const instances = await runComposed<Sample['instances'][number] & { total: number }>(
+    database,
+    'sample_instances',
+    builder,
+  );
+  const instanceCount = instances[0]?.total ?? 0;
+  return { instances, instanceCount, isCut: instanceCount >= MAX_COUNTED_ROWS };
+}
+
+/** The engine's thread parses one statement's rows between other work. A guess: some milliseconds. */
+const CHUNK_ROWS = 1_000;
+
+/** Uses the primary key. Of the first instance, only the turns after $2. */
+export const READ_HISTORIES: Statement = {
+  name: 'read_histories',
+  text: `
+SELECT place, turn, at, entries
+FROM (
+  SELECT page.*, sum(octet_length(entries)) OVER (ORDER BY place, turn) - octet_length(entries) AS bytes_before
+  FROM (
+    SELECT k.place::integer - 1 AS place, h.turn, h.at, h.entries
+    FROM unnest($1::uuid[]) WITH ORDINALITY AS k (id, place)
+    CROSS JOIN LATERAL (
+      SELECT turn, at, entries
+      FROM history
+      WHERE instance_id = k.id AND turn > CASE WHEN k.place = 1 THEN $2::integer ELSE 0 END
+      ORDER BY turn
+      LIMIT ${CHUNK_ROWS}
+    ) AS h
+    ORDER BY k.place, h.turn
+    LIMIT ${CHUNK_ROWS}
+  ) AS page
+) AS measured
+WHERE bytes_before < ${READ_CHUNK_BYTES}
+ORDER BY place, turn`,
+};
+
+/** A turn of the instance at `place` in the list. */
+export type PlacedTurn = HistoryTurnRow & { readonly place: number };
+
+/** All turns of the instances, one instance after the other, a chunk at a time. */
+export async function* readHistories(
+  database: Database,
+  ids: readonly string[],
+): AsyncGenerator<readonly PlacedTurn[]> {
+  const idsPerChunk = CHUNK_ROWS / 4;
+  for (let [first, afterTurn] = [0, 0]; first < ids.length;) {
+    const asked = ids.slice(first, first + idsPerChunk);
+    const rows = await database.run<PlacedTurn>(READ_HISTORIES, [asked, afterTurn]);
+    const offset = first;
+    yield rows.map(({ place, turn, at, entries }) => ({
+      place: offset + place,
+      turn,
+      at,
+      entries: database.cipher.open(entries, asked[place] ?? ''),
+    }));
+    const last = rows.at(-1);
+    [first, afterTurn] = last === undefined ? [first + asked.length, 0] : [first + last.place, last.turn];
+  }
+}

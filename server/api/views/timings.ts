@@ -1,0 +1,139 @@
+/**
+ * How long the elements of a process took in a period, from the histories of its instances. See docs/reference/timings.md.
+ *
+ * T1 A visit belongs to the period in which it ended.
+ * T2 The work is bounded, whatever the period holds. Beyond that it reads a sample, and the answer says so.
+ */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
+import { INTERVAL_COUNT } from '../../../engine/store/queries/statistics.ts';
+import {
+  readHistories,
+  sampleInstances,
+  type Period,
+  type Sample,
+  type TimingFilter,
+} from '../../../engine/store/queries/timings.ts';
+import type { JournalEntry } from '../../../engine/turns/instance-work.ts';
+import type { SensitiveDeps } from './sensitive-data.ts';
+import { Visits, type Measure, type OnMeasured } from './visits.ts';
+
+/** With 2,000 values, the 95th percentile of the sample is nearly always between the 94th and the 96th of all. */
+const SAMPLE_SIZE = 2_000;
+/** Of history. A guess at what is read and parsed in a quarter of a second. */
+const MAX_CHARACTERS = 12_000_000;
+
+/** Milliseconds, by the interval in which they ended. */
+type Measured = Record<Measure, Map<number, number[]>>;
+
+interface Spread {
+  /** Estimated for all instances, if they were sampled. */
+  readonly count: number;
+  readonly measuredCount: number;
+  readonly p50Ms: number;
+  readonly p95Ms: number;
+}
+
+/** The answer that `Timings` in the OpenAPI document describes. */
+export async function timingsOf(
+  deps: SensitiveDeps,
+  filter: TimingFilter,
+  period: Period,
+): Promise<Readonly<Record<string, unknown>> & Pick<Sample, 'instanceCount'>> {
+  const sample = await sampleInstances(deps.database, filter, period, SAMPLE_SIZE);
+  const fromMs = period.from.getTime();
+  const intervalMs = (period.to.getTime() - fromMs) / INTERVAL_COUNT;
+  const measured = new Map<string | null, Measured>();
+  const { nodes, sampledCount, isWhole } = await replay(
+    deps,
+    filter,
+    sample,
+    (elementId, measure, atMs, ms) => {
+      if (atMs <= fromMs || atMs > period.to.getTime()) return;
+      const all = getOrAdd(measured, elementId, () => ({
+        duration: new Map(),
+        waiting: new Map(),
+        working: new Map(),
+      }));
+      // A turn has the time at which its transaction began, which may be just before the lock that it ends.
+      getOrAdd(all[measure], Math.ceil((atMs - fromMs) / intervalMs) - 1, () => []).push(Math.max(0, ms));
+    },
+  );
+  const scale = sample.instanceCount / Math.max(1, sampledCount);
+  const timingOf = (id: string | null, measure: Measure) => {
+    const intervals = [...(measured.get(id)?.[measure] ?? [])].toSorted(([one], [other]) => one - other);
+    if (intervals.length === 0) return null;
+    const trend = intervals.map(([interval, values]) => ({ interval, ...spreadOf(values, scale) }));
+    return {
+      ...spreadOf(
+        intervals.flatMap(([, values]) => values),
+        scale,
+      ),
+      trend,
+    };
+  };
+  const { labelOf } = await import('../../../definitions/diagram/process-diagram.ts');
+  const elements = [...nodes.values()]
+    .filter(({ id }) => measured.has(id))
+    .map((node) => ({
+      elementId: node.id,
+      name: labelOf(node),
+      kind: node.kind,
+      duration: timingOf(node.id, 'duration'),
+      waiting: timingOf(node.id, 'waiting'),
+      working: timingOf(node.id, 'working'),
+    }));
+  return {
+    ...period,
+    intervalMs,
+    instanceCount: sample.instanceCount,
+    sampledCount,
+    isSampled: !isWhole || sampledCount < sample.instanceCount,
+    isCut: sample.isCut,
+    duration: timingOf(null, 'duration'),
+    elements: elements.toSorted((one, other) => (other.duration?.p95Ms ?? 0) - (one.duration?.p95Ms ?? 0)),
+  };
+}
+
+/** `nodes`: those of the process, in any of its versions. `isWhole`: no history was left unread. */
+async function replay(
+  { database, deployments }: SensitiveDeps,
+  { processId }: TimingFilter,
+  { instances }: Sample,
+  report: OnMeasured,
+): Promise<{ nodes: ReadonlyMap<string, FlowNode>; sampledCount: number; isWhole: boolean }> {
+  const processes = new Map<string, ProcessDefinition | undefined>();
+  for (const id of new Set(instances.map(({ deploymentId }) => deploymentId)))
+    processes.set(id, (await deployments.model(id))?.processes.get(processId));
+  const nodes = new Map([...processes.values()].flatMap((process) => [...(process?.nodes ?? [])]));
+  const known = instances.flatMap(({ id, deploymentId }) => {
+    const process = processes.get(deploymentId);
+    return process === undefined ? [] : [{ id, visits: new Visits(process, report) }];
+  });
+  let [characters, lastPlace] = [0, 0];
+  for await (const turns of readHistories(
+    database,
+    known.map(({ id }) => id),
+  )) {
+    for (const { place, at, entries } of turns) {
+      if (characters > MAX_CHARACTERS) return { nodes, sampledCount: lastPlace + 1, isWhole: false };
+      known[place]?.visits.take(JSON.parse(entries) as JournalEntry[], at.getTime());
+      characters += entries.length;
+      lastPlace = place;
+    }
+  }
+  return { nodes, sampledCount: known.length, isWhole: true };
+}
+
+/** A percentile is the least value that so many hundredths of all are not above. */
+function spreadOf(values: readonly number[], scale: number): Spread {
+  const sorted = Float64Array.from(values).toSorted();
+  const percentile = (hundredths: number): number =>
+    sorted[Math.ceil((hundredths * sorted.length) / 100) - 1] ?? 0;
+  return {
+    count: Math.round(values.length * scale),
+    measuredCount: values.length,
+    p50Ms: percentile(50),
+    p95Ms: percentile(95),
+  };
+}
