@@ -9,8 +9,8 @@ export class SizedCache<Entry extends { readonly length: number }> {
   }
 
   /** The one used longest ago first. */
-  keys(): Iterable<string> {
-    return this.#entries.keys();
+  entries(): Iterable<[string, Entry]> {
+    return this.#entries.entries();
   }
 
   /** Unlike `get`, it does not count as a use. */

@@ -42,6 +42,8 @@ export interface BodyValue {
   /** In bytes, as `length` is. */
   readonly offset: number;
   readonly length: number;
+  /** The stored value within whose JSON it stands, and where. Undefined: it is stored itself. */
+  readonly partOf?: { readonly id: string; readonly offset: number } | undefined;
 }
 
 /** One row of the outbox on its way out. */

@@ -3,7 +3,9 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
 import { encodeValue } from '../../definitions/values/value-codec.ts';
+import { isContext } from '../../definitions/values/value.ts';
 import { encodeBody } from '../../engine/codec/codec.ts';
+import { StoredValues } from '../../engine/commit/write/stored-values.ts';
 import { encodeTaskBody } from '../../engine/commit/write/task-body.ts';
 import { Retention } from '../../engine/scheduler/retention.ts';
 import { noCipher } from '../../engine/store/encryption/no-cipher.ts';
@@ -17,6 +19,7 @@ import { anyValue } from '../support/any-value.ts';
 import { testDatabases } from '../support/database.ts';
 import { keyList, keysEnv } from '../support/encryption.ts';
 import { TestEngine } from '../support/engine.ts';
+import { assertEnoughRuns } from '../support/enough-runs.ts';
 
 const files = (version = '1') => ({
   'package.yaml': `labels: { tenant: test, module: values, version: "${version}" }\n`,
@@ -25,6 +28,8 @@ const files = (version = '1') => ({
   - { call: work, input: { n: 1, order: =order, nested: '={ again: order }' }, output: answer }
   - { call: work, id: again, output: second }`,
   'flows/note.yaml': 'steps: [{ send: notes, body: =order }, { call: work, input: { n: 1 } }]',
+  'flows/part.yaml':
+    'steps: [{ send: notes, body: =order.lines }, { call: work, input: { lines: =order.lines } }]',
   'flows/passing.yaml': 'steps: [{ send: notes, body: =order }, { set: { order: 1 } }]',
   'flows/dated.yaml': `steps: [{ set: { order.due: '=date("2026-03-01")' } }, { call: work, input: { order: =order } }]`,
   'flows/hidden.yaml':
@@ -39,33 +44,38 @@ const newOrder = () => ({
 });
 const firstBody = (order) => ({ n: 1, order, nested: { again: order } });
 
-it('a body is joined to the bytes that its value encodes to, whichever of its parts are stored values', async () => {
+it('a body is joined to the bytes that its value encodes to, whichever stored values and parts it has', async () => {
   const keys = fc.constantFrom('a', 'ü"', '7', '__proto__', '$temporal');
-  const { body } = fc.letrec((tie) => ({
-    body: fc.oneof(
-      { maxDepth: 4 },
-      anyValue,
-      fc.array(fc.tuple(keys, tie('body')), { maxLength: 3 }).map(Object.fromEntries),
-    ),
+  const contextOf = (entry) =>
+    fc.array(fc.tuple(keys, entry), { minLength: 1, maxLength: 3 }).map(Object.fromEntries);
+  const long = fc.constantFrom('x', 'ü"', '\u{1f600}').map((text) => text.repeat(2_100));
+  const { value } = fc.letrec((tie) => ({
+    value: fc.oneof({ maxDepth: 4 }, long, anyValue, contextOf(tie('value')), contextOf(tie('value'))),
   }));
-  const partsOf = (node) => [
-    node,
-    ...(node?.constructor === Object ? Object.values(node).flatMap(partsOf) : []),
-  ];
+  const nodesOf = (node) => [node, ...(isContext(node) ? Object.values(node).flatMap(nodesOf) : [])];
+  const cases = fc.array(value, { minLength: 1, maxLength: 2 }).chain((values) => {
+    const node = fc.oneof(fc.constantFrom(...values.flatMap(nodesOf)), anyValue);
+    return fc.tuple(fc.constant(values), fc.oneof(node, contextOf(fc.oneof(node, contextOf(node)))));
+  });
+  let partCount = 0;
   await fc.assert(
-    fc.asyncProperty(body, fc.infiniteStream(fc.boolean()), async (value, picks) => {
-      const picked = partsOf(value).filter(() => picks.next().value);
-      const stored = new Map(picked.map((part) => [part, valueIdOf(encodeValue(part))]));
-      const content = encodeTaskBody(null, value, stored);
+    fc.asyncProperty(cases, async ([values, body]) => {
+      const stored = new StoredValues(new Map(values.map((each) => [each, valueIdOf(encodeValue(each))])));
+      const content = encodeTaskBody({ contentType: null, body, expectsAnswer: true }, stored);
       if (content === null) return;
-      const expected = encodeBody(null, value).body;
+      const expected = encodeBody(null, body).body;
       assert.deepEqual(content.body, expected);
+      for (const { id, offset, length, partOf } of content.bodyValues ?? []) {
+        assert.equal(id, valueIdOf(expected.subarray(offset, offset + length)));
+        if (partOf !== undefined) partCount += 1;
+      }
       const row = { instanceId: 'i', body: storedBody(content), valueBytes: content.bodyValues ? 1 : null };
       const [task] = await withWholeBodies({ cipher: noCipher }, [row]);
       assert.deepEqual(task.body, expected);
     }),
-    { numRuns: 300 },
+    { numRuns: 600 },
   );
+  assertEnoughRuns(partCount >= 20, `${partCount} parts`);
 });
 
 for (const target of testDatabases()) {
@@ -169,6 +179,17 @@ for (const target of testDatabases()) {
       assert.equal(view.status, 200);
       assert.ok(!JSON.stringify(view.body).includes(CANARY));
       await finish('work', { card: order, order });
+    });
+
+    it('lets a call refer to a part of a value, and gives a send a copy of it', async () => {
+      const order = { ...newOrder(), behind: 'ü' };
+      const id = await start('part', order);
+      const referring = await sql('SELECT channel FROM external_task WHERE octet_length(body) < 400');
+      assert.deepEqual(referring, [{ channel: 'work' }]);
+      await setOrder(id, 1);
+      await finish('work', { lines: order.lines });
+      assert.equal((await sweep()).taskValues, 1);
+      await finish('notes', order.lines);
     });
 
     it('copies a value that has a date in it, or that its instance drops in the same turn', async () => {

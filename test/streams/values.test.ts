@@ -61,6 +61,14 @@ for (const target of anyDatabase()) {
       );
     });
 
+    it('sends only the part of a variable that the task has', async () => {
+      const stage = await Stage.deploy(scene.a, { a: null }, calls(3, { order: '=order.inner' }));
+      const { bodies, sent } = await worker(stage);
+      const inner = newOrder();
+      await run(stage, { card: '4111', inner, pin: '1234' });
+      assert.deepEqual([bodies, sent()], [Array(3).fill(JSON.stringify({ order: inner })), [idOf(inner)]]);
+    });
+
     for (const valueCacheBytes of [1, 12_000]) {
       it(`keeps the worker within ${valueCacheBytes} bytes, however many values its tasks have`, async () => {
         const stage = await Stage.deploy(scene.a, { a: null }, calls(3));

@@ -19,7 +19,8 @@ import type { SendEffect } from '../../core/state/effect.ts';
 import type { ServiceCatalog } from '../../deployments/service-catalog.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
 import type { InstanceOrigin } from '../../turns/instance-work.ts';
-import { encodeTaskBody, type StoredValues } from './task-body.ts';
+import type { StoredValues } from './stored-values.ts';
+import { encodeTaskBody } from './task-body.ts';
 
 export type OutboxRowOf = (
   origin: InstanceOrigin,
@@ -43,8 +44,7 @@ export function outboxRows(
         `deployment ${send.deploymentId} sends to channel ${send.channel}, which it does not declare`,
       );
     }
-    const referring =
-      values && transport === pull.name ? encodeTaskBody(send.contentType, send.body, values) : null;
+    const referring = values && transport === pull.name ? encodeTaskBody(send, values) : null;
     const encoded = referring ?? encodeBody(send.contentType, send.body);
     const task = channel?.task ?? null;
     const service = channel && transport === pull.name ? services.ofChannel(model, channel) : undefined;

@@ -5,7 +5,7 @@ import type { Parking, TransactionalSink } from '../../ports/transport.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
-import type { StoredValues } from './task-body.ts';
+import type { StoredValues } from './stored-values.ts';
 
 /** By transport: sinks that take what turns send in the turns' own commit. The others' rows go into the outbox. */
 export type DirectSinks = ReadonlyMap<string, TransactionalSink>;

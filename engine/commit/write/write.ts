@@ -48,7 +48,7 @@ import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
 import { writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
-import type { StoredValues } from './task-body.ts';
+import { StoredValues } from './stored-values.ts';
 import { writeEnds, writeRuns } from './task-writes.ts';
 import { writeTerms } from './term-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
@@ -275,7 +275,8 @@ function instanceRowsOf(
     (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, written, models));
     for (const row of written.inserts) rows.newValues.push(row);
     for (const key of written.deletes) rows.oldValues.push(key);
-    if (mayReferToValues && written.values !== null) (rows.values ??= new Map()).set(id, written.values);
+    if (mayReferToValues && written.values !== null)
+      (rows.values ??= new Map()).set(id, new StoredValues(written.values));
     const callKeys = callKeysOf(snapshotOf(work));
     if (callKeys.length === 0) continue;
     const { turn } = work;

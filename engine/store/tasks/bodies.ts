@@ -27,6 +27,11 @@ export const BODY_BYTES = 'octet_length(t.body) + COALESCE(t.value_bytes, 0)';
 
 const LINE_FEED = 0x0a;
 
+/** The id of the row of `instance_value` that has it. */
+export function storedIdOf({ id, partOf }: BodyValue): string {
+  return partOf?.id ?? id;
+}
+
 /** What the column `body` holds, before encryption. */
 export function storedBody({ body, bodyValues }: SentContent): Uint8Array {
   if (bodyValues === undefined) return body;
@@ -68,7 +73,7 @@ export async function withWholeBodies<Task extends StoredTask>(
   const missing = new Map<string, ValueKey>();
   const splits = tasks.map(splitOf);
   tasks.forEach(({ instanceId }, index) => {
-    for (const { id } of splits[index]?.bodyValues ?? []) {
+    for (const id of splits[index]?.bodyValues.map(storedIdOf) ?? []) {
       const bytes = valueBytes.get(id);
       if (bytes === undefined) missing.set(`${instanceId} ${id}`, { instanceId, id });
       else found.set(id, bytes);
@@ -116,8 +121,10 @@ function splitOf({ body, valueBytes: leftOut }: StoredTask): SplitBody | undefin
 function joined({ bodyValues, rest }: SplitBody, found: ReadonlyMap<string, Buffer>): Buffer | null {
   const parts: Uint8Array[] = [];
   let [position, leftOut] = [0, 0];
-  for (const { id, offset, length } of bodyValues) {
-    const bytes = found.get(id);
+  for (const value of bodyValues) {
+    const { offset, length } = value;
+    const start = value.partOf?.offset ?? 0;
+    const bytes = found.get(storedIdOf(value))?.subarray(start, start + length);
     if (bytes?.length !== length) return null;
     parts.push(rest.subarray(position, offset - leftOut), bytes);
     position = offset - leftOut;

@@ -21,7 +21,7 @@ import type { OutgoingRow } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningChannelCounts } from '../driver/returning.ts';
 import { formOf, RowParameters, type Columns, type Form } from '../driver/row-parameters.ts';
-import { storedBody } from './bodies.ts';
+import { storedBody, storedIdOf } from './bodies.ts';
 import { attemptEnd } from './contract-rules.ts';
 
 /**
@@ -112,7 +112,8 @@ const NEW_TASKS_WITH_VALUES = new RowParameters<NewTask>({
   value_keys: [
     'text',
     ({ row }, cipher) =>
-      row.bodyValues?.flatMap(({ id }) => cipher.keyedHashes(id, row.instanceId)).join() ?? null,
+      row.bodyValues?.flatMap((value) => cipher.keyedHashes(storedIdOf(value), row.instanceId)).join() ??
+      null,
   ],
 });
 

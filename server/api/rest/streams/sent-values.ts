@@ -7,7 +7,7 @@
  */
 import { SizedCache } from '../../../../base/sized-cache.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
-import { partsAround, valueBytes } from '../../../../engine/store/tasks/bodies.ts';
+import { partsAround, storedIdOf, valueBytes } from '../../../../engine/store/tasks/bodies.ts';
 import { encodeFetchAnswer } from '../tasks/task-json.ts';
 
 /** Of one stream. Each costs the engine about 150 bytes. */
@@ -18,7 +18,7 @@ const NULL = Buffer.from('null');
 type Head = Readonly<Record<string, unknown>>;
 
 export class SentValues {
-  readonly #kept: SizedCache<{ readonly length: number }>;
+  readonly #kept: SizedCache<{ readonly length: number; readonly storedId: string }>;
   readonly #leastBytes: number;
 
   /** @param maxBytes of JSON that the worker will keep */
@@ -30,17 +30,20 @@ export class SentValues {
   /** Sends the values that the worker lacks, and then the frame with the tasks. */
   send(head: Head, tasks: readonly LockedTask[], sendFrame: (head: Head, body: Uint8Array) => void): void {
     const values: Head[] = [];
-    const lacking = new Map<string, Uint8Array>();
+    const lacking = new Map<string, readonly [bytes: Uint8Array, storedId: string]>();
     tasks.forEach(({ body, bodyValues = [] }, task) => {
-      for (const { id, path, offset, length } of bodyValues) {
+      for (const value of bodyValues) {
+        const { id, path, offset, length } = value;
         values.push({ task, path, id });
-        if (this.#kept.get(id) === undefined) lacking.set(id, body.subarray(offset, offset + length));
+        if (this.#kept.get(id) === undefined)
+          lacking.set(id, [body.subarray(offset, offset + length), storedIdOf(value)]);
       }
     });
     const forget = this.#dropFinished();
-    for (const [id, bytes] of lacking) {
+    for (const [id, [bytes, storedId]] of lacking) {
       sendFrame({ type: 'value', id }, bytes);
-      forget.push(...(this.#kept.set(id, { length: Math.max(bytes.length, this.#leastBytes) }) ?? [id]));
+      const length = Math.max(bytes.length, this.#leastBytes);
+      forget.push(...(this.#kept.set(id, { length, storedId }) ?? [id]));
     }
     const isPlain = values.length + forget.length === 0;
     sendFrame(isPlain ? head : { ...head, values, forget }, encodeFetchAnswer(tasks.map(withoutValues)));
@@ -49,8 +52,8 @@ export class SentValues {
   /** The engine drops a value's bytes when its instance ends. So a worker holds about what is in use, not all that it may. */
   #dropFinished(): string[] {
     const dropped: string[] = [];
-    for (const id of this.#kept.keys()) {
-      if (valueBytes.has(id)) break;
+    for (const [id, { storedId }] of this.#kept.entries()) {
+      if (valueBytes.has(storedId)) break;
       this.#kept.delete(id);
       dropped.push(id);
     }
