@@ -131,7 +131,9 @@ class Worker:
     def on(self, name: EventName, listener: Callable[[Event], object]) -> None:
         """Listeners are called from the worker's threads. What they raise is logged."""
         if name not in get_args(EventName):
-            log.warning("there is no event %r, so its listener is never called; there are %s", name, get_args(EventName))
+            log.warning(
+                "there is no event %r, so its listener is never called; there are %s", name, get_args(EventName)
+            )
         self._listeners.append((name, listener))
 
     def run(self) -> None:
