@@ -102,8 +102,7 @@ class Side {
     this.#peer = this.#queue ?? (sdk === 1 ? 'sutra-sdk' : peer);
     this.#settings = {
       ...settingsOf(this.#peer, workers, ofPeer),
-      // 0.2.0 has no transport 'auto'.
-      ...(sdk === 1 ? { checkout: resolve(checkout), transport: 'stream' } : {}),
+      ...(sdk === 1 ? { checkout: resolve(checkout) } : {}),
       ...(channels === undefined ? {} : { channels }),
     };
     this.#postmaster = postmaster;

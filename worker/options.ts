@@ -10,6 +10,7 @@ import { fetchAnyPort } from './http/any-port.ts';
 import { isToken, type Auth } from './http/auth.ts';
 import type { Stringify } from './http/body.ts';
 import type { HeaderSource } from './http/http-call.ts';
+import { nodeHttp, type SendRequest } from './http/node-http.ts';
 import { wholeJson } from './http/whole-json.ts';
 import type { QueryHandler } from './queries.ts';
 import type { StandardSchemaV1 } from './standard-schema.ts';
@@ -99,12 +100,16 @@ export interface ClientOptions extends Pick<WorkerOptions, (typeof CONNECTION_KE
   readonly callTimeout?: string;
   /** ISO-8601: how long a call is repeated while the engine is unavailable. Default: PT30S. */
   readonly retryFor?: string;
+  /** `auto`: on Node, `node:http`, which is faster than `fetch`, unless the option `fetch` is given. Default: `fetch`. */
+  readonly transport?: 'fetch' | 'auto';
 }
 
 export interface ClientSettings extends Connection {
   readonly stringify: Stringify;
   readonly callTimeoutMs: number;
   readonly retryForMs: number;
+  /** Null: `fetch` is used. */
+  readonly send: SendRequest | null;
 }
 
 /** How a worker or a client reaches the engine. */
@@ -158,7 +163,6 @@ export interface Settings extends Connection, StreamSettings {
 }
 
 const CONNECTION_KEYS = ['baseUrl', 'auth', 'headers', 'fetch', 'parseJson', 'stringify'] as const;
-const TRANSPORTS = ['poll', 'stream', 'auto'] as const;
 const AUTO_KEYS = ['webSocket', 'valueCacheBytes'] as const;
 const STREAM_KEYS = ['queries', 'reservedSlots', 'stopOnRejection', ...AUTO_KEYS] as const;
 /** Some hundred orders of 50 kB. Parsed, they take about twice as much. */
@@ -230,16 +234,18 @@ export function readOptions(options: unknown): Settings {
 /** @throws WorkerOptionsError */
 export function readClientOptions(options: unknown): ClientSettings {
   const reader = new OptionsReader(isObject(options) ? options : {});
-  reader.refuseUnknown([...CONNECTION_KEYS, 'callTimeout', 'retryFor']);
+  reader.refuseUnknown([...CONNECTION_KEYS, 'callTimeout', 'retryFor', 'transport']);
   const connection = readConnection(reader);
   const callTimeoutMs = reader.duration('callTimeout', 1) ?? 40_000;
   const retryForMs = reader.duration('retryFor', 0) ?? 30_000;
+  const mayUseNode = reader.oneOf('transport', ['fetch', 'auto']) === 'auto' && !reader.has('fetch');
   reader.finish();
   return {
     ...connection,
     stringify: connection.stringify ?? ((value) => wholeJson(value, logToConsole)),
     callTimeoutMs,
     retryForMs,
+    send: mayUseNode ? nodeHttp(connection.baseUrl) : null,
   };
 }
 
@@ -314,9 +320,7 @@ class OptionsReader {
   }
 
   stream(concurrency: number): StreamSettings {
-    const { transport: given = 'poll' } = this.#values;
-    const transport = TRANSPORTS.find((name) => name === given);
-    if (transport === undefined) this.#fault('transport', "must be 'poll', 'stream' or 'auto'");
+    const transport = this.oneOf('transport', ['poll', 'stream', 'auto']);
     const stopsOnRejection = this.flag('stopOnRejection') ?? false;
     for (const key of transport === 'poll' || transport === 'auto' ? STREAM_KEYS : []) {
       if (this.has(key) && !(transport === 'auto' && AUTO_KEYS.some((each) => each === key)))
@@ -345,6 +349,13 @@ class OptionsReader {
       );
     }
     return new Map(entries as [string, QueryHandler][]);
+  }
+
+  /** The first of `values` is the default. */
+  oneOf<Value extends string>(key: string, values: readonly [Value, ...Value[]]): Value | null {
+    const found = this.has(key) ? values.find((value) => value === this.#values[key]) : values[0];
+    if (found === undefined) this.#fault(key, `must be ${values.map((value) => `'${value}'`).join(' or ')}`);
+    return found ?? null;
   }
 
   flag(key: string): boolean | null {

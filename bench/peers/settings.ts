@@ -50,7 +50,6 @@ const table: Readonly<Record<string, (workers: number) => SettingsOf>> = {
     senders: SENDERS,
     maxOpen: isSingle(workers) ? 1 : workers * 4,
     concurrency: isSingle(workers) ? 1 : workers * 4,
-    transport: 'auto',
     fiveCallBytes: 0,
   }),
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { Client, NonRetryableError, Worker } from '../../worker/index.ts';
@@ -167,6 +169,34 @@ for (const target of anyDatabase()) {
       const alone = new Client({ baseUrl: `http://127.0.0.1:${await freePort()}`, retryFor: 'PT0.2S' });
       await assert.rejects(alone.start('job'), { name: 'CallError', code: null, status: null });
       assert.throws(() => new Client({ baseUrl: admin.url, retry: 1 }), /retry is no option/);
+    });
+
+    it("makes the same calls without fetch, with transport 'auto'", async (t) => {
+      const fetched = t.mock.method(globalThis, 'fetch');
+      const quick = new Client({ baseUrl: admin.url, auth, transport: 'auto' });
+      const first = await quick.send('/quotes', { count: 2, note: 'é' }, { idempotencyKey: 'clé' });
+      assert.deepEqual(first.reply, { price: 6 });
+      assert.equal((await quick.getInstance(first.instanceId)).variables.asked.note, 'é');
+      await assert.rejects(quick.start('no/such'), { code: 'SUTRA.PROCESS.NOT_FOUND', status: 404 });
+      assert.equal(fetched.mock.callCount(), 0);
+      assert.equal(
+        (await client.send('/quotes', {}, { idempotencyKey: 'clé' })).instanceId,
+        first.instanceId,
+      );
+      assert.throws(() => new Client({ baseUrl: admin.url, transport: 'stream' }), /'fetch' or 'auto'/);
+    });
+
+    it("takes no silence and no cut answer for an answer, with transport 'auto'", async (t) => {
+      const server = createServer((request, response) => {
+        response.writeHead(200, { 'content-length': 100 });
+        response.write('{}', () => request.url.endsWith('cut') && response.destroy());
+      });
+      await once(server.listen(0, '127.0.0.1'), 'listening');
+      t.after(() => server.close());
+      const baseUrl = `http://127.0.0.1:${server.address().port}`;
+      const open = (callTimeout) => new Client({ baseUrl, transport: 'auto', retryFor: 'PT0S', callTimeout });
+      await assert.rejects(open('PT1M').getInstance('cut'), /did not answer: aborted/);
+      await assert.rejects(open('PT0.1S').getInstance('silent'), /no complete answer within 100 ms/);
     });
   });
 }

@@ -29,10 +29,11 @@ export class ClientCaller {
   /** @throws WorkerOptionsError */
   constructor(options: unknown) {
     const settings = readClientOptions(options);
-    const { auth, fetch, headers } = settings;
+    const { auth, fetch, send, headers } = settings;
     this.#settings = settings;
     this.#http = new HttpCaller({
       fetch,
+      send,
       headers,
       authorizer: auth === null ? null : new Authorizer(auth, fetch),
     });
@@ -47,14 +48,7 @@ export class ClientCaller {
   }
 
   /** An answer with a status of 2xx. @throws CallError, or the signal's reason */
-  async call({
-    method,
-    path,
-    query = {},
-    headers = {},
-    body,
-    signal = new AbortController().signal,
-  }: ClientCall): Promise<HttpAnswer> {
+  async call({ method, path, query = {}, headers = {}, body, signal }: ClientCall): Promise<HttpAnswer> {
     const { baseUrl, callTimeoutMs: timeoutMs, retryForMs, stringify, auth } = this.#settings;
     const search = new URLSearchParams(
       Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined),
@@ -66,13 +60,13 @@ export class ClientCaller {
       headers,
       body: body === undefined ? null : stringify(body),
       timeoutMs,
-      signal,
+      ...(signal === undefined ? {} : { signal }),
     };
     const backoff = new Backoff({ maxMs: MAX_WAIT_MS, now: monotonicNow, random: Math.random });
     const until = monotonicNow() + retryForMs;
     for (let isFirst = true; ; isFirst = false) {
       const answer = await this.#http.call({ maxAnswerBytes: MAX_ANSWER_BYTES, ...request });
-      signal.throwIfAborted();
+      signal?.throwIfAborted();
       if (answer.kind === 'answer' && answer.status >= 200 && answer.status < 300) return answer;
       const mayRenew = isFirst && auth !== null && typeof auth !== 'string';
       const waitMs = backoff.next(
@@ -85,7 +79,7 @@ export class ClientCaller {
         PASSING_STATUSES.includes(answer.status) ||
         (answer.status === 401 && mayRenew);
       if (!mayPass || monotonicNow() + waitMs >= until) throw this.#errorOf(answer);
-      await sleep(waitMs, signal);
+      await sleep(waitMs, signal ?? new AbortController().signal);
     }
   }
 

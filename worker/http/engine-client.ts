@@ -129,9 +129,9 @@ export class EngineClient {
   about({ call, taskId, lockToken, fields }: TaskCall): (bounds: CallBounds) => Promise<Reply> {
     const path = `${TASKS}/${encodeURIComponent(taskId)}/${call}`;
     const body = this.#bodyOf({ lockToken, ...fields });
-    const streamed = call === 'credentials' ? {} : { frame: { type: 'call', call, taskId } as const };
+    const frame = call === 'credentials' ? undefined : ({ type: 'call', call, taskId } as const);
     return async (bounds) => {
-      const reply = await this.#request('POST', path, body, { ...streamed, ...bounds }, MAX_ANSWER_BYTES);
+      const reply = await this.#request('POST', path, body, { frame, ...bounds }, MAX_ANSWER_BYTES);
       if (reply.kind !== 'taken') return reply;
       if (call === 'credentials') return typeof reply.body['value'] === 'string' ? reply : strange(200);
       const isIts = Object.entries(ANSWER_FIELDS[call] ?? {}).every(([name, values]) =>

@@ -9,6 +9,7 @@
  */
 import { messageOf } from '../errors.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
+import type { SendRequest } from './node-http.ts';
 
 export type HeaderSource =
   | Readonly<Record<string, string>>
@@ -16,6 +17,8 @@ export type HeaderSource =
 
 export interface HttpCallerOptions {
   readonly fetch: typeof fetch;
+  /** Used in the place of `fetch`. */
+  readonly send?: SendRequest | null;
   /** Of every call: credentials. A function is asked each time. */
   readonly headers: HeaderSource;
   readonly authorizer?: HeaderAuthorizer | null;
@@ -40,7 +43,8 @@ export interface HttpCall {
   /** The head of the frame by which a stream makes the same call. Absent: only HTTP can. */
   readonly frame?:
     | { readonly type: 'fetch' }
-    | { readonly type: 'call'; readonly call: string; readonly taskId: string };
+    | { readonly type: 'call'; readonly call: string; readonly taskId: string }
+    | undefined;
   /** The answer has begun. */
   readonly onHeaders?: () => void;
   /** Of a fetch that a stream may keep open after its first tasks. HTTP ignores it. */
@@ -76,9 +80,11 @@ export interface NoAnswer {
 
 export class HttpCaller {
   readonly #options: HttpCallerOptions;
+  readonly #send: SendRequest;
 
   constructor(options: HttpCallerOptions) {
     this.#options = options;
+    this.#send = options.send ?? sendBy(options.fetch);
   }
 
   async call(request: HttpCall): Promise<HttpAnswer | NoAnswer> {
@@ -106,12 +112,12 @@ export class HttpCaller {
 
   async #exchange(request: HttpCall, signal: AbortSignal): Promise<HttpAnswer | NoAnswer> {
     try {
-      const { headers: source, fetch: send, authorizer = null } = this.#options;
+      const { headers: source, authorizer = null } = this.#options;
       const own = typeof source === 'function' ? await source() : source;
       const auth = authorizer === null ? null : { authorization: await authorizer.header() };
       if (signal.aborted) return { kind: 'none', isAborted: true, message: 'the call was given up' };
       const sentAt = monotonicNow();
-      const response = await send(request.url, {
+      const response = await this.#send(request.url, {
         method: request.method ?? 'POST',
         headers: {
           'content-type': 'application/json',
@@ -121,19 +127,26 @@ export class HttpCaller {
           ...request.headers,
         },
         body: request.body,
-        // An engine redirects nothing; a login page would look like an answer.
-        redirect: 'manual',
         signal,
       });
       const headersAt = monotonicNow();
       if (auth !== null && response.status === 401) authorizer?.refused(auth.authorization);
       request.onHeaders?.();
-      const text = await readText(response, request.maxAnswerBytes, signal);
+      const text = await response.readText(request.maxAnswerBytes);
       return { kind: 'answer', status: response.status, headers: response.headers, text, sentAt, headersAt };
     } catch (error) {
       return { kind: 'none', isAborted: false, message: reasonOf(error) };
     }
   }
+}
+
+function sendBy(send: typeof fetch): SendRequest {
+  return async (url, request) => {
+    // An engine redirects nothing; a login page would look like an answer.
+    const response = await send(url, { redirect: 'manual', ...request });
+    const { status, headers } = response;
+    return { status, headers, readText: (maxBytes) => readText(response, maxBytes, request.signal) };
+  };
 }
 
 /** A failed `fetch` says why in its cause only. */

@@ -14,6 +14,7 @@ import type { Standing } from '../http/http-call.ts';
 import type { Settings } from '../options.ts';
 import type { Wish } from '../slots.ts';
 import { readReference, readTask, type LockedTask, type LockReference } from '../task.ts';
+import { monotonicNow } from '../timing.ts';
 import type { Poll, PollOutcome } from './poll-loop.ts';
 
 /** A fetched task, with what is known of its times. */
@@ -66,6 +67,7 @@ export class TaskFetcher {
     };
     const timeoutMs = waitMs + settings.pollMarginMs;
     const lastFreeAtStart = this.#options.lastFreeAt();
+    const renewAt = monotonicNow() + waitMs / 2;
     const pushed = { taskCount: 0, failure: null as PollOutcome | null };
     const take = (answer: TakenReply): PollOutcome =>
       this.#take(answer, this.#sharesSlots ? this.#sharedRoom() : { ...wish, maxTasks }, lastFreeAtStart);
@@ -75,7 +77,8 @@ export class TaskFetcher {
         const outcome = answer.kind === 'taken' ? take(answer) : this.#untaken(answer);
         if (outcome.kind === 'answered') pushed.taskCount += outcome.taskCount;
         else pushed.failure ??= outcome;
-        return pushed.failure === null;
+        // An engine under load may answer late, so a busy fetch is ended long before its timeout.
+        return pushed.failure === null && monotonicNow() < renewAt;
       },
     };
     const bounds = { timeoutMs, signal, onHeaders };

@@ -156,10 +156,10 @@ export class StreamConnection {
       });
       if (isFetch && standing !== undefined && this.#canStand) {
         this.#fetch = { id, standing, sentAt, toldTotal: 0 };
-        this.send({ ...head, id, standing: true }, body ?? '{}');
+        this.send({ id, standing: true, ...head }, body ?? '{}');
         // The body may have asked for less, because of the engine's ceiling on `maxTasks`.
         this.announceRoom();
-      } else this.send({ ...head, id, total: isFetch ? undefined : this.#newTotal() }, body ?? '{}');
+      } else this.send({ id, total: isFetch ? undefined : this.#newTotal(), ...head }, body ?? '{}');
     });
   }
 

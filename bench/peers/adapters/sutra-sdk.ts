@@ -22,11 +22,16 @@ export function makeAdapter({ url: baseUrl, settings }: AdapterOptions, events: 
   return {
     async start() {
       // `bench:builds` names the checkout.
-      const { Client, Worker } = await loadSdk(String(settings['checkout'] ?? root));
-      client = new Client({ baseUrl });
+      const load = createRequire(join(String(settings['checkout'] ?? root), 'package.json'));
+      const { Client, Worker } = (await import(
+        pathToFileURL(load.resolve('sutra-engine/worker')).href
+      )) as typeof Sdk;
+      // 0.2.0 has no transport 'auto'.
+      const isOld = (load('./package.json') as { version: string }).version === '0.2.0';
+      client = new Client({ baseUrl, ...(isOld ? {} : { transport: 'auto' }) });
       worker = new Worker({
         baseUrl,
-        transport: settings['transport'] as 'auto',
+        transport: isOld ? 'stream' : 'auto',
         concurrency: numberOf(settings, 'concurrency'),
         channels: { [pull]: handler },
       });
@@ -43,9 +48,4 @@ export function makeAdapter({ url: baseUrl, settings }: AdapterOptions, events: 
       await worker?.stop();
     },
   };
-}
-
-function loadSdk(checkout: string): Promise<typeof Sdk> {
-  const file = createRequire(join(checkout, 'package.json')).resolve('sutra-engine/worker');
-  return import(pathToFileURL(file).href) as Promise<typeof Sdk>;
 }
