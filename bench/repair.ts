@@ -1,8 +1,8 @@
 /**
- * `npm run bench:repair`: what operators wait for, on the PostgreSQL of SUTRA_TEST_DATABASE_URL. See bench/README.md.
+ * `npm run bench:repair`: what operators wait for, on the PostgreSQL of SUTRA_TEST_DATABASE_URL. An argument picks one of the two.
  *
- * - 10,000 failed instances are retried by one command while load runs.
- * - Two replicas fire 10,000 timers that are due at the same instant.
+ * - `retries`: one operation retries 10,000 failed instances while load runs. The load is also measured alone, before and after.
+ * - `timers`: two replicas fire 10,000 timers that are due at the same instant.
  */
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
@@ -20,6 +20,7 @@ import { HttpClient } from './http-client.ts';
 
 const COUNT = 10_000;
 const SENDERS = 50;
+const ALONE_MS = 4_000;
 const PACKAGE = join(root, 'bench/repair-package');
 /** Long enough to send them all and let them wait. */
 const LEAD_MS = 25_000;
@@ -27,7 +28,12 @@ const LEAD_MS = 25_000;
 async function main(): Promise<void> {
   const server = process.env['SUTRA_TEST_DATABASE_URL'];
   if (server === undefined) throw new Error('SUTRA_TEST_DATABASE_URL must name a PostgreSQL server');
-  for (const measure of [measureRetries, measureTimers]) {
+  const [only] = process.argv.slice(2);
+  const measures = Object.entries({ retries: measureRetries, timers: measureTimers }).filter(
+    ([name]) => name === (only ?? name),
+  );
+  if (measures.length === 0) throw new Error(`${only} is neither retries nor timers`);
+  for (const [, measure] of measures) {
     const database = await createDatabase(server);
     try {
       process.stdout.write(`${await measure(database.url)}\n`);
@@ -45,21 +51,23 @@ async function measureRetries(databaseUrl: string): Promise<string> {
   await stopEngine(strict);
   const engine = await startEngine(env);
   const load = new Load(engine);
-  await sleep(3_000);
-  const [aloneCount, startedAt] = [load.sentCount, performance.now()];
-  await runCommand('instance', 'retry', '--process', 'failing', '--url', engine.url);
-  const seconds = (performance.now() - startedAt) / 1_000;
-  const meanwhile = (load.sentCount - aloneCount) / seconds;
+  await sleep(ALONE_MS);
+  const before = await load.during(() => sleep(ALONE_MS));
+  const meanwhile = await load.during(() =>
+    runCommand('instance', 'retry', '--process', 'failing', '--url', engine.url),
+  );
+  const after = await load.during(() => sleep(ALONE_MS));
+  const alone = (before.perSecond + after.perSecond) / 2;
   await load.end();
   await stopEngine(engine);
   const [row] = await read<{ completed: string }>(
     databaseUrl,
-    "SELECT count(*) AS completed FROM instance WHERE process_id = 'failing' AND status = 'completed'",
+    "SELECT count(*) AS completed FROM instance WHERE process_id = 'failing' AND status = 'completed' AND turn = 2",
   );
   return [
-    `retries     ${String(COUNT)} failed instances in ${seconds.toFixed(1)} s`,
+    `retries     ${String(COUNT)} failed instances in ${meanwhile.seconds.toFixed(1)} s`,
     `${row?.completed ?? '0'} completed`,
-    `load ${(aloneCount / 3).toFixed(0)} orders/s alone, ${meanwhile.toFixed(0)} meanwhile`,
+    `load ${alone.toFixed(0)} orders/s alone, ${meanwhile.perSecond.toFixed(0)} meanwhile: ${(meanwhile.perSecond / alone).toFixed(2)}`,
   ].join('   ');
 }
 
@@ -121,6 +129,13 @@ class Load {
   constructor({ url }: MeasuredEngine) {
     this.#client = new HttpClient(url, 10);
     this.#senders = Array.from({ length: 10 }, () => this.#send());
+  }
+
+  async during(work: () => Promise<unknown>): Promise<{ seconds: number; perSecond: number }> {
+    const [countBefore, startedAt] = [this.sentCount, performance.now()];
+    await work();
+    const seconds = (performance.now() - startedAt) / 1_000;
+    return { seconds, perSecond: (this.sentCount - countBefore) / seconds };
   }
 
   async end(): Promise<void> {
