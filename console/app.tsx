@@ -16,6 +16,7 @@ import './styles/components.css';
 import './styles/charts.css';
 import './styles/diagram.css';
 import './styles/form.css';
+import './styles/decision.css';
 
 function App() {
   const [refusalCount, countRefusal] = useReducer<number, unknown>((count) => count + 1, 0);

@@ -204,7 +204,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     start: Object.freeze(scopeStartOf(context, graph, graph.children)),
     eventSubProcessIds: Object.freeze(eventSubProcessesOf(graph, graph.children)),
     variables,
-    ...(graph.isAudited ? { isAudited: true } : {}),
+    ...(graph.isAudited === true ? { isAudited: true } : {}),
     ...(semanticsOf(process, 'camunda8Variables') === null ? {} : { hasCamunda8Variables: true }),
     ...(semanticsOf(process, 'strictConditions') === null ? {} : { hasStrictConditions: true }),
   });

@@ -5,6 +5,7 @@ import { ceilingsCommand } from './ceilings-command.ts';
 import { changeCommands } from './change-commands.ts';
 import { bareCommand } from './command.ts';
 import { contractCommands } from './contract-commands.ts';
+import { explainCommand } from './explain-command.ts';
 import { listCommands } from './list-commands.ts';
 import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
@@ -24,6 +25,7 @@ export function operateCommands(): readonly Command[] {
     ...listCommands(),
     instanceCommand(),
     timingsCommand(),
+    explainCommand(),
     taskCommand(),
     deadLetterCommand(),
     moveCommand(),

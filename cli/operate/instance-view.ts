@@ -33,6 +33,7 @@ function headFacts(instance: Row, nowMs: number): readonly Fact[] {
       'process',
       [`${shown(instance, 'processId')} of ${shown(instance, 'tenant')}/${shown(instance, 'module')}`],
     ],
+    ['version', instance['version'] ? [shown(instance, 'version')] : []],
     ['deployment', [shown(instance, 'deploymentId')]],
     ['started', instant('createdAt')],
     ['changed', instant('updatedAt')],

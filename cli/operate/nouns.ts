@@ -17,6 +17,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
       show: 'instance',
       attempts: 'attempts',
       timings: null,
+      explain: null,
       retry: 'retry',
       move: 'move',
       migrate: 'migrate',

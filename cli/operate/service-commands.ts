@@ -78,14 +78,14 @@ function usage(row: Row, used: string, limit: string): string {
 const columns: readonly Column<Row>[] = [
   { title: 'SERVICE', value: (row) => shown(row, 'name'), isWhole: true },
   { title: 'MODULE', value: (row) => `${shown(row, 'tenant')}/${shown(row, 'module')}` },
-  { title: 'STATUS', value: (row) => shown(row, 'status'), isWhole: true },
+  { title: 'STATUS', value: (row) => textOf(row, 'health') ?? shown(row, 'status'), isWhole: true },
   { title: 'LOCKED', value: (row) => usage(row, 'activeLocks', 'maxConcurrent'), isWhole: true },
   {
     title: 'PER MINUTE',
     value: (row) => usage(row, 'startedLastMinute', 'rateLimitPerMinute'),
     isWhole: true,
   },
-  { title: 'OPENS AT', value: (row) => shown(row, 'opensAt') },
+  { title: 'UNTIL', value: (row) => shown(row, 'opensAt') },
   { title: 'WHY', value: (row) => textOf(row, 'pauseReason') ?? shown(row, 'reason') },
 ];
 

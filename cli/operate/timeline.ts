@@ -38,6 +38,8 @@ const words: Readonly<Record<string, Describe>> = {
   signalReceived: (detail) => `signal ${shown(detail, 'signal')} received`,
   conditionMet: () => 'condition met',
   compensationThrown: (detail) => `compensation thrown ${of(detail, 'activityId')}`.trimEnd(),
+  decided: (detail) =>
+    `evaluated the decision ${shown(detail, 'decision')}; sutra instance explain says how`,
   variablesSet: (detail) => `variables written from outside: ${shown(detail, 'names')}`,
   userTaskAssigned: (detail) => `assigned to ${textOf(detail, 'assignee') ?? 'nobody'}${byUser(detail)}`,
   userTaskCompleted: (detail) => `submitted${byUser(detail)}`,

@@ -45,7 +45,7 @@ export interface FlowDraft {
 export interface GraphDraft extends Links<NodeDraft> {
   readonly processId: string;
   /** `q:audit` of the process. */
-  readonly isAudited: boolean;
+  readonly isAudited: boolean | null;
   readonly children: readonly string[];
   readonly nodes: ReadonlyMap<string, NodeDraft>;
   readonly flows: ReadonlyMap<string, FlowDraft>;
@@ -94,7 +94,7 @@ class GraphBuilder {
     }
     return {
       processId,
-      isAudited: readAudit(process) ?? false,
+      isAudited: readAudit(process),
       children,
       nodes: this.#nodes,
       flows: this.#flows,

@@ -10,6 +10,7 @@ export interface NodeBase {
   readonly incoming: readonly string[];
   readonly outgoing: readonly string[];
   readonly isAudited?: true;
+  readonly isUnaudited?: true;
 }
 
 export interface ActivityBase extends NodeBase {

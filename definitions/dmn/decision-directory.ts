@@ -94,6 +94,7 @@ export class AnyDecision extends DecisionDirectory {
       resultType: anyType,
       shape: { names: [reference], rows: 'one' },
       versionTag: null,
+      sources: [],
       evaluate,
     };
     return { kind: 'assumed', decision };

@@ -7,6 +7,7 @@
 import type { Place } from '../../base/engine-error.ts';
 import type { Meter } from '../feel/budget.ts';
 import { Evaluation, type PlacedText } from '../feel/compile/evaluation.ts';
+import type { FeelValue } from '../feel/runtime.ts';
 import type { DmnCode } from './codes.ts';
 
 /** Codes of what is wrong with decisions and their texts. */
@@ -47,8 +48,30 @@ export class Problems {
   }
 }
 
+/** A table that was evaluated, or a decision with other logic, which has no inputs and no hits. */
+export interface DecisionStep {
+  /** The `placeKey` of its logic. */
+  readonly key: string;
+  /** One for each input column. */
+  readonly inputs: readonly FeelValue[];
+  /** The rules that match. Their numbers count from 1. */
+  readonly hits: readonly { readonly ruleNumber: number; readonly value: FeelValue }[];
+  readonly value: FeelValue;
+}
+
+/** A table in a loop may be evaluated thousands of times. A guess at more than anybody reads. */
+const MAX_STEPS = 50;
+
+/** Notes the step if the run's caller has asked for them. Gives its value. */
+export function noteStep(run: Evaluation, step: DecisionStep): FeelValue {
+  const steps = run instanceof DecisionRun && !run.isMuted ? run.steps : undefined;
+  if (steps !== undefined && steps.length < MAX_STEPS) steps.push(step);
+  return step.value;
+}
+
 export class DecisionRun extends Evaluation {
   readonly problems: Problems;
+  steps: DecisionStep[] | undefined;
 
   constructor(meter: Meter, problems: Problems = new Problems()) {
     super(meter, ({ code, message, from }, text) =>

@@ -24,7 +24,7 @@ import type { Callable } from './compile/elements.ts';
 import { compileModels, type CompiledModels } from './compile/models.ts';
 import { faulty } from './compile/typed.ts';
 import type { NeededInput } from './decision-inputs.ts';
-import { DecisionRun, type DecisionProblem } from './decision-run.ts';
+import { DecisionRun, type DecisionProblem, type DecisionStep } from './decision-run.ts';
 import { Environment, type InputLookup } from './environment.ts';
 import type { DmnModel } from './model.ts';
 import { readDmn } from './read/read-dmn.ts';
@@ -47,6 +47,7 @@ export interface DecisionModel {
   readonly name: string;
   /** Decisions, decision services and knowledge models, in the order of the file. */
   readonly decisions: readonly Decision[];
+  readonly source: DmnModel;
 }
 
 export interface Decision {
@@ -66,8 +67,14 @@ export interface Decision {
   readonly versionTag: string | null;
   /** The same decision by Camunda's rules, where this is the standard's reading of a Camunda file (D4). */
   readonly byCamunda?: Decision;
-  /** What is undefined is null. @throws FeelEvaluationError, TurnBudgetError */
-  readonly evaluate: (lookup: InputLookup, turn: TurnBudget) => DecisionResult;
+  /** All models that were compiled with it. */
+  readonly sources: readonly DmnModel[];
+  /**
+   * What is undefined is null.
+   * @param steps gets the first steps of the evaluation, also if it throws
+   * @throws FeelEvaluationError, TurnBudgetError
+   */
+  readonly evaluate: (lookup: InputLookup, turn: TurnBudget, steps?: DecisionStep[]) => DecisionResult;
 }
 
 export interface DecisionResult {
@@ -145,15 +152,19 @@ function* compileFiles(
   }
   const compiled = yield* compileModels(sources);
   findings.push(...compiled.findings, ...(yield* checkTexts(compiled.texts)));
-  return { models: sources.map((model) => decisionModelOf(model, compiled)), findings, sources };
+  return { models: sources.map((model) => decisionModelOf(model, compiled, sources)), findings, sources };
 }
 
-function decisionModelOf(model: DmnModel, compiled: CompiledModels): DecisionModel {
+function decisionModelOf(
+  model: DmnModel,
+  compiled: CompiledModels,
+  sources: readonly DmnModel[],
+): DecisionModel {
   const { file, id, namespace, name } = model;
   const decisions = compiled.elements
     .filter((element) => element.model === model)
-    .flatMap((element) => decisionOf(element, compiled) ?? []);
-  return { file, id, namespace, name, decisions: decisions.toSorted(byPlace) };
+    .flatMap((element) => decisionOf(element, compiled, sources) ?? []);
+  return { file, id, namespace, name, decisions: decisions.toSorted(byPlace), source: model };
 }
 
 function byPlace({ place: one }: Decision, { place: other }: Decision): number {
@@ -163,7 +174,11 @@ function byPlace({ place: one }: Decision, { place: other }: Decision): number {
 const kinds = { decision: 'decision', knowledge: 'knowledge-model', service: 'decision-service' } as const;
 
 /** Null: it is nothing that decides. */
-function decisionOf(element: Element, { known, inputs }: CompiledModels): Decision | null {
+function decisionOf(
+  element: Element,
+  { known, inputs }: CompiledModels,
+  sources: readonly DmnModel[],
+): Decision | null {
   const compiled = known(element);
   if (element.kind === 'input' || compiled === undefined) return null;
   const { id, name, place } = element.node;
@@ -178,7 +193,8 @@ function decisionOf(element: Element, { known, inputs }: CompiledModels): Decisi
     resultType: (callable?.result ?? type).feelType,
     shape: element.kind === 'decision' ? shapeOf(element.node) : { names: [name], rows: 'one' },
     versionTag: element.kind === 'decision' ? element.node.versionTag : null,
-    evaluate: (lookup, turn) => evaluate(decide, lookup, turn),
+    sources,
+    evaluate: (lookup, turn, steps) => evaluate(decide, lookup, turn, steps),
   };
 }
 
@@ -188,9 +204,15 @@ function neededBy({ name, type }: Callable['parameters'][number]): NeededInput {
 
 type Decide = (lookup: InputLookup, run: DecisionRun) => FeelValue;
 
-function evaluate(decide: Decide, lookup: InputLookup, turn: TurnBudget): DecisionResult {
+function evaluate(
+  decide: Decide,
+  lookup: InputLookup,
+  turn: TurnBudget,
+  steps?: DecisionStep[],
+): DecisionResult {
   const meter = new Meter(turn);
   const run = new DecisionRun(meter);
+  run.steps = steps;
   try {
     const value = decide((name) => deserialised(lookup(name), run.meter), run);
     return { value, problems: run.problems.all };

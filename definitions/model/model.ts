@@ -88,6 +88,8 @@ interface NodeBase {
   readonly outgoing: readonly string[];
   /** `q:audit`, its own or of what it is in: the history has the payloads that come to it and go from it. */
   readonly isAudited?: true;
+  /** A business rule task whose `q:audit` says no, so that its decision is not recorded. */
+  readonly isUnaudited?: true;
 }
 
 interface ActivityBase extends NodeBase {

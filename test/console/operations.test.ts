@@ -1,6 +1,7 @@
-/** Operations on sets in a real browser, by the keyboard alone. */
+/** Operations on sets and explained decisions in a real browser, by the keyboard alone. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { apply, loans } from '../api/decisions/loans.ts';
 import { begin, reached, shop } from '../api/operations/stock.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
@@ -31,6 +32,25 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       ]);
     });
     after(() => Promise.all([browser.close(), admin.stop()]));
+
+    it('marks the matched rules on the tables of a decision, and shows markup as text', async (test) => {
+      await admin.deploy(loans());
+      const id = await apply(admin, { score: 650, applicant: { age: 40, note: '<img src=x>' } });
+      const { page, button, see, close, checkAccessibility } = await openTab(
+        browser,
+        `${admin.url}/console/instances/${id}`,
+        ADMIN_KEY,
+      );
+      test.after(close);
+      await press(page, button('Why'), 'Enter');
+      await see('Hit policy UNIQUE. 1 of 2 rules matched.');
+      assert.deepEqual(await page.locator('.is-matched th').allTextContents(), ['2 (matched)', '1 (matched)']);
+      await page.getByRole('columnheader', { name: 'Credit score 650' }).waitFor();
+      assert.equal(await page.locator('img').count(), 0);
+      await checkAccessibility();
+      await page.keyboard.press('Escape');
+      await page.getByRole('dialog').waitFor({ state: 'detached' });
+    });
 
     it('sees a retry pause itself, migrates the instances, and resumes the retry', async (test) => {
       await admin.deploy(shop('order'));
@@ -64,7 +84,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await go(list);
       await press(page, button('Change all'), 'Enter');
       await press(page, page.getByLabel('Action'), 'ArrowDown', 'ArrowDown');
-      await press(page, page.getByRole('dialog').getByLabel('From'), 'p', 'i');
+      await press(page, page.getByRole('dialog').getByLabel('From'), 'o', 'r');
       await press(page, page.getByRole('dialog').getByLabel('To', { exact: true }), 'p', 'a');
       await press(page, button('Move 20 instances'), 'Enter');
       await page.waitForURL(/operations/);

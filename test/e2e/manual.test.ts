@@ -81,6 +81,10 @@ describe('the manual', () => {
       assert.match(history, /"end-accepted"/);
     });
 
+    it('repairs three instances, and takes a model out and back, as the page on operating says', async () => {
+      assert.match(await follow(stepsOf(read('docs/operating.md'))), /"retried"/);
+    });
+
     it('breaks and repairs an order as the tutorial says', async () => {
       const history = await follow(stepsOf(read('docs/tutorial.md')));
       assert.match(history, /no rule for amounts over 1000/);

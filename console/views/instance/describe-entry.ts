@@ -23,6 +23,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Tone
   signalReceived: ['Signal {signal} received', 'info'],
   conditionMet: ['Condition met', 'info'],
   compensationThrown: ['Compensation thrown[ for {activityId}]', 'warn'],
+  decided: ['Decision {decision} evaluated', 'info'],
   variablesSet: ['Variables set: {names}', 'warn'],
   failed: ['Failed: {code}', 'bad'],
   retried: ['Retried', 'warn'],

@@ -42,7 +42,7 @@ function goTo(step: number | null | undefined): void {
 }
 
 /** Pairs of events at one element in which the second says all that the first does, and the other way round. */
-const SAID_BY_NEXT = new Set(['entered completed', 'entered sent', 'sent taskParked']);
+const SAID_BY_NEXT = new Set(['entered completed', 'entered sent', 'entered decided', 'sent taskParked']);
 const SAID_BY_PREVIOUS = new Set(['taskCompleted messageReceived']);
 
 /** A sequence flow is shown on the diagram only. */

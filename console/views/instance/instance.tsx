@@ -13,6 +13,7 @@ import { Diagram } from '../../diagram/diagram.tsx';
 import { query } from '../../shell/location.ts';
 import { Attempts, useAttempts } from '../attempts.tsx';
 import { durationOf } from '../instances.tsx';
+import { Decisions } from './decisions.tsx';
 import { decorationOf } from './decoration.ts';
 import { describeEntry } from './describe-entry.ts';
 import { History, Stepper, useHistory } from './history.tsx';
@@ -80,6 +81,9 @@ function Instance({ instance }: { instance: InstanceDetail }) {
         <History history={history} step={step} nameOf={nameOf} startedAt={instance.createdAt} />
         <div class="stack">
           <OpenWork instance={instance} nameOf={nameOf} />
+          {history.data?.entries.some(({ event }) => event === 'decided') && (
+            <Decisions instanceId={instance.id} nameOf={nameOf} />
+          )}
           <Variables instance={instance} nameOf={nameOf} />
           <Attempts attempts={attempts} />
         </div>

@@ -101,14 +101,20 @@ export function readNode(context: ReadContext, draft: NodeDraft, graph: GraphDra
     parentId: draft.parentId,
     incoming: draft.incoming,
     outgoing: draft.outgoing,
-    ...(isAudited(draft, graph) ? { isAudited: true } : {}),
+    ...auditOf(draft, graph),
   };
   const read: NodeReader = readers[kind];
   return read(context, draft, { node, graph });
 }
 
-/** As the nearest `q:audit` around it says. */
-function isAudited(draft: NodeDraft, graph: GraphDraft): boolean {
+function auditOf(draft: NodeDraft, graph: GraphDraft): { isAudited?: true; isUnaudited?: true } {
+  const isOn = isAudited(draft, graph);
+  if (isOn === true) return { isAudited: true };
+  return isOn === false && draft.element.localName === 'businessRuleTask' ? { isUnaudited: true } : {};
+}
+
+/** As the nearest `q:audit` around it says. Null: there is none. */
+function isAudited(draft: NodeDraft, graph: GraphDraft): boolean | null {
   // Ids that are used twice, which is refused elsewhere, may put a node around itself.
   const seen = new Set<NodeDraft>();
   let near: NodeDraft | undefined = draft;

@@ -14,8 +14,10 @@ import { Evaluation, Frame, Variables } from '../../feel/compile/evaluation.ts';
 import { callBody } from '../../feel/compile/functions.ts';
 import type { FeelFunction, FeelValue } from '../../feel/runtime.ts';
 import { converted } from '../camunda/camunda7-types.ts';
+import { noteStep } from '../decision-run.ts';
 import { typesOf, valueIn, visibleBy, type DecisionNames } from '../decision-scope.ts';
 import type { Compute, Environment } from '../environment.ts';
+import { placeKey } from '../model-parts.ts';
 import type { BoxedFunction } from '../model.ts';
 import type { DecisionNode, Element, Link, Links } from '../requirement-graph.ts';
 import { TypeFault } from '../types/item-conformance.ts';
@@ -88,6 +90,8 @@ export function compileDecision(
       : typed(logic, boxedScope.typeOf(variable.type), subject, variable.place);
   const { program, layout } = boxedScope.scope;
   const { names } = program;
+  // A table notes its own step.
+  const key = node.logic === null || node.logic.kind === 'decision-table' ? null : placeKey(node.logic.place);
   const compute = (environment: Environment): FeelValue => {
     const { run } = environment;
     const { place } = run;
@@ -96,7 +100,7 @@ export function compileDecision(
     const value = code(new Frame(run, variables, new Array<FeelValue | undefined>(layout.size)));
     run.leave(height + LOOKUP_HEIGHT);
     run.place = place;
-    return value;
+    return key === null ? value : noteStep(run, { key, inputs: [], hits: [], value });
   };
   const ofCaller = names.filter((name) => visible.isOfCaller(name) && !program.calledNames.has(name));
   return { type, compute, callable: null, variables: ofCaller };

@@ -32,7 +32,10 @@ export function readTable(context: ReadContext, element: XmlElement): DecisionTa
   context.choice(element, 'preferredOrientation', orientations);
   const inputClauses = context.children(element, 'input');
   const outputClauses = context.children(element, 'output');
-  const inputs = inputClauses.flatMap((clause) => readInput(context, clause) ?? []);
+  const inputs = inputClauses.flatMap((clause) => {
+    const input = readInput(context, clause);
+    return input === null ? [] : { ...labelOf(clause), ...input };
+  });
   const outputs = readOutputs(context, element, outputClauses);
   const rules = context
     .children(element, 'rule')
@@ -53,6 +56,11 @@ export function readTable(context: ReadContext, element: XmlElement): DecisionTa
     outputs,
     rules,
   };
+}
+
+function labelOf(clause: XmlElement): { readonly label?: string } {
+  const text = attributeOf(clause, 'label')?.trim() ?? '';
+  return text === '' ? {} : { label: text };
 }
 
 function readAggregation(
@@ -124,6 +132,7 @@ function readOutputs(
     }
     return {
       place: context.placeOf(clause),
+      ...labelOf(clause),
       name,
       type: context.typeAttribute(clause),
       allowedValues: context.childSource(clause, 'outputValues'),

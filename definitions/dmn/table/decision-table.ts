@@ -15,7 +15,8 @@ import type { FeelValue } from '../../feel/runtime.ts';
 import { seenByFeel } from '../camunda/camunda7-types.ts';
 import type { BoxedScope, Compiled } from '../compile/scope.ts';
 import { compileTestText, compileText, type CompiledTests } from '../compile/text.ts';
-import { fail } from '../decision-run.ts';
+import { fail, noteStep } from '../decision-run.ts';
+import { placeKey } from '../model-parts.ts';
 import type { DecisionTable, DmnDialect, TableInput } from '../model.ts';
 import { namesOnly } from '../types/inferred-type.ts';
 import { anyItem, listItem, type ItemType } from '../types/item-types.ts';
@@ -43,6 +44,7 @@ interface Input {
 interface Table {
   readonly dialect: DmnDialect;
   readonly place: Place;
+  readonly key: string;
   readonly inputs: readonly Input[];
   readonly match: Matcher;
   readonly outputs: Outputs;
@@ -63,6 +65,7 @@ export function compileDecisionTable(node: DecisionTable, scope: BoxedScope): Co
   const table: Table = {
     dialect: scope.compilation.dialect,
     place,
+    key: placeKey(place),
     inputs,
     match: createMatcher(rules),
     outputs,
@@ -128,24 +131,29 @@ function passes(
 }
 
 function decide(table: Table, frame: Frame): FeelValue {
-  const { dialect, policy, outputs, match, place } = table;
-  const inputs = readInputs(table, frame);
-  if (inputs === null) return null;
-  const rules = match(inputs, frame, policy.limit);
-  if (rules.length === 0) {
+  const { key, policy, outputs, match } = table;
+  const { inputs, areAllowed } = readInputs(table, frame);
+  if (!areAllowed) return noteStep(frame.run, { key, inputs, hits: [], value: null });
+  const hits = match(inputs, frame, policy.limit).map((number): Hit => outputs.of(number, frame));
+  return noteStep(frame.run, { key, inputs, hits, value: valueOf(table, hits, frame) });
+}
+
+function valueOf({ dialect, policy, outputs, place }: Table, hits: readonly Hit[], frame: Frame): FeelValue {
+  if (hits.length === 0) {
     const value = outputs.otherwise?.(frame);
     // Camunda 8 has no empty list and no count of 0, whatever the hit policy.
     if (dialect === 'camunda8') return value ?? null;
     if (value !== undefined) return policy.givesList ? [value] : value;
   }
-  const hits = rules.map((number): Hit => outputs.of(number, frame));
   // Camunda 7 collects nothing from a blank cell.
   const isCollected = dialect === 'camunda7' && policy.collects;
   return policy.choose(isCollected ? hits.filter(({ value }) => value !== null) : hits, place, frame);
 }
 
-/** Null: one of them cannot be decided upon. */
-function readInputs({ dialect, inputs }: Table, frame: Frame): readonly FeelValue[] | null {
+function readInputs(
+  { dialect, inputs }: Table,
+  frame: Frame,
+): { readonly inputs: readonly FeelValue[]; readonly areAllowed: boolean } {
   const values: FeelValue[] = [];
   let areAllowed = true;
   for (const { compiled, isAllowed, variable } of inputs) {
@@ -155,5 +163,5 @@ function readInputs({ dialect, inputs }: Table, frame: Frame): readonly FeelValu
     values.push(value);
     areAllowed = isAllowed(value, frame) && areAllowed;
   }
-  return areAllowed ? values : null;
+  return { inputs: values, areAllowed };
 }

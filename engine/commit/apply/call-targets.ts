@@ -48,11 +48,10 @@ export class CallTargets implements CallDirectory {
     decisionId: string,
     binding: CallBinding<string>,
     callerDeploymentId: string,
-  ): Decision | null {
-    return (
-      this.#find('decision', decisionId, binding, callerDeploymentId)?.model.decisions.called(decisionId) ??
-      null
-    );
+  ): { readonly deploymentId: string; readonly decision: Decision } | null {
+    const found = this.#find('decision', decisionId, binding, callerDeploymentId);
+    const decision = found?.model.decisions.called(decisionId) ?? null;
+    return found === undefined || decision === null ? null : { deploymentId: found.id, decision };
   }
 
   /** The caller's own module comes first; of several others none is better than another, so none is taken. */

@@ -16,10 +16,13 @@ export const businessRuleTask: Behaviour<ServiceTask> = {
     if (implementation.kind !== 'decision') return serviceTask.enter(step, token, node);
     const { decision, call } = implementation;
     const form = call?.form ?? null;
-    const made = call === undefined ? decision : calledDecision(step, token, call, decision);
+    const made =
+      call === undefined
+        ? { decision, deploymentId: token.scope.deploymentId }
+        : calledDecision(step, token, call, decision);
     // Rows have no place but a variable: without one Camunda 7 keeps nothing.
     const isKept = node.outputVariable !== null;
-    const result = decide(step, token, made, node.params, isKept ? form : null);
+    const result = decide(step, token, node, made, isKept ? form : null);
     if (isKept || (result !== null && form === null)) takeAnswer(token, node, result);
     return 'done';
   },

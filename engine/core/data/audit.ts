@@ -101,6 +101,57 @@ export function auditText(
   return typeof value === 'string' ? value : null;
 }
 
+/** Tells what is sensitive among the values of a decision. The variables in sight are searched once, at no cost to the turn. */
+export class DecisionAudit {
+  readonly names: ReadonlySet<string>;
+  /** Null: anything may be sensitive, or there is too much to look through. */
+  readonly #secrets: Secrets | null;
+  readonly #params: readonly ParamDefinition[];
+
+  /** Null: nothing is sensitive there. */
+  static at(scope: LiveScope, params: readonly ParamDefinition[]): DecisionAudit | null {
+    const names = sensitiveIn(scope);
+    return names.size === 0 ? null : new DecisionAudit(scope, names, params);
+  }
+
+  private constructor(scope: LiveScope, names: ReadonlySet<string>, params: readonly ParamDefinition[]) {
+    this.names = names;
+    this.#params = params;
+    this.#secrets = names.has(ANYTHING) ? null : secretsIn(null, scope, names, null);
+  }
+
+  /** The variable because of which all of a named value is withheld. Null: its sensitive properties at most. */
+  wholly(name: string | null, value: Value): string | null {
+    if (name !== null && this.names.has(name)) return name;
+    const param = this.#params.find((each) => each.name === name);
+    const mentioned = param === undefined ? null : mentionedIn(this.names, param.expression);
+    if (mentioned !== null) return mentioned;
+    const [first = ''] = this.names;
+    if (this.#secrets === null || sizeOf(value) > MAX_SEARCHED_SIZE) return first;
+    return this.#secrets.find(withoutNames(value, this.names));
+  }
+
+  /** The variable because of which any of it is withheld, or null. */
+  foundIn(name: string | null, value: Value): string | null {
+    return this.wholly(name, value) ?? nameIn(value, this.names);
+  }
+
+  shown(name: string, value: Value): Value {
+    const reason = this.wholly(name, value);
+    return reason === null ? withoutNames(value, this.names) : withheld(reason);
+  }
+}
+
+/** One of the names that is a property of the value, at any depth. */
+function nameIn(value: Value, names: ReadonlySet<string>): string | null {
+  if (!Array.isArray(value) && !isContext(value)) return null;
+  for (const [key, inner] of Object.entries(value as Context)) {
+    const found = names.has(key) ? key : nameIn(inner, names);
+    if (found !== null) return found;
+  }
+  return null;
+}
+
 /** By which key a message was recorded, and which CloudEvent it was. Nothing audited: these are no payload. */
 export function messageFacts(
   scope: LiveScope,
@@ -203,8 +254,13 @@ function shown(
   return found === null ? rest : withheld(found);
 }
 
-/** Null: there is too much to look through. The turn pays for looking. */
-function secretsIn(step: Step, from: LiveScope, names: ReadonlySet<string>, payload: Value): Secrets | null {
+/** Null: there is too much to look through. The step, if there is one, pays for looking. */
+function secretsIn(
+  step: Step | null,
+  from: LiveScope,
+  names: ReadonlySet<string>,
+  payload: Value,
+): Secrets | null {
   const secrets = new Secrets(MIN_SECRET_CHARACTERS);
   secrets.collectNamed(payload, names);
   let size = sizeOf(payload);
@@ -213,7 +269,7 @@ function secretsIn(step: Step, from: LiveScope, names: ReadonlySet<string>, payl
     if (size > MAX_SEARCHED_SIZE) break;
     secrets.collectNamed(scope.variables, names);
   }
-  step.budget.spend(Math.ceil(Math.min(size, MAX_SEARCHED_SIZE) / SIZE_PER_UNIT));
+  step?.budget.spend(Math.ceil(Math.min(size, MAX_SEARCHED_SIZE) / SIZE_PER_UNIT));
   return size > MAX_SEARCHED_SIZE || secrets.isTooMany ? null : secrets;
 }
 

@@ -1,4 +1,5 @@
 /** Decisions, found and made at a token. */
+import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import type { Decision, DecisionProblem, DecisionResult } from '../../../definitions/dmn/decisions.ts';
 import { inForm, rowsOf, type ResultForm } from '../../../definitions/dmn/result-rows.ts';
 import { TurnBudgetError } from '../../../definitions/feel.ts';
@@ -6,15 +7,18 @@ import { Meter } from '../../../definitions/feel/budget.ts';
 import { toVariableValue } from '../../../definitions/feel/result.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import type { DecisionCall } from '../../../definitions/model/call-binding.ts';
-import type { ParamDefinition } from '../../../definitions/model/model.ts';
+import type { ServiceTask } from '../../../definitions/model/model.ts';
 import type { Value } from '../../../definitions/values/value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { bindingAt, textAt, whichIsMissing } from './call-binding.ts';
+import { recordDecision, type MadeDecision } from './decision-record.ts';
 import { evaluate } from './evaluate.ts';
 import { lookUp } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
+
+type FoundDecision = Pick<MadeDecision, 'decision' | 'deploymentId'>;
 
 /**
  * The decision that a `q:call` reaches now.
@@ -26,13 +30,14 @@ export function calledDecision(
   token: LiveToken,
   call: DecisionCall,
   own: Decision | null,
-): Decision {
+): FoundDecision {
   const code = 'SUTRA.CORE.CALLED_DECISION_UNKNOWN';
   const id = textAt(step, token, call.decisionId, 'the decision', code);
   const binding = bindingAt(step, token, call.binding, code);
   const found = step.context.calls?.resolveDecision?.(id, binding, token.scope.deploymentId) ?? null;
-  const decision = found ?? (typeof binding === 'string' ? own : null);
-  if (decision !== null) return decision;
+  if (found !== null) return found;
+  if (typeof binding === 'string' && own !== null)
+    return { decision: own, deploymentId: token.scope.deploymentId };
   throw new ElementFailure(code, `${token.elementId} calls the decision ${id}${whichIsMissing(binding)}`);
 }
 
@@ -43,19 +48,29 @@ export function calledDecision(
 export function decide(
   step: Step,
   token: LiveToken,
-  decision: Decision,
-  params: readonly ParamDefinition[],
+  node: ServiceTask,
+  { decision, deploymentId }: FoundDecision,
   form: ResultForm | null,
 ): Value {
-  const given = new Map(params.map(({ name, expression }) => [name, evaluate(step, token, expression)]));
-  const value = resultOf(step, decision, form, (name) =>
-    given.has(name) ? given.get(name) : lookUp(token.scope, name),
-  );
-  if (!isTooLarge(value)) return value;
-  throw new ElementFailure(
-    'SUTRA.CORE.VALUE_TOO_LARGE',
-    `the decision ${decision.name} gave a value larger than ${MAX_VALUE_SIZE}`,
-  );
+  const given = new Map(node.params.map(({ name, expression }) => [name, evaluate(step, token, expression)]));
+  const lookup = (name: string): Value | undefined =>
+    given.has(name) ? given.get(name) : lookUp(token.scope, name);
+  const [readNames, steps] = [new Set<string>(), new Array<DecisionStep>()];
+  const read = (name: string): Value | undefined => {
+    readNames.add(name);
+    return lookup(name);
+  };
+  let result: Value | undefined;
+  try {
+    const value = resultOf(step, decision, form, read, steps);
+    if (isTooLarge(value)) {
+      const message = `the decision ${decision.name} gave a value larger than ${MAX_VALUE_SIZE}`;
+      throw new ElementFailure('SUTRA.CORE.VALUE_TOO_LARGE', message);
+    }
+    return (result = value);
+  } finally {
+    recordDecision(step, token, node, { decision, deploymentId, lookup, readNames, steps, result });
+  }
 }
 
 function resultOf(
@@ -63,9 +78,10 @@ function resultOf(
   decision: Decision,
   form: ResultForm | null,
   lookup: (name: string) => Value | undefined,
+  steps: DecisionStep[],
 ): Value {
   try {
-    const result = decision.evaluate(lookup, step.budget);
+    const result = decision.evaluate(lookup, step.budget, steps);
     const [problem, ...more] = errorsOf(result);
     if (problem !== undefined) throw noResult(decision, problem, more.length);
     const meter = new Meter(step.budget);

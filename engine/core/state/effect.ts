@@ -119,6 +119,7 @@ export interface HistoryEffect {
     | 'signalReceived'
     | 'conditionMet'
     | 'compensationThrown'
+    | 'decided'
     | 'variablesSet'
     | 'userTaskAssigned'
     | 'userTaskCompleted'

@@ -74,6 +74,8 @@ export class Step {
   readonly parts: Map<number, LivePart>;
   readonly root: LiveScope;
   readonly effects: Effect[] = [];
+  /** How many decisions it has made. */
+  decisionCount = 0;
   readonly aliases: AliasValue[];
   readonly compensations: CompensationBook;
   /** Scopes in which an inclusive join may have become ready. */

@@ -160,7 +160,7 @@ export interface CallDirectory {
     decisionId: string,
     binding: CallBinding<string>,
     callerDeploymentId: string,
-  ): Decision | null;
+  ): { readonly deploymentId: string; readonly decision: Decision } | null;
   /** A process that was called before. Must be there for every `called` scope of the snapshot. */
   get(deploymentId: string, processId: string): ProcessDefinition | null;
   /** As `AdvanceContext.channels`, of that deployment. */

@@ -24,6 +24,7 @@ export function serviceView({ tenant, module, name, channels, settings, gate }: 
     name,
     channels,
     status,
+    health: status === 'open' ? 'healthy' : status,
     reason: gate === null ? null : reasonOf(allowance, gate),
     // A lock usually ends long before it would expire.
     opensAt: opensAtMs === null || status === 'at-capacity' ? null : new Date(Math.ceil(opensAtMs)),

@@ -14,6 +14,7 @@ import {
 import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
 import { readInstanceTasks } from '../../../../engine/store/queries/tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import { withoutDecisionValues } from '../../views/decision-view.ts';
 import { timelineOf } from '../../views/timeline.ts';
 import { instanceParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -65,7 +66,7 @@ export const historyRoute = defineRoute({
       incidents,
       after: isBack ? end : begin,
       until: isBack ? begin : end,
-    });
+    }).map(withoutDecisionValues);
     return jsonAnswer(200, {
       instanceId: id,
       entries: isBack ? entries.toReversed() : entries,

@@ -25,6 +25,7 @@ import { instanceParams, tokenParams } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { dryRun, object, reason, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { decisionsRoute } from './decisions.ts';
 import { historyRoute, instanceNotFound } from './history.ts';
 
 type InstanceDeps = Pick<Services, 'database' | 'deployments' | 'instances'>;
@@ -117,6 +118,7 @@ export const instanceRoutes: readonly RestRoute[] = [
       const { snapshot, parts } = await withParts(services, found.snapshot, partsAfter);
       return jsonAnswer(200, {
         ...summaryView(found.summary),
+        version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
         ...snapshotView(snapshot, await processesOf(services, snapshot)),
         parts,
         aliases,
@@ -126,6 +128,7 @@ export const instanceRoutes: readonly RestRoute[] = [
     },
   }),
   historyRoute,
+  decisionsRoute,
   defineRoute({
     method: 'POST',
     path: '/sutra/instances/{id}/cancel',

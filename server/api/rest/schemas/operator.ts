@@ -5,6 +5,7 @@ import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.
 import { INCIDENT_KINDS } from '../../../../engine/store/queries/incidents.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
 import { TASK_STATES } from '../../../../engine/store/queries/tasks.ts';
+import { decisionSchemas } from './decisions.ts';
 import { identitySchemas } from './identity.ts';
 import { operationSchemas } from './operations.ts';
 import {
@@ -193,6 +194,7 @@ const instances: Readonly<Record<string, Schema>> = {
   InstancePage: searchedPage('instances', 'Instance'),
   InstanceDetail: object({
     ...instanceFields,
+    version: { ...orNull(text), description: 'Of its package. Null: this replica cannot read it.' },
     variables: orNull({ type: 'object', description: 'Of the process itself; null when they are withheld.' }),
     hiddenVariables: { ...listOf(text), description: 'Declared sensitive by the model: named, never shown.' },
     areVariablesWithheld: { ...flag, description: 'The model cannot be read here, so none is shown.' },
@@ -540,6 +542,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...releaseSchemas,
   ...serviceSchemas,
   ...operationSchemas,
+  ...decisionSchemas,
   ...userTaskSchemas,
   ...deliveries,
   ...deadLetters,

@@ -33,6 +33,10 @@ export const serviceSchemas: Readonly<Record<string, Schema>> = {
     ...name,
     channels: listOf(text),
     status: oneOf(GATE_STATUSES),
+    health: {
+      ...oneOf(['healthy', ...GATE_STATUSES.filter((status) => status !== 'open')]),
+      description: 'As `status`, but `healthy` for `open`, which is easily taken for an open circuit.',
+    },
     reason: orNull(text),
     opensAt: orNull(instant),
     activeLocks: { ...orNull(count), description: 'Null without `maxConcurrent`.' },

@@ -1,0 +1,203 @@
+/** The decisions that an instance has made, and why each came out as it did. */
+import { useState } from 'preact/hooks';
+import { path, withQuery } from '../../api/client.ts';
+import { formatJson } from '../../api/json.ts';
+import type { NameOf } from '../../api/models.ts';
+import type { Page } from '../../api/responses.ts';
+import { useApi } from '../../api/use-api.ts';
+import { DialogButton } from '../../components/action.tsx';
+import { formatCount } from '../../components/format.ts';
+import { Card, Facts, Notice } from '../../components/layout.tsx';
+import { Loaded } from '../../components/loaded.tsx';
+import { Table } from '../../components/table.tsx';
+import { Time, TwoLines } from '../../components/values.tsx';
+
+interface DrawnTable {
+  hitPolicy: string;
+  aggregation: string | null;
+  inputs: readonly { label: string | null; expression: string }[];
+  outputs: readonly { label: string | null; name: string | null }[];
+  ruleCount: number;
+  rules: readonly {
+    number: number;
+    inputs: readonly (string | null)[];
+    outputs: readonly (string | null)[];
+  }[];
+}
+
+interface Step {
+  name: string;
+  expression: string | null;
+  inputs: readonly { value: unknown }[];
+  matches: readonly { rule: number; value: unknown }[];
+  table: DrawnTable | null;
+  value: unknown;
+}
+
+interface Decision {
+  at: string;
+  elementId: string;
+  decision: string;
+  version: string | null;
+  hasResult: boolean;
+  withheld: string | null;
+  isOmitted: boolean;
+  inputs: readonly { name: string; value: unknown }[];
+  steps: readonly Step[];
+  value: unknown;
+}
+
+function Value({ of }: { of: unknown }) {
+  return <code>{formatJson(of)}</code>;
+}
+
+function Result({ hasResult, withheld, isOmitted, value }: Decision) {
+  if (!hasResult) return <span class="bad-text">No result</span>;
+  if (withheld === null && !isOmitted) return <Value of={value} />;
+  return <span class="muted">{isOmitted ? 'Not kept' : 'Hidden'}</span>;
+}
+
+export function Decisions({ instanceId, nameOf }: { instanceId: string; nameOf: NameOf }) {
+  const [cursor, setCursor] = useState<string | null>(null);
+  const page = useApi<Page<'decisions', Decision>>(
+    withQuery(path`/sutra/instances/${instanceId}/decisions`, { cursor }),
+  );
+  const next = page.data?.nextCursor ?? null;
+  const pager = (label: string, to: string | null) => (
+    <button type="button" onClick={() => setCursor(to)}>
+      {label}
+    </button>
+  );
+  return (
+    <Card
+      title="Decisions"
+      actions={
+        <>
+          {cursor !== null && pager('First', null)}
+          {next !== null && pager('Later', next)}
+        </>
+      }
+    >
+      <Loaded of={page}>
+        {({ decisions }) => (
+          <Table
+            rows={decisions}
+            keyOf={(row) => String(decisions.indexOf(row))}
+            empty="None in this part of the history."
+            columns={[
+              ['Decision', (row) => <TwoLines below={nameOf(row.elementId)}>{row.decision}</TwoLines>],
+              [
+                'Result',
+                (row) => (
+                  <div class="clamp">
+                    <Result {...row} />
+                  </div>
+                ),
+              ],
+              [
+                'Actions',
+                (row) => (
+                  <DialogButton label="Why" title={`Why ${row.decision} came out so`}>
+                    {(close) => <Explanation decision={row} onClose={close} />}
+                  </DialogButton>
+                ),
+                'actions',
+              ],
+            ]}
+          />
+        )}
+      </Loaded>
+    </Card>
+  );
+}
+
+function Explanation({ decision, onClose }: { decision: Decision; onClose: () => void }) {
+  const { withheld, inputs, steps } = decision;
+  return (
+    <div class="stack decision">
+      <Facts
+        facts={{
+          Result: <Result {...decision} />,
+          Version: decision.version,
+          Decided: <Time at={decision.at} />,
+        }}
+      />
+      {withheld !== null && (
+        <Notice>
+          The matched rules and the result are hidden, because they could reveal the sensitive variable{' '}
+          <code>{withheld}</code>.
+        </Notice>
+      )}
+      {decision.isOmitted && (
+        <Notice>
+          The values were not kept: they are larger than <code>sutra.history.max-payload-bytes</code>.
+        </Notice>
+      )}
+      {inputs.length > 0 && <h3>Inputs</h3>}
+      <Facts facts={Object.fromEntries(inputs.map(({ name, value }) => [name, <Value of={value} />]))} />
+      {steps.map((step) => (
+        <>
+          <h3>
+            {step.name} gave <Value of={step.value} />
+          </h3>
+          {step.expression !== null && <pre>{step.expression}</pre>}
+          {step.table && <Rules step={step} table={step.table} />}
+        </>
+      ))}
+      <div class="row end">
+        <button type="button" onClick={onClose}>
+          Close
+        </button>
+      </div>
+    </div>
+  );
+}
+
+function Rules({ step, table }: { step: Step; table: DrawnTable }) {
+  const matched = new Map(step.matches.map(({ rule, value }) => [rule, value]));
+  const policy = `${table.hitPolicy}${table.aggregation === null ? '' : ` ${table.aggregation}`}`;
+  return (
+    <div class="rules" role="group" aria-label={`Rules of ${step.name}`} tabIndex={0}>
+      <table>
+        <caption>
+          Hit policy {policy}. {formatCount(matched.size)} of {formatCount(table.ruleCount)} rules matched
+          {table.hitPolicy === 'FIRST' && matched.size > 0 && '; later rules were not tried'}.
+        </caption>
+        <thead>
+          <tr>
+            <th scope="col">Rule</th>
+            {table.inputs.map(({ label, expression }, index) => (
+              <th scope="col" title={expression}>
+                <div>{label ?? expression}</div>
+                <Value of={step.inputs[index]?.value ?? null} />
+              </th>
+            ))}
+            {table.outputs.map(({ label, name }) => (
+              <th scope="col" class="output">
+                {label ?? name ?? step.name}
+              </th>
+            ))}
+            <th scope="col">Gave</th>
+          </tr>
+        </thead>
+        <tbody>
+          {table.rules.map(({ number, inputs, outputs }) => (
+            <tr class={matched.has(number) ? 'is-matched' : undefined}>
+              <th scope="row">
+                {number}
+                {matched.has(number) && ' (matched)'}
+              </th>
+              {inputs.map((cell) => (
+                <td>{cell ?? '-'}</td>
+              ))}
+              {outputs.map((cell) => (
+                <td class="output">{cell}</td>
+              ))}
+              <td>{matched.has(number) && <Value of={matched.get(number)} />}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}

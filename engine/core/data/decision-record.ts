@@ -1,0 +1,109 @@
+/**
+ * Writes into the history how a decision came out: its inputs, the tables and decisions that it went through, and its result.
+ *
+ * R1 Matched rules tell much about the inputs and all about the outputs. So if the decision may have read or given anything
+ *    sensitive, only its other inputs are kept.
+ * R2 Recording never fails a turn: it takes nothing of the turn's budget, and has bounds of its own instead.
+ */
+import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
+import type { Decision } from '../../../definitions/dmn/decisions.ts';
+import { expressionText } from '../../../definitions/dmn/model-parts.ts';
+import { FeelFunction, FeelRange, type FeelValue } from '../../../definitions/feel/runtime.ts';
+import { isFeelContext, isList } from '../../../definitions/feel/value-kind.ts';
+import type { ServiceTask } from '../../../definitions/model/model.ts';
+import type { Context, Value } from '../../../definitions/values/value.ts';
+import type { LiveToken } from '../state/live-state.ts';
+import type { Step } from '../state/step.ts';
+import { DecisionAudit } from './audit.ts';
+
+/** A loop may decide thousands of times in one turn. A guess at more than anybody reads. */
+const MAX_RECORDS_PER_TURN = 100;
+/** About the characters of one value, so that a large input does not crowd out the rules. A guess. */
+const MAX_VALUE_SIZE = 1_000;
+const NODE_SIZE = 8;
+
+/** Functions that reach the properties of a value without naming them (N3 of sensitive-names.ts). */
+const DISSOLVES = /string\(|getentries\(|getvalue\(|tojson\(/;
+
+export interface MadeDecision {
+  readonly decision: Decision;
+  /** The deployment that has the decision. */
+  readonly deploymentId: string;
+  readonly lookup: (name: string) => Value | undefined;
+  /** The names that the evaluation has looked up. */
+  readonly readNames: ReadonlySet<string>;
+  readonly steps: readonly DecisionStep[];
+  /** Undefined: the decision has failed. */
+  readonly result: Value | undefined;
+}
+
+export function recordDecision(step: Step, token: LiveToken, node: ServiceTask, made: MadeDecision): void {
+  if (node.isUnaudited === true || (step.decisionCount += 1) > MAX_RECORDS_PER_TURN) return;
+  const { decision, deploymentId, result } = made;
+  const inputs = decision.inputs.map(({ name }) => ({ name, value: made.lookup(name) ?? null }));
+  const steps = made.steps.map(stepRecord);
+  const audit = DecisionAudit.at(token.scope, node.params);
+  const withheld = audit && reasonToWithhold(audit, node, made, steps);
+  step.history(
+    'decided',
+    token.elementId,
+    { decision: decision.name, deploymentId, hasResult: result !== undefined, withheld },
+    {
+      inputs: inputs.map(({ name, value }) => ({
+        name,
+        value: small(audit ? audit.shown(name, value) : value),
+      })),
+      steps: withheld === null ? steps : [],
+      value: withheld === null ? small(result ?? null) : { withheld },
+    },
+  );
+}
+
+/** The sensitive variable that the decision may have read or given. Null: none. */
+function reasonToWithhold(
+  audit: DecisionAudit,
+  { outputVariable }: ServiceTask,
+  { decision, lookup, readNames, result = null }: MadeDecision,
+  steps: readonly Context[],
+): string | null {
+  let reason = audit.foundIn(outputVariable, result);
+  for (const step of steps) reason ??= audit.foundIn(null, Object.values(step));
+  for (const name of readNames) {
+    const value = lookup(name) ?? null;
+    reason ??= audit.wholly(name, value);
+    // An input with a sensitive property gives nothing away while no expression can reach that property.
+    const inside = audit.foundIn(null, value);
+    if (inside === null) continue;
+    const text = expressionText(decision.sources);
+    const isNamed = (each: string): boolean => text.includes(each.toLowerCase().replace(/\s+/g, ''));
+    if (DISSOLVES.test(text) || [...audit.names].some(isNamed)) reason ??= inside;
+  }
+  return reason;
+}
+
+function stepRecord({ key, inputs, hits, value }: DecisionStep): Context {
+  return {
+    key,
+    inputs: inputs.map(small),
+    rules: hits.map(({ ruleNumber }) => ruleNumber),
+    outputs: hits.map((hit) => small(hit.value)),
+    value: small(value),
+  };
+}
+
+/** The value, or `{ omitted: true }` if it is large, or has a function or a range in it. */
+function small(value: FeelValue): Value {
+  return roomAfter(value, MAX_VALUE_SIZE) < 0 ? { omitted: true } : (value as Value);
+}
+
+function roomAfter(value: FeelValue, room: number): number {
+  if (value instanceof FeelFunction || value instanceof FeelRange) return -1;
+  let left = room - NODE_SIZE - (typeof value === 'string' ? value.length : 0);
+  if (isList(value)) {
+    for (const item of value) if (left < 0 || (left = roomAfter(item, left)) < 0) break;
+  } else if (isFeelContext(value)) {
+    for (const key in value)
+      if (left < 0 || (left = roomAfter(value[key] ?? null, left - key.length)) < 0) break;
+  }
+  return left;
+}
