@@ -3,8 +3,8 @@ import { InvalidArgumentError, type Command } from 'commander';
 import type { EngineClient } from '../client/engine-client.ts';
 import { textOf, type Row } from '../client/row.ts';
 import { changeCommand, openInstances } from './change-commands.ts';
-import { formatMigrations } from './migrate-view.ts';
 import type { ChangeCommand, ChangeOptions } from './run-change.ts';
+import { formatMigrations } from './views/migrate-view.ts';
 
 const migrate: ChangeCommand = {
   name: 'instance migrate',

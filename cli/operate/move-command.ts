@@ -15,8 +15,8 @@ import {
   uuid,
 } from './command.ts';
 import { hasFilter } from './filters.ts';
-import { formatMovePreview } from './move-view.ts';
 import { runChange, type ChangeCommand, type ChangeOptions } from './run-change.ts';
+import { formatMovePreview } from './views/move-view.ts';
 
 interface MoveOptions extends ChangeOptions {
   readonly from: string;

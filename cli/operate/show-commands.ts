@@ -13,10 +13,10 @@ import {
   uuid,
   type OperateOptions,
 } from './command.ts';
-import { formatDeadLetter } from './dead-letter-view.ts';
-import { formatInstance, instanceAdvice } from './instance-view.ts';
-import { formatTask } from './task-view.ts';
-import { formatTimeline } from './timeline.ts';
+import { formatDeadLetter } from './views/dead-letter-view.ts';
+import { formatInstance, instanceAdvice } from './views/instance-view.ts';
+import { formatTask } from './views/task-view.ts';
+import { formatTimeline } from './views/timeline.ts';
 
 interface InstanceOptions extends OperateOptions {
   readonly limit: number;

@@ -17,7 +17,7 @@ import {
   queryOf,
   taskFilters,
 } from '../../cli/operate/filters.ts';
-import { formatMigrations } from '../../cli/operate/migrate-view.ts';
+import { formatMigrations } from '../../cli/operate/views/migrate-view.ts';
 
 const idsOf = (number: number): string[] =>
   Array.from({ length: number }, (_, index) => `id-${String(index)}`);

@@ -4,10 +4,10 @@ import { describe, it } from 'node:test';
 import { Decimal } from 'decimal.js';
 import type { Row } from '../../cli/client/row.ts';
 import { taskState } from '../../cli/operate/columns.ts';
-import { formatInstance, instanceAdvice } from '../../cli/operate/instance-view.ts';
-import { formatTask } from '../../cli/operate/task-view.ts';
 import { ageOf, instantWithAge } from '../../cli/operate/time.ts';
-import { describeEntry, formatTimeline } from '../../cli/operate/timeline.ts';
+import { formatInstance, instanceAdvice } from '../../cli/operate/views/instance-view.ts';
+import { formatTask } from '../../cli/operate/views/task-view.ts';
+import { describeEntry, formatTimeline } from '../../cli/operate/views/timeline.ts';
 
 const nowMs = Date.parse('2026-03-01T12:00:00Z');
 

@@ -44,7 +44,10 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       test.after(close);
       await press(page, button('Why'), 'Enter');
       await see('Hit policy UNIQUE. 1 of 2 rules matched.');
-      assert.deepEqual(await page.locator('.is-matched th').allTextContents(), ['2 (matched)', '1 (matched)']);
+      assert.deepEqual(await page.locator('.is-matched th').allTextContents(), [
+        '2 (matched)',
+        '1 (matched)',
+      ]);
       await page.getByRole('columnheader', { name: 'Credit score 650' }).waitFor();
       assert.equal(await page.locator('img').count(), 0);
       await checkAccessibility();

@@ -22,7 +22,11 @@ for (const target of anyDatabase()) {
     after(() => engine.stop());
 
     const pageOf = async (id, query = '') =>
-      (await checkedCall(engine.url)('GET', `/sutra/instances/${id}/decisions${query}`, { headers: engine.headers })).json;
+      (
+        await checkedCall(engine.url)('GET', `/sutra/instances/${id}/decisions${query}`, {
+          headers: engine.headers,
+        })
+      ).json;
     const decide = async (options, variables = SOUND) => {
       await engine.deploy(loans(options));
       const id = await apply(engine, variables, options.module);
@@ -50,7 +54,10 @@ for (const target of anyDatabase()) {
       assert.deepEqual(first.steps[2].inputs, [{ value: 'sound' }, { value: true }]);
       assert.equal((await engine.instance(id)).version, '2.0.0');
 
-      const { stdout } = await sutra(['instance', 'explain', id], { ENGINE_URL: engine.url, ENGINE_API_KEY: ADMIN_KEY });
+      const { stdout } = await sutra(['instance', 'explain', id], {
+        ENGINE_URL: engine.url,
+        ENGINE_API_KEY: ADMIN_KEY,
+      });
       assert.match(
         stdout,
         /^ +Risk = "sound" \| Adult = true\n +rule 1: "sound" \| true -> 4\.750000000000000000001$/m,
@@ -74,7 +81,10 @@ for (const target of anyDatabase()) {
       );
       const viewer = await principalWith(engine, [{ role: 'viewer', tenant: 'test', module: 'caller' }]);
       const { body } = await viewer.get(`/sutra/instances/${id}/decisions`);
-      assert.deepEqual(body.decisions[0].steps.map(({ table }) => table), [null, null, null]);
+      assert.deepEqual(
+        body.decisions[0].steps.map(({ table }) => table),
+        [null, null, null],
+      );
     });
 
     it('shows the rules that clash when a decision fails', async () => {

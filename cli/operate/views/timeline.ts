@@ -3,9 +3,9 @@
  *
  * L1 An event that is not known here is shown as it is, with its facts: nothing of a history is left out.
  */
-import { toPlainJson } from '../../definitions/values/plain-json.ts';
-import { isRow, shown, textOf, type Row } from '../client/row.ts';
-import { formatTable, onOneLine, type Column } from './table.ts';
+import { toPlainJson } from '../../../definitions/values/plain-json.ts';
+import { isRow, shown, textOf, type Row } from '../../client/row.ts';
+import { formatTable, onOneLine, type Column } from '../table.ts';
 
 type Describe = (detail: Row) => string;
 
@@ -38,8 +38,7 @@ const words: Readonly<Record<string, Describe>> = {
   signalReceived: (detail) => `signal ${shown(detail, 'signal')} received`,
   conditionMet: () => 'condition met',
   compensationThrown: (detail) => `compensation thrown ${of(detail, 'activityId')}`.trimEnd(),
-  decided: (detail) =>
-    `evaluated the decision ${shown(detail, 'decision')}; sutra instance explain says how`,
+  decided: (detail) => `evaluated the decision ${shown(detail, 'decision')}; sutra instance explain says how`,
   variablesSet: (detail) => `variables written from outside: ${shown(detail, 'names')}`,
   userTaskAssigned: (detail) => `assigned to ${textOf(detail, 'assignee') ?? 'nobody'}${byUser(detail)}`,
   userTaskCompleted: (detail) => `submitted${byUser(detail)}`,

@@ -1,6 +1,6 @@
 /** What a move would do, for somebody who decides whether to do it. */
-import { rowOf, rowsOf, shown, textOf, type Row } from '../client/row.ts';
-import { formatSheet, onOneLine } from './table.ts';
+import { rowOf, rowsOf, shown, textOf, type Row } from '../../client/row.ts';
+import { formatSheet, onOneLine } from '../table.ts';
 
 export function formatMovePreview(answer: Row, preview: Row, width: number | null): string {
   const failure = rowOf(preview, 'failure');

@@ -1,8 +1,8 @@
 /** What a migration would do to each instance, or what is in its way, for somebody who decides whether to do it. */
-import { rowOf, rowsOf, shown, type Row } from '../client/row.ts';
-import { isUnknown, type ChangeResult } from './changes.ts';
+import { rowOf, rowsOf, shown, type Row } from '../../client/row.ts';
+import { isUnknown, type ChangeResult } from '../changes.ts';
+import { formatTable, type Column } from '../table.ts';
 import { furtherEffects } from './move-view.ts';
-import { formatTable, type Column } from './table.ts';
 
 interface Line {
   readonly id: string;

@@ -1,8 +1,8 @@
 /** One dead letter for somebody who has to find out why nobody could process it. The reason is never cut. */
-import { rowOf, shown, textOf, type Row } from '../client/row.ts';
-import { formatSheet, onOneLine, type Fact } from './table.ts';
+import { rowOf, shown, textOf, type Row } from '../../client/row.ts';
+import { formatSheet, onOneLine, type Fact } from '../table.ts';
+import { instantWithAge } from '../time.ts';
 import { bodyLines } from './task-view.ts';
-import { instantWithAge } from './time.ts';
 
 export function formatDeadLetter(letter: Row, nowMs: number, width: number | null): string {
   const given = (name: string): readonly string[] => {
