@@ -32,7 +32,7 @@ async function main(): Promise<void> {
   const measures = Object.entries({ retries: measureRetries, timers: measureTimers }).filter(
     ([name]) => name === (only ?? name),
   );
-  if (measures.length === 0) throw new Error(`${only} is neither retries nor timers`);
+  if (measures.length === 0) throw new Error(`${String(only)} is neither retries nor timers`);
   for (const [, measure] of measures) {
     const database = await createDatabase(server);
     try {
