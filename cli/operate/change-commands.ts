@@ -184,10 +184,9 @@ export function withSetOptions(command: Command, { found, preview, operation }: 
         ? 'change nothing; only say what would be done'
         : 'only say what would happen to each',
     );
-  if (operation === undefined)
-    return command.option('--concurrency <number>', 'so many at once', concurrency, DEFAULT_CONCURRENCY);
+  command.option('--concurrency <number>', 'so many at once', concurrency, DEFAULT_CONCURRENCY);
+  if (operation === undefined) return command;
   return command
-    .option('--concurrency <number>', "so many at once (default: the engine's choice)", concurrency)
     .option('--stop-when-failing', 'pause when nearly all of what a filter finds fail')
     .option('--detach', "print the operation's id, and do not wait for it");
 }

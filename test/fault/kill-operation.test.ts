@@ -26,7 +26,7 @@ for (const target of postgresqlOnly()) {
     await first.deploy(shop('order'));
     await begin(first, 'order', COUNT);
     await Promise.all(replicas.slice(1).map((replica) => replica.start()));
-    const id = await operate(first, { action: 'retry', filter: {}, concurrency: 10, stopWhenFailing: false });
+    const id = await operate(first, { action: 'retry', filter: {}, concurrency: 2, stopWhenFailing: false });
     // Ends each reservation at once and wakes a replica, so that several take the same items.
     const race = async (engines) => {
       await database.knex.raw(`UPDATE operation SET due_at = now()`);

@@ -62,7 +62,7 @@ const fields = object({
   limit: whole(999_999_999).optional().describe('Only so many, the newest first.'),
   concurrency: whole(MAX_CONCURRENCY)
     .default(DEFAULT_CONCURRENCY)
-    .describe('How many instances one step takes.'),
+    .describe('How many instances are changed at once.'),
   onlyApplicable: z
     .boolean()
     .default(false)

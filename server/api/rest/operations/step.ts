@@ -33,6 +33,10 @@ import { selectInstances } from './selection.ts';
 const JUDGED_COUNT = 50;
 const MAX_FAILED_SHARE = 0.9;
 
+/** At a low concurrency a step makes several commits, which share the cost of taking it. Guesses. */
+const STEP_ITEMS = 50;
+const STEP_COMMITS = 7;
+
 /** How often a step asks the filter again about an instance that keeps changing. */
 const MAX_ROUNDS = 5;
 
@@ -105,11 +109,18 @@ class Step {
 
   async run(): Promise<void> {
     const { database } = this.#services;
-    let ids = await readPendingItems(database, this.#operation.id, this.#request.concurrency);
+    const { concurrency } = this.#request;
+    const size = Math.max(concurrency, Math.min(STEP_ITEMS, concurrency * STEP_COMMITS));
+    let ids = await readPendingItems(database, this.#operation.id, size);
     for (let round = 0; round < MAX_ROUNDS && ids.length > 0; round += 1) {
       const matching = await this.#matching(ids);
-      const isOver = await Promise.all(ids.map((id) => this.#act(id, matching.get(id))));
-      ids = ids.filter((_, index) => isOver[index] !== true);
+      const again: string[] = [];
+      for (let from = 0; from < ids.length; from += concurrency) {
+        const some = ids.slice(from, from + concurrency);
+        const isOver = await Promise.all(some.map((id) => this.#act(id, matching.get(id))));
+        again.push(...some.filter((_, index) => isOver[index] !== true));
+      }
+      ids = again;
     }
     for (const id of ids) this.#refuse(id, busyError(id));
     if (this.#refused.length > 0) await refuseOperationItems(database, this.#refused);
