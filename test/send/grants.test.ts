@@ -19,19 +19,19 @@ for (const target of postgresqlOnly()) {
     );
     let store, engine, app;
     const urlOf = (role) => Object.assign(new URL(store.url), { username: role, password: 'secret' }).href;
-    const open = (role) => openPgDatabase({ url: urlOf(role), poolMax: 3, schema: 'Flow Engine' });
+    const open = (role) => openPgDatabase({ url: urlOf(role), poolMax: 3, schema: "Flow's $$" });
     const change = (verb, kind, channel, role = owner) =>
-      sql(urlOf(role), `SELECT "Flow Engine".sutra_${verb}('${shop}', '${kind}', '${channel}')`);
-    const send = (rest, client = app) => client.query(`SELECT "Flow Engine".sutra_send(${rest})`);
+      sql(urlOf(role), `SELECT "Flow's $$".sutra_${verb}('${shop}', '${kind}', '${channel}')`);
+    const send = (rest, client = app) => client.query(`SELECT "Flow's $$".sutra_send(${rest})`);
 
     before(async () => {
       store = await target.create();
-      const defaults = `ALTER DEFAULT PRIVILEGES FOR ROLE ${owner} IN SCHEMA "Flow Engine" GRANT`;
+      const defaults = `ALTER DEFAULT PRIVILEGES FOR ROLE ${owner} IN SCHEMA "Flow's $$" GRANT`;
       await sql(
         store.url,
         'DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT ALL ON SCHEMA public TO PUBLIC',
         ...[owner, runner, shop, clerk].map((role) => `CREATE ROLE "${role}" LOGIN PASSWORD 'secret'`),
-        `CREATE SCHEMA "Flow Engine" AUTHORIZATION ${owner}; GRANT USAGE ON SCHEMA "Flow Engine" TO ${runner}`,
+        `CREATE SCHEMA "Flow's $$" AUTHORIZATION ${owner}; GRANT USAGE ON SCHEMA "Flow's $$" TO ${runner}`,
         `${defaults} SELECT, INSERT, UPDATE, DELETE ON TABLES TO ${runner}`,
         `${defaults} USAGE, SELECT ON SEQUENCES TO ${runner}`,
         `${defaults} EXECUTE ON FUNCTIONS TO ${runner}`,
@@ -54,9 +54,9 @@ for (const target of postgresqlOnly()) {
 
     it('is not held by a role that may only use the schema, nor given by one that does not own it', async () => {
       await assert.rejects(send(`'order', '{}'`), DENIED);
-      await sql(store.url, `GRANT USAGE ON SCHEMA "Flow Engine" TO ${clerk}`);
+      await sql(store.url, `GRANT USAGE ON SCHEMA "Flow's $$" TO ${clerk}`);
       await assert.rejects(
-        sql(urlOf(clerk), `SELECT "Flow Engine".sutra_send('order', '{}')`),
+        sql(urlOf(clerk), `SELECT "Flow's $$".sutra_send('order', '{}')`),
         /permission denied for function/,
       );
       await assert.rejects(change('grant', 'message', 'test/gate/order', runner), /only the owner/);
@@ -65,7 +65,7 @@ for (const target of postgresqlOnly()) {
     it('covers the granted channel, and no other channel, tenant or kind', async () => {
       await change('grant', 'message', 'test/gate/order');
       await new Client({ baseUrl: engine.url })
-        .inTransaction(app, { schema: 'Flow Engine' })
+        .inTransaction(app, { schema: "Flow's $$" })
         .send('order', { n: 1 });
       assert.equal((await engine.fetchTask('ship')).body.n, 1);
       await assert.rejects(send(`'enter', '{}'`), {
@@ -74,19 +74,19 @@ for (const target of postgresqlOnly()) {
       });
       await assert.rejects(send(`'order', '{}', tenant => 'other'`), DENIED);
       await assert.rejects(
-        app.query(`SELECT "Flow Engine".sutra_enqueue('{"channel": "order", "input": 1}')`),
+        app.query(`SELECT "Flow's $$".sutra_enqueue('{"channel": "order", "input": 1}')`),
         DENIED,
       );
     });
 
     it("gives no right to a table, and to no other function that has its owner's rights", async () => {
       const { rows: tables } = await app.query(`
-        SELECT relname FROM pg_class WHERE relnamespace = '"Flow Engine"'::regnamespace AND relkind = 'r'
+        SELECT relname FROM pg_class WHERE relnamespace = '"Flow''s $$"'::regnamespace AND relkind = 'r'
           AND has_table_privilege(oid, 'SELECT, INSERT, UPDATE, DELETE, TRUNCATE, REFERENCES, TRIGGER')`);
       assert.deepEqual(tables, []);
       const { rows: functions } = await app.query(`
         SELECT proname, proconfig FROM pg_proc
-        WHERE pronamespace = '"Flow Engine"'::regnamespace AND prosecdef AND has_function_privilege(oid, 'EXECUTE') ORDER BY 1`);
+        WHERE pronamespace = '"Flow''s $$"'::regnamespace AND prosecdef AND has_function_privilege(oid, 'EXECUTE') ORDER BY 1`);
       const proconfig = ['search_path=pg_catalog, pg_temp'];
       assert.deepEqual(functions, [
         { proname: 'sutra_enqueue', proconfig },
@@ -128,7 +128,7 @@ for (const target of postgresqlOnly()) {
     it('follows a renamed schema once the functions are defined again', async () => {
       await change('grant', 'message', 'test/gate/order');
       await engine.stop();
-      await sql(store.url, 'ALTER SCHEMA "Flow Engine" RENAME TO sutra');
+      await sql(store.url, `ALTER SCHEMA "Flow's $$" RENAME TO sutra`);
       await sql(urlOf(owner), 'SET search_path = sutra', 'SELECT define_send_functions()');
       await app.query(`SELECT sutra.sutra_send('order', '{}')`);
       assert.equal(await count(store.url, 'sutra.send_queue'), 1);

@@ -56,7 +56,7 @@ BEGIN
   EXECUTE replace($functions$
 
 CREATE OR REPLACE FUNCTION @schema.queue_sent(kind text, tenant text, module text, channel text, headers jsonb, body jsonb)
-RETURNS uuid LANGUAGE plpgsql AS $$
+RETURNS uuid LANGUAGE plpgsql AS $sutra$
 #variable_conflict use_variable
 DECLARE
   -- current_user is the owner here.
@@ -87,11 +87,11 @@ BEGIN
   PERFORM pg_notify('sutra_sent', '');
   RETURN id;
 END
-$$;
+$sutra$;
 
 CREATE OR REPLACE FUNCTION @schema.sutra_send(channel text, body jsonb, idempotency_key text DEFAULT NULL,
   headers jsonb DEFAULT NULL, tenant text DEFAULT NULL, module text DEFAULT NULL)
-RETURNS uuid LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+RETURNS uuid LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sutra$
 BEGIN
   IF channel IS NULL OR body IS NULL THEN
     RAISE invalid_parameter_value USING MESSAGE = 'the channel and the body must not be NULL';
@@ -105,27 +105,29 @@ BEGIN
     || jsonb_strip_nulls(jsonb_build_object('idempotency-key', idempotency_key));
   RETURN @schema.queue_sent('message', tenant, module, channel, headers, body);
 END
-$$;
+$sutra$;
 
 CREATE OR REPLACE FUNCTION @schema.sutra_enqueue(job jsonb, tenant text DEFAULT NULL, module text DEFAULT NULL)
-RETURNS uuid LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
+RETURNS uuid LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $sutra$
 BEGIN
   IF jsonb_typeof(job -> 'channel') IS DISTINCT FROM 'string' OR job -> 'input' IS NULL THEN
     RAISE invalid_parameter_value USING MESSAGE = 'a job is an object with a channel and an input';
   END IF;
   RETURN @schema.queue_sent('job', tenant, module, job ->> 'channel', '{}', job);
 END
-$$;
+$sutra$;
 
 -- Has its caller's rights. The role may call the two functions exactly while it has a grant.
 CREATE OR REPLACE FUNCTION @schema.change_send_grant(is_granted boolean, role_name text, kind text, channel text)
-RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $sutra$
 #variable_conflict use_variable
 DECLARE
   place constant text[] := regexp_match(channel, '^([^/]+)/([^/]+)/(.{1,255})$');
   role_id constant oid := to_regrole(quote_ident(role_name));
-  functions constant text := 'FUNCTION @schema.sutra_send, @schema.sutra_enqueue';
-  sender constant regproc := '@schema.sutra_send';
+  -- The schema's name may have any character, so it is not written into a string.
+  home constant regnamespace := (SELECT t.typnamespace FROM pg_type AS t WHERE t.oid = pg_typeof(NULL::@schema.send_grant));
+  functions constant text := format('FUNCTION %1$s.sutra_send, %1$s.sutra_enqueue', home);
+  sender constant regproc := format('%s.sutra_send', home);
 BEGIN
   IF NOT has_function_privilege(sender, 'EXECUTE WITH GRANT OPTION') THEN
     RAISE insufficient_privilege USING MESSAGE = 'only the owner of the engine''s tables may grant and revoke';
@@ -138,8 +140,8 @@ BEGIN
   IF is_granted THEN
     INSERT INTO @schema.send_grant VALUES (role_name, kind, place[1], place[2], place[3]) ON CONFLICT DO NOTHING;
     EXECUTE format('GRANT EXECUTE ON %s TO %I', functions, role_name);
-    IF NOT has_schema_privilege(role_id, '@schema'::regnamespace, 'USAGE') THEN
-      EXECUTE format('GRANT USAGE ON SCHEMA @schema TO %I', role_name);
+    IF NOT has_schema_privilege(role_id, home, 'USAGE') THEN
+      EXECUTE format('GRANT USAGE ON SCHEMA %s TO %I', home, role_name);
     END IF;
     RETURN;
   END IF;
@@ -152,15 +154,15 @@ BEGIN
     EXECUTE format('REVOKE EXECUTE ON %s FROM %I', functions, role_name);
   END IF;
 END
-$$;
+$sutra$;
 
-CREATE OR REPLACE FUNCTION @schema.sutra_grant(role_name text, kind text, channel text) RETURNS void LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION @schema.sutra_grant(role_name text, kind text, channel text) RETURNS void LANGUAGE sql AS $sutra$
   SELECT @schema.change_send_grant(true, role_name, kind, channel)
-$$;
+$sutra$;
 
-CREATE OR REPLACE FUNCTION @schema.sutra_revoke(role_name text, kind text, channel text) RETURNS void LANGUAGE sql AS $$
+CREATE OR REPLACE FUNCTION @schema.sutra_revoke(role_name text, kind text, channel text) RETURNS void LANGUAGE sql AS $sutra$
   SELECT @schema.change_send_grant(false, role_name, kind, channel)
-$$;
+$sutra$;
 
   $functions$, '@schema', quote_ident(current_schema()));
 END
