@@ -100,7 +100,7 @@ export class SmallDisk {
 
   static async mount(usedBy: 'server' | 'test'): Promise<SmallDisk> {
     const disk = new SmallDisk(usedBy === 'server' ? user : undefined);
-    await once(disk.#holder.stdout, 'data');
+    await once(disk.#holder.stdout as NodeJS.EventEmitter, 'data');
     recordEvidence('tmpfs');
     return disk;
   }
@@ -209,7 +209,7 @@ export class OwnPostgres {
   async kill(): Promise<void> {
     this.freeze();
     for (const pid of this.#frozen.splice(0)) process.kill(pid, 'SIGKILL');
-    await once(this.#child, 'exit');
+    if (this.#child !== null) await once(this.#child, 'exit');
   }
 
   /** After it has ended, on the same port. */
