@@ -10,6 +10,7 @@ import { PageSession, stepsOf, type PageStep } from './page-session.ts';
 
 const read = (path: string): string => readFileSync(join(projectDir, path), 'utf8');
 const hasCurl = spawnSync('curl', ['--version']).status === 0;
+const hasPsql = spawnSync('psql', ['--version']).status === 0;
 
 /** Follows the steps, and gives the history of the newest instance as text. */
 async function follow(steps: readonly PageStep[]): Promise<string> {
@@ -67,7 +68,31 @@ describe('the manual', () => {
     assert.deepEqual(tasks.map((task) => task.body.amount).sort(), [10, 30]);
   });
 
+  it('builds a saga and turns it into BPMN, as the page on flows says', async (t) => {
+    const session = await PageSession.open();
+    t.after(() => session.close());
+    const steps = stepsOf(read('docs/flows.md'));
+    assert.match(steps.at(-1).output, /1 passed/);
+    for (const step of steps) await session.follow(step);
+  });
+
+  for (const target of hasCurl && hasPsql ? postgresqlOnly() : []) {
+    it('runs the engine in Express and sends in transactions, as the page on embedding says', async (t) => {
+      const database = await target.create();
+      const session = await PageSession.open(database.env);
+      t.after(() => session.close().finally(() => database.drop()));
+      await session.install('express', 'pg');
+      const steps = stepsOf(read('docs/embedding.md'));
+      assert.match(steps.at(-1).output, /RUNNING/);
+      for (const step of steps) await session.follow(step);
+    });
+  }
+
   if (hasCurl) {
+    it('correlates two payments and asks a person, as the page on messages and people says', async () => {
+      assert.match(await follow(stepsOf(read('docs/messages-and-people.md'))), /messageUnbuffered/);
+    });
+
     it('has one worker do the tasks of a process and of a job, as the page on concepts says', async () => {
       assert.match(await follow(stepsOf(read('docs/concepts.md'))), /"end-accepted"/);
     });

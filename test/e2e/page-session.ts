@@ -12,11 +12,12 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { freePort, sutraCommand } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
+import { projectDir } from './command.ts';
 
 export type PageStep =
   | { readonly kind: 'file'; readonly path: string; readonly text: string }
@@ -37,7 +38,7 @@ export function stepsOf(page: string): PageStep[] {
 }
 
 /** Commands that only look. A reader repeats them until the engine has caught up. */
-const LOOKS_ONLY = /^(?:npx sutra (?:instance|task|incident|run)(?:s| list| show)\b.*\n)+$/;
+const LOOKS_ONLY = /^(?:npx sutra (?:instance|task|user-task|incident|run)(?:s| list| show)\b.*\n)+$/;
 
 const quoted = (word: string): string => `'${word.replaceAll("'", "'\\''")}'`;
 const squeezed = (line: string): string => line.trim().replaceAll(/\s+/g, ' ');
@@ -86,8 +87,21 @@ export class PageSession {
     return `http://127.0.0.1:${this.#port}`;
   }
 
+  /** As `npm install` of this checkout's build and of these packages. */
+  async install(...packages: readonly string[]): Promise<void> {
+    const checkout = dirname(await realpath(join(projectDir, 'dist')));
+    const modules = join(this.#folder, 'node_modules');
+    await mkdir(modules);
+    await symlink(checkout, join(modules, 'sutra-engine'));
+    for (const name of packages) await symlink(join(checkout, 'node_modules', name), join(modules, name));
+  }
+
   async follow(step: PageStep): Promise<void> {
-    if (step.kind === 'file') return writeFile(join(this.#folder, step.path), step.text);
+    if (step.kind === 'file') {
+      const path = join(this.#folder, step.path);
+      await mkdir(dirname(path), { recursive: true });
+      return writeFile(path, this.#withPort(step.text));
+    }
     const expected = this.#withPort(step.output);
     let run = this.#start(step.script);
     const said = (): string => `${step.script}printed\n${run.output}\nThe page says\n${expected}`;

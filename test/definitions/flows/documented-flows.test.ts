@@ -7,7 +7,6 @@ import { flowsCodes } from '../../../definitions/flows/codes.ts';
 import { compileFlow } from '../../../definitions/flows/compile-flow.ts';
 import { flowForm, verbRows } from '../../../definitions/flows/read/vocabulary.ts';
 import { derivedId } from '../../../definitions/flows/step-ids.ts';
-import { compilePackage } from '../../../definitions/package/package.ts';
 import { testDecisions } from '../bpmn/test-decisions.ts';
 import { read, withSteps } from './flow-texts.ts';
 
@@ -30,7 +29,6 @@ describe('the flows in docs/reference/flows.md', () => {
     assert.deepEqual(
       [...new Set(flows.map(([heading]) => heading))],
       [
-        'An example',
         'Expressions',
         'How it starts',
         'Calls, messages, decisions',
@@ -63,18 +61,6 @@ describe('the flows in docs/reference/flows.md', () => {
       [],
     );
   });
-});
-
-test('the package of the page compiles', () => {
-  const blocks = [...page.matchAll(/<!-- file: (\S+) -->\n+```yaml\n(.*?)```/gs)];
-  const files = blocks.map(([, path = '', text = '']) => ({ path, content: encode(text) }));
-  assert.deepEqual(
-    files.map(({ path }) => path),
-    ['package.yaml', 'channels.yaml', 'flows/order.yaml'],
-  );
-  const { model, findings } = compilePackage(files);
-  assert.deepEqual(findings, []);
-  assert.deepEqual([...(model?.processes.keys() ?? [])], ['order']);
 });
 
 test('the expressions of the page are what it says of them', () => {
