@@ -173,6 +173,20 @@ for (const target of postgresqlOnly()) {
       assert.equal(await count(url, 'run'), numbers.length);
     });
 
+    it('gives a job the time that it asks for', async () => {
+      const engine = await startEngine();
+      const jobs = new Client({ baseUrl: engine.url }).inTransaction(app);
+      await jobs.enqueue('mail', 'later', { delay: 'PT1H' });
+      await jobs.enqueue('mail', 'tomorrow', { runAt: new Date(Date.now() + 86_400_000) });
+      await jobs.enqueue('mail', 'now');
+      await taken(url);
+      assert.deepEqual(
+        (await engine.fetchTasks('mail', { maxTasks: 3 })).map(({ body }) => body),
+        ['now'],
+      );
+      assert.equal(await count(url, 'external_task'), 3);
+    });
+
     it('refuses a job as the route does, leaves no run, and replays it with a correction', async () => {
       const engine = await startEngine();
       const contract = {
