@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { root, runCommand, startServer, type MeasuredEngine } from './engine-process.ts';
 import { channelPackages } from './growth/packages.ts';
 import { deploy } from './growth/resources.ts';
-import { cpuSecondsOf, postgresqlCpuSeconds } from './peers/cpu.ts';
+import { cpuSecondsOf, familyCpuSeconds } from './peers/cpu.ts';
 import { PeerDatabase, readServer } from './peers/database.ts';
 import { DriverProcess } from './peers/driver-process.ts';
 import { numberOf, settingsOf, type SettingsOf } from './peers/settings.ts';
@@ -31,6 +31,7 @@ the orders go to so many processes in turn, each with a pull channel that one wo
 With "encrypted=1" the engine encrypts its payloads. With "auth=1" it requires authentication, and the load
 comes from a principal of one tenant. With "gated=500" the workers' channel has a circuit and that limit on its locks.
 With "fiveCallBytes=50000" an order has that size, and is sent to five calls in a row, each with a timeout.
+With "processes=2" the engine is started with --processes.
 With "sdk=1" the load is that of the peer sutra-sdk, through the SDK of that build.
 In the place of a build may stand a peer: ${QUEUES.join(', ')}.
 
@@ -65,6 +66,8 @@ class Side {
   readonly #driver = new DriverProcess('sutra');
   /** Arguments of Node. */
   readonly #command: readonly string[];
+  /** Of `sutra serve`. */
+  readonly #flags: readonly string[];
   readonly #workers: number;
   readonly #keysEnv: Readonly<Record<string, string>>;
   readonly #isSecured: boolean;
@@ -96,7 +99,7 @@ class Side {
     this.#queue = QUEUES.includes(checkout) ? checkout : null;
     this.#command = [...words.filter((word) => word.startsWith('-')), resolve(checkout, 'dist/bin/sutra.js')];
     this.#workers = workers;
-    const { auth, channels, encrypted, gated, sdk, ...ofPeer } = Object.fromEntries(overrides);
+    const { auth, channels, encrypted, gated, processes, sdk, ...ofPeer } = Object.fromEntries(overrides);
     if (sdk === 1 && (auth ?? channels) !== undefined)
       throw new Error('sdk=1 takes neither auth nor channels');
     this.#peer = this.#queue ?? (sdk === 1 ? 'sutra-sdk' : peer);
@@ -106,6 +109,7 @@ class Side {
       ...(channels === undefined ? {} : { channels }),
     };
     this.#postmaster = postmaster;
+    this.#flags = processes === undefined ? [] : ['--processes', String(processes)];
     this.#isSecured = auth === 1;
     this.#maxConcurrent = gated ?? null;
     const keys = `bench:${randomBytes(32).toString('base64')}`;
@@ -158,10 +162,13 @@ class Side {
   async countsOfAnOrder(): Promise<readonly string[]> {
     if (this.#engine === null) return [];
     const samples = [...(await readMetrics(this.#engine.url))];
-    return Object.entries(COUNTERS).map(([what, metric]) => {
-      const total = samples.reduce((sum, [name, count]) => sum + (name.startsWith(metric) ? count : 0), 0);
-      return `${(total / this.#orderCount).toFixed(3)} ${what}`;
-    });
+    const total = (metric: string, label = ''): number =>
+      samples.reduce((sum, [name, count]) => sum + (name.startsWith(metric) && name.includes(label) ? count : 0), 0);
+    const hits = total(COUNTERS.batches, 'remembered') / total(COUNTERS.batches);
+    return [
+      ...Object.entries(COUNTERS).map(([what, metric]) => `${(total(metric) / this.#orderCount).toFixed(3)} ${what}`),
+      `${(100 * hits).toFixed(0)} % of batches from the row cache`,
+    ];
   }
 
   /** Warm-up included. */
@@ -171,7 +178,7 @@ class Side {
   }
 
   async #startEngine(database: PeerDatabase, cleanup: Cleanup): Promise<string> {
-    const engine = await startServer([...this.#command, 'serve'], {
+    const engine = await startServer([...this.#command, 'serve', ...this.#flags], {
       SUTRA_HTTP_PORT: '0',
       SUTRA_ADMIN_OPEN: 'true',
       SUTRA_DATASOURCE_URL: database.url,
@@ -196,11 +203,11 @@ class Side {
   }
 
   async #spent(work: () => Promise<unknown>): Promise<Spent> {
-    const postgresqlBefore = await postgresqlCpuSeconds(this.#postmaster);
+    const postgresqlBefore = await familyCpuSeconds(this.#postmaster);
     const before = await this.#read();
     await work();
     const after = await this.#read();
-    const postgresqlAfter = await postgresqlCpuSeconds(this.#postmaster);
+    const postgresqlAfter = await familyCpuSeconds(this.#postmaster);
     return {
       orders: after.orders - before.orders,
       elapsed: after.elapsed - before.elapsed,
@@ -216,7 +223,7 @@ class Side {
     const orders = this.#settings['fiveCallBytes'] ? begun / CALL_COUNT : recorded;
     const elapsed = performance.now();
     const ms = async (pid: number): Promise<number> => 1000 * ((await cpuSecondsOf([pid])) ?? NaN);
-    const engine = this.#engine === null ? 0 : await ms(this.#engine.process.pid ?? 0);
+    const engine = this.#engine === null ? 0 : 1000 * ((await familyCpuSeconds(this.#engine.process.pid ?? 0)) ?? NaN);
     return { orders, elapsed, engine, load: await ms(this.#driver.pid) };
   }
 }

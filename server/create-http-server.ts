@@ -1,4 +1,5 @@
 /** The HTTP server of an engine, from its services. */
+import { HeldRefusals } from './api/http/held-refusals.ts';
 import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';
 import { Origins } from './api/http/origins.ts';
 import { Router } from './api/http/router.ts';
@@ -9,7 +10,11 @@ import type { Services } from './api/services.ts';
 /** Not started yet. `timeouts` shortens what a test would otherwise wait for. */
 export function createHttpServer(services: Services, timeouts: Partial<HttpTimeouts> = {}): HttpServer {
   const { settings, identity, log, metrics } = services;
+  // A replica that stops answers all at once.
+  const heldRefusals = new HeldRefusals({ maxWaitMs: () => (services.isReady() ? settings.intake.maxWaitMs : 0) });
+  metrics.meter.gauge('sutra_http_refusals_held', () => heldRefusals.count);
   const router = new Router({
+    heldRefusals,
     routes: routeTable(services),
     channels: services.httpChannel,
     authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),

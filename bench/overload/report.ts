@@ -10,6 +10,8 @@ export interface OverloadFigures {
   readonly factor: number;
   /** Orders a second in a closed loop, just before. */
   readonly capacity: number;
+  /** Of the engine, in that loop. */
+  readonly cpuMsPerOrder: number;
   readonly counts: ArrivalCounts;
   readonly acceptedMs: Percentiles;
   readonly refusedMs: Percentiles;
@@ -67,16 +69,15 @@ export function growthOf(samples: readonly Sample[]): number {
 function loadLines({ seconds, factor, capacity, counts, ...rest }: OverloadFigures): Line[] {
   const rate = (count: number): string => `${(count / seconds).toFixed(0)}/s`;
   const sent = counts.offered - counts.notSent;
-  const reached = sent / seconds / capacity;
+  const cpuMs = ((rest.cores[0] ?? NaN) * seconds * 1000) / rest.completedMeanwhile;
   const completed = rest.completedMeanwhile / seconds / capacity;
   const [engine = '', senders = '', workers = ''] = rest.cores.map((share) => share.toFixed(2));
   return [
     figure(`capacity           ${capacity.toFixed(0)} orders/s in a closed loop`),
-    goal(
-      `offered            ${rate(sent)} sent of ${rate(counts.offered)}, ${reached.toFixed(2)} times capacity; ` +
-        `not sent ${String(counts.notSent)} (no free connection), sent late by p99 ${ms(rest.lagMs.p99)}`,
-      `>= ${String(factor)} times`,
-      reached >= factor * 0.98,
+    // The engine slows senders down, so an order that finds all connections busy is one of its outcomes.
+    figure(
+      `offered            ${rate(counts.offered)}, ${String(factor)} times capacity; ${rate(sent)} sent, late by p99 ${ms(rest.lagMs.p99)}; ` +
+        `${rate(counts.notSent)} not sent, because every connection waited for an answer`,
     ),
     figure(
       `accepted           ${rate(counts.accepted)}, ${String(counts.accepted)} in all, ${(counts.accepted / seconds / capacity).toFixed(2)} of capacity`,
@@ -92,6 +93,7 @@ function loadLines({ seconds, factor, capacity, counts, ...rest }: OverloadFigur
       completed >= 0.8,
     ),
     figure(`cores used         engine ${engine}, senders ${senders}, workers ${workers}`),
+    figure(`engine's CPU time  ${cpuMs.toFixed(2)} ms for a completed order, against ${rest.cpuMsPerOrder.toFixed(2)} in the closed loop`),
     goal(
       `workers' calls     ${String(rest.workers.completionsRefused)} completions and ${String(rest.workers.fetchesRefused)} fetches refused with 429, ` +
         `${String(rest.workers.failed)} other failures${listed(rest.workerFailures)}`,

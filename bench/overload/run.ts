@@ -84,7 +84,7 @@ async function main(): Promise<void> {
 
 async function measure(of: OverloadTarget, engine: MeasuredEngine): Promise<OverloadFigures> {
   const factor = Number(options.factor);
-  const capacity = Number(options.capacity ?? (await measureCapacity(engine.url)));
+  const { capacity, cpuMsPerOrder } = await measureCapacity(engine.url);
   const working = new WorkerProcess({ url: engine.url, workers, maxTasks });
   const arrivals = await openArrivals(engine.url, capacity * factor);
   const pid = engine.process.pid ?? 0;
@@ -114,7 +114,7 @@ async function measure(of: OverloadTarget, engine: MeasuredEngine): Promise<Over
   const residentEndMb = await residentMb(pid);
   if (of.databaseUrl === null) await of.stop();
   return {
-    ...{ target: of.name, seconds, factor, capacity, counts, completedMeanwhile, cores, drainedMs },
+    ...{ target: of.name, seconds, factor, capacity, cpuMsPerOrder, counts, completedMeanwhile, cores, drainedMs },
     acceptedMs: worst(done.map(({ acceptedMs }) => acceptedMs)),
     refusedMs: worst(done.map(({ refusedMs }) => refusedMs)),
     lagMs: worst(done.map(({ lagMs }) => lagMs)),
@@ -131,14 +131,16 @@ async function measure(of: OverloadTarget, engine: MeasuredEngine): Promise<Over
   };
 }
 
-async function measureCapacity(url: string): Promise<number> {
+async function measureCapacity(url: string): Promise<Pick<OverloadFigures, 'capacity' | 'cpuMsPerOrder'>> {
+  if (options.capacity !== undefined) return { capacity: Number(options.capacity), cpuMsPerOrder: NaN };
   const result = (await runLoad(url, 'throughput', {
     ...{ workers, maxTasks, senders: 64, maxOpen: 400 },
     seconds: Number(options['capacity-seconds']),
-    warmUpSeconds: 2,
-  })) as { readonly perSecond: number };
+    // A cold engine would give a low capacity, of which much is easily reached.
+    warmUpSeconds: 10,
+  })) as { readonly perSecond: number; readonly engineCpuMsPerOrder: number };
   process.stdout.write(`capacity ${result.perSecond.toFixed(0)} orders/s\n`);
-  return result.perSecond;
+  return { capacity: result.perSecond, cpuMsPerOrder: result.engineCpuMsPerOrder };
 }
 
 async function openArrivals(url: string, rate: number): Promise<ArrivalProcess[]> {

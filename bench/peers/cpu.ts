@@ -36,16 +36,16 @@ export async function cpuSecondsOf(pids: readonly number[]): Promise<number | nu
   return ticks / TICKS_PER_SECOND;
 }
 
-/** Of a whole PostgreSQL server: its postmaster, and all that it started, backends that have ended included. */
-export async function postgresqlCpuSeconds(postmaster: number | null): Promise<number | null> {
-  if (postmaster === null) return null;
-  const own = await readStat(postmaster);
+/** Of a process and its children, those that have ended included: a whole PostgreSQL server, or `sutra serve --processes`. */
+export async function familyCpuSeconds(parent: number | null): Promise<number | null> {
+  if (parent === null) return null;
+  const own = await readStat(parent);
   if (own === null) return null;
   let ticks = own.ownTicks + own.endedChildrenTicks;
   for (const entry of await readdir('/proc')) {
     if (!/^\d+$/.test(entry)) continue;
     const stat = await readStat(Number(entry));
-    if (stat?.parent === postmaster) ticks += stat.ownTicks;
+    if (stat?.parent === parent) ticks += stat.ownTicks;
   }
   return ticks / TICKS_PER_SECOND;
 }

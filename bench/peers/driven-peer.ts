@@ -5,7 +5,7 @@
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { AdapterOptions, Role } from './adapter.ts';
-import { cpuSecondsOf, postgresqlCpuSeconds } from './cpu.ts';
+import { cpuSecondsOf, familyCpuSeconds } from './cpu.ts';
 import { DriverProcess } from './driver-process.ts';
 import type { Count } from './driver-protocol.ts';
 import { quantiles, type CpuMs, type Load, type Peer, type PickUp, type Throughput } from './peer.ts';
@@ -195,7 +195,7 @@ export class DrivenPeer implements Peer {
   async #cpu(): Promise<CpuSeconds> {
     const [server, postgresql, clients] = await Promise.all([
       this.#backend.pids().length === 0 ? null : cpuSecondsOf(this.#backend.pids()),
-      postgresqlCpuSeconds(this.#postmaster),
+      familyCpuSeconds(this.#postmaster),
       cpuSecondsOf(this.#drivers.map((driver) => driver.pid)),
     ]);
     return { server, postgresql, clients };

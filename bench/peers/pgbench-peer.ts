@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';
 import pg from 'pg';
 import { withClient } from '../engine-process.ts';
-import { postgresqlCpuSeconds } from './cpu.ts';
+import { familyCpuSeconds } from './cpu.ts';
 import type { PeerDatabase } from './database.ts';
 import type { Load, Peer, Throughput } from './peer.ts';
 import { numberOf, settingsOf, type SettingsOf } from './settings.ts';
@@ -71,9 +71,9 @@ export class PgbenchPeer implements Peer {
 
   async throughput({ workers, seconds, warmUpSeconds }: Load): Promise<Throughput> {
     await this.#run(workers, Math.max(1, Math.floor(warmUpSeconds)));
-    const before = await postgresqlCpuSeconds(this.#postmaster);
+    const before = await familyCpuSeconds(this.#postmaster);
     const perSecond = await this.#run(workers, seconds);
-    const after = await postgresqlCpuSeconds(this.#postmaster);
+    const after = await familyCpuSeconds(this.#postmaster);
     const units = Math.round(perSecond * seconds);
     const postgresql = before === null || after === null ? null : ((after - before) * 1000) / units;
     const cpuMs = { server: null, postgresql, clients: null };

@@ -34,6 +34,17 @@ const MEMORY_MS = 50;
 const RETURN_MS = 25;
 const ROOM_PER_STEP = 1 / 8;
 
+/** The function answers how much of the time since its last call the thread was busy: 0 to 1. */
+export function eventLoopShare(): () => number {
+  let last = performance.eventLoopUtilization();
+  return () => {
+    const now = performance.eventLoopUtilization();
+    const { utilization } = performance.eventLoopUtilization(now, last);
+    last = now;
+    return utilization;
+  };
+}
+
 export class Pacing {
   readonly #options: PacingOptions;
   #room = 0;

@@ -22,7 +22,7 @@ import { asError } from '../../base/as-error.ts';
 import { equalJitter, growingDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { Service } from '../ports/service.ts';
-import { Pacing } from './pacing.ts';
+import { eventLoopShare, Pacing } from './pacing.ts';
 import type { TurnAnswer, TurnRequest } from './turn.ts';
 import { WaitingTurns, type Batch } from './waiting-turns.ts';
 
@@ -76,16 +76,6 @@ const maxBusyShare = 0.5;
 
 /** A guess: short against the time over which `Pacing` averages. */
 const lookAgainMs = 2;
-
-function eventLoopShare(): () => number {
-  let last = performance.eventLoopUtilization();
-  return () => {
-    const now = performance.eventLoopUtilization();
-    const { utilization } = performance.eventLoopUtilization(now, last);
-    last = now;
-    return utilization;
-  };
-}
 
 export class TurnQueue implements Service {
   readonly #options: TurnQueueOptions;

@@ -3,10 +3,13 @@
  * work goes on.
  */
 import assert from 'node:assert/strict';
+import { connect } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { testDatabases, type TestDatabase } from '../support/database.ts';
 import { TestEngine, type Answer } from '../support/engine.ts';
+import { eventually } from '../support/eventually.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
 
 const limit = 4;
@@ -125,6 +128,37 @@ for (const target of testDatabases()) {
       const told = await metrics();
       assert.match(told, /^sutra_turns_refused_total\{kind="new",reason="max-in-flight"\} [1-9]/m);
       assert.match(told, /^sutra_messages_wait_seconds 0$/m);
+    });
+
+    it('holds back the refusals of a flood while its thread is busy, but no call of a worker or a probe', async (test) => {
+      const task = await engine.fetchTask('work');
+      gate.close();
+      const taken = Array.from({ length: limit + 1 }, (_, n) => send(300 + n));
+      await firstOf(taken, 1);
+      let isBusy = true;
+      test.after(() => (isBusy = false));
+      const spin = () => isBusy && setImmediate(spin);
+      spin();
+      const request = 'POST /channels/orders HTTP/1.1\r\nhost: localhost\r\ncontent-length: 2\r\n';
+      const flood = Array.from({ length: 30 }, () => {
+        const socket = connect(engine.engine.port, '127.0.0.1');
+        socket.write(`${`${request}\r\n{}`.repeat(59)}${request}connection: close\r\n\r\n{}`);
+        return text(socket);
+      });
+      const heldCount = async () => Number(/^sutra_http_refusals_held (\d+)$/m.exec(await metrics())[1]);
+      await eventually(heldCount);
+      const lock = { workerId: 'worker-1', lockToken: task.lockToken, lockDuration: 'PT1M' };
+      const extended = await engine.post(`/sutra/external-tasks/${task.id}/extend-lock`, lock);
+      const probe = await engine.get('/sutra/health/ready');
+      assert.deepEqual([extended.status, probe.status, (await heldCount()) > 0], [200, 200, true]);
+      isBusy = false;
+      const answers = (await Promise.all(flood)).join('');
+      gate.open();
+      await Promise.all(taken);
+      assert.equal(answers.match(/HTTP\/1.1 429 [^{]*\r\nretry-after: 1\r\n/g).length, 30 * 60);
+      assert.equal(await heldCount(), 0);
+      const { ceilings } = (await engine.get('/sutra/ceilings')).body;
+      assert.ok(ceilings.find(({ key }) => key === 'sutra.intake.max-in-flight').refusedCount > 30 * 60);
     });
   });
 }

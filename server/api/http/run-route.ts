@@ -4,6 +4,7 @@ import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Authenticate, Session } from './access.ts';
 import type { Answer } from './answer.ts';
 import type { Exchange } from './exchange.ts';
+import { isOverload, type HeldRefusals } from './held-refusals.ts';
 import { isJsonObject, parseWith, type FieldError } from './parse-request.ts';
 import type { BodyReader, Call, Route } from './route.ts';
 import { WORKER_HEADERS } from './security-headers.ts';
@@ -14,12 +15,13 @@ export interface Pipeline {
   readonly handle: (route: Route, call: Call, exchange: Exchange) => Promise<Answer>;
   /** Gets each error of an authorised request, with the worker that its body names. */
   readonly refused: (call: Call, workerId: unknown, error: unknown) => void;
+  readonly heldRefusals: HeldRefusals;
   readonly maxPayloadBytes: number;
 }
 
 /** Never rejects: whatever is thrown becomes the answer. */
 export async function runRoute(
-  { authenticate, handle, refused, maxPayloadBytes }: Pipeline,
+  { authenticate, handle, refused, heldRefusals, maxPayloadBytes }: Pipeline,
   route: Route,
   params: Readonly<Record<string, unknown>>,
   exchange: Exchange,
@@ -43,10 +45,19 @@ export async function runRoute(
     await exchange.answer(answer);
   } catch (error) {
     if (call !== undefined) refused(call, call.workerId, error);
+    if (isOverload(error) && isForSenders(route)) {
+      call?.releaseBody();
+      await heldRefusals.hold(Number(exchange.request.headers['content-length']));
+    }
     await exchange.fail(error);
   } finally {
     exchange.releaseBody();
   }
+}
+
+/** A channel that checks its senders itself is public. */
+function isForSenders({ grant }: Route): boolean {
+  return grant === 'messages:send' || grant === 'public';
 }
 
 export function urlInvalid(): EngineError {
