@@ -163,10 +163,15 @@ class Side {
     if (this.#engine === null) return [];
     const samples = [...(await readMetrics(this.#engine.url))];
     const total = (metric: string, label = ''): number =>
-      samples.reduce((sum, [name, count]) => sum + (name.startsWith(metric) && name.includes(label) ? count : 0), 0);
+      samples.reduce(
+        (sum, [name, count]) => sum + (name.startsWith(metric) && name.includes(label) ? count : 0),
+        0,
+      );
     const hits = total(COUNTERS.batches, 'remembered') / total(COUNTERS.batches);
     return [
-      ...Object.entries(COUNTERS).map(([what, metric]) => `${(total(metric) / this.#orderCount).toFixed(3)} ${what}`),
+      ...Object.entries(COUNTERS).map(
+        ([what, metric]) => `${(total(metric) / this.#orderCount).toFixed(3)} ${what}`,
+      ),
       `${(100 * hits).toFixed(0)} % of batches from the row cache`,
     ];
   }
@@ -223,7 +228,8 @@ class Side {
     const orders = this.#settings['fiveCallBytes'] ? begun / CALL_COUNT : recorded;
     const elapsed = performance.now();
     const ms = async (pid: number): Promise<number> => 1000 * ((await cpuSecondsOf([pid])) ?? NaN);
-    const engine = this.#engine === null ? 0 : 1000 * ((await familyCpuSeconds(this.#engine.process.pid ?? 0)) ?? NaN);
+    const engine =
+      this.#engine === null ? 0 : 1000 * ((await familyCpuSeconds(this.#engine.process.pid ?? 0)) ?? NaN);
     return { orders, elapsed, engine, load: await ms(this.#driver.pid) };
   }
 }

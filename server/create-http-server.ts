@@ -11,7 +11,9 @@ import type { Services } from './api/services.ts';
 export function createHttpServer(services: Services, timeouts: Partial<HttpTimeouts> = {}): HttpServer {
   const { settings, identity, log, metrics } = services;
   // A replica that stops answers all at once.
-  const heldRefusals = new HeldRefusals({ maxWaitMs: () => (services.isReady() ? settings.intake.maxWaitMs : 0) });
+  const heldRefusals = new HeldRefusals({
+    maxWaitMs: () => (services.isReady() ? settings.intake.maxWaitMs : 0),
+  });
   metrics.meter.gauge('sutra_http_refusals_held', () => heldRefusals.count);
   const router = new Router({
     heldRefusals,

@@ -93,7 +93,9 @@ function loadLines({ seconds, factor, capacity, counts, ...rest }: OverloadFigur
       completed >= 0.8,
     ),
     figure(`cores used         engine ${engine}, senders ${senders}, workers ${workers}`),
-    figure(`engine's CPU time  ${cpuMs.toFixed(2)} ms for a completed order, against ${rest.cpuMsPerOrder.toFixed(2)} in the closed loop`),
+    figure(
+      `engine's CPU time  ${cpuMs.toFixed(2)} ms for a completed order, against ${rest.cpuMsPerOrder.toFixed(2)} in the closed loop`,
+    ),
     goal(
       `workers' calls     ${String(rest.workers.completionsRefused)} completions and ${String(rest.workers.fetchesRefused)} fetches refused with 429, ` +
         `${String(rest.workers.failed)} other failures${listed(rest.workerFailures)}`,

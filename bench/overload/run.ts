@@ -114,7 +114,17 @@ async function measure(of: OverloadTarget, engine: MeasuredEngine): Promise<Over
   const residentEndMb = await residentMb(pid);
   if (of.databaseUrl === null) await of.stop();
   return {
-    ...{ target: of.name, seconds, factor, capacity, cpuMsPerOrder, counts, completedMeanwhile, cores, drainedMs },
+    ...{
+      target: of.name,
+      seconds,
+      factor,
+      capacity,
+      cpuMsPerOrder,
+      counts,
+      completedMeanwhile,
+      cores,
+      drainedMs,
+    },
     acceptedMs: worst(done.map(({ acceptedMs }) => acceptedMs)),
     refusedMs: worst(done.map(({ refusedMs }) => refusedMs)),
     lagMs: worst(done.map(({ lagMs }) => lagMs)),

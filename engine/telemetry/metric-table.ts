@@ -25,7 +25,10 @@ export const metricTable = {
   },
   sutra_http_requests_open: { kind: 'gauge', help: 'HTTP requests in progress.' },
   sutra_http_connections_open: { kind: 'gauge', help: 'Open client connections, idle ones included.' },
-  sutra_http_refusals_held: { kind: 'gauge', help: 'Refused senders whose 429 is held back, to slow them down.' },
+  sutra_http_refusals_held: {
+    kind: 'gauge',
+    help: 'Refused senders whose 429 is held back, to slow them down.',
+  },
   sutra_http_tls_expiry_seconds: {
     kind: 'gauge',
     help: 'Time until the certificate in use expires. Only with TLS.',

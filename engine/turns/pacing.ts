@@ -30,8 +30,11 @@ const FULL_SHARE = 0.9;
 const HALF_SHARE = 0.5;
 const MANY_CONTINUING = 16;
 const MEMORY_MS = 50;
-/** Workers that only wait for the engine are back within this time. A guess. */
-const RETURN_MS = 25;
+/**
+ * Workers that only wait for the engine are back within this time. Their calls may lie unread behind a burst of messages, so
+ * with 25 ms they were taken for absent, and the next burst got in. A guess.
+ */
+const RETURN_MS = 250;
 const ROOM_PER_STEP = 1 / 8;
 
 /** The function answers how much of the time since its last call the thread was busy: 0 to 1. */

@@ -31,7 +31,7 @@ export interface TurnQueueOptions {
   readonly maxConcurrent: number;
   /** A batch begins beside another one at once only when so many turns wait. */
   readonly minBeside: number;
-  /** Pacing begins only when more messages wait. Fewer can come from one client's connection pool. Default: `maxBatch`. */
+  /** Pacing begins only when more messages wait, or one is refused. Fewer can come from one client's connection pool. Default: `maxBatch`. */
   readonly maxUnpaced?: number;
   /** Turns a batch: past a few hundred a larger batch only adds latency. */
   readonly maxBatch: number;
@@ -93,6 +93,7 @@ export class TurnQueue implements Service {
   #besideTimer: NodeJS.Timeout | null = null;
   /** Looks again at messages that are held back. */
   #pacingTimer: NodeJS.Timeout | null = null;
+  #refusedAt = -Infinity;
   #inFlight = 0;
   #isStopping = false;
   #idle: (() => void)[] = [];
@@ -194,6 +195,7 @@ export class TurnQueue implements Service {
     explain: () => readonly [message: string, attributes: Readonly<Record<string, unknown>>],
   ): EngineError {
     this.#options.refused?.(refusal);
+    this.#refusedAt = this.#nowMs();
     const key = `${refusal.kind} ${refusal.reason}`;
     const known = this.#refusals.get(key);
     if (known !== undefined) return known;
@@ -242,9 +244,11 @@ export class TurnQueue implements Service {
 
   /** How many messages the next batch may take. */
   #room(): number {
-    const { maxBatch, maxUnpaced = maxBatch } = this.#options;
-    if (this.#waiting.newCount <= maxUnpaced) return Infinity;
+    const { maxBatch, maxUnpaced = maxBatch, maxWaitMs } = this.#options;
     const nowMs = this.#nowMs();
+    // With large orders, a queue is full long before it has that many.
+    const isOverloaded = this.#waiting.newCount > maxUnpaced || nowMs - this.#refusedAt < 2 * maxWaitMs;
+    if (!isOverloaded) return Infinity;
     return this.#pacing.room(this.#waiting.newWaitMs(nowMs), nowMs);
   }
 

@@ -149,7 +149,7 @@ for (const target of testDatabases()) {
       await eventually(heldCount);
       const lock = { workerId: 'worker-1', lockToken: task.lockToken, lockDuration: 'PT1M' };
       const extended = await engine.post(`/sutra/external-tasks/${task.id}/extend-lock`, lock);
-      const probe = await engine.get('/sutra/health/ready');
+      const probe = await engine.get('/sutra/health/live');
       assert.deepEqual([extended.status, probe.status, (await heldCount()) > 0], [200, 200, true]);
       isBusy = false;
       const answers = (await Promise.all(flood)).join('');

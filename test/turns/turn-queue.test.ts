@@ -375,9 +375,9 @@ describe('messages that have queued, beside work that goes on', () => {
     });
   }
 
-  for (const [name, afterMs, laterShare] of [
-    ['the workers stay away', 30, 1],
-    ['the thread falls idle', 10, 0],
+  for (const [name, afterMs, laterShare, expected] of [
+    ['the workers stay away', 260, 1, 100],
+    ['the thread falls idle', 10, 0, 32],
   ] as const) {
     it(`Q7: are held back until ${name}, with no other turn to wake the queue`, async () => {
       let share = 1;
@@ -389,7 +389,7 @@ describe('messages that have queued, beside work that goes on', () => {
       fixture.nowMs += afterMs;
       share = laterShare;
       const second = await fixture.next();
-      assert.equal(messagesIn(second), 32);
+      assert.equal(messagesIn(second), expected);
       await drain(fixture, second);
     });
   }
@@ -414,6 +414,20 @@ describe('messages that have queued, beside work that goes on', () => {
     first.answer();
     const second = await fixture.next();
     assert.equal(messagesIn(second), 32);
+    await drain(fixture, second);
+  });
+
+  it('Q7: are held back while they are few, if another was just refused', async () => {
+    const fixture = new Fixture({ maxConcurrent: 1, maxInFlight: 116, busyShare: () => 1 });
+    fixture.take(...many(16, 'first', timer));
+    const first = await fixture.next();
+    fixture.take(...many(100, 'message'));
+    fixture.nowMs = 200;
+    assert.throws(() => fixture.queue.admitNew(), { code: 'SUTRA.INTAKE.CAPACITY' });
+    fixture.take(turn('next', timer));
+    first.answer();
+    const second = await fixture.next();
+    assert.equal(messagesIn(second), 2);
     await drain(fixture, second);
   });
 

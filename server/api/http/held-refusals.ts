@@ -93,7 +93,10 @@ export class HeldRefusals {
   /** Answers the time. */
   #refill(): number {
     const nowMs = this.#options.nowMs();
-    this.#allowance = Math.min(FREE_REFUSALS, this.#allowance + ((nowMs - this.#refilledAt) * FREE_REFUSALS) / 1_000);
+    this.#allowance = Math.min(
+      FREE_REFUSALS,
+      this.#allowance + ((nowMs - this.#refilledAt) * FREE_REFUSALS) / 1_000,
+    );
     this.#refilledAt = nowMs;
     return nowMs;
   }

@@ -63,7 +63,7 @@ describe('refusals of a busy engine', () => {
     const isHeld = (bytes) => flood.refusals.hold(bytes) !== null;
     assert.deepEqual([10_000_000, NaN, 100_000, 300].map(isHeld), [true, true, false, true]);
     await flood.pass(20);
-    flood.refuse(4);
-    assert.ok(isHeld(NaN));
+    // Those three have left, and one more may be answered at once.
+    assert.deepEqual([0, NaN, NaN].map(isHeld), [false, true, true]);
   });
 });
