@@ -1,0 +1,61 @@
+#!/usr/bin/env bash
+# Installs the product as users do, into empty folders, and runs examples/subscription there: from the packed files, and from
+# a git URL. It needs a build and the npm registry. The git URL has what is committed.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+project="$PWD"
+work="$(mktemp -d)"
+trap 'rm -rf "$work"' EXIT
+
+install() { npm install --no-audit --no-fund --prefer-offline --ignore-scripts=false "$@"; }
+
+# at_most KIB FOLDER
+at_most() {
+  local size
+  size="$(du -sk "$2" | cut -f 1)"
+  printf '%s has %s KiB\n' "${2#"$work"/}" "$size"
+  [ "$size" -le "$1" ] || { printf 'that is more than %s KiB\n' "$1" >&2 && return 1; }
+}
+
+# run_example NAME WHAT-TO-INSTALL
+run_example() (
+  mkdir "$work/$1"
+  git ls-files -z examples/subscription | tar -c --null -T - | tar -x --strip-components 2 -C "$work/$1"
+  cd "$work/$1"
+  npm pkg set "dependencies.sutra-engine=$2"
+  install
+  npm test
+)
+
+# A copy without scripts: npm 10 runs `prepare` despite `--ignore-scripts`, which would rebuild dist/ under running tests.
+mkdir "$work/source"
+{ git ls-files -z && printf 'dist\0'; } | tar -c --null -T - | tar -x -C "$work/source"
+(cd "$work/source" && npm pkg delete scripts && npm pack --silent --pack-destination "$work" . ./dist/sutra-worker)
+
+mkdir "$work/engine" "$work/worker"
+(cd "$work/engine" && npm init -y >/dev/null && install "$work"/sutra-engine-*.tgz)
+at_most 70000 "$work/engine/node_modules"
+(cd "$work/worker" && npm init -y >/dev/null && install "$work"/sutra-worker-*.tgz)
+at_most 1000 "$work/worker/node_modules"
+
+# The small package does a job for the engine of the large one.
+cat >"$work/engine/job.mjs" <<'JS'
+import assert from 'node:assert/strict';
+import { loadSettings, startEngine } from 'sutra-engine';
+import { Client, Worker } from '../worker/node_modules/sutra-worker/index.js';
+
+const env = { SUTRA_HTTP_PORT: '0', SUTRA_ADMIN_OPEN: 'true', SUTRA_LOG_LEVEL: 'error' };
+const engine = await startEngine(loadSettings({ env }));
+const baseUrl = engine.url;
+const worker = new Worker({ baseUrl, transport: 'stream', channels: { double: (task) => task.body.n * 2 } });
+await worker.start();
+const client = new Client({ baseUrl });
+assert.equal(await client.waitForResult(await client.enqueue('double', { n: 21 })), 42);
+await worker.stop();
+await engine.stop();
+JS
+(cd "$work/worker" && node --input-type=module -e "import { Worker } from 'sutra-worker';")
+(cd "$work/engine" && timeout 300 node job.mjs)
+
+run_example packed "file:$(echo "$work"/sutra-engine-*.tgz)"
+run_example from-git "git+file://$project#$(git rev-parse HEAD)"
