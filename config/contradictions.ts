@@ -3,6 +3,7 @@ import { parseEncryptionKeys } from '../base/encryption-keys.ts';
 import { isLoopback } from '../base/http/loopback.ts';
 import { formatDuration } from '../base/iso8601.ts';
 import type { SettingKey, SettingValues } from './schema.ts';
+import { moreIssuers } from './to-settings.ts';
 
 /** A rule over two keys, or over the content of a secret. `fault` says what is wrong with the values, or null when they agree. */
 export interface Contradiction {
@@ -90,10 +91,28 @@ export const contradictions: readonly Contradiction[] = [
     'sutra.auth.oidc.audience',
     'a token meant for another service would be accepted',
   ),
-  ...(['audience', 'jwks-url', 'groups-claim', 'client-id'] as const).map((name) =>
-    needs(`sutra.auth.oidc.${name}`, 'sutra.auth.oidc.issuer', 'no token would be accepted'),
+  ...(['audience', 'more-audiences', 'more-issuers', 'jwks-url', 'groups-claim', 'client-id'] as const).map(
+    (name) => needs(`sutra.auth.oidc.${name}`, 'sutra.auth.oidc.issuer', 'no token would be accepted'),
   ),
-  needs('sutra.auth.oidc.group-grants', 'sutra.auth.oidc.groups-claim', 'nobody would be in a group'),
+  {
+    keys: ['sutra.auth.oidc.group-grants', 'sutra.auth.oidc.groups-claim'],
+    fault: (values) =>
+      values['sutra.auth.oidc.group-grants'] !== null &&
+      values['sutra.auth.oidc.groups-claim'] === null &&
+      moreIssuers(values).every(({ groupsClaim }) => groupsClaim === null)
+        ? 'sutra.auth.oidc.group-grants is set without sutra.auth.oidc.groups-claim: nobody would be in a group'
+        : null,
+  },
+  {
+    keys: ['sutra.auth.oidc.more-issuers', 'sutra.auth.oidc.issuer'],
+    fault: (values) => {
+      const words = moreIssuers(values).flatMap(({ name, issuer }) => [name, issuer]);
+      const twice = [values['sutra.auth.oidc.issuer'], ...words].find(
+        (word, at, all) => all.indexOf(word) < at,
+      );
+      return twice === undefined ? null : `sutra.auth.oidc.more-issuers names ${twice} a second time`;
+    },
+  },
 ];
 
 type NumberKey = { [Key in SettingKey]: SettingValues[Key] extends number ? Key : never }[SettingKey];

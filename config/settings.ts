@@ -1,4 +1,5 @@
 import type { CredentialHandle } from './credential-handles.ts';
+import type { Issuer } from './issuers.ts';
 import type { GroupGrant } from './roles.ts';
 import type { LogLevel } from './rows/log.ts';
 
@@ -132,4 +133,8 @@ export interface OidcSettings {
   readonly nameClaim: string;
   readonly clientId: string | null;
   readonly scope: string;
+  readonly moreAudiences?: readonly string[];
+  /** Absent: `aud`. */
+  readonly audienceClaim?: string;
+  readonly moreIssuers?: readonly Issuer[];
 }

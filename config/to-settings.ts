@@ -1,5 +1,6 @@
 /** From the table's flat keys to the nested, deeply frozen object that the parts of the engine take. */
 import { parseHandle } from './credential-handles.ts';
+import { parseIssuer, type Issuer } from './issuers.ts';
 import { parseGroupGrant } from './roles.ts';
 import { LOG_LEVELS } from './rows/log.ts';
 import { DAY_MS } from './rows/row.ts';
@@ -141,7 +142,14 @@ function oidcSettings(values: SettingValues): OidcSettings | null {
     nameClaim: values['sutra.auth.oidc.name-claim'],
     clientId: values['sutra.auth.oidc.client-id'],
     scope: values['sutra.auth.oidc.scope'],
+    moreAudiences: values['sutra.auth.oidc.more-audiences'] ?? [],
+    audienceClaim: values['sutra.auth.oidc.audience-claim'],
+    moreIssuers: moreIssuers(values),
   };
+}
+
+export function moreIssuers(values: SettingValues): readonly Issuer[] {
+  return values['sutra.auth.oidc.more-issuers']?.flatMap((text) => parseIssuer(text) ?? []) ?? [];
 }
 
 /** Settings that have `buffer` stay the same object, by which `entriesOf` knows them. */

@@ -1,16 +1,7 @@
 /** Who may call the engine, and how callers prove who they are. */
-import { isLoopback } from '../../base/http/loopback.ts';
+import { ISSUER_FORM, parseIssuer, providerUrlProblem } from '../issuers.ts';
 import { parseGroupGrant } from '../roles.ts';
 import { SPAN_MAX_MS, type SettingRows } from './row.ts';
-
-/** Signing keys that travel in the clear could be replaced on the way. */
-export function providerUrlProblem(text: string): string | null {
-  const url = URL.canParse(text) ? new URL(text) : null;
-  const isSafe = url?.protocol === 'https:' || (url?.protocol === 'http:' && isLoopback(url.hostname));
-  return isSafe && url.username === '' && url.password === ''
-    ? null
-    : 'must be an https URL, or an http URL on a loopback address, without a user or password';
-}
 
 const providerUrl = { kind: 'text', form: 'https URL', check: providerUrlProblem, default: null } as const;
 const name = { kind: 'text', form: 'text' } as const;
@@ -33,6 +24,18 @@ export const authRows = {
     ...name,
     default: null,
     meaning: "The value that a token's `aud` claim must contain. Required with an issuer.",
+  },
+  'sutra.auth.oidc.more-audiences': {
+    kind: 'list',
+    entry: 'an audience',
+    isEntry: (text) => text !== '',
+    default: null,
+    meaning: 'Further audiences that a token of this issuer may have instead.',
+  },
+  'sutra.auth.oidc.audience-claim': {
+    ...name,
+    default: 'aud',
+    meaning: 'The claim that has the audience. For Amazon Cognito it is `client_id`.',
   },
   'sutra.auth.oidc.jwks-url': {
     ...providerUrl,
@@ -72,6 +75,14 @@ export const authRows = {
     ...name,
     default: 'openid profile',
     meaning: 'The scopes that a browser asks for at login, separated by spaces.',
+  },
+  'sutra.auth.oidc.more-issuers': {
+    kind: 'list',
+    entry: ISSUER_FORM,
+    isEntry: (text) => parseIssuer(text) !== null,
+    default: null,
+    meaning:
+      'Further issuers whose tokens are accepted, each as `cluster issuer=https://… audience=sutra`. Their subjects and groups begin with `cluster:`.',
   },
   'sutra.audit.retention': {
     kind: 'duration',

@@ -117,6 +117,22 @@ describe('TLS', () => {
     await assert.rejects(probe(port, certificate('client', old)));
   });
 
+  it('takes a bundle of authorities as tools write it, and names one whose issuer is missing', async (t) => {
+    const root = certificate('root');
+    const [issuing, stray] = [
+      certificate('issuing', root, 2, true),
+      certificate('stray', authority, 2, true),
+    ];
+    const ca = `\ufeff# Authorities\n${issuing.cert}subject=CN=root\n${root.cert}\n${stray.cert}`.replaceAll(
+      '\n',
+      '\r\n',
+    );
+    const { server, log } = serverWith({ ...certificate('server', authority), ca });
+    t.after(() => server.close());
+    assert.equal((await probe(await server.start(), certificate('client', issuing))).status, 200);
+    assert.match(log.lines.join(), /tls-issuer-missing.*CN=stray.*CN=authority/);
+  });
+
   it('does not start with files that it cannot use', () => {
     const good = certificate('server', authority);
     for (const [files, message] of [
@@ -124,6 +140,10 @@ describe('TLS', () => {
       [{ cert: good.cert + authority.cert.slice(0, 200) }, /cert has a damaged certificate/],
       [{ key: 'text' }, /key is not the unencrypted PEM key/],
       [{ ca: 'text' }, /ca has no certificate/],
+      [
+        { ca: certificate('issuing', authority, 2, true).cert },
+        /client-ca-file .* no root .*"CN=issuing" was issued by "CN=authority"/,
+      ],
     ])
       assert.throws(() => serverWith(Object.assign({}, good, files)), {
         code: 'SUTRA.HTTP.TLS_INVALID',

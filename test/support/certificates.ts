@@ -33,7 +33,12 @@ const FOR_LOCALHOST = sequence(
 );
 
 /** Without an issuer it is an authority that has signed itself. Negative `days` make one that has expired. */
-export function certificate(name: string, issuer?: Certificate, days = 2): Certificate {
+export function certificate(
+  name: string,
+  issuer?: Certificate,
+  days = 2,
+  isAuthority = issuer === undefined,
+): Certificate {
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   const content = sequence(
     hex('a003020102'),
@@ -43,7 +48,7 @@ export function certificate(name: string, issuer?: Certificate, days = 2): Certi
     sequence(timeIn(-10), timeIn(days)),
     nameOf(name),
     publicKey.export({ type: 'spki', format: 'der' }),
-    der(0xa3, sequence(issuer === undefined ? IS_AUTHORITY : FOR_LOCALHOST)),
+    der(0xa3, sequence(isAuthority ? IS_AUTHORITY : FOR_LOCALHOST)),
   );
   const signature = der(0x03, hex('00'), sign('sha256', content, issuer?.privateKey ?? privateKey));
   const lines = sequence(content, ECDSA_WITH_SHA256, signature)

@@ -19,6 +19,7 @@ export type Authority =
   | { readonly kind: 'key'; readonly digest: string }
   | {
       readonly kind: 'token';
+      readonly issuerName?: string;
       readonly subject: string;
       readonly name: string;
       readonly groups: readonly string[];

@@ -35,7 +35,7 @@ export class TlsFiles {
     this.#settings = settings;
     this.#log = log;
     this.#pem = readPem(settings);
-    this.#expiresAtMs = Date.parse(checked(this.#pem, settings).validTo);
+    this.#expiresAtMs = Date.parse(checked(this.#pem, settings, log).validTo);
     if (this.#expiresAtMs < Date.now()) log.error('http.tls-expired', { file: settings.certFile });
   }
 
@@ -72,7 +72,7 @@ export class TlsFiles {
   #reload(): boolean {
     const pem = readPem(this.#settings);
     if (pem.cert === this.#pem.cert && pem.key === this.#pem.key && pem.ca === this.#pem.ca) return false;
-    const { validFrom, validTo } = checked(pem, this.#settings);
+    const { validFrom, validTo } = checked(pem, this.#settings, this.#log);
     const isValidNow = Date.parse(validFrom) <= Date.now() && Date.now() <= Date.parse(validTo);
     if (!isValidNow && pem.cert !== this.#pem.cert)
       throw invalid(
@@ -101,9 +101,9 @@ function readPem({ certFile, keyFile, clientCaFile }: TlsSettings): Pem {
 }
 
 /** Returns the server's own certificate. */
-function checked(pem: Pem, { certFile, keyFile, clientCaFile }: TlsSettings): X509Certificate {
-  const certificate = firstCertificate(pem.cert, certFile);
-  if (clientCaFile !== null) firstCertificate(pem.ca ?? '', clientCaFile);
+function checked(pem: Pem, { certFile, keyFile, clientCaFile }: TlsSettings, log: Log): X509Certificate {
+  const [certificate] = certificatesIn(pem.cert, certFile);
+  if (clientCaFile !== null) checkAuthorities(pem.ca ?? '', clientCaFile, log);
   try {
     // OpenSSL compares a key only with a certificate of the same algorithm.
     if (!certificate.checkPrivateKey(createPrivateKey(pem.key)))
@@ -117,14 +117,33 @@ function checked(pem: Pem, { certFile, keyFile, clientCaFile }: TlsSettings): X5
   return certificate;
 }
 
+/** OpenSSL lets a client in only by a chain that ends at a root of the file. The client may send the authorities in between. */
+function checkAuthorities(text: string, file: string, log: Log): void {
+  const all = certificatesIn(text, file);
+  // A block of this kind can be a trust anchor without being a root.
+  if (text.includes('BEGIN TRUSTED CERTIFICATE')) return;
+  const nameOf = (name: string): string => JSON.stringify(name.replaceAll('\n', ', '));
+  const orphans = all.filter((one) => !all.some((other) => other.subject === one.issuer));
+  const problem = orphans
+    .map((one) => `${nameOf(one.subject)} was issued by ${nameOf(one.issuer)}`)
+    .join('; ');
+  if (!all.some((one) => one.subject === one.issuer))
+    throw invalid(
+      `sutra.http.tls.client-ca-file ${file} has no root certificate, so no client could connect. Add it: ${problem}`,
+    );
+  if (orphans.length > 0) log.warn('http.tls-issuer-missing', { file, problem });
+  for (const { subject, validTo } of all)
+    if (Date.parse(validTo) < Date.now()) log.warn('http.tls-authority-expired', { file, subject });
+}
+
 /** Parses all of them, because Node silently skips a damaged authority. */
-function firstCertificate(text: string, file: string): X509Certificate {
+function certificatesIn(text: string, file: string): [X509Certificate, ...X509Certificate[]] {
   try {
     const blocks = text
-      .split(/(?=-----BEGIN CERTIFICATE-----)/)
-      .filter((block) => block.includes('BEGIN CERTIFICATE'));
-    const [first] = blocks.map((block) => new X509Certificate(block));
-    if (first !== undefined) return first;
+      .split(/(?=-----BEGIN )/)
+      .filter((block) => /^-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-/.test(block));
+    const [first, ...rest] = blocks.map((block) => new X509Certificate(block));
+    if (first !== undefined) return [first, ...rest];
   } catch (cause) {
     throw invalid(`${file} has a damaged certificate: ${asError(cause).message}`);
   }

@@ -14,9 +14,10 @@ import type { Database } from '../../../engine/store/driver/database.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import type { Authority, Guard, Principal, Session } from '../http/access.ts';
 import { anonymousSessions } from './anonymous.ts';
+import type { TokenHolder } from './claims.ts';
 import { credentialsOf, digestOf, digestOfSecret, KEY_PREFIX } from './credentials.ts';
 import { PrincipalDirectory, type StoredPrincipal } from './directory.ts';
-import { TRUST_MS, type OidcProvider, type VerifiedToken } from './oidc.ts';
+import { TRUST_MS, type OidcProviders } from './oidc.ts';
 import { PrincipalSession } from './principal-session.ts';
 
 /** Beyond it the oldest session ends, and its credential is checked anew at its next use. A guess. */
@@ -42,7 +43,7 @@ interface Credential {
 export interface AuthenticatorOptions {
   readonly settings: Pick<Settings, 'admin' | 'auth'>;
   readonly database: Database;
-  readonly provider: OidcProvider | null;
+  readonly provider: OidcProviders | null;
   readonly log: Log;
 }
 
@@ -50,7 +51,7 @@ export class Authenticator {
   readonly directory: PrincipalDirectory;
   readonly isRequired: boolean;
   readonly #oidc: OidcSettings | null;
-  readonly #provider: OidcProvider | null;
+  readonly #provider: OidcProviders | null;
   readonly #anonymous: (request: IncomingMessage) => Session;
   readonly #adminDigest: string | null;
   readonly #adminSession = new PrincipalSession(ADMIN_KEY_PRINCIPAL, { kind: 'adminKey' });
@@ -141,15 +142,20 @@ export class Authenticator {
     const token = await this.#provider.verify(text);
     if (typeof token === 'string') return token;
     return {
-      authority: { kind: 'token', subject: token.subject, name: token.name, groups: token.groups },
-      principal: () => this.#principalOf(token),
+      authority: { kind: 'token', ...token.holder },
+      principal: () => {
+        const found = this.#principalOf(token.holder);
+        return typeof found === 'string' && token.lacksGroups
+          ? `${found}, and its provider has left out its groups`
+          : found;
+      },
       hasExpired: () => token.expiresAtMs <= Date.now(),
       trustedUntil: performance.now() + TRUST_MS,
     };
   }
 
   /** The grants of the linked principal and of the mapped groups. Nothing else in a token grants anything. */
-  #principalOf({ subject, name, groups }: Omit<VerifiedToken, 'expiresAtMs'>): Principal | string {
+  #principalOf({ issuerName = 'oidc', subject, name, groups }: TokenHolder): Principal | string {
     const { issuer = '', groupGrants = [] } = this.#oidc ?? {};
     const grants = groupGrants.filter(({ group }) => groups.includes(group)).map(({ grant }) => grant);
     const stored = this.directory.linkedTo(subject);
@@ -157,7 +163,7 @@ export class Authenticator {
       if (grants.length === 0)
         return `the token's subject ${JSON.stringify(subject)} is not linked to a principal`;
       // No stored name has a colon, so a token cannot pass for somebody else's assignee.
-      return { id: v5(`${issuer} ${subject}`, v5.URL), name: `oidc:${name}`, groups, grants };
+      return { id: v5(`${issuer} ${subject}`, v5.URL), name: `${issuerName}:${name}`, groups, grants };
     }
     const linked = enabled(stored);
     if (typeof linked === 'string') return linked;

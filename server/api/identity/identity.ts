@@ -7,7 +7,7 @@ import { requireFormat } from '../../../engine/store/format/format.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { AuditLog } from './audit.ts';
 import { Authenticator } from './authenticator.ts';
-import { OidcProvider, type BrowserLogin } from './oidc.ts';
+import { OidcProviders, type BrowserLogin } from './oidc.ts';
 import { Principals } from './principals.ts';
 
 export interface IdentityOptions {
@@ -22,16 +22,16 @@ export class Identity implements Service {
   readonly authenticator: Authenticator;
   readonly principals: Principals;
   readonly audit: AuditLog;
-  readonly #provider: OidcProvider | null;
+  readonly #provider: OidcProviders | null;
   readonly #options: IdentityOptions;
 
   constructor(options: IdentityOptions) {
     const { settings, database, log } = options;
     const oidc = settings.auth?.oidc ?? null;
     this.#options = options;
-    this.#provider = oidc === null ? null : new OidcProvider(oidc, options.fetch, log);
+    this.#provider = oidc === null ? null : new OidcProviders(oidc, options.fetch, log);
     this.authenticator = new Authenticator({ settings, database, provider: this.#provider, log });
-    this.principals = new Principals(database, this.authenticator.directory);
+    this.principals = new Principals(database, this.authenticator.directory, oidc?.groupGrants ?? []);
     this.audit = new AuditLog(database, log, settings.admin.apiKey !== null);
   }
 

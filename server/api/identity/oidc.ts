@@ -1,13 +1,14 @@
 /**
- * Verifies the access tokens of one OpenID Connect provider. The provider is first asked when a token or a login needs
+ * Verifies the access tokens of OpenID Connect providers. A provider is first asked when a token or a login needs
  * it, so the engine starts, and keys work, while it is down.
  */
-import type { JWTPayload, JWTVerifyGetKey } from 'jose';
+import type * as Jose from 'jose';
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
-import { providerUrlProblem } from '../../../config/rows/auth.ts';
+import { providerUrlProblem, type Issuer } from '../../../config/issuers.ts';
 import type { OidcSettings } from '../../../config/settings.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
+import { holderOf, lacksGroups, type TokenHolder } from './claims.ts';
 
 /** How long signing keys, and a token that they verified, are trusted without another look. */
 export const TRUST_MS = 300_000;
@@ -16,20 +17,25 @@ const COOLDOWN_MS = 1_000;
 const TIMEOUT_MS = 5_000;
 
 export interface VerifiedToken {
-  readonly subject: string;
-  readonly name: string;
-  readonly groups: readonly string[];
+  readonly holder: TokenHolder;
+  /** The provider has left its groups out. */
+  readonly lacksGroups: boolean;
   /** By this process's clock, with the tolerance added. */
   readonly expiresAtMs: number;
 }
 
-const providerUrl = z.string().refine((url) => providerUrlProblem(url) === null, 'is not an https URL');
+/** A field that is not a safe URL counts as absent. Kubernetes, for one, may give a URN where no browser logs in. */
+const endpoint = z
+  .string()
+  .refine((url) => providerUrlProblem(url) === null)
+  .nullable()
+  .catch(null);
 const discoveryDocument = z.object({
   issuer: z.string(),
-  jwks_uri: providerUrl,
-  authorization_endpoint: providerUrl.optional(),
-  token_endpoint: providerUrl.optional(),
-  end_session_endpoint: providerUrl.optional(),
+  jwks_uri: endpoint,
+  authorization_endpoint: endpoint,
+  token_endpoint: endpoint,
+  end_session_endpoint: endpoint,
 });
 type Discovery = z.output<typeof discoveryDocument>;
 
@@ -44,18 +50,18 @@ export interface BrowserLogin {
   readonly endSessionEndpoint: string | null;
 }
 
-export class OidcProvider {
+/** All configured issuers. */
+export class OidcProviders {
   readonly #settings: OidcSettings;
-  readonly #fetch: typeof fetch;
-  readonly #log: Log;
-  #discovery: Promise<Discovery> | null = null;
-  #keys: JWTVerifyGetKey | null = null;
-  #failure: { readonly error: EngineError; readonly until: number } | null = null;
+  readonly #first: OidcProvider;
+  readonly #byIssuer: ReadonlyMap<unknown, OidcProvider>;
 
   constructor(settings: OidcSettings, send: typeof fetch, log: Log) {
+    const { audience, moreAudiences = [], audienceClaim = 'aud', moreIssuers = [] } = settings;
+    const first = { ...settings, name: null, audiences: [audience, ...moreAudiences], audienceClaim };
     this.#settings = settings;
-    this.#fetch = send;
-    this.#log = log;
+    this.#first = new OidcProvider(first, send, log);
+    this.#byIssuer = new Map(moreIssuers.map((each) => [each.issuer, new OidcProvider(each, send, log)]));
   }
 
   /**
@@ -65,17 +71,25 @@ export class OidcProvider {
   async verify(token: string): Promise<VerifiedToken | string> {
     // Loaded late: most engines never need it, and every start would wait for it.
     const jose = await import('jose');
-    const { issuer, audience, jwksUrl, clockToleranceMs } = this.#settings;
-    const url = jwksUrl ?? (await this.#discover()).jwks_uri;
-    this.#keys ??= jose.createRemoteJWKSet(new URL(url), {
-      cacheMaxAge: TRUST_MS,
-      cooldownDuration: COOLDOWN_MS,
-      [jose.customFetch]: async () =>
-        Response.json(await this.#get(url, z.object({ keys: z.array(z.looseObject({})) }))),
-    });
+    const { clockToleranceMs, moreIssuers = [] } = this.#settings;
     try {
-      const options = { issuer, audience, clockTolerance: clockToleranceMs / 1000, requiredClaims: ['exp'] };
-      return this.#read((await jose.jwtVerify(token, this.#keys, options)).payload);
+      // The unverified claim only chooses the keys, and is checked with the signature.
+      const provider = this.#byIssuer.get(jose.decodeJwt(token).iss) ?? this.#first;
+      const { issuer } = provider;
+      const options = {
+        issuer: issuer.issuer,
+        clockTolerance: clockToleranceMs / 1000,
+        requiredClaims: ['exp'],
+      };
+      const { payload } = await jose.jwtVerify(token, await provider.keys(jose), options);
+      const holder = holderOf(
+        payload,
+        issuer,
+        moreIssuers.flatMap(({ name }) => name ?? []),
+      );
+      if (typeof holder === 'string') return holder;
+      const expiresAtMs = (payload.exp ?? 0) * 1000 + clockToleranceMs;
+      return { holder, lacksGroups: lacksGroups(payload, issuer), expiresAtMs };
     } catch (error) {
       if (error instanceof EngineError) throw error;
       if (error instanceof jose.errors.JWTExpired) return 'the token has expired';
@@ -85,39 +99,56 @@ export class OidcProvider {
     }
   }
 
-  /** Null: no client is configured. @throws EngineError SUTRA.AUTH.PROVIDER_UNAVAILABLE */
+  /** Null: no client is configured, or the provider has no login. @throws EngineError SUTRA.AUTH.PROVIDER_UNAVAILABLE */
   async browserLogin(): Promise<BrowserLogin | null> {
     const { issuer, clientId, scope, audience } = this.#settings;
     if (clientId === null) return null;
-    const found = await this.#discover();
+    const found = await this.#first.discover();
     const { authorization_endpoint: authorizationEndpoint, token_endpoint: tokenEndpoint } = found;
-    if (authorizationEndpoint === undefined || tokenEndpoint === undefined) return null;
-    const endSessionEndpoint = found.end_session_endpoint ?? null;
+    if (authorizationEndpoint === null || tokenEndpoint === null) return null;
+    const endSessionEndpoint = found.end_session_endpoint;
     return { issuer, clientId, scope, audience, authorizationEndpoint, tokenEndpoint, endSessionEndpoint };
   }
+}
 
-  #read(claims: JWTPayload): VerifiedToken | string {
-    const { nameClaim, groupsClaim, clockToleranceMs } = this.#settings;
-    const { sub: subject, exp = 0 } = claims;
-    if (!isName(subject)) return 'the token has no usable claim "sub"';
-    const name = claimAt(claims, nameClaim);
-    return {
-      subject,
-      name: isName(name) ? name : subject,
-      // Some providers send a single group as a string.
-      groups: groupsClaim === null ? [] : [claimAt(claims, groupsClaim)].flat().filter(isName),
-      expiresAtMs: exp * 1000 + clockToleranceMs,
-    };
+/** The documents of one issuer. One that is down holds up no other. */
+class OidcProvider {
+  readonly issuer: Issuer;
+  readonly #fetch: typeof fetch;
+  readonly #log: Log;
+  #discovery: Promise<Discovery> | null = null;
+  #keys: Jose.JWTVerifyGetKey | null = null;
+  #failure: { readonly error: EngineError; readonly until: number } | null = null;
+
+  constructor(issuer: Issuer, send: typeof fetch, log: Log) {
+    this.issuer = issuer;
+    this.#fetch = send;
+    this.#log = log;
   }
 
-  #discover(): Promise<Discovery> {
-    const { issuer } = this.#settings;
+  async keys(jose: typeof Jose): Promise<Jose.JWTVerifyGetKey> {
+    const url = this.issuer.jwksUrl ?? (await this.discover()).jwks_uri ?? '';
+    return (this.#keys ??= jose.createRemoteJWKSet(new URL(url), {
+      cacheMaxAge: TRUST_MS,
+      cooldownDuration: COOLDOWN_MS,
+      [jose.customFetch]: async () =>
+        Response.json(await this.#get(url, z.object({ keys: z.array(z.looseObject({})) }))),
+    }));
+  }
+
+  discover(): Promise<Discovery> {
+    const { issuer, jwksUrl } = this.issuer;
     const url = `${issuer.replace(/\/$/, '')}/.well-known/openid-configuration`;
-    const ofIssuer = discoveryDocument.refine((found) => found.issuer === issuer, {
-      path: ['issuer'],
-      error: 'differs from sutra.auth.oidc.issuer',
-    });
-    this.#discovery ??= this.#get(url, ofIssuer).catch((error: unknown) => {
+    const usable = discoveryDocument
+      .refine((found) => found.issuer === issuer, {
+        path: ['issuer'],
+        error: 'differs from the configured issuer',
+      })
+      .refine((found) => (jwksUrl ?? found.jwks_uri) !== null, {
+        path: ['jwks_uri'],
+        error: 'is not an https URL',
+      });
+    this.#discovery ??= this.#get(url, usable).catch((error: unknown) => {
       this.#discovery = null;
       throw error;
     });
@@ -141,15 +172,4 @@ export class OidcProvider {
       throw error;
     }
   }
-}
-
-/** Names are stored, in the audit log for one, and PostgreSQL's text cannot hold every string. */
-function isName(value: unknown): value is string {
-  return typeof value === 'string' && /^[^\p{Cc}\p{Cs}]{1,255}$/u.test(value);
-}
-
-/** A claim of exactly this name, such as `https://example.com/groups`, or else the one at this dotted path. */
-function claimAt(claims: JWTPayload, name: string): unknown {
-  if (Object.hasOwn(claims, name)) return claims[name];
-  return name.split('.').reduce<unknown>((inner, key) => Reflect.get(Object(inner) as object, key), claims);
 }

@@ -4,10 +4,12 @@
  * P1 An administrator with a scope sees and changes only principals whose grants all lie within it, and gives no grant
  *    outside it. So no key that it can create is stronger than its own.
  * P2 Only an administrator without a scope links subjects, which belong to the whole installation.
+ * P3 A linked principal lends its name and groups to a token, whose groups may have grants anywhere. So only an
+ *    administrator whose scope covers all group grants may rename, regroup, disable, enable or delete it.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { newId } from '../../../base/new-id.ts';
-import { formatGrant, type RoleGrant } from '../../../config/roles.ts';
+import { formatGrant, type GroupGrant, type RoleGrant } from '../../../config/roles.ts';
 import { covers, type Scope } from '../../../engine/ports/scope.ts';
 import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
@@ -32,8 +34,10 @@ type PrincipalRow = store.PrincipalRow<RoleGrant>;
 export class Principals {
   readonly #database: Database;
   readonly #directory: PrincipalDirectory;
+  readonly #groupGrants: readonly GroupGrant[];
 
-  constructor(database: Database, directory: PrincipalDirectory) {
+  constructor(database: Database, directory: PrincipalDirectory, groupGrants: readonly GroupGrant[]) {
+    this.#groupGrants = groupGrants;
     this.#database = database;
     this.#directory = directory;
   }
@@ -60,7 +64,11 @@ export class Principals {
   update(scope: Scope, id: string, changes: Partial<PrincipalFields>): Promise<PrincipalRow> {
     return this.#change(async (transaction) => {
       const before = await requirePrincipal(transaction, scope, id);
-      return write(transaction, scope, id, { ...before, ...changes }, before.subject);
+      const after = { ...before, ...changes };
+      const lent = ({ name, groups, isDisabled }: PrincipalFields): string =>
+        JSON.stringify([name, groups.toSorted(), isDisabled]);
+      if (lent(after) !== lent(before)) this.#requireWholeIdentity(scope, before);
+      return write(transaction, scope, id, after, before.subject);
     });
   }
 
@@ -68,6 +76,7 @@ export class Principals {
   remove(scope: Scope, id: string): Promise<PrincipalRow> {
     return this.#change(async (transaction) => {
       const before = await requirePrincipal(transaction, scope, id);
+      this.#requireWholeIdentity(scope, before);
       await store.deletePrincipal(transaction, id);
       return before;
     });
@@ -105,6 +114,15 @@ export class Principals {
       if (await store.deletePrincipalKey(transaction, principalId, keyId)) return;
       throw new EngineError('SUTRA.PRINCIPAL.KEY_NOT_FOUND', `${name} has no key ${keyId}`);
     });
+  }
+
+  /** P3. */
+  #requireWholeIdentity(scope: Scope, { name, subject }: PrincipalFields): void {
+    if (subject === null || this.#groupGrants.every(({ grant }) => covers(scope, grant))) return;
+    throw new EngineError(
+      'SUTRA.AUTH.FORBIDDEN',
+      `${name} is linked to an identity that may have grants outside your scope; you can change only its grants and keys`,
+    );
   }
 
   async #change<Result>(work: (transaction: StatementRunner) => Promise<Result>): Promise<Result> {
