@@ -110,7 +110,7 @@ export const contradictions: readonly Contradiction[] = [
       const twice = [values['sutra.auth.oidc.issuer'], ...words].find(
         (word, at, all) => all.indexOf(word) < at,
       );
-      return twice === undefined ? null : `sutra.auth.oidc.more-issuers names ${twice} a second time`;
+      return typeof twice === 'string' ? `sutra.auth.oidc.more-issuers names ${twice} a second time` : null;
     },
   },
 ];

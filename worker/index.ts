@@ -50,6 +50,7 @@ export {
   type RetryableOptions,
   type WhyGone,
 } from './errors.ts';
+export type { TlsOptions } from './http/any-port.ts';
 export type { HeaderSource } from './http/http-call.ts';
 export type { StandardSchemaV1 } from './standard-schema.ts';
 export { stopOnSignals, type SignalSource, type StopOptions, type Stoppable } from './node.ts';

@@ -6,7 +6,7 @@ import { WorkerOptionsError } from './errors.ts';
  *
  * O1 A wrong option is refused with a message that names it, all of them at once. Nothing is lowered or guessed.
  */
-import { fetchAnyPort } from './http/any-port.ts';
+import { fetchAnyPort, fetchWithTls, tlsProblem, type TlsOptions } from './http/any-port.ts';
 import { isToken, type Auth } from './http/auth.ts';
 import type { Stringify } from './http/body.ts';
 import type { HeaderSource } from './http/http-call.ts';
@@ -83,6 +83,8 @@ export interface WorkerOptions<Bodies extends object = Readonly<Record<string, u
   readonly headers?: HeaderSource;
   /** Default: the runtime's. */
   readonly fetch?: typeof fetch;
+  /** A client certificate for the engine, and the authorities that it is trusted by. Not together with `fetch`. */
+  readonly tls?: TlsOptions;
   /** What foreign errors mean. Default: undefined, which is a failure that may be tried again. */
   readonly classify?: Classify;
   /** False: a failure's stack is not sent, only its message and its own `details`. Default: true. */
@@ -162,7 +164,7 @@ export interface Settings extends Connection, StreamSettings {
   readonly log: (line: string) => void;
 }
 
-const CONNECTION_KEYS = ['baseUrl', 'auth', 'headers', 'fetch', 'parseJson', 'stringify'] as const;
+const CONNECTION_KEYS = ['baseUrl', 'auth', 'headers', 'fetch', 'tls', 'parseJson', 'stringify'] as const;
 const AUTO_KEYS = ['webSocket', 'valueCacheBytes'] as const;
 const STREAM_KEYS = ['queries', 'reservedSlots', 'stopOnRejection', ...AUTO_KEYS] as const;
 /** Some hundred orders of 50 kB. Parsed, they take about twice as much. */
@@ -238,7 +240,7 @@ export function readClientOptions(options: unknown): ClientSettings {
   const connection = readConnection(reader);
   const callTimeoutMs = reader.duration('callTimeout', 1) ?? 40_000;
   const retryForMs = reader.duration('retryFor', 0) ?? 30_000;
-  const mayUseNode = reader.oneOf('transport', ['fetch', 'auto']) === 'auto' && !reader.has('fetch');
+  const mayUseNode = reader.oneOf('transport', ['fetch', 'auto']) === 'auto' && !reader.has('fetch') && !reader.has('tls');
   reader.finish();
   return {
     ...connection,
@@ -250,11 +252,14 @@ export function readClientOptions(options: unknown): ClientSettings {
 }
 
 function readConnection(reader: OptionsReader): Connection {
+  const baseUrl = reader.baseUrl();
+  const send = reader.callable<typeof fetch>('fetch') ?? fetchAnyPort(fetch);
+  const tls = reader.tls(baseUrl);
   return {
-    baseUrl: reader.baseUrl(),
+    baseUrl,
     auth: reader.auth(),
     headers: reader.headers(),
-    fetch: reader.callable<typeof fetch>('fetch') ?? fetchAnyPort(fetch),
+    fetch: tls === null ? send : fetchWithTls(baseUrl, tls, send),
     parseJson: reader.callable<(text: string) => unknown>('parseJson') ?? JSON.parse,
     stringify: reader.callable<Stringify>('stringify'),
   };
@@ -333,7 +338,7 @@ class OptionsReader {
       queries,
       reservedSlots: this.count('reservedSlots', queries.size > 0 ? concurrency - 1 : 0, 0) ?? usual,
       stopsOnRejection,
-      webSocket: this.callable<OpenWebSocket>('webSocket') ?? openWebSocket,
+      webSocket: this.callable<OpenWebSocket>('webSocket') ?? ((url, headers) => openWebSocket(url, headers, (this.#values['tls'] ?? null) as TlsOptions | null)),
       valueCacheBytes: this.count('valueCacheBytes', 2 ** 30, 0) ?? VALUE_CACHE_BYTES,
     };
   }
@@ -397,6 +402,17 @@ class OptionsReader {
       this.#fault('auth', 'must be a key or token, a function that returns one, or client credentials');
     }
     return value as Auth;
+  }
+
+  tls(baseUrl: string): TlsOptions | null {
+    const value = this.#values['tls'];
+    if (value === undefined) return null;
+    if (isObject(value)) new OptionsReader(value, this.#faults, 'tls.').refuseUnknown(['cert', 'key', 'passphrase', 'ca']);
+    const problem = isObject(value) ? tlsProblem(value) : 'must be an object of cert, key, passphrase and ca';
+    if (problem !== null) this.#fault('tls', problem);
+    if (this.has('fetch')) this.#fault('tls', 'has no effect together with fetch');
+    if (baseUrl.startsWith('http:')) this.#fault('tls', 'needs a baseUrl that begins with https');
+    return value as TlsOptions;
   }
 
   release(): Settings['release'] {

@@ -1,4 +1,5 @@
 /** Opens a WebSocket with headers. Node 20 has none, so there the package `ws` is looked up at run time. */
+import type { TlsOptions } from '../http/any-port.ts';
 
 /** The part of the standard `WebSocket` that a stream uses. */
 export interface StreamSocket {
@@ -24,9 +25,10 @@ interface Runtime {
 const MAX_FRAME_BYTES = 256 * 1024 * 1024;
 
 /** @throws Error when the runtime has no WebSocket and `ws` is not installed */
-export function openWebSocket(url: string, headers: Readonly<Record<string, string>>): StreamSocket {
+export function openWebSocket(url: string, headers: Readonly<Record<string, string>>, tls: TlsOptions | null = null): StreamSocket {
   const { WebSocket: Own, process } = globalThis as unknown as Runtime;
-  if (Own !== undefined) return new Own(url, { headers });
+  // The standard class takes no certificates.
+  if (Own !== undefined && tls === null) return new Own(url, { headers });
   let Ws: SocketClass | undefined;
   let cause: unknown;
   try {
@@ -38,5 +40,5 @@ export function openWebSocket(url: string, headers: Readonly<Record<string, stri
     throw new Error('this runtime has no WebSocket; install the package ws, or pass the option webSocket', {
       cause,
     });
-  return new Ws(url, { headers, maxPayload: MAX_FRAME_BYTES, perMessageDeflate: false });
+  return new Ws(url, { headers, maxPayload: MAX_FRAME_BYTES, perMessageDeflate: false, ...tls });
 }

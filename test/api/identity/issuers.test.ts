@@ -21,13 +21,16 @@ const [KEYCLOAK, ENTRA, COGNITO, AUTH0, CLUSTER] = Object.keys(DOCUMENTS);
 
 async function startIssuers() {
   const pairs = new Map();
-  for (const path of Object.keys(DOCUMENTS)) pairs.set(path, await generateKeyPair('RS256'));
+  for (const path of Object.keys(DOCUMENTS)) {
+    const { publicKey, privateKey } = await generateKeyPair('RS256');
+    pairs.set(path, { privateKey, jwk: await exportJWK(publicKey) });
+  }
   const down = new Set();
-  const server = createServer(async (request, response) => {
+  const server = createServer((request, response) => {
     const path = Object.keys(DOCUMENTS).find((each) => request.url.startsWith(each));
     if (down.has(path)) return void response.writeHead(502).end();
     const document = request.url.endsWith('/keys')
-      ? { keys: [{ ...(await exportJWK(pairs.get(path).publicKey)), kid: 'k', use: 'sig' }] }
+      ? { keys: [{ ...pairs.get(path).jwk, kid: 'k', use: 'sig' }] }
       : { issuer: base + path, jwks_uri: `${base}${path}/keys`, ...DOCUMENTS[path] };
     response.end(JSON.stringify(document));
   });
