@@ -240,7 +240,8 @@ export function readClientOptions(options: unknown): ClientSettings {
   const connection = readConnection(reader);
   const callTimeoutMs = reader.duration('callTimeout', 1) ?? 40_000;
   const retryForMs = reader.duration('retryFor', 0) ?? 30_000;
-  const mayUseNode = reader.oneOf('transport', ['fetch', 'auto']) === 'auto' && !reader.has('fetch') && !reader.has('tls');
+  const mayUseNode =
+    reader.oneOf('transport', ['fetch', 'auto']) === 'auto' && !reader.has('fetch') && !reader.has('tls');
   reader.finish();
   return {
     ...connection,
@@ -338,7 +339,9 @@ class OptionsReader {
       queries,
       reservedSlots: this.count('reservedSlots', queries.size > 0 ? concurrency - 1 : 0, 0) ?? usual,
       stopsOnRejection,
-      webSocket: this.callable<OpenWebSocket>('webSocket') ?? ((url, headers) => openWebSocket(url, headers, (this.#values['tls'] ?? null) as TlsOptions | null)),
+      webSocket:
+        this.callable<OpenWebSocket>('webSocket') ??
+        ((url, headers) => openWebSocket(url, headers, this.#values['tls'] ?? null)),
       valueCacheBytes: this.count('valueCacheBytes', 2 ** 30, 0) ?? VALUE_CACHE_BYTES,
     };
   }
@@ -407,12 +410,13 @@ class OptionsReader {
   tls(baseUrl: string): TlsOptions | null {
     const value = this.#values['tls'];
     if (value === undefined) return null;
-    if (isObject(value)) new OptionsReader(value, this.#faults, 'tls.').refuseUnknown(['cert', 'key', 'passphrase', 'ca']);
+    if (isObject(value))
+      new OptionsReader(value, this.#faults, 'tls.').refuseUnknown(['cert', 'key', 'passphrase', 'ca']);
     const problem = isObject(value) ? tlsProblem(value) : 'must be an object of cert, key, passphrase and ca';
     if (problem !== null) this.#fault('tls', problem);
     if (this.has('fetch')) this.#fault('tls', 'has no effect together with fetch');
     if (baseUrl.startsWith('http:')) this.#fault('tls', 'needs a baseUrl that begins with https');
-    return value as TlsOptions;
+    return value;
   }
 
   release(): Settings['release'] {

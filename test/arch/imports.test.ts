@@ -29,6 +29,8 @@ describe('the sources keep the rules', () => {
   test('no folder of the engine, the server or the channels has more than 28 files', () => {
     const folders = [...sources.keys()]
       .filter((path) => /^(?:engine|server|channels)\//.test(path))
+      // As in layout.test.ts: the migrations are one numbered list, and released ones stay where they are.
+      .filter((path) => !path.startsWith('engine/store/migrations/'))
       .map(dirname);
     const heaps = new Set(
       folders.filter((folder) => folders.filter((other) => other === folder).length > 28),

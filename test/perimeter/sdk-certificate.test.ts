@@ -19,7 +19,11 @@ for (const target of anyDatabase()) {
     before(async () => {
       const server = certificate('server', authority);
       const env = {};
-      for (const [name, pem] of Object.entries({ CERT: server.cert, KEY: server.key, CLIENT_CA: authority.cert }))
+      for (const [name, pem] of Object.entries({
+        CERT: server.cert,
+        KEY: server.key,
+        CLIENT_CA: authority.cert,
+      }))
         writeFileSync((env[`SUTRA_HTTP_TLS_${name}_FILE`] = join(folder, name)), pem);
       engine = await TestEngine.start({ database: await target.open(), env });
       baseUrl = engine.engine.url;
@@ -33,7 +37,12 @@ for (const target of anyDatabase()) {
       it(`does a job by ${transport}`, async () => {
         const client = new Client({ baseUrl, tls, transport: 'auto' });
         const job = await client.enqueue(transport, { n: 21 });
-        const worker = new Worker({ baseUrl, tls, transport, channels: { [transport]: (task) => task.body.n * 2 } });
+        const worker = new Worker({
+          baseUrl,
+          tls,
+          transport,
+          channels: { [transport]: (task) => task.body.n * 2 },
+        });
         await worker.start();
         assert.equal(await client.waitForResult(job).finally(() => worker.stop()), 42);
       });
@@ -55,5 +64,5 @@ it('refuses TLS options that cannot work', () => {
     [{ tls, fetch }, /no effect together with fetch/],
     [{ tls, baseUrl: 'http://127.0.0.1:1' }, /begins with https/],
   ])
-    assert.throws(() => new Client({ baseUrl: 'https://127.0.0.1:1', ...options }), message);
+    assert.throws(() => new Client(Object.assign({ baseUrl: 'https://127.0.0.1:1' }, options)), message);
 });

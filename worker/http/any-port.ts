@@ -52,7 +52,9 @@ export function fetchAnyPort(send: typeof fetch): typeof fetch {
 /** Only the engine is shown the certificate. Other requests, as those for tokens, go to `send`. */
 export function fetchWithTls(baseUrl: string, tls: TlsOptions, send: typeof fetch): typeof fetch {
   return (input, init = {}) =>
-    typeof input === 'string' && input.startsWith(`${baseUrl}/`) ? nodeFetch(new URL(input), init, tls) : send(input, init);
+    typeof input === 'string' && input.startsWith(`${baseUrl}/`)
+      ? nodeFetch(new URL(input), init, tls)
+      : send(input, init);
 }
 
 /** Why these options cannot be used, or null. */
@@ -61,7 +63,8 @@ export function tlsProblem(tls: TlsOptions): string | null {
   if ((tls.cert === undefined) !== (tls.key === undefined)) return 'needs cert and key together';
   // Node passes over authorities that it cannot read.
   const ca = tls.ca instanceof Uint8Array ? new TextDecoder().decode(tls.ca) : tls.ca;
-  if (ca !== undefined && !/-----BEGIN .*CERTIFICATE/.test(ca)) return 'has a ca that is not PEM; give the content of the file, not its name';
+  if (ca !== undefined && !/-----BEGIN .*CERTIFICATE/.test(ca))
+    return 'has a ca that is not PEM; give the content of the file, not its name';
   try {
     process.getBuiltinModule('node:tls').createSecureContext(tls);
     return null;
@@ -70,11 +73,18 @@ export function tlsProblem(tls: TlsOptions): string | null {
   }
 }
 
-async function nodeFetch(url: URL, { method, headers, signal, body }: RequestInit, tls: TlsOptions): Promise<Response> {
+async function nodeFetch(
+  url: URL,
+  { method, headers, signal, body }: RequestInit,
+  tls: TlsOptions,
+): Promise<Response> {
   if (process?.getBuiltinModule === undefined) throw new Error("this runtime does not have Node's modules");
   const http = process.getBuiltinModule(`node:${url.protocol.slice(0, -1)}`);
   const response = await new Promise<NodeResponse>((resolve, reject) => {
-    http.request(url, { method, headers, signal, ...tls }, resolve).on('error', reject).end(body);
+    http
+      .request(url, { method, headers, signal, ...tls }, resolve)
+      .on('error', reject)
+      .end(body);
   });
   const stream = process.getBuiltinModule('node:stream').Readable.toWeb(response);
   const isEmpty = response.statusCode === 204 || response.statusCode === 304;

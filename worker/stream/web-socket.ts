@@ -25,7 +25,11 @@ interface Runtime {
 const MAX_FRAME_BYTES = 256 * 1024 * 1024;
 
 /** @throws Error when the runtime has no WebSocket and `ws` is not installed */
-export function openWebSocket(url: string, headers: Readonly<Record<string, string>>, tls: TlsOptions | null = null): StreamSocket {
+export function openWebSocket(
+  url: string,
+  headers: Readonly<Record<string, string>>,
+  tls: TlsOptions | null = null,
+): StreamSocket {
   const { WebSocket: Own, process } = globalThis as unknown as Runtime;
   // The standard class takes no certificates.
   if (Own !== undefined && tls === null) return new Own(url, { headers });
