@@ -68,6 +68,18 @@ export const cliCodes = {
     meaning: 'The files of a package cannot be written; some of them may have been.',
     remedy: 'Check the path, the rights and the space; the message has the reason of the system.',
   },
+  'SUTRA.CLI.PACKAGE_NOT_FOUND': {
+    httpStatus: 400,
+    retry: 'after-change',
+    meaning: 'The folder given to `sutra dev` has no package, or has several where --types needs one.',
+    remedy: 'Name the folder that has package.yaml.',
+  },
+  'SUTRA.CLI.PACK_FAILED': {
+    httpStatus: 500,
+    retry: 'after-change',
+    meaning: 'This installation of Sutra could not be packed for a new project; nothing was written.',
+    remedy: 'Check that npm is on the PATH, and that the temporary folder has space. In a checkout, build first.',
+  },
   'SUTRA.CLI.NOTATION_UNKNOWN': {
     httpStatus: 400,
     retry: 'after-change',
@@ -78,7 +90,7 @@ export const cliCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning: 'A file that is to be written is there already; nothing was written.',
-    remedy: 'Choose another one with --output, or overwrite it with --force.',
+    remedy: 'Choose another one, or delete it. `sutra convert` overwrites it with --force.',
   },
   'SUTRA.CLI.FILE_UNWRITABLE': {
     httpStatus: 400,

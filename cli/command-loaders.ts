@@ -7,6 +7,8 @@ import type { Command } from 'commander';
 const loaders: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['serve', async () => (await import('./serve-command.ts')).serveCommand()],
   ['create', async () => (await import('./create-command.ts')).createCommand()],
+  ['dev', async () => (await import('./dev/dev-command.ts')).devCommand()],
+  ['types', async () => (await import('./dev/types-command.ts')).typesCommand()],
   ['lint', async () => (await import('./lint-command.ts')).lintCommand()],
   ['simulate', async () => (await import('./simulate-command.ts')).simulateCommand()],
   ['convert', async () => (await import('./convert-command.ts')).convertCommand()],

@@ -9,15 +9,18 @@ export function createCommand(): Command {
     )
     .argument('<name>', 'a new folder; its last part is the name of the package and of its process')
     .option('--bpmn', 'the process as a BPMN model with a diagram, not as a flow in YAML')
+    .option('--typescript', 'a project around the package, with a typed worker and a test')
     .option('--tenant <label>', 'for whom the package is', 'main')
-    .action(async (folder: string, options: { bpmn?: true; tenant: string }) => {
+    .action(async (folder: string, options: { bpmn?: true; typescript?: true; tenant: string }) => {
       const notation = options.bpmn === true ? 'bpmn' : 'flow';
-      const paths = await createPackage(folder, { tenant: options.tenant, notation });
+      const isProject = options.typescript === true;
+      const paths = await createPackage(folder, { tenant: options.tenant, notation, isProject });
       const files = paths.map((path) => `  ${join(folder, path)}\n`);
-      process.stdout.write(`created\n${files.join('')}${nextSteps(folder)}`);
+      process.stdout.write(`created\n${files.join('')}${nextSteps(folder, isProject)}`);
     });
 }
 
-function nextSteps(folder: string): string {
+function nextSteps(folder: string, isProject: boolean): string {
+  if (isProject) return `next\n  cd ${folder}\n  npm install\n  npm test\n  npm run dev\n`;
   return `next\n  sutra lint ${folder}\n  sutra simulate ${folder}\n  ${join(folder, 'README.md')} says how to run it\n`;
 }

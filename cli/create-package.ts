@@ -4,11 +4,13 @@
  * C1 Nothing that is there is changed: the folder is new, or empty.
  * C2 All files are made and checked before the first one is written; what is written has no finding.
  */
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { EngineError } from '../base/engine-error.ts';
 import { quoteText } from '../base/quote-text.ts';
+import type { PackageModel } from '../definitions/model/package-model.ts';
 import { identityOfFolderName } from '../definitions/package/identity.ts';
 import { compilePackage } from '../definitions/package/package.ts';
 import type { CliCode } from './codes.ts';
@@ -17,6 +19,8 @@ export interface CreateOptions {
   readonly tenant: string;
   /** The process as a YAML flow, or as a BPMN model with a diagram. */
   readonly notation: Notation;
+  /** A TypeScript project, with the package in its folder `workflow`. Default: false. */
+  readonly isProject?: boolean;
 }
 
 export type Notation = keyof typeof notations;
@@ -32,19 +36,46 @@ const NAME_RULE =
 
 /** Texts by their paths in the package, sorted. */
 type Texts = ReadonlyMap<string, string>;
+type Files = ReadonlyMap<string, string | Uint8Array>;
+
+/** Gives a flow completion and checks in editors that use the YAML language server. */
+const FLOW_SCHEMA_LINE =
+  '# yaml-language-server: $schema=../../node_modules/sutra-engine/docs/flow.schema.json\n';
 
 /**
  * Writes a package whose name is that of the folder. Answers the paths of its files.
- * @throws EngineError SUTRA.CLI.NAME_INVALID, .FOLDER_NOT_EMPTY, .FOLDER_UNWRITABLE
+ * @throws EngineError SUTRA.CLI.NAME_INVALID, .FOLDER_NOT_EMPTY, .FOLDER_UNWRITABLE, .PACK_FAILED
  */
 export async function createPackage(folder: string, options: CreateOptions): Promise<readonly string[]> {
   const name = basename(resolve(folder));
   refuseName(name, options.tenant);
   const texts = await packageTexts(name, options);
-  refuseCollisions(name, texts);
+  const model = compile(name, texts);
   await refuseContent(folder);
-  await writeTexts(folder, texts);
-  return [...texts.keys()];
+  const files = options.isProject === true ? await projectFiles(name, texts, model) : texts;
+  await writeFiles(folder, files);
+  return [...files.keys()];
+}
+
+/** The package has a folder of its own, because every file in a package is deployed. */
+async function projectFiles(name: string, texts: Texts, model: PackageModel): Promise<Files> {
+  const { packageTypes } = await import('./dev/package-types.ts');
+  const { packEngine } = await import('./dev/pack-engine.ts');
+  const named = (text: string): string => text.replaceAll('my-package', name);
+  const files: (readonly [string, string | Uint8Array])[] = [
+    // With their real names, npm and the compiler would take these templates for files of Sutra's own.
+    ...(await readTemplates('typescript')).map(([path, text]) => [named(path.replace(/\.tmpl$/, '')), named(text)] as const),
+    ...[...texts]
+      .filter(([path]) => path !== 'README.md')
+      .map(([path, text]) => [`workflow/${path}`, /^flows\W/.test(path) ? FLOW_SCHEMA_LINE + text : text] as const),
+    ['src/types.ts', packageTypes(model)],
+    ['vendor/sutra-engine.tgz', await packEngine(join(templatesFolder(), '../..'))],
+  ];
+  return new Map(files.sort(byPath));
+}
+
+function byPath([one]: readonly [string, unknown], [other]: readonly [string, unknown]): number {
+  return one < other ? -1 : 1;
 }
 
 function refuseName(name: string, tenant: string): void {
@@ -57,28 +88,30 @@ function refuseName(name: string, tenant: string): void {
   }
 }
 
-async function packageTexts(name: string, { tenant, notation }: CreateOptions): Promise<Texts> {
+async function packageTexts(name: string, { tenant, notation, isProject }: CreateOptions): Promise<Texts> {
   const { folder, model } = notations[notation];
-  const templates = [...(await readTemplates('package')), ...(await readTemplates(folder))];
+  // A later file replaces an earlier one of the same path.
+  const folders = ['package', folder, ...(isProject === true ? ['typed'] : [])];
+  const templates = new Map((await Promise.all(folders.map(readTemplates))).flat());
   const named = (text: string): string =>
     text
       // The page for people names the model.
       .replaceAll(notations.flow.model, model)
       .replaceAll(/my-package|my-tenant/g, (found) => (found === 'my-package' ? name : tenant));
   return new Map(
-    templates
+    [...templates]
       .map(([path, text]) => [named(path), named(text)] as const)
-      .sort(([one], [other]) => (one < other ? -1 : 1)),
+      .sort(byPath),
   );
 }
 
-/** A process and an element of it cannot have one id. */
-function refuseCollisions(name: string, texts: Texts): void {
+/** Only the name can be wrong: a process and an element of it cannot have one id. */
+function compile(name: string, texts: Texts): PackageModel {
   const encoder = new TextEncoder();
   const files = [...texts].map(([path, text]) => ({ path, content: encoder.encode(text) }));
-  const [finding] = compilePackage(files).findings;
-  if (finding === undefined) return;
-  const message = `a package cannot be made with the name ${quoteText(name)}, which its process has for something else: ${finding.message}`;
+  const { model, findings } = compilePackage(files);
+  if (model !== null && findings.length === 0) return model;
+  const message = `a package cannot be made with the name ${quoteText(name)}, which its process has for something else: ${findings[0]?.message ?? ''}`;
   throw fault('SUTRA.CLI.NAME_INVALID', message);
 }
 
@@ -93,11 +126,11 @@ async function refuseContent(folder: string): Promise<void> {
   }
 }
 
-async function writeTexts(folder: string, texts: Texts): Promise<void> {
+async function writeFiles(folder: string, files: Files): Promise<void> {
   try {
-    for (const [path, text] of texts) {
+    for (const [path, content] of files) {
       await mkdir(dirname(join(folder, path)), { recursive: true });
-      await writeFile(join(folder, path), text, { flag: 'wx' });
+      await writeFile(join(folder, path), content, { flag: 'wx' });
     }
   } catch (cause) {
     throw unwritable(folder, cause);
@@ -105,24 +138,20 @@ async function writeTexts(folder: string, texts: Texts): Promise<void> {
 }
 
 /** `cli/templates` lies beside this file in the sources and above `dist/` once built. */
-const TEMPLATE_URLS = ['templates/', '../../cli/templates/'].map((path) => new URL(path, import.meta.url));
+function templatesFolder(): string {
+  const paths = ['templates/', '../../cli/templates/'].map((path) => fileURLToPath(new URL(path, import.meta.url)));
+  const found = paths.find((path) => existsSync(path));
+  if (found === undefined) throw new Error('there is no folder cli/templates in the installation');
+  return found;
+}
 
 async function readTemplates(folder: string): Promise<readonly (readonly [path: string, text: string])[]> {
-  for (const url of TEMPLATE_URLS) {
-    const root = fileURLToPath(new URL(folder, url));
-    const entries = await readdir(root, { recursive: true, withFileTypes: true }).catch((cause: unknown) => {
-      if (reasonOf(cause) === 'ENOENT') return null;
-      throw cause;
-    });
-    if (entries === null) continue;
-    const paths = entries
-      .filter((entry) => entry.isFile())
-      .map((entry) => join(entry.parentPath, entry.name));
-    return Promise.all(
-      paths.map(async (path) => [path.slice(root.length + 1), await readFile(path, 'utf8')] as const),
-    );
-  }
-  throw new Error(`there is no folder cli/templates/${folder} in the installation`);
+  const root = join(templatesFolder(), folder);
+  const entries = await readdir(root, { recursive: true, withFileTypes: true });
+  const paths = entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
+  return Promise.all(
+    paths.map(async (path) => [path.slice(root.length + 1), await readFile(path, 'utf8')] as const),
+  );
 }
 
 function fault(code: CliCode, message: string, cause?: unknown): EngineError {

@@ -2,6 +2,7 @@ import { basename, resolve } from 'node:path';
 import { Command } from 'commander';
 import { EngineError, type Finding } from '../base/engine-error.ts';
 import { formatFindings } from '../definitions/lint/format.ts';
+import type { PackageFile } from '../definitions/package-file.ts';
 import { readPackageFolder } from '../definitions/package/folder.ts';
 import { Refusal } from './client/engine-client.ts';
 import { clientOf, withEngineOptions, type EngineOptions } from './client/engine-options.ts';
@@ -21,12 +22,16 @@ export function deployCommand(): Command {
     });
 }
 
-async function send(folder: string, options: EngineOptions): Promise<Row> {
-  const files = await readPackageFolder(folder);
-  const body = {
+/** The body of `POST /admin/deployments`. */
+export function uploadOf(folder: string, files: readonly PackageFile[]): Row {
+  return {
     folderName: basename(resolve(folder)),
     files: files.map((file) => ({ path: file.path, base64: Buffer.from(file.content).toString('base64') })),
   };
+}
+
+async function send(folder: string, options: EngineOptions): Promise<Row> {
+  const body = uploadOf(folder, await readPackageFolder(folder));
   try {
     return await clientOf(options).post('/admin/deployments', body, TIMEOUT_MS);
   } catch (error) {

@@ -2,6 +2,8 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import type { Finding } from '../base/engine-error.ts';
 import { packageVersion } from '../base/package-version.ts';
 import { loadSettings } from '../config/load.ts';
+import type { Settings } from '../config/settings.ts';
+import type { OperatorLimits } from '../definitions/lint-checks/index.ts';
 import { findingCodes } from '../definitions/lint/finding-codes.ts';
 import { countFindings, formatFindings, formatFindingsJson } from '../definitions/lint/format.ts';
 import type { LintOptions as PackageLintOptions } from '../definitions/lint/lint.ts';
@@ -50,8 +52,11 @@ async function lint(targets: readonly string[], options: LintOptions): Promise<v
 /** What the operator of an engine with that configuration allows. The environment here is not that of the engine. */
 function operatorOf({ config }: LintOptions): PackageLintOptions {
   if (config === undefined) return {};
-  const { externalTask, codec, buffer } = loadSettings({ env: {}, configFile: config }).settings;
-  return { operator: { ...externalTask, ...codec, maxBufferMs: buffer.maxDurationMs } };
+  return { operator: operatorLimitsOf(loadSettings({ env: {}, configFile: config }).settings) };
+}
+
+export function operatorLimitsOf({ externalTask, codec, buffer }: Settings): OperatorLimits {
+  return { ...externalTask, ...codec, maxBufferMs: buffer.maxDurationMs };
 }
 
 function wholeNumber(text: string): number {

@@ -51,7 +51,7 @@ function withSlashes(path: string): string {
 }
 
 /** G2 */
-function inFolder(folder: string): (finding: Finding) => Finding {
+export function inFolder(folder: string): (finding: Finding) => Finding {
   return (finding) => {
     const { file } = finding.place;
     const shown = file === undefined ? folder : withSlashes(join(folder, file));

@@ -3,7 +3,9 @@ import { nouns } from './operate/nouns.ts';
 
 const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Write a package:': {
-    create: 'Make a package that runs, with a process and a scenario',
+    create: 'Make a package that runs; with --typescript, a project with a worker and a test',
+    dev: 'Start an engine that deploys each save, and shows errors at their lines',
+    types: 'Write TypeScript types from its schemas',
     lint: 'Find errors and likely mistakes',
     simulate: 'Run its scenarios on an engine in memory',
     convert: 'Turn a flow into BPMN, or BPMN into flows',

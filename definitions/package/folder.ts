@@ -23,10 +23,9 @@ export async function readPackageFolder(dir: string): Promise<PackageFile[]> {
     return await new FolderReader(await realpath(dir)).read();
   } catch (cause) {
     if (cause instanceof EngineError) throw cause;
-    const reason = cause instanceof Error && 'code' in cause ? String(cause.code) : 'unreadable';
     throw new EngineError(
       'SUTRA.PACKAGE.FOLDER_UNREADABLE',
-      `The folder ${quoteText(dir)} cannot be read: ${reason}.`,
+      `The folder ${quoteText(dir)} cannot be read: ${reasonOf(cause)}.`,
       { cause },
     );
   }
@@ -85,6 +84,36 @@ class FolderReader {
     if (this.#byteCount + more > packageLimits.maxBytes)
       throw tooLarge(`it has more than ${packageLimits.maxBytes} bytes`);
   }
+}
+
+/**
+ * Paths, sizes and times of the files that are part of the package: cheap to take, and different after any
+ * edit. What cannot be read has a signature too, so that it is reported once like any other fault.
+ */
+export async function folderSignature(dir: string): Promise<string> {
+  const parts: string[] = [];
+  try {
+    await describeFiles(dir, '', 1, parts);
+  } catch (error) {
+    return `unreadable: ${reasonOf(error)}`;
+  }
+  return parts.join('\n');
+}
+
+async function describeFiles(dir: string, path: string, depth: number, parts: string[]): Promise<void> {
+  if (depth > packageLimits.maxFolderDepth) return;
+  for (const name of (await readdir(join(dir, path))).sort()) {
+    if (name.startsWith('.')) continue;
+    if (parts.length > packageLimits.maxFiles) return;
+    const child = join(path, name);
+    const found = await stat(join(dir, child));
+    parts.push(`${child}:${String(found.size)}:${String(found.mtimeMs)}:${String(found.ctimeMs)}`);
+    if (found.isDirectory()) await describeFiles(dir, child, depth + 1, parts);
+  }
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof Error && 'code' in error ? String(error.code) : 'unreadable';
 }
 
 function tooLarge(reason: string): EngineError {

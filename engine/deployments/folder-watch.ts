@@ -11,14 +11,14 @@
  * F5 While older replicas forbid a new package, the look ends too, but without failing: a rolling upgrade needs this
  *    replica to start.
  */
-import { readdir, stat } from 'node:fs/promises';
+import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { Poll } from '../../base/poll.ts';
-import { folderNameOf, readPackageFolder } from '../../definitions/package/folder.ts';
+import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
 import { identityOfFolderName, PACKAGE_FILE } from '../../definitions/package/identity.ts';
-import { packageLimits, READ_BY_PEOPLE } from '../../definitions/package/layout.ts';
+import { READ_BY_PEOPLE } from '../../definitions/package/layout.ts';
 import { packageIdOf } from '../../definitions/package/package.ts';
 import { standardFileName, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import type { Service } from '../ports/service.ts';
@@ -195,32 +195,6 @@ async function isItselfPackage(dir: string, folders: readonly string[]): Promise
     if (hasLabels || identityOfFolderName(name) !== null) return false;
   }
   return true;
-}
-
-/**
- * Paths, sizes and times of the files that are part of the package: cheap to take, and different after any
- * edit. What cannot be read has a signature too, so that it is reported once like any other fault.
- */
-async function folderSignature(dir: string): Promise<string> {
-  const parts: string[] = [];
-  try {
-    await describeFiles(dir, '', 1, parts);
-  } catch (error) {
-    return `unreadable: ${reasonOf(error)}`;
-  }
-  return parts.join('\n');
-}
-
-async function describeFiles(dir: string, path: string, depth: number, parts: string[]): Promise<void> {
-  if (depth > packageLimits.maxFolderDepth) return;
-  for (const name of (await readdir(join(dir, path))).sort()) {
-    if (name.startsWith('.')) continue;
-    if (parts.length > packageLimits.maxFiles) return;
-    const child = join(path, name);
-    const found = await stat(join(dir, child));
-    parts.push(`${child}:${String(found.size)}:${String(found.mtimeMs)}:${String(found.ctimeMs)}`);
-    if (found.isDirectory()) await describeFiles(dir, child, depth + 1, parts);
-  }
 }
 
 function reasonOf(error: unknown): string {

@@ -162,7 +162,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   },
   cli: {
     ours: ['base', 'config', 'definitions', 'server', 'worker'],
-    packages: ['commander', 'node:'],
+    packages: ['commander', '@fumari/json-schema-ts', 'node:'],
     importedBy: ['test', 'tools'],
   },
   examples: {
@@ -170,6 +170,8 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     packages: ['node:'],
     importedBy: ['test', 'bench'],
   },
+  // A project of its own, which imports the installed package.
+  'examples/subscription': { ours: [], packages: ['sutra-engine', 'node:'], importedBy: [] },
   tools: { ours: ['*'], packages: ['@typescript/typescript6', 'commander', 'node:'], importedBy: ['test'] },
   test: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },
   bench: { ours: ['*'], packages: ['*'], importedBy: developmentOnly },

@@ -1,0 +1,125 @@
+import { spawn } from 'node:child_process';
+import { resolve } from 'node:path';
+import { Command } from 'commander';
+import { EngineError } from '../../base/engine-error.ts';
+import { nodeFetch } from '../../base/http/node-fetch.ts';
+import { Poll } from '../../base/poll.ts';
+import { quoteText } from '../../base/quote-text.ts';
+import { loadSettings, processEnvironment, type LoadedSettings } from '../../config/load.ts';
+import type { Settings } from '../../config/settings.ts';
+import type { EngineOptions } from '../../server/engine.ts';
+import { Lifecycle, shutdownOnSignals } from '../../server/lifecycle.ts';
+import { EngineClient } from '../client/engine-client.ts';
+import type { CliCode } from '../codes.ts';
+import { operatorLimitsOf } from '../lint-command.ts';
+import { loadEngine } from '../load-engine.ts';
+import { onOneLine } from '../operate/table.ts';
+import { ProcessGroup } from '../work/process-group.ts';
+import { IncidentWatch } from './incident-watch.ts';
+import { packageFolders, PackageWatch, say } from './package-watch.ts';
+
+interface DevOptions {
+  readonly types?: string;
+  readonly exec?: string;
+  readonly port?: string;
+  readonly config?: string;
+}
+
+/** A save is deployed at the second look that sees it. Polling works with every editor and file system. */
+const LOOK_MS = 100;
+const INCIDENT_LOOK_MS = 1_000;
+const WORKER_GRACE_MS = 5_000;
+
+/** Only what needs a person. The embedded database is no news here. */
+const log: NonNullable<EngineOptions['log']> = { info: () => {}, warn: logLine, error: logLine };
+
+export function devCommand(): Command {
+  return new Command('dev')
+    .description('Start an engine for development, and deploy a package each time that it is saved.')
+    .argument('[folder]', 'a package, or a folder with packages in it', '.')
+    .option('--types <file>', "keep the package's TypeScript types in this file")
+    .option('--exec <command>', 'run this shell command beside the engine, such as a worker; it gets ENGINE_URL')
+    .option('--port <number>', 'the port (default: $SUTRA_HTTP_PORT, else 8080)')
+    .option('-c, --config <file>', 'configuration file (default: $SUTRA_CONFIG, else sutra.yaml if there is one)')
+    .action(dev);
+}
+
+async function dev(folder: string, options: DevOptions): Promise<void> {
+  await checkFolder(folder, options);
+  const env = { ...processEnvironment(), ...(options.port !== undefined && { SUTRA_HTTP_PORT: options.port }) };
+  const loaded = loadSettings({ env, ...(options.config !== undefined && { configFile: options.config }) });
+  for (const warning of loaded.warnings ?? []) say(`warning: ${warning}`);
+  const settings = forDevelopment(loaded);
+  const engine = await (await loadEngine()).startEngine({ settings, secrets: loaded.secrets, log });
+  // Without the environment's proxy.
+  const client = new EngineClient({ url: new URL(engine.url), key: undefined, fetch: nodeFetch(() => undefined) });
+  const lint = { operator: operatorLimitsOf(settings) };
+  const packages = new PackageWatch({ folder, client, lint, typesFile: options.types ?? null });
+  const incidents = new IncidentWatch(client);
+  const polls = [
+    new Poll(LOOK_MS, () => packages.look()),
+    new Poll(INCIDENT_LOOK_MS, () => incidents.look(packages.deployed)),
+  ];
+  let worker: ProcessGroup | null = null;
+  const steps = [
+    ...polls.map((poll) => ({ name: 'watch', run: () => poll.stop() })),
+    { name: 'worker', run: () => worker?.end(WORKER_GRACE_MS) },
+    { name: 'engine', run: () => engine.stop().then(() => {}) },
+  ];
+  const lifecycle = new Lifecycle({ steps, log });
+  shutdownOnSignals(lifecycle, (code) => process.exit(code));
+  // The worker has a group of its own, so a closed terminal does not reach it.
+  process.once('SIGHUP', () => process.exit(1));
+  await packages.look(true);
+  if (lifecycle.isStopping) return;
+  for (const poll of polls) poll.resume();
+  if (options.exec !== undefined) worker = startWorker(options.exec, engine.url, lifecycle);
+  say(`sutra is ready at ${engine.url}`);
+  if (settings.console?.isEnabled !== false) say(`the console is at ${engine.url}/console`);
+}
+
+async function checkFolder(folder: string, { types }: DevOptions): Promise<void> {
+  const found = await packageFolders(folder);
+  const code: CliCode = 'SUTRA.CLI.PACKAGE_NOT_FOUND';
+  if (found.length === 0)
+    throw new EngineError(code, `${quoteText(folder)} is no package, and has none in it; "sutra create" makes one`);
+  if (found.length > 1 && types !== undefined)
+    throw new EngineError(code, `--types needs one package; name one of ${found.join(', ')}`);
+}
+
+/** Every save is deployed without a key. So this engine must never be a replica of a real one, nor reachable from elsewhere. */
+function forDevelopment({ settings, entries }: LoadedSettings): Settings {
+  const given = entries.filter(({ source }) => source !== 'default').map(({ key }) => key);
+  const ignored = given.filter((key) => /^sutra\.(?:datasource\.|auth\.|admin\.api-key|http\.(?:host|tls)|deployments\.dir)/.test(key));
+  if (ignored.length > 0) say(`sutra dev does not use ${ignored.join(', ')}`);
+  return {
+    ...settings,
+    dataDir: given.includes('sutra.data-dir') ? settings.dataDir : resolve('.sutra/dev'),
+    datasource: { url: null, poolMax: settings.datasource.poolMax },
+    deployments: { ...settings.deployments, dir: null },
+    http: { ...settings.http, host: '127.0.0.1', tls: null },
+    admin: { apiKey: null, isOpen: true },
+    auth: { mode: 'off', oidc: null },
+  };
+}
+
+/** The engine goes on if the command ends: its instances and its console are still of use. */
+function startWorker(command: string, url: string, lifecycle: Lifecycle): ProcessGroup | null {
+  const child = spawn(command, {
+    shell: true,
+    detached: true,
+    stdio: ['ignore', 'inherit', 'inherit'],
+    env: { ...processEnvironment(), ENGINE_URL: url },
+  });
+  child.on('error', (error) => say(`--exec cannot be started: ${error.message}`));
+  child.on('exit', (code, signal) => {
+    if (!lifecycle.isStopping) say(`--exec has ended with ${String(code ?? signal)}; the engine goes on`);
+  });
+  return child.pid === undefined ? null : new ProcessGroup(child.pid);
+}
+
+function logLine(event: string, fields: Readonly<Record<string, unknown>> = {}): void {
+  if (event === 'embedded-database') return;
+  const text = JSON.stringify(fields, (_key, value: unknown) => (value instanceof Error ? value.message : value));
+  process.stderr.write(`engine: ${event} ${onOneLine(text)}\n`);
+}

@@ -1,0 +1,123 @@
+/**
+ * Deploys packages whenever their files change, and tells their author what is wrong.
+ *
+ * P1 What is on the disk becomes the active deployment, also if it was deployed before. The engine's own watched folder
+ *    never goes back to an earlier version, which is right in production and wrong after `git checkout`.
+ * P2 Files are left alone until two looks in a row see them the same: an editor saves in several steps.
+ * P3 Nothing ends the watch. After an error the deployment before it stays active.
+ */
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { asError } from '../../base/as-error.ts';
+import { EngineError, type Finding } from '../../base/engine-error.ts';
+import { formatFindings } from '../../definitions/lint/format.ts';
+import { lintFiles, type LintOptions } from '../../definitions/lint/lint.ts';
+import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import { folderNameOf, folderSignature, readPackageFolder } from '../../definitions/package/folder.ts';
+import { compileSavedPackage } from '../../definitions/package/standard-names.ts';
+import { codeRegistry } from '../../server/api/errors/code-registry.ts';
+import type { EngineClient } from '../client/engine-client.ts';
+import { shown } from '../client/row.ts';
+import { uploadOf } from '../deploy-command.ts';
+import { inFolder } from '../lint-targets.ts';
+import { writeTypes } from './types-command.ts';
+
+export interface PackageWatchOptions {
+  readonly folder: string;
+  readonly client: EngineClient;
+  readonly lint: LintOptions;
+  /** Null: no types are written. */
+  readonly typesFile: string | null;
+}
+
+export interface DeployedPackage {
+  readonly folder: string;
+  readonly model: PackageModel;
+}
+
+const codes = Object.fromEntries(codeRegistry);
+
+export class PackageWatch {
+  readonly #options: PackageWatchOptions;
+  /** By folder: the signature at the last look, and the one that was last acted on. */
+  readonly #seen = new Map<string, { readonly signature: string; readonly handled: string | null }>();
+  readonly #deployed = new Map<string, DeployedPackage>();
+
+  constructor(options: PackageWatchOptions) {
+    this.#options = options;
+  }
+
+  /** The latest deployment of each folder. */
+  get deployed(): readonly DeployedPackage[] {
+    return [...this.#deployed.values()];
+  }
+
+  /** Never rejects. @param isFirst nothing is being saved, so P2 does not apply */
+  async look(isFirst = false): Promise<void> {
+    for (const folder of await packageFolders(this.#options.folder)) {
+      const signature = await folderSignature(folder);
+      const { signature: before = null, handled = null } = this.#seen.get(folder) ?? {};
+      const isDue = (isFirst || signature === before) && signature !== handled;
+      this.#seen.set(folder, { signature, handled: isDue ? signature : handled });
+      if (isDue) await this.#handle(folder);
+    }
+  }
+
+  async #handle(folder: string): Promise<void> {
+    try {
+      const files = await readPackageFolder(folder);
+      const folderName = folderNameOf(folder);
+      const findings = lintFiles(files, { ...this.#options.lint, folderName });
+      const { model } = compileSavedPackage(files, { folderName });
+      const refusals = model === null ? [] : await this.#deploy(folder, files, model);
+      const all = [...findings, ...refusals.filter(({ code }) => !findings.some((each) => each.code === code))];
+      if (all.length > 0) sayFindings(all.map(inFolder(folder)));
+      if (model === null || refusals.length > 0) say(`${folder} is not deployed; save it again when it is corrected`);
+      else if (this.#options.typesFile !== null && (await writeTypes(model, this.#options.typesFile)))
+        say(`wrote ${this.#options.typesFile}`);
+    } catch (error) {
+      if (error instanceof EngineError) sayFindings(findingsOf(error).map(inFolder(folder)));
+      else say(`${folder}: ${asError(error).stack ?? ''}`);
+    }
+  }
+
+  /** @returns why the engine refused it, which lint cannot always know */
+  async #deploy(folder: string, files: readonly PackageFile[], model: PackageModel): Promise<readonly Finding[]> {
+    try {
+      const answer = await this.#options.client.post('/admin/deployments', uploadOf(folder, files));
+      this.#deployed.set(folder, { folder, model });
+      say(`deployed ${folder} as ${shown(answer, 'deploymentId')}`);
+      return [];
+    } catch (error) {
+      if (!(error instanceof EngineError)) throw error;
+      return findingsOf(error);
+    }
+  }
+}
+
+/** The folder if it is a package, else those directly in it that are. */
+export async function packageFolders(folder: string): Promise<readonly string[]> {
+  const namesIn = (path: string): Promise<string[]> => readdir(path).catch(() => []);
+  const isPackage = (names: readonly string[]): boolean =>
+    names.some((name) => /^(?:(?:package|channels)\.ya?ml|bpmn|flows|rules)$/i.test(name));
+  const names = await namesIn(folder);
+  if (isPackage(names)) return [folder];
+  const found: string[] = [];
+  for (const name of names.filter((each) => !each.startsWith('.') && each !== 'node_modules').sort()) {
+    if (isPackage(await namesIn(join(folder, name)))) found.push(join(folder, name));
+  }
+  return found;
+}
+
+function findingsOf({ code, message, place = {}, attributes: { findings } }: EngineError): readonly Finding[] {
+  return Array.isArray(findings) ? (findings as Finding[]) : [{ code, severity: 'error', message, place }];
+}
+
+export function sayFindings(findings: readonly Finding[], hasSummary = true): void {
+  const text = formatFindings(findings, { codes, isColoured: process.stdout.isTTY && process.stdout.hasColors() });
+  say(hasSummary ? text : text.slice(0, text.lastIndexOf('\n')));
+}
+
+export function say(text: string): void {
+  process.stdout.write(`${text}\n`);
+}

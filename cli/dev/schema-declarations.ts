@@ -1,0 +1,90 @@
+/**
+ * TypeScript declarations for the JSON Schemas of a package (library: @fumari/json-schema-ts).
+ *
+ * S1 All schemas go through the library as one document, so that no two declarations get one name.
+ * S2 The library never sees prose. It finds unions by counting quotes and brackets, and a description would miscount them.
+ */
+import { generate } from '@fumari/json-schema-ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { isRow, type Row } from '../client/row.ts';
+import { onOneLine } from '../operate/table.ts';
+
+export interface SchemaDeclarations {
+  readonly text: string;
+  /** By folder, then by file: the name of its type. */
+  readonly names: ReadonlyMap<string, ReadonlyMap<string, string>>;
+}
+
+/** The generated file uses these names itself. They are declared first, so that nothing else gets them, and then cut off. */
+const RESERVED = ['Record', 'Types'] as const;
+/** Keywords whose keys are names of the author's. */
+const MAPS = new Set(['properties', 'patternProperties', '$defs', 'definitions', 'dependentSchemas']);
+const PROSE = new Set(['title', 'description', 'default', 'examples']);
+const OPTIONS = { name: RESERVED[0], readOnly: true, writeOnly: true };
+
+export function declareSchemas(schemas: PackageModel['schemas']): SchemaDeclarations {
+  const comments: string[] = [];
+  const ids = new Set<unknown>([undefined]);
+  const $defs: Record<string, unknown> = { [RESERVED[1]]: true };
+  const declare = (words: string, schema: unknown): string => {
+    const name = freeName(words, (taken) => taken === RESERVED[0] || Object.hasOwn($defs, taken));
+    const plain = withoutProse(schema, comments);
+    // Each file is a resource of its own, at which its references begin.
+    const $id = isRow(plain) && !ids.has(plain['$id']) ? plain['$id'] : `${name}.json`;
+    ids.add($id);
+    $defs[name] = isRow(plain) ? ifReadable({ ...plain, $id }) : plain;
+    return name;
+  };
+  const names = new Map(
+    [...schemas].map(([folder, files]) => {
+      const named = [...files].map(
+        ([file, schema]) => [file, declare(file === 'default' ? folder : `${folder} ${file}`, schema)] as const,
+      );
+      return [folder, new Map(named)];
+    }),
+  );
+  const lines = generate({ $defs }, OPTIONS).split('\n').slice(2 * RESERVED.length);
+  const withComment = (line: string): string =>
+    line.replace(/^( *\/\*\* )(\d+) \*\/$/, (_, start: string, at: string) => `${start}${comments[Number(at)] ?? ''} */`);
+  return { text: lines.map(withComment).join('\n'), names };
+}
+
+function freeName(words: string, isTaken: (name: string) => boolean): string {
+  const joined = (words.match(/[A-Za-z0-9]+/g) ?? []).map((word) => word.charAt(0).toUpperCase() + word.slice(1)).join('');
+  const base = /^[A-Z]/.test(joined) ? joined : `Schema${joined}`;
+  let name = base;
+  for (let count = 2; isTaken(name); count += 1) name = `${base}${String(count)}`;
+  return name;
+}
+
+/** A schema with a reference that the library cannot follow, such as one to a meta-schema, allows anything. */
+function ifReadable(schema: Row): Row {
+  try {
+    generate(schema, OPTIONS);
+    return schema;
+  } catch {
+    return {};
+  }
+}
+
+/** S2: a description becomes its index in `comments`. */
+function withoutProse(schema: unknown, comments: string[]): unknown {
+  if (Array.isArray(schema)) return schema.map((item) => withoutProse(item, comments));
+  if (!isRow(schema)) return schema;
+  const entries = Object.entries(schema).flatMap(([keyword, value]): [string, unknown][] => {
+    if (PROSE.has(keyword)) return [];
+    if (keyword === 'const' || keyword === 'enum') return [[keyword, value]];
+    // OpenAPI's keyword, which the validator obeys.
+    if (keyword === 'type' && schema['nullable'] === true) return [[keyword, [value, 'null'].flat()]];
+    if (!MAPS.has(keyword) || !isRow(value)) return [[keyword, withoutProse(value, comments)]];
+    const members = Object.entries(value).map(([name, member]) => [name, withoutProse(member, comments)] as const);
+    return [[keyword, Object.fromEntries(members)]];
+  });
+  const prose = schema['description'] ?? schema['title'];
+  if (typeof prose === 'string') {
+    entries.push(['description', String(comments.length)]);
+    // Neither the end of the comment, nor a directive to the compiler.
+    comments.push(onOneLine(prose).replaceAll('*/', '*\\/').replaceAll('@', '\\@'));
+  }
+  return Object.fromEntries(entries);
+}

@@ -1,0 +1,15 @@
+channels:
+  # Requests come in over HTTP. The answer is sent as soon as the request is stored.
+  - name: requests
+    transport: http
+    bind: POST /channels/my-package/requests
+    codec: urn:request # every body is checked against schemas/request/
+    ack-mode: on-persist
+
+  # Work that workers pull. The two schemas become the types of its handler.
+  - name: checks
+    transport: pull
+    codec: urn:check-result
+    task:
+      input: urn:check-input
+      retry: { attempts: 3, delay: PT3S } # each further delay is twice as long

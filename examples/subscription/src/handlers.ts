@@ -1,0 +1,21 @@
+import { BpmnError, type Handlers } from 'sutra-engine/worker';
+import type { Charge, Mail, Types } from './types.ts';
+
+/** What the handlers need from outside. A test gives its own. */
+export interface Services {
+  /** Null: the card is declined. Rejects when the bank is unavailable. */
+  charge(charge: Charge, idempotencyKey: string): Promise<string | null>;
+  mail(mail: Mail): Promise<void>;
+}
+
+export function createHandlers(services: Services): Required<Handlers<Types>> {
+  return {
+    charge: async (task) => {
+      // An error here is retried, as channels.yaml says. A BpmnError is an answer, which the flow catches.
+      const paymentId = await services.charge(task.body, task.idempotencyKey);
+      if (paymentId === null) throw new BpmnError('CARD_DECLINED');
+      return { paymentId };
+    },
+    mail: (task) => services.mail(task.body),
+  };
+}

@@ -1,0 +1,18 @@
+import { stopOnSignals, Worker } from 'sutra-engine/worker';
+import { createHandlers } from './handlers.ts';
+import type { Types } from './types.ts';
+
+const worker = new Worker<Types>({
+  baseUrl: process.env.ENGINE_URL ?? 'http://127.0.0.1:8080',
+  transport: 'auto',
+  // These only print. Call your bank and your mail service here.
+  channels: createHandlers({
+    charge: async ({ subscription, cents }, idempotencyKey) => {
+      console.log(`charging ${subscription} ${cents} cents`);
+      return idempotencyKey;
+    },
+    mail: async ({ subscription, template }) => console.log(`mailing "${template}" about ${subscription}`),
+  }),
+});
+stopOnSignals(worker);
+await worker.start();

@@ -1,0 +1,4 @@
+labels:
+  tenant: acme
+  module: subscription
+  version: 1.0.0
