@@ -9,9 +9,11 @@ export interface PackageTypes {
   readonly tasks: object;
   /** By the path of an inbound HTTP channel: its body. */
   readonly messages: object;
+  /** The same, by the name of any inbound channel. */
+  readonly inbound: object;
   /** By the id of a process: its variables. */
   readonly variables: object;
-  /** The same, of the processes that can be started by their id. */
+  /** The variables of the processes that can be started by their id. */
   readonly starts: object;
 }
 

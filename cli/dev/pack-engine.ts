@@ -16,9 +16,10 @@ export async function packEngine(root: string): Promise<Uint8Array> {
   const copy = await mkdtemp(join(tmpdir(), 'sutra-pack-'));
   try {
     const manifest = JSON.parse(await readFile(join(root, 'package.json'), 'utf8')) as Record<string, unknown> & { files: string[] };
-    const shipped = manifest.files.filter((entry) => !entry.startsWith('!')).map((entry) => entry.split('/*')[0] ?? '');
+    // Of a pattern, the whole folder. npm applies the pattern itself.
+    const shipped = manifest.files.filter((entry) => !entry.startsWith('!')).map((entry) => entry.replace(/\/[^/]*\*.*/, ''));
     const filter = (path: string): boolean => basename(path) !== 'node_modules';
-    for (const path of ['README.md', ...shipped]) {
+    for (const path of new Set(['README.md', ...shipped])) {
       await cp(join(root, path), join(copy, path), { recursive: true, dereference: true, filter });
     }
     // A copy without scripts, because npm 10 runs `prepare` despite --ignore-scripts.

@@ -33,12 +33,15 @@ export function packageTypes(model: PackageModel): string {
   const messages = channels
     .filter(({ transport, direction }) => transport === 'http' && direction === 'inbound')
     .map((channel) => `${quoted(channel.bind.trim().replace(/^POST\s+/i, ''))}: ${typeAsJson(names, channel)};`);
+  const inbound = channels
+    .filter((channel) => channel.direction !== 'outbound' && transportKindOf(channel)?.hasWorkers === false)
+    .map((channel) => `${quoted(channel.name)}: ${typeAsJson(names, channel)};`);
   const processes = [...model.processes.values()];
   const variables = processes.flatMap((each) => block(quoted(each.id), variableLines(each, model, names)));
   const starts = processes
     .filter(({ start }) => start.length > 0)
     .map(({ id }) => `${quoted(id)}: Types["variables"][${quoted(id)}];`);
-  const members = Object.entries({ tasks, messages, variables, starts }).flatMap(([key, lines]) => block(key, lines));
+  const members = Object.entries({ tasks, messages, inbound, variables, starts }).flatMap(([key, lines]) => block(key, lines));
   return [TYPES_HEADER, text, 'export interface Types {', ...indented(members), '}', ''].join('\n');
 }
 

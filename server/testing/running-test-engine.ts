@@ -167,6 +167,8 @@ export class RunningTestEngine implements TestEngine<Client> {
           return member;
         const call = (...args: unknown[]): Promise<unknown> =>
           Reflect.apply(member, target, args) as Promise<unknown>;
+        // It makes no call to the engine, and returns no promise.
+        if (name === 'inTransaction') return call;
         if (!name.startsWith('waitFor')) return (...args: unknown[]) => this.#thenRest(() => call(...args));
         return (subject: unknown, options: WaitOptions = {}) =>
           this.#wait(() => call(subject, { ...options, timeout: 'PT0S' }), options.timeout ?? 'PT5M');

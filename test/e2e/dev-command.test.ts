@@ -52,7 +52,7 @@ it('sutra dev follows each save, shows errors at their lines, and leaves nothing
   await printed(/orders\/flows\/orders\.yaml:9:\d+ error .*cheks[^]*is not deployed/);
   assert.equal((await send('a')).deploymentId, firstId);
 
-  await save(flow.replace('call: checks', 'call: registered:check'));
+  await save(flow.replace('call: checks', 'call: registered:check').replace('timeout: PT1H', ''));
   await printed(/orders\.yaml:9:\d+ error SUTRA\.DEPLOYMENT\.REGISTERED_UNKNOWN.*\n {4}\w/);
 
   await save(flow.replace('  - call: checks', '  - set: { added: 1 }\n  - wait: { timer: { after: =request.id } }\n  - call: checks'));

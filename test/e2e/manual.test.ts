@@ -7,19 +7,24 @@ import { describe, it } from 'node:test';
 import { postgresqlOnly } from '../support/database.ts';
 import { projectDir } from './command.ts';
 import { PageSession, stepsOf, type PageStep } from './page-session.ts';
+import { install } from './project.ts';
 
 const read = (path: string): string => readFileSync(join(projectDir, path), 'utf8');
 const hasCurl = spawnSync('curl', ['--version']).status === 0;
 const hasPsql = spawnSync('psql', ['--version']).status === 0;
+
+async function newestHistory(session: PageSession): Promise<string> {
+    const listed = await fetch(`${session.url}/sutra/instances`);
+    const { instances } = (await listed.json()) as { instances: { id: string }[] };
+    return await (await fetch(`${session.url}/sutra/instances/${instances[0]?.id}/history`)).text();
+}
 
 /** Follows the steps, and gives the history of the newest instance as text. */
 async function follow(steps: readonly PageStep[]): Promise<string> {
   const session = await PageSession.open();
   try {
     for (const step of steps) await session.follow(step);
-    const listed = await fetch(`${session.url}/sutra/instances`);
-    const { instances } = (await listed.json()) as { instances: { id: string }[] };
-    return await (await fetch(`${session.url}/sutra/instances/${instances[0]?.id}/history`)).text();
+    return await newestHistory(session);
   } finally {
     await session.close();
   }
@@ -110,8 +115,15 @@ describe('the manual', () => {
       assert.match(await follow(stepsOf(read('docs/operating.md'))), /"retried"/);
     });
 
-    it('breaks and repairs an order as the tutorial says', async () => {
-      const history = await follow(stepsOf(read('docs/tutorial.md')));
+    it('makes a typed project, breaks and repairs an order, and tests it, as the tutorial and the page on testing say', async (t) => {
+      const session = await PageSession.open({ npm_config_update_notifier: 'false' });
+      t.after(() => session.close());
+      const [create, ...steps] = stepsOf(read('docs/tutorial.md'));
+      await session.follow(create);
+      const folder = session.enter('orders');
+      await install(folder, join(folder, 'vendor/sutra-engine.tgz'));
+      for (const step of [...steps, ...stepsOf(read('docs/testing.md'))]) await session.follow(step);
+      const history = await newestHistory(session);
       assert.match(history, /no rule for amounts over 1000/);
       assert.match(history, /"end-rejected"/);
     });

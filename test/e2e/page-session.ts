@@ -55,7 +55,8 @@ function hasLines(output: string, expected: string): boolean {
 }
 
 export class PageSession {
-  readonly #folder: string;
+  readonly #root: string;
+  #folder: string;
   readonly #port: number;
   readonly #secondPort: number;
   readonly #env: Readonly<Record<string, string>>;
@@ -67,6 +68,7 @@ export class PageSession {
     secondPort: number,
     env: Readonly<Record<string, string>>,
   ) {
+    this.#root = folder;
     this.#folder = folder;
     this.#port = port;
     this.#secondPort = secondPort;
@@ -94,6 +96,11 @@ export class PageSession {
     await mkdir(modules);
     await symlink(checkout, join(modules, 'sutra-engine'));
     for (const name of packages) await symlink(join(checkout, 'node_modules', name), join(modules, name));
+  }
+
+  /** `cd`, in every terminal. @returns the whole path */
+  enter(folder: string): string {
+    return (this.#folder = join(this.#folder, folder));
   }
 
   async follow(step: PageStep): Promise<void> {
@@ -126,7 +133,7 @@ export class PageSession {
   /** Ctrl+C in each terminal, the latest first. */
   async close(): Promise<void> {
     for (const stop of this.#stops.toReversed()) await stop();
-    await rm(this.#folder, { recursive: true, force: true });
+    await rm(this.#root, { recursive: true, force: true });
   }
 
   #withPort(text: string): string {

@@ -82,6 +82,8 @@ const client = new Client<Types & { tasks: { job: { input: number; result: strin
 await client.send('/orders', order);
 await client.send('/order', order); // wrong
 await client.send('/orders', { ...order, lines: [1] }); // wrong
+await client.inTransaction({ query: async () => {} }).send('orders', order, { idempotencyKey: 'a' });
+await client.inTransaction({ query: async () => {} }).send('orders', score); // wrong
 await client.start('manual', { any: 1, changed: 'a' });
 await client.start('order'); // wrong
 await client.enqueue('scroe', order); // wrong

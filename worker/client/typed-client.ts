@@ -6,6 +6,7 @@ import type { ClientOptions } from '../options.ts';
 import type { InputOf, PackageTypes, ResultOf } from '../package-types.ts';
 import type * as T from './client-types.ts';
 import { Client as UntypedClient } from './client.ts';
+import type { TransactionClient } from './transaction-client.ts';
 
 /** A job that remembers the type of its result. The property is never there. */
 interface Job<Result> extends T.StepReference {
@@ -17,7 +18,21 @@ type InstanceOf<Types extends PackageTypes> = {
   [Id in keyof Types['variables']]: T.Instance<Types['variables'][Id]> & { readonly processId: Id };
 }[keyof Types['variables']];
 
+interface TypedTransactionClient<Types extends PackageTypes> {
+  send<Channel extends keyof Types['inbound']>(
+    channel: Channel,
+    body: Types['inbound'][Channel],
+    options?: Parameters<TransactionClient['send']>[2],
+  ): Promise<void>;
+  enqueue<Channel extends keyof Types['tasks']>(
+    channel: Channel,
+    input: InputOf<Types['tasks'][Channel]>,
+    options?: Parameters<TransactionClient['enqueue']>[2],
+  ): Promise<void>;
+}
+
 interface TypedMethods<Types extends PackageTypes> {
+  inTransaction(...given: Parameters<UntypedClient['inTransaction']>): TypedTransactionClient<Types>;
   send<Path extends keyof Types['messages']>(
     path: Path,
     body: Types['messages'][Path],

@@ -45,6 +45,10 @@ export interface Types {
     "/webhooks/signups": Signup;
     "/webhooks/cancellations": Cancellation;
   };
+  inbound: {
+    "signups": Signup;
+    "cancellations": Cancellation;
+  };
   variables: {
     "subscription": {
       "signup"?: Signup;
