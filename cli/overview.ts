@@ -2,7 +2,7 @@
 import { nouns } from './operate/nouns.ts';
 
 const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  'Write a package:': {
+  'Write a package, and run it:': {
     create: 'Make a package that runs; with --typescript, a project with a worker and a test',
     dev: 'Start an engine that deploys each save, and shows errors at their lines',
     types: 'Write TypeScript types from its schemas',
@@ -10,8 +10,6 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     simulate: 'Run its scenarios on an engine in memory',
     convert: 'Turn a flow into BPMN, or BPMN into flows',
     decide: 'Evaluate the decisions of a DMN file',
-  },
-  'Run it:': {
     serve: 'Start the engine',
     deploy: 'Send a package to a running engine',
     work: 'Do tasks with any program or local endpoint',
@@ -23,7 +21,6 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
       Object.entries(nouns).map(([noun, { verbs }]) => [noun, Object.keys(verbs).join(' | ')]),
     ),
     audit: 'List who changed what',
-    whoami: 'Show the principal that the engine takes you for',
   },
 };
 
@@ -34,7 +31,7 @@ export function overview(): string {
       title,
       ...Object.entries(rows).map(([name, text]) => `  ${name.padEnd(13)}${text}`),
     ]),
-    'More: sutra help <command> [verb], sutra completion bash|zsh|fish, sutra --version',
+    'More: sutra help <command> [verb], sutra whoami, sutra completion bash|zsh|fish, sutra --version',
     '',
   ].join('\n');
 }

@@ -146,7 +146,7 @@ export class PageSession {
     // The working directory is outside the project, where Node would not find the loader by its name.
     const args = sutraCommand.map((arg) => (arg === 'tsx' ? import.meta.resolve('tsx') : arg));
     const sutra = [process.execPath, ...args].map(quoted).join(' ');
-    const npx = `npx() { [ "$1" = sutra ]; shift; [ "$1" != deploy ] || set -- "$@" --url ${this.url}; ${sutra} "$@"; }`;
+    const npx = `npx() { [ "$1" = sutra ] || { node_modules/.bin/"$@"; return; }; shift; [ "$1" != deploy ] || set -- "$@" --url ${this.url}; ${sutra} "$@"; }`;
     const child = spawn('sh', ['-ec', `${npx}\n${this.#withPort(script)}`], {
       cwd: this.#folder,
       env: {
